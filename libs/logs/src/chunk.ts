@@ -20,6 +20,8 @@ export type SentChunk = Run & { readonly resourceVersion: string; readonly lines
 
 /** The API server takes everything but the run from the pod, not from the kubelet. */
 export type ChunkHeader = Run & {
+  /** Absent in the chunks of earlier releases. */
+  readonly namespaceUid?: string;
   readonly node: string;
   readonly labels: Readonly<Record<string, string>>;
   /** The container that `kubectl logs` chooses. */

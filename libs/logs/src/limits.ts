@@ -6,6 +6,8 @@ export const lineBytesMax = 256 * 1024;
 export const chunkLengthTarget = 64 * 1024;
 /** The API server rejects a longer chunk. */
 export const chunkLengthMax = 512 * 1024;
+/** A longer token of a subject is cut, and ends with a checksum. Every valid name fits. NATS takes 4,096 bytes in all. */
+export const subjectTokenLengthMax = 720;
 /** Rate limit windows that are remembered per pod: its containers' backlogs are not read in step. */
 export const rateWindowsMax = 360;
 /** A query that selects more runs of containers is rejected. */

@@ -16,7 +16,7 @@ type Stream = "o" | "e";
 
 export class LineReader {
   readonly #limit: RateLimit;
-  readonly #after: string;
+  #after: string;
   readonly #partial: Record<Stream, Uint8Array> = { o: emptyBytes, e: emptyBytes };
   #rest = emptyBytes;
   #time = "";
@@ -38,6 +38,12 @@ export class LineReader {
     }
     // No runtime writes records this long.
     this.#rest = bytes.length - start > lineBytesMax ? emptyBytes : bytes.slice(start);
+  }
+
+  /** The log has been read to its end. What follows is new, even if the clock has been set back since `after`. */
+  caughtUp(): void {
+    if (this.#after > this.#time) this.#time = this.#after;
+    this.#after = "";
   }
 
   /** The container has exited: an unterminated line is complete. */

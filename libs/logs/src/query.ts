@@ -8,8 +8,8 @@ import { type Entry, type LineFilter, matches, merge } from "./merge.ts";
 import { filterOf, type RunFilter } from "./subjects.ts";
 
 export type Selection = RunFilter & {
-  /** Decides by labels and permissions. */
-  readonly accepts: (header: ChunkHeader) => Promise<boolean>;
+  /** Decides by labels and permissions. `lastTime` is that of the chunk's last line. It may throw to end the query. */
+  readonly accepts: (header: ChunkHeader, lastTime: string) => Promise<boolean>;
 };
 
 export class LogQuery {
@@ -72,7 +72,7 @@ export class LogQuery {
       const { header, lines, sequence } = head.chunk;
       const [key, time] = [runKey(header), lastTime(lines)];
       const after = this.#reached.get(key) ?? "";
-      if (time > after && (await this.#selection.accepts(header))) {
+      if ((await this.#selection.accepts(header, time)) && time > after) {
         this.#reached.set(key, time);
         const fresh = parseLines(lines).filter((line) => line.time > after && matches(this.#filter, line));
         yield fresh.map((line) => ({ header, line }));
@@ -122,8 +122,8 @@ export class LogQuery {
     const message = await store.last(subject);
     if (message === undefined) return undefined;
     const { header, lines } = decodeChunk(message.bytes);
-    if (!(await this.#selection.accepts(header))) return undefined;
     const time = lastTime(lines).split("").join(""); // not a slice, which would keep the chunk in memory
+    if (!(await this.#selection.accepts(header, time))) return undefined;
     return { store, subject, header, lastSequence: message.sequence, lastTime: time };
   }
 }

@@ -134,6 +134,8 @@ export const commandLengthMax = 64;
 /** A kubelet's batch of container logs: 2 MiB of text at most, which JSON can make six times as long. */
 export const logBatchBytesMax = 16 * 1024 * 1024;
 export const logBatchChunksMax = 1_000;
+/** Characters of a pod's labels that are stored with its logs. The longest labels are left out. */
+export const logLabelsLengthMax = 4_096;
 export const logQueriesPerUserMax = 32;
 /** Log stores that receive each chunk. */
 export const logCopies = 2;

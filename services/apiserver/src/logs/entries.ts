@@ -1,4 +1,5 @@
 // Runs a log query for one request: the past, then with `follow` what arrives, for as long as the client listens.
+import { AppError } from "@keelson/base";
 import type { Entry, LogQuery } from "@keelson/logs";
 import type { LogStores } from "@keelson/ports";
 import { logFollowMs, logFollowPollMs } from "../limits.ts";
@@ -34,4 +35,9 @@ export async function* entriesOf(
       if (entries.length > 0) yield entries;
     }
   }
+}
+
+/** Ends the search for a query's runs when its client has left. */
+export function throwIfCancelled({ response }: RequestContext): void {
+  if (response.closed) throw new AppError("logs.cancelled", "the request was cancelled");
 }

@@ -1,5 +1,5 @@
 // Proves who may write and read stored logs, and that they stay readable after their pod or node is gone.
-import { MemoryLogStore } from "@keelson/logs";
+import { encodeChunk, MemoryLogStore, subjectOf } from "@keelson/logs";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { createTestServer, type TestAnswer, type TestRequest } from "../testing/test-server.ts";
@@ -119,4 +119,36 @@ test("pods/log falls back to the store without the node, and without the pod", a
   expect([await get("web", "kubectl logs"), await get("web", "kubectl get"), await get("x", "kubectl logs")]).toEqual([
     200, 404, 404,
   ]);
+});
+
+test("no name or label of a pod makes a message that a log store cannot take", async () => {
+  const { createPod, ship, read, stores } = await cluster();
+  const owner = "€".repeat(300);
+  const ownerReferences = [{ apiVersion: "v1", kind: "ReplicaSet", name: `${owner}-5d`, uid: "1", controller: true }];
+  const many = Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [`example.com/label-${i}`, "x".repeat(63)]));
+  const labels = { ...many, "pod-template-hash": "5d", app: "web" };
+  const name = `${"a.".repeat(126)}a`;
+  await ship("a", [{ ...(await createPod(name, "a", { labels, ownerReferences })), lines: line(1, "kept") }]);
+  const [message] = stores.flatMap(({ messages }) => messages);
+  expect(message?.subject.length).toBeLessThan(3_000);
+  expect(message?.bytes.length).toBeLessThan(8_000);
+  expect(textsOf(await read(`pod=${name}&labelSelector=app%3Dweb`))).toEqual(["kept", "end"]);
+});
+
+test("chunks of earlier releases, which do not name their namespace's UID, go by the time of its creation", async () => {
+  const { stores, send, read } = await cluster();
+  for (const [pod, year] of [
+    ["old", 1969],
+    ["new", 2099],
+  ] as const) {
+    const run = { namespace: "default", pod, uid: pod, container: "app", restart: 0 };
+    const header = { ...run, node: "a", labels: {}, defaultContainer: "app" };
+    const lines = `${year}-01-31T12:00:00.000000000Z o ${pod}\n`;
+    await stores[0]?.append(subjectOf(run, { controller: "", parent: "" }), encodeChunk({ header, lines }));
+  }
+  const roleRef = { kind: "ClusterRole", name: "view" };
+  const body = { metadata: { name: "r" }, roleRef, subjects: [{ kind: "User", name: "ada" }] };
+  await send({ method: "POST", path: "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", body });
+  expect(textsOf(await read("", { commonName: "ada", organizations: [] }))).toEqual(["new", "end"]);
+  expect(textsOf(await read(""))).toEqual(["old", "new", "end"]);
 });

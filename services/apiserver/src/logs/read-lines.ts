@@ -9,8 +9,8 @@ import { logHeartbeatMs, logPermissionMs } from "../limits.ts";
 import type { Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { commonHeaders } from "../request/respond.ts";
-import { entriesOf, type Reading } from "./entries.ts";
-import { type LogsParts, mayReadLogs } from "./parts.ts";
+import { entriesOf, type Reading, throwIfCancelled } from "./entries.ts";
+import { type LogRight, logRightOf, type LogsParts } from "./parts.ts";
 
 const parameters: ReadonlySet<string> = new Set([
   ...["pod", "uid", "workload", "labelSelector", "container"],
@@ -81,22 +81,22 @@ async function selectionOf(parts: LogsParts, context: RequestContext): Promise<S
   const labels = parseSelector(first(query, "labelSelector"));
   if (!labels.ok) throw badParameter(labels.message);
   const { clock } = parts.world;
-  let checkedMs = -Infinity;
+  let checked: { readonly right: Promise<LogRight | undefined>; readonly atMs: number } | undefined;
   // Checked again while following, so that revoking the permission ends the stream.
-  const authorize = async (): Promise<void> => {
-    if (clock.monoMs() - checkedMs < logPermissionMs) return;
-    if (!(await mayReadLogs(parts, context, pod))) {
-      const where = `${pod === "" ? "" : ` of pod "${pod}"`} in the namespace "${info.namespace}"`;
-      throw new AppError("logs.forbidden", `User "${user.name}" cannot get resource "pods/log"${where}`);
-    }
-    checkedMs = clock.monoMs();
+  const authorize = async (): Promise<LogRight> => {
+    if (checked === undefined || clock.monoMs() - checked.atMs >= logPermissionMs)
+      checked = { right: logRightOf(parts, context, pod), atMs: clock.monoMs() };
+    const right = await checked.right;
+    if (right !== undefined) return right;
+    const where = `${pod === "" ? "" : ` of pod "${pod}"`} in the namespace "${info.namespace}"`;
+    throw new AppError("logs.forbidden", `User "${user.name}" cannot get resource "pods/log"${where}`);
   };
   await authorize();
   return {
     ...{ namespace: info.namespace, pod, uid, container, workload },
-    accepts: async (header) => {
-      await authorize();
-      return selectorMatches(labels.selector, header.labels);
+    accepts: async (header, lastTime) => {
+      throwIfCancelled(context);
+      return (await authorize())(header, lastTime) && selectorMatches(labels.selector, header.labels);
     },
   };
 }

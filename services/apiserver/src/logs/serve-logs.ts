@@ -18,6 +18,7 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
   ["logs.bad-request", [400, "BadRequest"]],
   ["logs.too-many", [400, "BadRequest"]],
   ["logs.forbidden", [403, "Forbidden"]],
+  ["logs.cancelled", [504, "Timeout"]],
   ["logs.unavailable", [503, "ServiceUnavailable"]],
 ]);
 

@@ -5,10 +5,12 @@ import { answers, areValidLines, encodeChunk, firstTime, lastTime, type Owners, 
 import { type SentChunk, subjectOf } from "@keelson/logs";
 import type { LogStore } from "@keelson/ports";
 import { child, items, parseRevision, textAt } from "@keelson/rest";
+import { currentNamespace, namespaceKey } from "../auth/namespace-scope.ts";
 import { nodeNameOf } from "../auth/node-authorizer.ts";
-import { logBatchBytesMax, logBatchChunksMax, logCopies } from "../limits.ts";
+import { logBatchBytesMax, logBatchChunksMax, logCopies, logLabelsLengthMax } from "../limits.ts";
 import { type Answer, answerJson } from "../request/answer.ts";
 import { type RequestContext, textOf } from "../request/request-context.ts";
+import { throwIfCancelled } from "./entries.ts";
 import type { LogsParts } from "./parts.ts";
 
 /** Answers with the indexes of the chunks that it rejects, so that one pod cannot hold up the logs of the others. */
@@ -24,8 +26,9 @@ export async function storeChunks(
   const rejected: number[] = [];
   const messages: Message[] = [];
   for (const [index, chunk] of chunks.entries()) {
-    const pod = await podOf(parts, chunk);
-    if (pod !== undefined && runs(pod, node, chunk.container)) messages.push(messageOf(parts, chunk, pod));
+    throwIfCancelled(context);
+    const source = await sourceOf(parts, chunk);
+    if (source !== undefined && runs(source.pod, node, chunk.container)) messages.push(messageOf(parts, chunk, source));
     else rejected.push(index);
   }
   const stored = await Promise.all(storesOf(node, stores).map((store) => answers(appendAll(store, messages))));
@@ -67,15 +70,20 @@ function isChunk(value: unknown): value is SentChunk {
   return areTexts && Number.isSafeInteger(restart) && typeof lines === "string" && areValidLines(lines);
 }
 
+type Source = { readonly pod: KubeObject; readonly namespaceUid: string };
+
 /** The last lines of a pod often arrive after its deletion. The store's history still shows whose it was. */
-async function podOf({ objects }: LogsParts, chunk: SentChunk): Promise<KubeObject | undefined> {
+async function sourceOf({ objects }: LogsParts, chunk: SentChunk): Promise<Source | undefined> {
   const key = `/registry/pods/${chunk.namespace}/${chunk.pod}`;
   const cached = objects.cached(key)?.object;
-  if (cached?.metadata.uid === chunk.uid) return cached;
+  if (cached?.metadata.uid === chunk.uid)
+    return { pod: cached, namespaceUid: currentNamespace(objects, chunk.namespace)?.uid ?? "" };
   const revision = parseRevision(chunk.resourceVersion);
   if (revision === undefined) return undefined;
-  const past = await objects.at(key, revision);
-  return past?.object.metadata.uid === chunk.uid ? past.object : undefined;
+  const pod = (await objects.at(key, revision))?.object;
+  if (pod?.metadata.uid !== chunk.uid) return undefined;
+  const namespace = await objects.at(namespaceKey(chunk.namespace), revision);
+  return { pod, namespaceUid: namespace?.object.metadata.uid ?? "" };
 }
 
 function runs(pod: KubeObject, node: string, container: string): boolean {
@@ -84,13 +92,14 @@ function runs(pod: KubeObject, node: string, container: string): boolean {
   return textAt(spec, "nodeName") === node && containers.some((one) => textAt(one, "name") === container);
 }
 
-function messageOf(parts: LogsParts, chunk: SentChunk, pod: KubeObject): Message {
+function messageOf(parts: LogsParts, chunk: SentChunk, { pod, namespaceUid }: Source): Message {
   const { namespace = "", name = "", uid = "", labels = {}, annotations } = pod.metadata;
   const spec = child(pod, "spec");
   const header = {
     ...{ namespace, pod: name, uid, container: chunk.container, restart: chunk.restart },
+    namespaceUid,
     node: textAt(spec, "nodeName"),
-    labels,
+    labels: storedLabels(labels),
     defaultContainer:
       annotations?.["kubectl.kubernetes.io/default-container"]?.slice(0, 63) ??
       textAt(items(spec, "containers")[0], "name"),
@@ -100,6 +109,14 @@ function messageOf(parts: LogsParts, chunk: SentChunk, pod: KubeObject): Message
     bytes: encodeChunk({ header, lines: chunk.lines }),
     id: `${runKey(header)}/${firstTime(chunk.lines)}/${lastTime(chunk.lines)}`,
   };
+}
+
+/** Every chunk repeats them, so a pod with huge labels would push the logs of others out of the store. */
+function storedLabels(labels: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  const lengthOf = ([key, value]: readonly [string, string]): number => key.length + value.length;
+  let length = 0;
+  const shortestFirst = Object.entries(labels).toSorted((a, b) => lengthOf(a) - lengthOf(b));
+  return Object.fromEntries(shortestFirst.filter((label) => (length += lengthOf(label)) <= logLabelsLengthMax));
 }
 
 /** Goes by names where the controller has been deleted already. */
@@ -117,8 +134,10 @@ function ownersOf({ objects }: LogsParts, pod: KubeObject): Owners {
   return { controller, parent: cronJob === undefined ? "" : `cronjob/${cronJob}` };
 }
 
+/** Of a valid kind and name. Those of an owner are not validated. */
+const workloadLengthMax = 320;
+
 function controllerOf({ metadata }: KubeObject): string {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
-  // An owner's name is not validated, and the length of a subject is limited.
-  return owner === undefined ? "" : `${owner.kind?.toLowerCase()}/${owner.name}`.slice(0, 320);
+  return owner === undefined ? "" : `${owner.kind?.toLowerCase()}/${owner.name}`.slice(0, workloadLengthMax);
 }

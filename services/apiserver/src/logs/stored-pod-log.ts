@@ -5,8 +5,8 @@ import { type ChunkHeader, type Line, type LineFilter, LogQuery, logTimeOf, tail
 import { first, flag } from "@keelson/rest";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { entriesOf } from "./entries.ts";
-import { type LogsParts, mayReadLogs } from "./parts.ts";
+import { entriesOf, throwIfCancelled } from "./entries.ts";
+import { logRightOf, type LogsParts } from "./parts.ts";
 
 /** Empty for the newest pod of the name, and for its default container. */
 export type WantedLog = { readonly uid: string; readonly container: string };
@@ -29,7 +29,7 @@ export async function storedPodLog(
   const restart = newest.restart - (flag(asked, "previous") ? 1 : 0);
   if (restart < 0)
     return answerFailure(badRequest(`previous terminated container "${container}" in pod "${newest.pod}" not found`));
-  const query = await open(parts, { ...newest, restart }, options.since);
+  const query = await open(parts, context, { ...newest, restart }, options.since);
   if (query === undefined) return undefined;
   const reading = { query, stores, tail: options.tail, follow: false };
   const hasTimestamps = flag(asked, "timestamps");
@@ -52,7 +52,6 @@ export async function storedPodLog(
  */
 export async function outlineForKubectlLogs(parts: LogsParts, context: RequestContext): Promise<Answer | undefined> {
   if (context.request.headers["kubectl-command"] !== "kubectl logs") return undefined;
-  if (!(await mayReadLogs(parts, context, context.info.name))) return undefined;
   const headers = await runsOf(parts, context, "");
   const [newest] = headers;
   if (newest === undefined) return undefined;
@@ -63,22 +62,30 @@ export async function outlineForKubectlLogs(parts: LogsParts, context: RequestCo
 }
 
 /** The runs of one pod, latest first. */
-async function runsOf(parts: LogsParts, { info }: RequestContext, uid: string): Promise<readonly ChunkHeader[]> {
+async function runsOf(parts: LogsParts, context: RequestContext, uid: string): Promise<readonly ChunkHeader[]> {
+  const { info } = context;
   if (!/^[a-z0-9.-]{1,253}$/.test(info.name) || !/^[a-z0-9-]{1,63}$/.test(info.namespace)) return [];
-  const query = await open(parts, { namespace: info.namespace, pod: info.name, uid, container: "" }, "");
+  const query = await open(parts, context, { namespace: info.namespace, pod: info.name, uid, container: "" }, "");
   const headers = (query?.runs ?? []).toSorted((a, b) => (a.lastTime < b.lastTime ? 1 : -1)).map((run) => run.header);
   return headers.filter((header) => header.uid === headers[0]?.uid);
 }
 
-/** Undefined if the stores cannot answer: the caller then reports why the kubelet could not. */
+/** Undefined if the stores cannot answer, or the user may not read logs: the caller then reports its own failure. */
 async function open(
-  { world }: LogsParts,
+  parts: LogsParts,
+  context: RequestContext,
   run: Pick<ChunkHeader, "namespace" | "pod" | "uid" | "container"> & { readonly restart?: number },
   since: string,
 ): Promise<LogQuery | undefined> {
   const filter: LineFilter = { since, until: undefined, grep: () => true };
+  const right = await logRightOf(parts, context, run.pod);
+  if (right === undefined) return undefined;
+  const accepts = async (header: ChunkHeader, lastTime: string): Promise<boolean> => {
+    throwIfCancelled(context);
+    return right(header, lastTime);
+  };
   try {
-    return await LogQuery.open(world.logStores?.() ?? [], { ...run, workload: "", accepts: async () => true }, filter);
+    return await LogQuery.open(parts.world.logStores?.() ?? [], { ...run, workload: "", accepts }, filter);
   } catch (error) {
     if (error instanceof AppError) return undefined;
     throw error;

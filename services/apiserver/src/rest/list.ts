@@ -1,6 +1,15 @@
 // LIST: one page of objects in the form the client asked for.
-import { badRequest, type FailureStatus, formatApiVersion, type Kind, type KubeObject, tableOf } from "@keelson/api";
+import {
+  badRequest,
+  type FailureStatus,
+  formatApiVersion,
+  type Kind,
+  type KubeObject,
+  resourceExpired,
+  tableOf,
+} from "@keelson/api";
 import { decodeContinue, encodeContinue, first, parseListOptions, protobufMedia, type Shape } from "@keelson/rest";
+import { laterStartOf, type NamespaceScopeParts } from "../auth/namespace-scope.ts";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import type { Conversions } from "../extensions/conversions.ts";
@@ -16,11 +25,12 @@ import { protobufList, protobufListChunks } from "./list-protobuf.ts";
 import { type Page, readNextPage, readPage, type ReadStateParts, requestedRevisionOf } from "./read-state.ts";
 import { selectorOf } from "./selectors.ts";
 
-export type ListParts = ReadStateParts & {
-  readonly conversions: Conversions;
-  readonly hooksOf: HooksOf;
-  readonly world: Pick<ApiserverWorld, "clock">;
-};
+export type ListParts = ReadStateParts &
+  NamespaceScopeParts & {
+    readonly conversions: Conversions;
+    readonly hooksOf: HooksOf;
+    readonly world: Pick<ApiserverWorld, "clock">;
+  };
 
 export async function list(parts: ListParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const parsed = parseListOptions(context.query, false);
@@ -38,6 +48,8 @@ export async function list(parts: ListParts, context: RequestContext, kind: Kind
     return answerFailure(badRequest("specifying resource version is not allowed when using continue"));
   }
   const wanted = requestedRevisionOf(options);
+  const past = token?.token.revision ?? (wanted.kind === "exact" ? wanted.revision : -1);
+  if (past > 0 && (await laterStartOf(parts, context, past)) !== undefined) return answerFailure(resourceExpired());
   const limit = wanted.kind === "any" && token === undefined ? 0 : options.limit;
   const request = {
     kind,

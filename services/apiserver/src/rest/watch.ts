@@ -1,8 +1,16 @@
 // WATCH: chooses the starting point and sends the initial events, then hands over to watch-follow.ts. Headers are sent
 // immediately, and a slow client delays only its own watch.
 import { utf8 } from "@keelson/base";
-import { type FailureStatus, formatApiVersion, type Kind, storagePrefix, tooManyRequests } from "@keelson/api";
+import {
+  type FailureStatus,
+  formatApiVersion,
+  type Kind,
+  storagePrefix,
+  tooManyRequests,
+  watchExpired,
+} from "@keelson/api";
 import { type ListOptions, type Negotiated, parseListOptions, type Shape } from "@keelson/rest";
+import { laterStartOf, type NamespaceScopeParts } from "../auth/namespace-scope.ts";
 import { collectionOf } from "../cache/collection-of.ts";
 import type { Collection } from "../cache/collection.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
@@ -26,7 +34,8 @@ import { replayFromStore, type WatchReplayParts } from "./watch-replay.ts";
 
 export type WatchParts = WatchReplayParts &
   WatchEventsParts &
-  WatchFollowParts & {
+  WatchFollowParts &
+  NamespaceScopeParts & {
     readonly cache: WatchCache;
     readonly hooksOf: HooksOf;
     readonly objects: ObjectStore;
@@ -139,6 +148,8 @@ class WatchSession {
   async #fromRevision(revision: number): Promise<Answer> {
     // A revision of another server may be ahead of this cache for a moment.
     await this.#parts.cache.reached(revision, futureRevisionWaitMs);
+    const start = await laterStartOf(this.#parts, this.#context, revision);
+    if (start !== undefined) return this.#refuseStart(watchExpired(revision, start));
     return this.#from(revision, true);
   }
 

@@ -20,13 +20,14 @@ export async function usageFromKubelets(
   { world, config }: KubeletsParts,
   kubelets: readonly Kubelet[],
   query: UsageQuery,
+  isCancelled: () => boolean,
 ): Promise<{ readonly table: UsageTable; readonly notes: readonly string[] }> {
   const wanted = kubelets.filter(({ node }) => query.resource === "pods" || isNamed(query, node));
   const waiting = wanted.slice(0, recentNodesMax);
   const table = new UsageTable(query);
   const silent: string[] = [];
   const work = async (): Promise<void> => {
-    for (let kubelet = waiting.pop(); kubelet !== undefined; kubelet = waiting.pop()) {
+    for (let kubelet = waiting.pop(); kubelet !== undefined && !isCancelled(); kubelet = waiting.pop()) {
       try {
         const fetch = {
           origin: kubelet.url,

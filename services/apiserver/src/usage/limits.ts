@@ -9,6 +9,8 @@ export const usageNamesMax = 100;
 export const usageRangeDefaultMs = 15 * 60_000;
 /** The interval at which kubelets take samples. */
 export const usageStepMsMin = 10_000;
+/** A value covers the samples of its step, or of at most this long if the step is shorter. */
+export const usageLookbackMs = 50_000;
 /** A slower database counts as unavailable. */
 export const databaseTimeoutMs = 10_000;
 /** Kubelets that one request asks without a database. The answer says if there are more. */

@@ -2,8 +2,9 @@
 // scrapes. Every user may call the history API, so each is authorized here as the request that shows the same things today.
 import { type KindTable } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { child, first, forbiddenMessage, numberAt } from "@keelson/rest";
+import { type Attributes, child, first, forbiddenMessage, numberAt } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
+import { currentNamespace, holdsInAllNamespaces } from "../auth/namespace-scope.ts";
 import { cachedNodes } from "../cache/cached-nodes.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { metricsGroup } from "../catalog/metrics-kinds.ts";
@@ -26,8 +27,12 @@ export type UsageParts = KubeletsParts & {
 export async function readUsage(parts: UsageParts, context: RequestContext): Promise<object> {
   const unknown = context.query.keys().find((name) => name !== "" && !usageParameters.has(name));
   if (unknown !== undefined) throw new AppError("history.bad-request", `unknown parameter ${JSON.stringify(unknown)}`);
-  const query = parseUsageQuery((name) => first(context.query, name), parts.kinds(), context.startedMs);
-  await requireList(parts, context, { group: metricsGroup, resource: query.resource, namespace: query.namespace });
+  const parsed = parseUsageQuery((name) => first(context.query, name), parts.kinds(), context.startedMs);
+  const { resource, namespace } = parsed;
+  const asked = await requireList(parts, context, { group: metricsGroup, resource, namespace });
+  const query = (await holdsInAllNamespaces(parts.authorizer, asked))
+    ? parsed
+    : { ...parsed, notBeforeMs: currentNamespace(parts.objects, namespace)?.createdMs ?? Infinity };
   const axis = { stepMs: query.stepMs, timesMs: query.timesMs };
   const { databaseUrl } = parts.config.monitoring;
   let why = "There is no metrics database";
@@ -43,7 +48,7 @@ export async function readUsage(parts: UsageParts, context: RequestContext): Pro
     if (!(error instanceof AppError)) throw error;
     why = `The metrics database did not answer (${error.code})`;
   }
-  const { table, notes } = await usageFromKubelets(parts, kubeletsOf(parts), query);
+  const { table, notes } = await usageFromKubelets(parts, kubeletsOf(parts), query, () => context.response.closed);
   const note = [`${why}, so only the last 15 minutes are known.`, ...notes].join(" ");
   return { source: "recent", note, ...axis, ...table.result() };
 }
@@ -58,9 +63,10 @@ async function requireList(
   { authorizer }: UsageParts,
   { info, user }: RequestContext,
   about: { readonly group: string; readonly resource: string; readonly namespace: string },
-): Promise<void> {
+): Promise<Attributes> {
   const asked = { ...attributesOf(info, user), ...about, verb: "list", version: "*", name: "", nodeName: "", path: "" };
   if (!(await authorizer.ask(asked)).allowed) throw new AppError("history.forbidden", forbiddenMessage(asked));
+  return asked;
 }
 
 /** The nodes of a simulated fleet have no kubelet, and no port. */

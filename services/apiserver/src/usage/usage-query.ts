@@ -3,6 +3,7 @@ import { type KindTable, parseTime } from "@keelson/api";
 import { AppError, parseDuration } from "@keelson/base";
 import { parseObject } from "@keelson/history";
 import {
+  usageLookbackMs,
   usageNamesMax,
   usagePointsDefault,
   usagePointsMax,
@@ -24,6 +25,8 @@ export type UsageQuery = {
   readonly stepMs: number;
   /** Multiples of the step, so that a chart does not change when it is refreshed. */
   readonly timesMs: readonly number[];
+  /** Values that may come from samples before this time are left out. */
+  readonly notBeforeMs?: number;
 };
 
 /** One value for each time of the query; null without a sample. */
@@ -128,7 +131,10 @@ export class UsageTable {
   /** The series that use the most memory, in the order of their names, and the sum of all. */
   result(): { series: readonly UsageSeries[]; total: Omit<UsageSeries, "name">; omitted: number } {
     const total = this.#empty();
+    const { timesMs, stepMs, notBeforeMs = -Infinity } = this.#query;
+    const tooEarly = timesMs.filter((endMs) => endMs - Math.max(stepMs, usageLookbackMs) < notBeforeMs).length;
     const ranked = [...this.#series].flatMap(([key, series]) => {
+      for (const values of [series.cpuCores, series.memoryBytes]) values.fill(null, 0, tooEarly);
       for (const field of ["cpuCores", "memoryBytes"] as const)
         for (const [index, value] of series[field].entries()) if (value !== null) addTo(total[field], index, value);
       const peak = Math.max(...series.memoryBytes.map((value) => value ?? -1));

@@ -11,25 +11,29 @@ import type { LogSink } from "./sinks.ts";
 
 const folder = "/logs/shop_web_u1/app";
 
-async function node() {
+/** With `fault`, that is what happens to every batch with lines of the container `bad`. */
+async function node(fault?: "fails" | "is rejected") {
   const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   const disk = createMemoryDisk();
   await disk.makeDirectory(folder);
+  await disk.makeDirectory("/logs/shop_web_u1/bad");
   const state = { isUp: true, exists: true, received: [] as string[] };
-  const container = { name: "app", attempt: 0, phase: "running" } as RuntimeContainer;
-  const pod: RuntimePod = { uid: "u1", namespace: "shop", name: "web", sandboxes: [], containers: [container] };
+  const containers = ["bad", "app"].map((name) => ({ name, attempt: 0, phase: "running" }) as RuntimeContainer);
+  const pod: RuntimePod = { uid: "u1", namespace: "shop", name: "web", sandboxes: [], containers };
   const sink: LogSink = {
     name: "store",
     send: async (chunks) => {
-      if (!state.isUp) throw new AppError("logs.unavailable", "down");
+      const isBad = chunks.some(({ container }) => container === "bad");
+      if (!state.isUp || (isBad && fault === "fails")) throw new AppError("logs.unavailable", "down");
+      if (isBad) return chunks;
       state.received.push(...chunks.flatMap(({ lines }) => parseLines(lines).map(({ text }) => text)));
       return [];
     },
   };
   let written = 0;
-  const write = async (text: string): Promise<void> => {
-    const file = await disk.open(`${folder}/0.log`, { create: true });
-    await file.write(utf8(`2026-01-31T12:00:0${written++}Z stdout F ${text}\n`), await file.size());
+  const write = async (text: string, time = `12:00:0${written++}`, container = "app"): Promise<void> => {
+    const file = await disk.open(`/logs/shop_web_u1/${container}/0.log`, { create: true });
+    await file.write(utf8(`2026-01-31T${time}Z stdout F ${text}\n`), await file.size());
     await file.close();
   };
   const start = (): (() => Promise<void>) => {
@@ -78,6 +82,34 @@ test("a restarted kubelet sends what it had not delivered, and nothing else", as
   await clock.advance(1_000);
   expect(state.received).toEqual(["one", "two"]);
   await stopSecond();
+});
+
+test("lines are shipped after the clock was set back, also by a restarted kubelet", async () => {
+  const { clock, disk, state, write, start } = await node();
+  await write("before");
+  const stopFirst = start();
+  await write("set back", "11:00:00");
+  await clock.advance(6_000);
+  await stopFirst();
+  await disk.remove(`${folder}/0.log`);
+  const stopSecond = start();
+  await clock.advance(1_000);
+  await write("after the restart", "11:00:07");
+  await clock.advance(1_000);
+  expect(state.received).toEqual(["before", "set back", "after the restart"]);
+  await stopSecond();
+});
+
+test.each(["fails", "is rejected"] as const)("a run whose batch always %s does not stop another's", async (fault) => {
+  const { clock, state, write, start } = await node(fault);
+  await write("never taken", undefined, "bad");
+  await write("one");
+  const stop = start();
+  await clock.advance(30_000);
+  await write("two");
+  await clock.advance(30_000);
+  expect(state.received).toEqual(["one", "two"]);
+  await stop();
 });
 
 test("the flags name a collector by its base URL", () => {

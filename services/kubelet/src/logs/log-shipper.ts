@@ -1,7 +1,8 @@
-// Ships the logs of this node's containers to one sink, at least once and in order. One batch is in flight at a time, so
-// the log files are the only queue: while the sink is down, nothing grows in memory.
+// Ships the logs of this node's containers to one sink, at least once and in order. One batch is in flight at a time, and
+// the log files are the queue: a run holds at most one pass of lines in memory. When a batch fails, each of its runs tries
+// again alone, in turn with the others, so a run whose lines always fail delays nobody for long.
 import type { Pod } from "@keelson/api";
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, messageOf, must } from "@keelson/base";
 import { countLines, lastTime, RateLimit, runKey, type SentChunk } from "@keelson/logs";
 import { containerLogPath, podLogDirectory, type RuntimePod } from "@keelson/pods";
 import type { Clock, Counter, Disk, Scope, Telemetry } from "@keelson/ports";
@@ -24,6 +25,8 @@ export type LogShipperOptions = {
 
 type Batch = Map<SentChunk, RunTail>;
 
+const warnEveryMs = 10 * 60_000;
+
 export class LogShipper {
   readonly #options: LogShipperOptions;
   /** In the order of their next turn. */
@@ -32,6 +35,7 @@ export class LogShipper {
   readonly #lines: Counter;
   #checkpoints: ReadonlyMap<string, Checkpoint> | undefined;
   #saved = { json: "{}", atMs: -Infinity };
+  #warnedMs = -Infinity;
 
   constructor(options: LogShipperOptions) {
     this.#options = options;
@@ -66,12 +70,19 @@ export class LogShipper {
 
   async run(scope: Scope): Promise<void> {
     this.#checkpoints = await loadCheckpoints(this.#options.disk, this.#checkpointPath);
+    let failures = 0;
     while (!scope.stopped) {
       await this.#survey();
       const { batch, isBehind } = await this.#collect();
-      if (batch.size > 0) await this.#deliver(batch, scope);
+      const error = batch.size > 0 ? await this.#deliver(batch) : undefined;
       await this.#save(logShipping.checkpointEveryMs);
-      await scope.sleep(isBehind ? logShipping.busyPauseMs : logShipping.passEveryMs);
+      if (error === undefined) {
+        failures = 0;
+        await scope.sleep(isBehind ? logShipping.busyPauseMs : logShipping.passEveryMs);
+      } else {
+        this.#warnOfFailure(error);
+        await scope.sleep(Math.min(logShipping.passEveryMs * 2 ** failures++, logShipping.retryMsMax));
+      }
     }
     await this.#save(0);
     for (const tail of this.#tails.values()) await tail.close();
@@ -98,7 +109,8 @@ export class LogShipper {
     for (const [index, [key, tail]] of removed.entries()) {
       tail.hasExited = true;
       const isOverdue = nowMs - (tail.removedMs ?? nowMs) > logShipping.removedKeptMs;
-      if (!tail.isFinished && !isOverdue && removed.length - index <= logShipping.removedRunsMax) continue;
+      const isDone = tail.isFinished && tail.held.length === 0;
+      if (!isDone && !isOverdue && removed.length - index <= logShipping.removedRunsMax) continue;
       this.#tails.delete(key);
       await tail.close();
     }
@@ -112,8 +124,13 @@ export class LogShipper {
     let isBehind = false;
     for (const [key, tail] of [...this.#tails]) {
       if (length >= logShipping.batchLength || batch.size >= logShipping.batchChunks) return { batch, isBehind: true };
+      if (tail.held.length > 0 && batch.size > 0) {
+        isBehind = true;
+        continue;
+      }
       this.#tails.delete(key);
       this.#tails.set(key, tail);
+      if (tail.held.length > 0) return { batch: new Map(tail.held.map((chunk) => [chunk, tail])), isBehind: true };
       try {
         for (const chunk of await tail.read()) {
           batch.set(chunk, tail);
@@ -128,23 +145,32 @@ export class LogShipper {
     return { batch, isBehind };
   }
 
-  async #deliver(batch: Batch, scope: Scope): Promise<void> {
-    for (let failures = 0; !scope.stopped; failures++) {
-      try {
-        const rejected = await this.#options.sink.send([...batch.keys()]);
-        for (const [chunk, tail] of batch) {
-          tail.shippedTime = lastTime(chunk.lines);
-          this.#count(chunk, rejected.includes(chunk) ? "rejected" : "shipped");
-        }
-        return;
-      } catch (error) {
-        if (!(error instanceof AppError)) throw error;
-        // Powers of two only: a cluster without a log store fails for ever.
-        if ((failures & (failures - 1)) === 0) this.#warn("cannot ship container logs yet", error);
-        await scope.sleep(Math.min(logShipping.passEveryMs * 2 ** failures, logShipping.retryMsMax));
-        await this.#survey();
+  /** Returns the error if the sink asks to send the batch again. */
+  async #deliver(batch: Batch): Promise<AppError | undefined> {
+    const byTail = Map.groupBy(batch.keys(), (chunk) => must(batch.get(chunk), "a chunk has its run"));
+    for (const [tail, chunks] of byTail) tail.held = chunks;
+    try {
+      const rejected = await this.#options.sink.send([...batch.keys()]);
+      // A sink rejects a whole batch for the fault of one run.
+      if (rejected.length === batch.size && byTail.size > 1) return undefined;
+      for (const [chunk, tail] of batch) {
+        tail.held = [];
+        tail.shippedTime = lastTime(chunk.lines);
+        this.#count(chunk, rejected.includes(chunk) ? "rejected" : "shipped");
       }
+      return undefined;
+    } catch (error) {
+      if (error instanceof AppError) return error;
+      throw error;
     }
+  }
+
+  /** Not each time: a cluster without a log store fails for ever. */
+  #warnOfFailure(error: AppError): void {
+    const nowMs = this.#options.clock.monoMs();
+    if (nowMs - this.#warnedMs < warnEveryMs) return;
+    this.#warnedMs = nowMs;
+    this.#warn("cannot ship container logs yet", error);
   }
 
   #count({ lines }: SentChunk, result: string): void {

@@ -25,6 +25,8 @@ export class RunTail {
   removedMs: number | undefined;
   /** The last pass stopped before the end of the log. */
   isBehind = false;
+  /** Chunks of a batch that failed. Nothing more is read until they have been sent. */
+  held: readonly SentChunk[] = [];
   readonly #files: LogFiles;
   readonly #reader: LineReader;
   readonly #opened: Promise<unknown>;
@@ -59,6 +61,7 @@ export class RunTail {
       this.#reader.push(piece);
     }
     this.isBehind = reads === logReadsPerPassMax;
+    if (!this.isBehind) this.#reader.caughtUp();
     if (reads > 0) this.#emptyPasses = 0;
     else if (hasExited) this.#emptyPassesAfterExit++;
     if (this.isFinished) {
