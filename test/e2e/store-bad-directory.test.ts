@@ -15,6 +15,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { rootCertificates } from "node:tls";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { freePorts } from "../free-ports.ts";
 import { sleep, storeMain } from "./store-processes.ts";
@@ -114,6 +115,20 @@ describe("a data directory", () => {
   });
 });
 
+test.each(["client", "peer"])("a %s revocation list that cannot be read stops the start", (port) => {
+  const list = join(root, "missing.crl");
+  const ca = join(root, "ca.pem");
+  writeFileSync(ca, rootCertificates[0] ?? "");
+  const tls =
+    port === "client"
+      ? ["--auto-tls", `--trusted-ca-file=${ca}`, `--listen-client-urls=https://127.0.0.1:${clientPort}`]
+      : ["--peer-auto-tls", `--peer-trusted-ca-file=${ca}`, `--listen-peer-urls=https://127.0.0.1:${peerPort}`];
+  const args = [...command(directory), ...tls, `--${port}-crl-file=${list}`];
+  const ran = spawnSync(process.execPath, args, { encoding: "utf8", timeout: 30_000 });
+  expect(ran.stderr).toContain(`cannot read the certificate revocation list ${list}`);
+  expect(ran.status).toBe(1);
+});
+
 // Needs root to mount a small disk.
 describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("a disk", () => {
   const disk = join(root, "disk");
@@ -127,13 +142,12 @@ describe.skipIf(process.platform !== "linux" || process.getuid?.() !== 0)("a dis
     }
   };
 
-  test("that is full, or read-only, is named before anything is written", () => {
+  test("that is too full for a new member, or read-only, is named before anything is written", () => {
     mounted(() => {
       const dataDir = join(disk, "m1");
       cpSync(directory, dataDir, { recursive: true });
       spawnSync("dd", ["if=/dev/zero", `of=${join(disk, "fill")}`, "bs=64k"]);
-      expect(refusal(dataDir)).toMatch(/^the disk of the data directory DIR is full: 0\.\d MiB are free/);
-      expect(refusal(join(disk, "new"))).toMatch(/^the disk of the data directory DIR is full/);
+      expect(refusal(join(disk, "new"))).toMatch(/^the disk of the data directory DIR is full: 0\.\d MiB are free/);
       execFileSync("mount", ["-o", "remount,ro", disk]);
       expect(refusal(dataDir)).toMatch(/^cannot write to the data directory DIR: EROFS: read-only file system/);
     });

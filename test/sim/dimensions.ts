@@ -15,7 +15,7 @@ const ofStore: readonly string[] = [
   ...["bus lost", "bus duplicated", "bus late", "bus rewound", "bus outages", "bus refusedCaptures"],
   ...["follower delivered", "follower snapshot", "leaders", "auth turned on"],
   ...["member added", "member promoted", "member removed", "member left"],
-  ...["ended itself: disk.sync", "ended itself: disk.full", "ended itself: wal.damaged"],
+  ...["ended itself: disk.sync", "ended itself: wal.damaged"],
 ];
 
 const kinds = ["configmap", "deployment", "job", "namespace", "statefulset"];

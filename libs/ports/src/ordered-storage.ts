@@ -52,9 +52,11 @@ export interface OrderedStorage {
   defer(changes: DeferredChanges): void;
   /**
    * Resolves when everything written so far is durable. `soon` waits for the next scheduled commit instead of forcing
-   * one.
+   * one. Rejects with AppError `disk.full` while the changes do not fit; they are kept, and committed once they do.
    */
   flush(when?: FlushTime): Promise<void>;
+  /** True while a commit waits for disk space. */
+  readonly isFull?: boolean;
   /** Bytes occupied on disk and bytes of it in use. */
   size(): { readonly totalBytes: number; readonly usedBytes: number };
   /**

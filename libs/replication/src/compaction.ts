@@ -3,6 +3,7 @@
 // need one snapshot after another for as long as writes continue.
 import type { FlushTime } from "@keelson/ports";
 import type { RaftGroupOptions } from "./contract.ts";
+import { isDiskFull } from "./disk-space.ts";
 import { catchUpEntriesUnderPressure, logBytesHeldMax, logBytesSoftMax, logBytesStep } from "./limits.ts";
 import { encodeLogMark } from "./membership.ts";
 import type { RaftMember } from "./raft-member.ts";
@@ -22,6 +23,8 @@ export class Compaction {
   #pressureBytes = logBytesSoftMax;
   #running = false;
   #stopped = false;
+  /** Ends the wait for the WAL, which has no end while the disk is full. */
+  #abandon: (() => void) | undefined;
 
   constructor(parts: CompactionParts) {
     this.#parts = parts;
@@ -42,7 +45,7 @@ export class Compaction {
       try {
         await this.#compact(kept, when);
       } catch (error) {
-        member.fatal(error);
+        this.#failed(error);
       } finally {
         this.#running = false;
         this.#pressureBytes = Math.max(logBytesSoftMax, member.raft.view().logBytes + logBytesStep);
@@ -53,9 +56,14 @@ export class Compaction {
   /** Starts no further compaction. One in progress stops before it changes the log. */
   stop(): void {
     this.#stopped = true;
-    const { options, member } = this.#parts;
+    this.#abandon?.();
     // It may be waiting for the state machine's next periodic commit.
-    if (this.#running) options.stateMachine.flush().catch((error: unknown) => member.fatal(error));
+    if (this.#running) this.#parts.options.stateMachine.flush().catch((error: unknown) => this.#failed(error));
+  }
+
+  /** While the disk is full the state cannot be made durable, so the log stays whole until a later compaction. */
+  #failed(error: unknown): void {
+    if (!isDiskFull(error)) this.#parts.member.fatal(error);
   }
 
   /** Makes the state durable, records the log's new start in the WAL, and only then deletes entries and segments. */
@@ -71,7 +79,11 @@ export class Compaction {
     if (this.#stopped) return;
     const term = member.raft.termAt(index);
     if (term === undefined) return;
-    await new Promise<void>((resolve) => wal.append([{ kind: "compacted", index, term, data }], resolve));
+    await new Promise<void>((resolve) => {
+      this.#abandon = resolve;
+      wal.append([{ kind: "compacted", index, term, data }], resolve);
+    });
+    if (this.#stopped) return;
     if (member.raft.view().firstIndex > index) return; // a snapshot was installed meanwhile
     member.raft.compactTo(index);
     await wal.removeUpTo(index);

@@ -164,6 +164,8 @@ export interface RaftGroup {
   readonly leader: MemberId | undefined;
   /** `status().isLearner` without allocation. */
   readonly isLearner: boolean;
+  /** True while the WAL waits for disk space. The member takes no part in the group meanwhile. */
+  readonly isWalFull: boolean;
   /** Subscribes to changes of role, leader, term or membership. Returns a function that unsubscribes. */
   onStatus(callback: (status: RaftStatus) => void): () => void;
   /** True when this member leads and a quorum answered it within the last election timeout. */

@@ -67,6 +67,8 @@ export const repeatedAckMs = 20;
 export const walBufferBytesMax = 1 << 20;
 /** Zeros are written in pieces of this size when a segment is prepared. */
 export const zeroFillBytes = 1 << 20;
+/** Delay before a write that found the disk full is repeated. */
+export const diskFullRetryMs = 500;
 /** Delay before this member publishes its name and URLs again. */
 export const announceRetryMs = 500;
 /** The default maximum number of learners in a group. */

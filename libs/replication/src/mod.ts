@@ -16,6 +16,7 @@ export { meterTransport } from "./metered-transport.ts";
 export type { PeerAddress, PeerHandler, PeerIdentity, PeerMessage, PeerTransport } from "./peer-transport.ts";
 export type { ClusterDescription } from "./describe-cluster.ts";
 export { describeCluster } from "./describe-cluster.ts";
+export { isDiskFull, SpaceWaiter } from "./disk-space.ts";
 export { createRaftGroup } from "./raft-group.ts";
 export { loggedEntries } from "./read-committed.ts";
 export type { RpcPeerTransportOptions } from "./rpc-peer-transport.ts";

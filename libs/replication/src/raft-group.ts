@@ -157,7 +157,8 @@ class Group implements RaftGroup {
       isKnownAs: (peer, incarnation) => peerRecords.isKnownAs(peer, incarnation),
       onDisowned: (by) => guard.rejectedBy(by),
       onMessages: (from, messages) => {
-        if (this.#checkingForDataLoss) return;
+        // Nothing can be acknowledged while the WAL is full, and what arrives would only pile up in memory.
+        if (this.#checkingForDataLoss || this.#parts.wal.isFull) return;
         const { leader, role } = member.raft.view();
         if (leader === from || role === "leader") this.#adaptiveTimeout.heard(this.#now());
         this.#guarded(() => {
@@ -242,6 +243,10 @@ class Group implements RaftGroup {
 
   get leader(): MemberId | undefined {
     return this.#parts.member.cachedStatus.leader;
+  }
+
+  get isWalFull(): boolean {
+    return this.#parts.wal.isFull;
   }
 
   get isLearner(): boolean {

@@ -85,7 +85,7 @@ export class RaftMember {
       clusterId: this.#parts.options.config.clusterId,
       role: view.role,
       isLearner: view.isLearner,
-      leader: view.leader,
+      leader: this.#usableLeader(view),
       term: toTerm(view.term),
       commitIndex: logIndex(view.committed),
       appliedIndex: logIndex(view.applied),
@@ -413,7 +413,9 @@ export class RaftMember {
   }
 
   #reportStatus(): void {
-    const { role, leader, term } = this.raft.view();
+    const view = this.raft.view();
+    const { role, term } = view;
+    const leader = this.#usableLeader(view);
     const reported = this.#reported;
     const members = this.#members;
     if (reported?.role === role && reported.leader === leader && reported.term === term && reported.members === members)
@@ -427,6 +429,11 @@ export class RaftMember {
     const status = this.status();
     this.#cachedStatus = status;
     for (const callback of this.#statusCallbacks) callback(status);
+  }
+
+  /** A member whose WAL is full falls behind. It reports no leader, so that its clients move to another member. */
+  #usableLeader(view: RaftView): MemberId | undefined {
+    return this.#parts.wal.isFull ? undefined : view.leader;
   }
 
   #now(): number {

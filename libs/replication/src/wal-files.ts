@@ -1,6 +1,6 @@
 // The WAL's segment files: reading them at startup, preallocating the next one, and removing old ones. A segment is
 // zero-filled and its directory entry synced before the first record, so a write changes no metadata and a full disk
-// fails here, not in the middle of a batch.
+// fails here, not in the middle of a batch. The next segment is the reserve on which a member runs while its disk is full.
 import { AppError, must } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
 import {
@@ -15,6 +15,7 @@ import {
   segmentName,
   type WalTail,
 } from "@keelson/wal";
+import { isDiskFull } from "./disk-space.ts";
 import { zeroFillBytes } from "./limits.ts";
 
 export class WalFiles {
@@ -23,6 +24,8 @@ export class WalFiles {
   readonly #segmentBytes: number;
   #prepared: Promise<DiskFile> | undefined;
   #preparedSequence = 0;
+  /** Segments that were found preallocated and never written. */
+  readonly #unused = new Set<number>();
 
   constructor(disk: Disk, directory: string, segmentBytes: number) {
     this.#disk = disk;
@@ -43,11 +46,13 @@ export class WalFiles {
       ahead = following === undefined ? undefined : this.#read(following);
       ahead?.catch(() => undefined); // the error surfaces where it is awaited
       const report = recovery.feed(sequence, bytes);
+      if (bytes.length === this.#segmentBytes) this.#unused.add(sequence);
       if (report === undefined) continue;
       throw this.#unusable(report, owner);
     }
     const result = recovery.finish();
     if (result.kind === "damaged") throw this.#unusable(result.report, owner);
+    for (const { sequence } of result.log.segments) this.#unused.delete(sequence);
     return result.log;
   }
 
@@ -79,24 +84,36 @@ export class WalFiles {
     const path = this.#path(segment);
     if (torn) await this.#keepCopy(segment);
     const file = await this.#disk.open(path);
-    if (torn || (await file.size()) < this.#segmentBytes) {
-      await file.truncate(offset);
-      await fillWithZeros(file, offset, this.#segmentBytes);
-      await file.datasync();
-    }
-    const from = lastBatchOffset - (lastBatchOffset % sectorBytes);
-    await file.writeDurably(await file.read(from, offset - from), from);
+    await closingOnError(file, async () => {
+      if (torn || (await file.size()) < this.#segmentBytes) {
+        await file.truncate(offset);
+        await fillWithZeros(file, offset, this.#segmentBytes);
+        await file.datasync();
+      }
+      const from = lastBatchOffset - (lastBatchOffset % sectorBytes);
+      await file.writeDurably(await file.read(from, offset - from), from);
+    });
+    if (!this.#unused.has(segment + 1)) this.#prepare(segment + 1);
     return file;
   }
 
   /** A zero-filled segment with a durable name. Prepares the one after it in the background. */
   async next(sequence: number): Promise<DiskFile> {
     const prepared = this.#preparedSequence === sequence ? this.#prepared : undefined;
-    const file = await (prepared ?? this.#create(sequence));
-    this.#preparedSequence = sequence + 1;
-    this.#prepared = this.#create(sequence + 1);
-    this.#prepared.catch(() => {}); // the error surfaces when the segment is needed
+    this.#prepared = undefined;
+    const ready = await prepared?.catch((error: unknown) => {
+      if (!isDiskFull(error)) throw error; // otherwise there may be space by now
+      return undefined;
+    });
+    const file = ready ?? (await this.#create(sequence));
+    this.#prepare(sequence + 1);
     return file;
+  }
+
+  #prepare(sequence: number): void {
+    this.#preparedSequence = sequence;
+    this.#prepared = this.#create(sequence);
+    this.#prepared.catch(() => {}); // the error surfaces when the segment is needed
   }
 
   async remove(sequences: readonly number[]): Promise<void> {
@@ -116,25 +133,44 @@ export class WalFiles {
 
   async #create(sequence: number): Promise<DiskFile> {
     const file = await this.#disk.open(this.#path(sequence), { create: true });
-    await file.truncate(0);
-    await fillWithZeros(file, 0, this.#segmentBytes);
-    await file.datasync();
-    await this.#disk.syncDirectory(this.#directory);
+    await closingOnError(file, async () => {
+      // An unused segment keeps its blocks, which a full disk might not give back.
+      if (!this.#unused.delete(sequence)) await file.truncate(0);
+      await fillWithZeros(file, 0, this.#segmentBytes);
+      await file.datasync();
+      await this.#disk.syncDirectory(this.#directory);
+    });
     return file;
   }
 
+  /** The copy is only evidence, so a full disk does without it. */
   async #keepCopy(sequence: number): Promise<void> {
-    const from = await this.#disk.open(this.#path(sequence));
-    const to = await this.#disk.open(`${this.#path(sequence)}.broken`, { create: true });
-    const bytes = await from.read(0, await from.size());
-    await to.write(bytes, 0);
-    await to.datasync();
-    await from.close();
-    await to.close();
+    const path = `${this.#path(sequence)}.broken`;
+    const bytes = await this.#read(sequence);
+    try {
+      const copy = await this.#disk.open(path, { create: true });
+      await closingOnError(copy, async () => {
+        await copy.write(bytes, 0);
+        await copy.datasync();
+      });
+      await copy.close();
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      await this.#disk.remove(path);
+    }
   }
 
   #path(sequence: number): string {
     return `${this.#directory}/${segmentName(sequence)}`;
+  }
+}
+
+async function closingOnError(file: DiskFile, use: () => Promise<void>): Promise<void> {
+  try {
+    await use();
+  } catch (error) {
+    await file.close();
+    throw error;
   }
 }
 

@@ -1,6 +1,6 @@
 // The WAL's only writer. Records queued during a sync form the next batch, which is one durable write (group commit).
 // Callbacks run in queue order once durable. The first failed write or sync is fatal: the kernel may have dropped the
-// pages, so nothing is retried and `onFatal` must end the process.
+// pages, so `onFatal` must end the process. Only a full disk is waited out, by writing the whole batch again.
 import { assert, Deque, must } from "@keelson/base";
 import type { Clock, Disk, DiskFile, Telemetry } from "@keelson/ports";
 import {
@@ -16,6 +16,7 @@ import {
   type WalRecord,
   walSegmentBytes,
 } from "@keelson/wal";
+import { isDiskFull, SpaceWaiter } from "./disk-space.ts";
 import { walBufferBytesMax } from "./limits.ts";
 import { WalFiles } from "./wal-files.ts";
 
@@ -55,6 +56,7 @@ export class WalWriter {
   readonly #files: WalFiles;
   readonly #queue = new Deque<Waiting>();
   readonly #syncSeconds;
+  readonly #space: SpaceWaiter;
   readonly #segmentBytes: number;
   readonly #batchBytesMax: number;
   #segments: { sequence: number; lastEntryIndex: number }[];
@@ -74,6 +76,7 @@ export class WalWriter {
   constructor(options: WalOptions, files: WalFiles, recovered: RecoveredLog) {
     this.#options = options;
     this.#files = files;
+    this.#space = new SpaceWaiter(options.clock);
     this.#segmentBytes = options.segmentBytes ?? walSegmentBytes;
     this.#batchBytesMax = Math.min(walBatchBytesMax, this.#segmentBytes / 2);
     this.#segments = recovered.segments.map((info: SegmentInfo) => ({ ...info }));
@@ -91,6 +94,11 @@ export class WalWriter {
   /** How long the current batch has been in progress; 0 when idle. */
   get stalledMs(): number {
     return this.#busySinceMs === undefined ? 0 : this.#options.clock.monoMs() - this.#busySinceMs;
+  }
+
+  /** True while a batch waits for space on the disk. */
+  get isFull(): boolean {
+    return this.#space.isWaiting;
   }
 
   async open(recovered: RecoveredLog): Promise<void> {
@@ -131,9 +139,10 @@ export class WalWriter {
     await this.#files.remove(removable);
   }
 
-  /** Waits for what is queued, then closes the files. */
+  /** Waits for what is queued, unless the disk is full, then closes the files. */
   async close(): Promise<void> {
     this.#closed = true;
+    this.#space.stop();
     if (this.#running) await new Promise<void>((resolve) => this.#idle.push(resolve));
     await this.#file?.close();
     await this.#files.close();
@@ -166,7 +175,7 @@ export class WalWriter {
       }
     } catch (error) {
       this.#failed = true;
-      this.#options.onFatal(error);
+      if (!isDiskFull(error)) this.#options.onFatal(error);
     } finally {
       this.#running = false;
       for (const resolve of this.#idle.splice(0)) resolve();
@@ -191,6 +200,7 @@ export class WalWriter {
     if (records.length === 0) return;
     if (this.#offset > 0 && this.#offset + batchBytes(records) > this.#segmentBytes) {
       await this.#file?.close();
+      this.#file = undefined;
       await this.#startSegment(must(this.#segments.at(-1), "a segment").sequence + 1, records);
     } else {
       await this.#writeHere(records);
@@ -208,7 +218,7 @@ export class WalWriter {
     if (size > this.#buffer.length && size <= walBufferBytesMax)
       this.#buffer = new Uint8Array(Math.min(2 * size, walBufferBytesMax));
     const bytes = encodeBatch(records, place, { batch: this.#batch++, buffer: this.#buffer });
-    await file.writeDurably(bytes, this.#offset);
+    await this.#space.run(() => file.writeDurably(bytes, this.#offset));
     this.#offset += bytes.length;
     for (const record of records) {
       if (record.type === entryType) segment.lastEntryIndex = Math.max(segment.lastEntryIndex, record.index);
@@ -217,7 +227,7 @@ export class WalWriter {
 
   /** Every segment begins with the current hard state and mark, so that earlier segments can be removed. */
   async #startSegment(sequence: number, records: readonly RawRecord[]): Promise<void> {
-    this.#file = await this.#files.next(sequence);
+    this.#file = await this.#space.run(() => this.#files.next(sequence));
     this.#offset = 0;
     this.#segments.push({ sequence, lastEntryIndex: 0 });
     const head = toRaw({ kind: "segment-head", ...this.#options.owner });

@@ -3,10 +3,7 @@
 /** How long requests in progress may continue during shutdown. */
 export const drainMs = 500;
 
-/**
- * Free disk space required to start: with existing data, and at the first start, which preallocates two WAL segments.
- */
-export const startBytesMin = 1024 ** 2;
+/** Free disk space required at the first start, which preallocates two WAL segments. Later starts need none. */
 export const firstStartBytesMin = 34 * 1024 ** 2;
 
 /** A member logs a warning after this long without a leader, and repeats it at the longer interval. */

@@ -25,6 +25,7 @@ import type {
 import { createEventPublisher } from "@keelson/feeds";
 import { createRpcPeerTransport, describeCluster, meterTransport } from "@keelson/replication";
 import { LiveTls, type Service, type TlsFiles, watchCertificates } from "@keelson/process";
+import type { DiskSpace } from "./member/disk-alarm.ts";
 import { countTotal } from "./member/running-total.ts";
 import { startStoreNode, type StoreNode } from "./member/store-node.ts";
 import type { AuthTokenKind } from "./member/auth-tokens.ts";
@@ -40,7 +41,7 @@ import { checkWebRequest } from "./gateway/web-guard.ts";
 import { createEndpoints, endpointsHandler, type Endpoints } from "./http-endpoints.ts";
 import { requireAlone } from "./force-new-cluster.ts";
 import { claimIdentity, identityFromFlags, requireKnownFormat } from "./identity.ts";
-import { drainMs, firstStartBytesMin, startBytesMin, streamBytesMax, streamReplicasMax } from "./limits.ts";
+import { drainMs, firstStartBytesMin, streamBytesMax, streamReplicasMax } from "./limits.ts";
 import { logLostQuorum } from "./lost-quorum.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 import { authService } from "./rpc/auth.ts";
@@ -77,6 +78,8 @@ export type StoreWorld = {
   readonly lockDirectory: (path: string) => Promise<void>;
   /** Throws AppError `dir.unusable` or `disk.full`. */
   readonly requireRoom?: (directory: string, bytesMin: number) => void;
+  /** The size and free space of the file system that holds a directory. */
+  readonly diskSpace?: (directory: string) => DiskSpace;
   readonly createSelfSigned: (
     order: SelfSignedOrder,
   ) => Promise<{ readonly certificate: string; readonly key: string }>;
@@ -112,7 +115,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       const isFirst = !(await world.disk.exists(`${flags.dataDir}/${identityFile}`));
       const config = isFirst ? await withInitialMembers(world, flags) : flags;
       for (const directory of [config.dataDir, config.walDir])
-        world.requireRoom?.(directory, isFirst ? firstStartBytesMin : startBytesMin);
+        world.requireRoom?.(directory, isFirst ? firstStartBytesMin : 0);
       await requireKnownFormat(world.disk, config.dataDir);
       await world.lockDirectory(config.dataDir);
       const signing = { ...world, nowMs: world.clock.wallMs() };
@@ -323,6 +326,7 @@ async function startMember(
     maxTxnOps: config.maxTxnOps,
     historyIndex: config.historyIndex,
     quotaBytes: config.quotaBytes,
+    disks: () => [config.dataDir, config.walDir].flatMap((directory) => world.diskSpace?.(directory) ?? []),
     progressNotifyMs: config.progressNotifyMs,
     autoCompaction: config.autoCompaction,
     authTokens: authTokens(world, config),
@@ -379,8 +383,6 @@ function liveTls(world: StoreWorld, files: TlsFiles | undefined): LiveTls | unde
   if (files === undefined) return undefined;
   const tls = new LiveTls(files, world.readFile, world.readRevocationList);
   if (files.revocationFile !== undefined && tls.revoked === undefined)
-    world.telemetry.logger.log("warn", "the revocation list cannot be read: until it can, no certificate is refused", {
-      path: files.revocationFile,
-    });
+    throw new AppError("file.unreadable", `cannot read the certificate revocation list ${files.revocationFile}`);
   return tls;
 }

@@ -13,4 +13,9 @@ export const flagDifferences: readonly FlagDifference[] = [
     message: "trusted-ca-file",
     reason: "without a CA file, etcd either checks no certificates or accepts any that a public CA has signed",
   },
+  {
+    argument: /^--(client|peer)-crl-file=/,
+    message: "cannot read the certificate revocation list",
+    reason: "etcd starts without the list, and then rejects every handshake",
+  },
 ];

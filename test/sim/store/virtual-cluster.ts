@@ -1,6 +1,6 @@
 // Three members of the store on virtual time, in-memory disks and an in-memory network, for tests.
-import { assert, createPrng, utf8 } from "@keelson/base";
-import type { Clock, Entropy } from "@keelson/ports";
+import { AppError, assert, createPrng, utf8 } from "@keelson/base";
+import type { Clock, Disk, DiskFile, Entropy } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import type { Member } from "@keelson/replication";
 import {
@@ -21,6 +21,8 @@ export class Cluster {
   readonly network = createMemoryPeerNetwork(this.clock, 0.5);
   readonly nodes = new Map<bigint, StoreNode>();
   readonly failures: unknown[] = [];
+  /** The members on whose disks no file can grow. */
+  readonly fullDisks = new Set<bigint>();
   readonly #disks = new Map<bigint, MemoryDisk>(ids.map((id) => [id, createMemoryDisk()]));
   readonly #storages = new Map(ids.map((id) => [id, new MemoryStorage()]));
   readonly #prng = createPrng("store-node");
@@ -36,7 +38,7 @@ export class Cluster {
         entropy: entropyOf(this.#prng),
         scope: createScope(`store-${id}`, { clock, onFailure: (path, error) => this.failures.push(path, error) }),
         telemetry: silentTelemetry,
-        disk: this.#disks.get(id) as MemoryDisk,
+        disk: fillable(this.#disks.get(id) as MemoryDisk, () => this.fullDisks.has(id)),
         storage: this.#storages.get(id) as MemoryStorage,
         transport: this.network.transport(id),
         raft: {
@@ -140,4 +142,23 @@ function processClock(clock: Clock, life: { readonly over: boolean }): Clock {
 
 function entropyOf(prng: ReturnType<typeof createPrng>): Entropy {
   return { bytes: (length) => Uint8Array.from({ length }, () => prng.below(256)) };
+}
+
+function fillable(disk: Disk, isFull: () => boolean): Disk {
+  const open: Disk["open"] = async (path, options) => {
+    const file = await disk.open(path, options);
+    const write: DiskFile["write"] = async (bytes, offset) => {
+      if (isFull() && offset + bytes.length > (await file.size())) throw new AppError("disk.full", "no space left");
+      return file.write(bytes, offset);
+    };
+    return overriding(file, { write });
+  };
+  return overriding(disk, { open });
+}
+
+function overriding<T extends object>(original: T, methods: Partial<T>): T {
+  return new Proxy(original, {
+    get: (_, name) =>
+      Reflect.get(methods, name) ?? (Reflect.get(original, name) as (() => unknown) | undefined)?.bind(original),
+  });
 }

@@ -15,7 +15,7 @@ export function readRevocationList(path: string): readonly string[] | undefined 
   try {
     bytes = new Uint8Array(readFileSync(path));
   } catch {
-    return undefined; // the caller logs this and retries
+    return undefined; // the caller refuses to start, or keeps the list that it has
   }
   try {
     const lists = bytes[0] === derSequence ? [bytes] : pemBlocks(new TextDecoder().decode(bytes));

@@ -39,3 +39,9 @@ export const defragmentBacklogBytesMax = 256 * 1024 * 1024;
 /** One step of a defragmentation, between which the event loop runs. */
 export const copyRowsMax = 5_000;
 export const copyBytesMax = 8 * 1024 * 1024;
+
+/** A commit needs this much free disk space beyond its own estimate, and is tried again after this delay without it. */
+export const commitSpareBytes = 1024 * 1024;
+export const diskFullRetryMs = 500;
+/** What a changed row may add to the file besides its own bytes: a copy of its page and of a branch page. */
+export const rowPagesBytes = 8 * 1024;

@@ -2,8 +2,10 @@
 // are periodically sealed and committed as one lmdb transaction on lmdb's own thread, so the event loop never waits for
 // a page write or an fsync. Deferred changes are written just before sealing. lmdb therefore always holds the state
 // after some complete write, and after a crash the Raft log is replayed on top of it. README.md has the measurements.
+// A commit begins only if the disk has space for it; until then its changes stay in memory, where reads find them.
 import { AppError, assert, messageOf } from "@keelson/base";
 import type { DeferredChanges, FlushTime, OrderedStorage, OrderedTable } from "@keelson/ports";
+import { diskSpace } from "../node/free-space.ts";
 import { installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
 import { openRoot, openTree, reasonOf, type Root } from "./environment.ts";
 import {
@@ -14,7 +16,11 @@ import {
   commitChangesMax,
   commitDelayMs,
   commitRowsMax,
+  commitSpareBytes,
+  copyBytesMax,
   defragmentBacklogBytesMax,
+  diskFullRetryMs,
+  rowPagesBytes,
 } from "./limits.ts";
 import { LmdbTable, type OpenChanges, type TreeStats } from "./lmdb-table.ts";
 import { requireWholeFile } from "./whole-file.ts";
@@ -23,6 +29,8 @@ export type LmdbOptions = {
   readonly directory: string;
   /** Told how long each commit took, in seconds. */
   readonly onCommit?: (seconds: number) => void;
+  /** Default: what the directory's file system reports. */
+  readonly freeDiskBytes?: () => number;
 };
 
 /** Opens or creates an environment in `directory`. One process at a time. Throws AppError `storage.damaged`. */
@@ -36,6 +44,8 @@ class LmdbStorage implements OrderedStorage {
   /** The defragmentation that follows the next commit. It resolves with its failure, if any. */
   #defragmentation: PromiseWithResolvers<AppError | undefined> | undefined;
   readonly #onCommit: (seconds: number) => void;
+  readonly #freeDiskBytes: () => number;
+  #isFull = false;
   readonly #tables = new Map<string, LmdbTable>();
   #deferred: DeferredChanges | undefined;
   readonly #open: OpenChanges = { writing: false, count: 0, rows: 0, bytes: 0 };
@@ -50,12 +60,17 @@ class LmdbStorage implements OrderedStorage {
   #closing = false;
   #closed = false;
 
-  constructor({ directory, onCommit = () => {} }: LmdbOptions) {
+  constructor({ directory, onCommit = () => {}, freeDiskBytes }: LmdbOptions) {
+    this.#freeDiskBytes = freeDiskBytes ?? (() => diskSpace(directory).freeBytes);
     this.#onCommit = onCommit;
     requireWholeFile(directory);
     removeCompactCopy(directory);
     this.#directory = directory;
     this.#root = openRoot(directory);
+  }
+
+  get isFull(): boolean {
+    return this.#isFull;
   }
 
   table(name: string): OrderedTable {
@@ -94,6 +109,7 @@ class LmdbStorage implements OrderedStorage {
     }
     await this.#commit;
     if (this.#failure !== undefined) throw this.#failure;
+    if (this.#isFull) throw new AppError("disk.full", `the disk of ${this.#directory} is full`);
     // A commit can be read before it is on the disk.
     await this.#root.flushed;
   }
@@ -109,7 +125,7 @@ class LmdbStorage implements OrderedStorage {
     assert(!this.#closed, "the storage is open");
     const { promise } = (this.#defragmentation ??= Promise.withResolvers());
     this.#written = true;
-    await this.flush();
+    await this.flush().catch(unlessDiskFull);
     const failure = await promise;
     if (failure !== undefined) throw failure;
   }
@@ -122,7 +138,7 @@ class LmdbStorage implements OrderedStorage {
     if (this.#closed) return;
     try {
       this.#closing = true;
-      await this.flush();
+      await this.flush().catch(unlessDiskFull); // the changes are replayed from the Raft log
     } finally {
       this.#closed = true;
       clearTimeout(this.#timer);
@@ -152,6 +168,7 @@ class LmdbStorage implements OrderedStorage {
   /** Schedules a commit, or starts one now if much has collected. During a commit, this runs again when it ends. */
   #schedule(): void {
     if (this.#commit !== undefined || !this.#written || this.#failure !== undefined || this.#closed) return;
+    if (this.#isFull) return; // the retry is scheduled
     if (this.#waiting >= commitBytesMax || this.#open.rows >= commitRowsMax || this.#open.count >= commitChangesMax) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
@@ -179,10 +196,12 @@ class LmdbStorage implements OrderedStorage {
     try {
       const deferred = this.#deferred;
       if (deferred !== undefined) this.#attempt(() => deferred.settle());
+      this.#isFull = !this.#commitFits();
     } catch (error) {
       this.#fail(messageOf(error), error);
       return;
     }
+    if (this.#isFull) return this.#postponeCommit();
     for (const table of this.#tables.values()) table.seal();
     this.#sealedBytes = this.#open.bytes;
     this.#open.bytes = 0;
@@ -193,8 +212,32 @@ class LmdbStorage implements OrderedStorage {
       this.#commit = undefined;
       this.#schedule();
     });
+    this.#announceCommit();
+  }
+
+  #announceCommit(): void {
     this.#nextCommit.resolve();
     this.#nextCommit = Promise.withResolvers<void>();
+  }
+
+  /**
+   * lmdb must not meet a full disk: on a failed page write, lmdb-js 3.5.6 overruns a heap buffer and rejects a promise
+   * that nobody can handle. Pages are copied on write, and a commit copies each page of the file at most once.
+   */
+  #commitFits(): boolean {
+    const free = this.#freeDiskBytes() - 2 * this.#open.bytes - commitSpareBytes;
+    return free >= this.#open.rows * rowPagesBytes || free >= this.size().totalBytes;
+  }
+
+  #postponeCommit(): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      this.#seal();
+    }, diskFullRetryMs);
+    this.#defragmentation?.resolve(new AppError("storage.defragment-failed", "cannot defragment: the disk is full"));
+    this.#defragmentation = undefined;
+    this.#announceCommit();
   }
 
   #fail(why: string, cause: unknown): void {
@@ -225,9 +268,13 @@ class LmdbStorage implements OrderedStorage {
   async #moveToCompactCopy(): Promise<AppError | undefined> {
     const old = this.#root;
     await old.flushed;
+    const stepBytes = 2 * Math.min(this.size().usedBytes, copyBytesMax) + commitSpareBytes;
     try {
+      if (this.#freeDiskBytes() < this.size().usedBytes + stepBytes)
+        throw new Error("the disk has no space for a copy");
       await writeCompactCopy(old, this.#directory, () => {
         if (this.#closing) throw new Error("the storage is closing");
+        if (this.#freeDiskBytes() < stepBytes) throw new Error("the disk is full");
         if (this.#waiting > defragmentBacklogBytesMax) throw new Error("too much was written meanwhile");
       });
     } catch (error) {
@@ -250,6 +297,10 @@ class LmdbStorage implements OrderedStorage {
     }
     return Math.max((stats.lastPageNumber + 1 - used) * stats.pageSize, 0);
   }
+}
+
+function unlessDiskFull(error: unknown): void {
+  if (!(error instanceof AppError && error.code === "disk.full")) throw error;
 }
 
 interface EnvironmentStats extends TreeStats {

@@ -8,8 +8,7 @@ const mebibyte = 1024 ** 2;
 
 /** Throws AppError `dir.unusable` when nothing can be written, and `disk.full` when fewer than `bytesMin` are free. */
 export function requireFreeSpace(directory: string, bytesMin: number): void {
-  let at = resolve(directory);
-  while (!existsSync(at) && dirname(at) !== at) at = dirname(at); // it will be created on its parent's disk
+  const at = nearestExisting(directory);
   try {
     accessSync(at, constants.W_OK);
   } catch (error) {
@@ -17,15 +16,26 @@ export function requireFreeSpace(directory: string, bytesMin: number): void {
       cause: error,
     });
   }
-  const free = freeBytes(at);
+  const free = diskSpace(at).freeBytes;
   if (free >= bytesMin) return;
   const text = `the disk of the data directory ${directory} is full: ${mebibytes(free)} are free, ${mebibytes(bytesMin)} are needed to start`;
   throw new AppError("disk.full", text);
 }
 
-function freeBytes(path: string): number {
-  const { bsize, bfree, bavail } = statfsSync(path);
-  return bsize * (process.getuid?.() === 0 ? bfree : bavail); // a part is kept for root
+/** The size of the file system that holds `path`, and how much of it this process can still write. */
+export function diskSpace(path: string): { readonly totalBytes: number; readonly freeBytes: number } {
+  const { bsize, blocks, bfree, bavail } = statfsSync(nearestExisting(path));
+  // Some FUSE and network file systems report no size.
+  if (blocks === 0) return { totalBytes: Number.POSITIVE_INFINITY, freeBytes: Number.POSITIVE_INFINITY };
+  const free = process.getuid?.() === 0 ? bfree : bavail; // a part is kept for root
+  return { totalBytes: bsize * blocks, freeBytes: bsize * free };
+}
+
+/** A missing directory will be created on its parent's disk. */
+function nearestExisting(path: string): string {
+  let at = resolve(path);
+  while (!existsSync(at) && dirname(at) !== at) at = dirname(at);
+  return at;
 }
 
 function mebibytes(bytes: number): string {

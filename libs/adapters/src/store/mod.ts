@@ -6,7 +6,7 @@ export { createNodeHttpServer } from "../http/server.ts";
 export { readRevocationList } from "../identity/revocation-list.ts";
 export { openLmdbStorage } from "../lmdb/lmdb-storage.ts";
 export { lockDirectory } from "../node/directory-lock.ts";
-export { requireFreeSpace } from "../node/free-space.ts";
+export { diskSpace, requireFreeSpace } from "../node/free-space.ts";
 export { createNodeNames } from "../node/names.ts";
 export { createNodeNetProbe } from "../node/net-probe.ts";
 export { runMain } from "../node/run-main.ts";

@@ -128,7 +128,9 @@ export class Endpoints {
       } catch (error) {
         const failure = storeError(error);
         ambiguous ||= mayHaveEffect(error);
-        if (!failure.retryable) throw failure; // a definite response, not a member failure
+        // One member's disk may be full while the others have space.
+        const isWorthAnother = failure.code === "store.no-space" && tried < this.#members.length;
+        if (!failure.retryable && !isWorthAnother) throw failure; // a definite response, not a member failure
         this.leave(index);
         if (this.#closed || this.#clock.monoMs() + backoff >= deadline)
           throw ambiguous ? asAmbiguous(failure) : failure;

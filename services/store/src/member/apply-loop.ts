@@ -2,7 +2,7 @@
 // same turn, watchers get the new revisions and callers get their results. Nothing else writes to the state.
 import type { ApplyResult, StoreState } from "@keelson/etcd";
 import type { Clock, Metrics } from "@keelson/ports";
-import type { ReplicatedStateMachine, StateMachineSnapshot } from "@keelson/replication";
+import { type ReplicatedStateMachine, SpaceWaiter, type StateMachineSnapshot } from "@keelson/replication";
 
 export type ApplyLoopOptions = {
   readonly state: StoreState;
@@ -50,7 +50,8 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
       await install(state, chunks);
       // Notify in the same turn, so that no watcher or reader sees the new state first.
       options.onReplaced();
-      await state.flush();
+      // The old state is gone, so the install must not fail any more for lack of space.
+      await new SpaceWaiter(clock).run(() => state.flush());
     },
   };
 }

@@ -51,6 +51,10 @@ export const leaseRenewIdsMax = 1_000;
 /** How long the database size is cached for quota checks. Querying it takes about 50 µs. */
 export const quotaCacheMs = 100;
 
+/** With less free disk space than both of these, a member refuses writes that add data. */
+export const diskFreeBytesMin = 64 * 1024 * 1024;
+export const diskFreeFractionMin = 0.1;
+
 /** The longest interval between auto-compaction checks, and the most revision samples kept per retention period. */
 export const compactionCheckMaxMs = 30_000;
 export const compactionSamplesMax = 20_000;

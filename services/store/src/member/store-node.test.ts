@@ -207,3 +207,20 @@ describe("the comparison of states", () => {
     expect([of(), of(5), of(5, 5, 5), of(5, 6, 5), of(5, 6)]).toEqual([[], [], [], [2n], [1n, 2n]]);
   });
 });
+
+describe("a member whose WAL cannot grow", () => {
+  it.each(["leader", "follower"])("as %s lets the others go on, and catches up when there is space", async (role) => {
+    const leader = await cluster.leader();
+    const follower = [...cluster.nodes.values()].find((node) => node !== leader) as StoreNode;
+    const [full, other] = role === "leader" ? [leader, follower] : [follower, leader];
+    cluster.fullDisks.add(full.options.raft.memberId);
+    const value = new Uint8Array(300_000);
+    for (let i = 0; i < 8; i++) await cluster.done(other.proposer.propose({ put: { key: utf8(`k${i}`), value } }));
+    await cluster.clock.advance(2_000);
+    expect([full.diskFull(), full.group.leader, other.diskFull()]).toEqual([true, undefined, false]);
+    cluster.fullDisks.clear();
+    await cluster.clock.advance(2_000);
+    expect(full.diskFull()).toBe(false);
+    for (let i = 0; i < 8; i++) expect(await cluster.has(full, `k${i}`)).toBe(true);
+  });
+});

@@ -13,6 +13,7 @@ import {
   type RaftGroupConfig,
   type RaftStatus,
   createRaftGroup,
+  isDiskFull,
 } from "@keelson/replication";
 import { Admission } from "./admission/admission.ts";
 import { createStoreStateMachine } from "./apply-loop.ts";
@@ -21,6 +22,7 @@ import { AuthTokens, type AuthTokenKind } from "./auth-tokens.ts";
 import { runAutoCompaction, type AutoCompactionPolicy } from "./auto-compaction.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { runCorruptionCheck } from "./corruption-check.ts";
+import { DiskAlarm, type DiskSpace } from "./disk-alarm.ts";
 import { createEventSource } from "./event-source.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { runLeaseLoop } from "./lease-loop.ts";
@@ -49,6 +51,8 @@ export type StoreNodeOptions = {
   readonly maxTxnOps: number;
   /** Bytes of the database beyond which writes are refused; undefined: no limit. */
   readonly quotaBytes: number | undefined;
+  /** The file systems of the database and the WAL. */
+  readonly disks?: (() => readonly DiskSpace[]) | undefined;
   /** Undefined: keep the existing index. */
   readonly historyIndex?: HistoryIndexKind | undefined;
   readonly progressNotifyMs: number;
@@ -87,7 +91,9 @@ export interface StoreNode {
   clusterTimeMs(): number;
   /** True while a CORRUPT alarm is active. */
   corrupt(): boolean;
-  /** True while the database exceeds the quota or a NOSPACE alarm was raised manually. */
+  /** True while this member's disk is full. */
+  diskFull(): boolean;
+  /** True while the database exceeds the quota, the disk is full, or a NOSPACE alarm was raised manually. */
   overQuota(): boolean;
   /** Proposes an operation that adds data; refused with NOSPACE while over the quota. */
   proposeGrowth(proposal: Init<storepb.Proposal>): Promise<ApplyResult>;
@@ -206,7 +212,13 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const { NOSPACE, CORRUPT } = etcdserverpb.AlarmType;
   const raised = (kind: number): boolean => state.alarms.length > 0 && state.alarms.some(({ alarm }) => alarm === kind);
   const quota = new Quota({ clock, state, bytesMax: options.quotaBytes });
-  const overQuota = (): boolean => quota.exceeded || raised(NOSPACE);
+  const diskAlarm = new DiskAlarm({
+    clock,
+    telemetry,
+    disks: options.disks ?? (() => []),
+    isWaiting: () => group.isWalFull || options.storage.isFull === true,
+  });
+  const overQuota = (): boolean => quota.exceeded || diskAlarm.isRaised || raised(NOSPACE);
   return {
     options,
     state,
@@ -221,6 +233,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     random32,
     requestTimeoutMs: timeoutMs,
     corrupt: () => raised(CORRUPT),
+    diskFull: () => diskAlarm.isRaised,
     overQuota,
     renewals: new LeaseRenewals(proposer, clock),
     leaderWatch: new LeaderWatch({ group, clock, scope, electionMs: raft.electionMs }),
@@ -236,7 +249,9 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     stop: async () => {
       await group.stop();
       await scope.stop();
-      await state.flush();
+      await state.flush().catch((error: unknown) => {
+        if (!isDiskFull(error)) throw error; // otherwise the next start replays the WAL
+      });
       await options.storage.close();
     },
   };

@@ -18,6 +18,8 @@ import { readCause, traceOf } from "../member/cause.ts";
 import { sliceBytesMax, sliceKeysMax } from "../member/admission/limits.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { taken } from "../member/stalled-readers.ts";
+import { loopErrors, toRpcError } from "../member/store-errors.ts";
+import { isDiskFull } from "@keelson/replication";
 import { etcdserverpb } from "@keelson/wire";
 import { messageOf, refuse, valueOf } from "./outcome.ts";
 
@@ -77,7 +79,9 @@ export function kvService(node: StoreNode): RpcRegistration[] {
       const message = messageOf("compaction", result);
       if (request.physical) {
         await node.sweep.finished();
-        await node.state.flush();
+        await node.state.flush().catch((error: unknown) => {
+          throw isDiskFull(error) ? toRpcError(loopErrors.noSpace) : error;
+        });
       }
       return CompactionResponse.encode({ ...message, header: node.headers.at(result.revision) });
     }),

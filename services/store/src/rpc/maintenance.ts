@@ -78,7 +78,7 @@ export function maintenanceService(node: StoreNode, secrets: Secrets): RpcRegist
   ];
 }
 
-/** The active alarms: those that were raised, and NOSPACE while the database exceeds the quota. */
+/** The active alarms: those that were raised, and NOSPACE while the database exceeds the quota or the disk is full. */
 export function alarms(node: StoreNode): etcdserverpb.AlarmMember[] {
   const set = [...node.state.alarms];
   const memberID = node.options.raft.memberId;
@@ -95,6 +95,7 @@ function status(node: StoreNode): Parameters<typeof etcdserverpb.StatusResponse.
     const name = alarm === AlarmType.NOSPACE ? "NOSPACE" : "CORRUPT";
     return `memberID:${memberID} alarm:${name} `;
   });
+  if (node.diskFull()) errors.push(`memberID:${raft.memberId} the disk is full`);
   if (raft.leader === undefined) errors.unshift(loopErrors.noLeader.text);
   return {
     header: node.headers.at(),
