@@ -152,6 +152,22 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     expect(await mapped.place.ask(n1.address, 8080)).toBe("mapped saw 10.99.1.1");
   });
 
+  it("restores the host ports of running pods after a flush, and only theirs", async () => {
+    const cacheOf = (name: string): string => join(folder, "n2-data", "results", `keelson-${name}-eth0`);
+    const [dead, live] = [place("dead"), place("live")];
+    const ports = [{ hostPort: 8081, containerPort: 80, protocol: "tcp" }];
+    const conflist = join(folder, "n2", "10-keelson.conflist");
+    await addPod(n2.place, dead, conflist, ports, cacheOf("dead"));
+    dead.ip("link del eth0");
+    await addPod(n2.place, live, conflist, ports, cacheOf("live"));
+    await live.listen("live", 80);
+    await n2.place.programs.run("nft", ["delete", "table", "ip", "nat"]);
+    await eventually(() => outside.tryToAsk(n2.address, 8081), "live saw 172.30.99.1");
+    rmSync(cacheOf("live"));
+    const rules = async (): Promise<string> => (await n2.place.programs.run("nft", ["list", "ruleset"])).stdout;
+    await eventually(async () => (await rules()).includes("8081"), false);
+  });
+
   it("drops what a pod sends under another's address", async () => {
     far.place.ip(`address add ${neighbour.address}/32 dev lo`);
     far.place.ip(`route replace ${web.address}/32 via 10.99.2.1 dev eth0 src ${neighbour.address}`);

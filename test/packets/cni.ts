@@ -1,6 +1,7 @@
 // Connects a network namespace to the pod network as a container runtime would, with the node's CNI configuration and
 // plug-ins.
-import { readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import type { Place } from "./place.ts";
 
 export const cniFolder = "/usr/lib/cni";
@@ -19,12 +20,13 @@ export type PortMapping = {
   readonly hostIP?: string;
 };
 
-/** The pod's address. */
+/** The pod's address. With `cacheFile`, the result is cached there, as libcni does. */
 export async function addPod(
   node: Place,
   pod: Place,
   confFile: string,
   portMappings: readonly PortMapping[] = [],
+  cacheFile?: string,
 ): Promise<string> {
   const { cniVersion, name, plugins } = JSON.parse(readFileSync(confFile, "utf8")) as Conflist;
   let prevResult: Result | undefined;
@@ -43,6 +45,12 @@ export async function addPod(
     });
     if (ran.code !== 0) throw new Error(`${plugin.type}: ${ran.stdout}${ran.stderr}`);
     prevResult = JSON.parse(ran.stdout) as Result;
+  }
+  if (cacheFile !== undefined) {
+    const cniArgs = Object.entries({ K8S_POD_NAMESPACE: "default", K8S_POD_NAME: pod.namespace });
+    const call = { containerId: pod.namespace, ifName: "eth0", cniArgs, capabilityArgs: { portMappings } };
+    mkdirSync(dirname(cacheFile), { recursive: true });
+    writeFileSync(cacheFile, JSON.stringify({ kind: "cniCacheV1", ...call, result: prevResult }));
   }
   return prevResult?.ips[0]?.address.split("/")[0] ?? "";
 }

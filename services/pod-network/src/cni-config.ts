@@ -4,6 +4,8 @@
 
 export const cniFileName = "10-keelson.conflist";
 export const cniNetworkName = "keelson";
+export const cniVersion = "0.4.0";
+export const portmapPlugin = { type: "portmap", capabilities: { portMappings: true }, snat: true } as const;
 
 export type CniOptions = {
   /** One per family, such as `10.244.1.0/24`. */
@@ -15,7 +17,7 @@ export type CniOptions = {
 
 export function cniConfig({ podCidrs, mtu, dataDir }: CniOptions): string {
   const config = {
-    cniVersion: "0.4.0",
+    cniVersion,
     name: cniNetworkName,
     plugins: [
       {
@@ -29,7 +31,7 @@ export function cniConfig({ podCidrs, mtu, dataDir }: CniOptions): string {
           routes: podCidrs.map((cidr) => ({ dst: cidr.includes(":") ? "::/0" : "0.0.0.0/0" })),
         },
       },
-      { type: "portmap", capabilities: { portMappings: true }, snat: true },
+      portmapPlugin,
       { type: "bandwidth", capabilities: { bandwidth: true } },
     ],
   };

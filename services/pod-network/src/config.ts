@@ -30,7 +30,7 @@ const spec = {
   "cni-bin-dir": {
     kind: "string",
     default: "/usr/lib/cni",
-    help: "no effect; the container runtime finds the CNI plug-ins",
+    help: "directory of the CNI plug-in portmap, which restores host ports; /usr/libexec/cni and /opt/cni/bin are tried next",
   },
   "cni-data-dir": {
     kind: "string",
@@ -99,12 +99,7 @@ export function parsePodNetworkConfig(
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
-    warnings: [
-      ...flags.warnings,
-      ...(values["cni-bin-dir"] === spec["cni-bin-dir"].default
-        ? []
-        : ["--cni-bin-dir has no effect; set the directory in the container runtime's configuration"]),
-    ],
+    warnings: flags.warnings,
     config: {
       kubeconfigFile,
       nodeName: values["node-name"]?.toLowerCase(),

@@ -4,6 +4,8 @@
  * The resync interval. The machine can change externally: routes vanish with their interface, and people edit tables.
  */
 export const resyncMs = 10_000;
+/** Interval of the check that the rules of host ports exist. It runs no program on a node without host ports. */
+export const hostPortsResyncMs = 3_000;
 /** Initial backoff after a failure; it doubles up to `resyncMs`. */
 export const retryMinMs = 250;
 /** Changes within this time are batched. */

@@ -12,6 +12,8 @@ export type ReconcilerOptions = {
   readonly logger: Logger;
   /** Throws AppError when it could not be done. */
   readonly step: () => Promise<void>;
+  /** Default: `resyncMs`. */
+  readonly everyMs?: number;
   /** A reconciler that must have succeeded first. */
   readonly after?: Reconciler;
 };
@@ -46,7 +48,7 @@ export class Reconciler {
       this.problem = await this.#attempt();
       if (this.problem !== before) this.#report();
       retryMs = this.problem === undefined ? retryMinMs : Math.min(resyncMs, retryMs * 2);
-      await this.#wakeup.wait(scope, this.problem === undefined ? resyncMs : retryMs);
+      await this.#wakeup.wait(scope, this.problem === undefined ? (this.#options.everyMs ?? resyncMs) : retryMs);
       await scope.sleep(batchMs);
     }
   }

@@ -1,5 +1,5 @@
-// The pod network of one node, as three concurrent reconcilers: routes to other nodes' pods, the packet filter, and the
-// CNI configuration with the Node's condition. The third waits for the packet filter, so that no pod starts before
+// The pod network of one node, as concurrent reconcilers: routes to other nodes' pods, host ports, the packet filter, and
+// the CNI configuration with the Node's condition. The last waits for the packet filter, so that no pod starts before
 // policies can be enforced.
 import { type IpFamily, isStrictlyWithin, resources, type Node } from "@keelson/api";
 import { AppError, createPrng, toHex } from "@keelson/base";
@@ -10,7 +10,8 @@ import type { Service } from "@keelson/process";
 import { cniConfig } from "./cni-config.ts";
 import { CniFile } from "./cni-file.ts";
 import type { PodNetworkConfig } from "./config.ts";
-import { sandboxPollMs } from "./limits.ts";
+import { HostPorts } from "./host-ports.ts";
+import { hostPortsResyncMs, sandboxPollMs } from "./limits.ts";
 import { PodFlows } from "./machine/flows.ts";
 import { forwardIpv4, forwardIpv6 } from "./machine/forwarding.ts";
 import { overlayBytes, removeOverlay, setOverlay } from "./machine/overlay.ts";
@@ -67,6 +68,7 @@ class PodNetwork implements Service {
   readonly #routes: Reconciler;
   readonly #rules: Reconciler;
   readonly #cni: Reconciler;
+  readonly #hostPorts: Reconciler;
   /** The pod CIDRs for which the packet filter is in place. Pods get addresses from no others. */
   #filtered: readonly string[] = [];
 
@@ -90,6 +92,13 @@ class PodNetwork implements Service {
       step: () => this.#enablePods(),
       after: this.#rules,
     });
+    const hostPorts = new HostPorts({ ...world, logger }, config);
+    this.#hostPorts = new Reconciler({
+      ...common,
+      what: "host ports",
+      everyMs: hostPortsResyncMs,
+      step: () => hostPorts.sync(),
+    });
     this.#nodes = this.#informers.of<Node>(resources.nodes, { transform: usedFieldsOfNode });
     this.#nodes.onChange((change) => {
       if (differs(change, ({ spec, status }) => [spec, status])) for (const one of this.#reconcilers()) one.wake();
@@ -109,6 +118,7 @@ class PodNetwork implements Service {
     const { scope } = this.#world;
     this.#informers.start(scope);
     scope.run("repair CNI state", () => this.#repairCniState());
+    scope.run("host ports", () => this.#hostPorts.run(scope));
     scope.run("pod network", async () => {
       // Keep the previous routes and rules until the informers have synced; a partial view would break traffic.
       await this.#informers.synced();
@@ -127,7 +137,7 @@ class PodNetwork implements Service {
   }
 
   notReady(): readonly string[] {
-    return this.#reconcilers().flatMap(({ problem }) => problem ?? []);
+    return [...this.#reconcilers(), this.#hostPorts].flatMap(({ problem }) => problem ?? []);
   }
 
   async #repairCniState(): Promise<void> {
@@ -141,6 +151,7 @@ class PodNetwork implements Service {
     }
   }
 
+  /** Those that depend on the API. */
   #reconcilers(): readonly Reconciler[] {
     return [this.#routes, this.#rules, this.#cni];
   }

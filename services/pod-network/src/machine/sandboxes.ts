@@ -12,6 +12,18 @@ export type Sandbox = {
   readonly name: string;
   readonly uid: string;
   readonly address: string;
+  /** Only if the pod has host ports. */
+  readonly portmap?: PortmapCall;
+};
+
+/** What the runtime passed to the `portmap` plug-in, and the node's end of the pod's veth pair. */
+export type PortmapCall = {
+  readonly containerId: string;
+  readonly ifName: string;
+  readonly netns: string;
+  readonly hostInterface: string;
+  readonly portMappings: readonly unknown[];
+  readonly prevResult: unknown;
 };
 
 export class Sandboxes {
@@ -60,19 +72,35 @@ async function unlessUnreadable<T>(reading: Promise<T>): Promise<T | undefined> 
 /** The fields of libcni's `cniCacheV1` that are used. */
 type CachedResult = {
   readonly cniArgs: readonly (readonly [string, string])[];
-  readonly result: { readonly ips: readonly { readonly address: string }[] };
+  readonly containerId: string;
+  readonly ifName: string;
+  readonly capabilityArgs?: { readonly portMappings?: readonly unknown[] | null };
+  readonly result: {
+    readonly ips: readonly { readonly address: string }[];
+    readonly interfaces?: readonly { readonly name: string; readonly sandbox?: string }[];
+  };
 };
 
 /** Undefined for a file that is still being written or has another format. */
 function parseResult(text: string): readonly Sandbox[] | undefined {
   try {
-    const { cniArgs, result } = JSON.parse(text) as CachedResult;
+    const cached = JSON.parse(text) as CachedResult;
+    const { cniArgs, result } = cached;
     const args = new Map(cniArgs);
     const [namespace, name, uid = ""] = ["NAMESPACE", "NAME", "UID"].map((key) => args.get(`K8S_POD_${key}`));
     const addresses = result.ips.map((ip) => ip.address.split("/")[0] ?? "").filter((ip) => ipFamily(ip) !== undefined);
     if (namespace === undefined || name === undefined || addresses.length === 0) return undefined;
-    return addresses.map((address) => ({ namespace, name, uid, address }));
+    const portmap = portmapCallOf(cached);
+    return addresses.map((address) => ({ namespace, name, uid, address, ...(portmap && { portmap }) }));
   } catch {
     return undefined;
   }
+}
+
+function portmapCallOf({ containerId, ifName, capabilityArgs, result }: CachedResult): PortmapCall | undefined {
+  const portMappings = capabilityArgs?.portMappings ?? [];
+  const netns = result.interfaces?.find(({ sandbox }) => sandbox !== undefined)?.sandbox;
+  const hostInterface = result.interfaces?.find(({ sandbox }) => sandbox === undefined)?.name;
+  if (portMappings.length === 0 || netns === undefined || hostInterface === undefined) return undefined;
+  return { containerId, ifName, netns, hostInterface, portMappings, prevResult: result };
 }
