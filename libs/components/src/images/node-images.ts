@@ -8,6 +8,7 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { resources } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
+import { configProblem, containerdMajorVersion } from "../containerd/check-config.ts";
 import { withRegistrySection } from "../containerd/registry-section.ts";
 import {
   type ImageArchive,
@@ -59,20 +60,21 @@ export class NodeImages {
     this.#node = node;
   }
 
-  /** Returns lines for `keelson status`. It does nothing while the runtime is down, or if it has nothing new to check. */
+  /** Returns lines for `keelson status`. It does nothing if it has nothing new to check. */
   async sync(client: ApiClient, desired: Desired, signal: AbortSignal): Promise<readonly string[]> {
     const { name, socket } = this.#node;
     const startedMs = statSync(socket, { throwIfNoEntry: false })?.ctimeMs;
-    if (startedMs === undefined) return [];
     const fingerprint = JSON.stringify([startedMs, desired.archives, desired.registries?.version]);
     if (this.#last?.fingerprint === fingerprint && performance.now() < this.#last.untilMs) return this.#last.problems;
+    // First, and also while the runtime is down: its configuration may be the reason.
+    const problem = await problemOf(() => this.#configure(desired.registries));
+    if (startedMs === undefined) return this.#remember(fingerprint, [problem]);
     const node = await client.get(resources.nodes, name);
     if (!node.ok && node.status.code === 404) return [];
     if (!node.ok) throw refused(node.status);
     const reported = node.object.metadata.annotations?.[reportAnnotation];
     const archives =
       desired.archives.length === 0 && reported === undefined ? {} : await this.#importAll(desired.archives, signal);
-    const problem = await problemOf(() => this.#configure(desired.registries));
     const report: NodeImageReport = {
       ...(desired.archives.length > 0 && { archives }),
       ...(desired.registries && { registries: { version: desired.registries.version, problem } }),
@@ -83,9 +85,13 @@ export class NodeImages {
       const patched = await client.patch(resources.nodes, name, patch, { type: "merge" });
       if (!patched.ok) throw refused(patched.status);
     }
-    const problems = [...new Set([...Object.values(archives), problem])]
+    return this.#remember(fingerprint, [...Object.values(archives), problem]);
+  }
+
+  #remember(fingerprint: string, results: readonly string[]): readonly string[] {
+    const problems = [...new Set(results)]
       .filter((one) => one !== "")
-      .map((one) => `images on ${name}: ${one}`);
+      .map((one) => `images on ${this.#node.name}: ${one}`);
     this.#last = {
       fingerprint,
       problems,
@@ -140,9 +146,18 @@ export class NodeImages {
     if (runtime === undefined)
       throw new AppError("images.registries", "the registries file does not apply to a runtime given by --cri-socket");
     const { configFile, hostsDirectory } = runtime;
-    replaceFiles(hostsDirectory.here, registries === undefined ? new Map() : hostFiles(registries));
     const before = readFileSync(configFile, "utf8");
     const config = withRegistrySection(before, registrySection(registries, hostsDirectory.inRuntime));
+    const rejection = config === before ? undefined : configProblem(configFile, config);
+    if (rejection !== undefined)
+      throw new AppError(
+        "images.registries",
+        `containerd rejects the registries file, and keeps the previous one: ${rejection}`,
+      );
+    replaceFiles(
+      hostsDirectory.here,
+      registries === undefined ? new Map() : hostFiles(registries, await containerdMajorVersion()),
+    );
     if (config === before) return;
     writeWhole(configFile, config);
     await runtime.restart();

@@ -36,7 +36,8 @@ export function parseRegistries(text: string, readFile: ReadFile): Registries {
   const file = mapAt(parsed.value, "the file", ["mirrors", "configs"]);
   const byHost = <T>(field: string, parse: (value: unknown, path: string) => T): Record<string, T> => {
     const entries = Object.entries(mapAt(file[field], field)).map(([host, value]) => {
-      if (!hostPattern.test(host)) throw invalid(`${field}.${host}`, 'must be a host with an optional port, or "*"');
+      if (!hostPattern.test(host) || !URL.canParse(`https://${host}`))
+        throw invalid(`${field}.${host}`, 'must be a host with an optional port, or "*"');
       return [host, parse(value, `${field}.${host}`)] as const;
     });
     return Object.fromEntries(entries);
@@ -47,7 +48,19 @@ export function parseRegistries(text: string, readFile: ReadFile): Registries {
   };
   if (registries.configs["*"]?.auth !== undefined)
     throw invalid("configs.*.auth", "is not supported: name each registry that may receive the credentials");
-  return registries;
+  return { ...registries, configs: { ...configsOfMirrors(registries), ...registries.configs } };
+}
+
+/** containerd looks a mirror up as its URL spells it: in lower case, without a default port, with a short IPv6 address. */
+function configsOfMirrors({ mirrors, configs }: Registries): Record<string, RegistryConfig> {
+  const entries = Object.values(mirrors)
+    .flat()
+    .flatMap((endpoint) => {
+      const { protocol, host } = new URL(endpoint);
+      const found = Object.entries(configs).find(([key]) => new URL(`${protocol}//${key}`).host === host);
+      return found === undefined ? [] : [[host, found[1]] as const];
+    });
+  return Object.fromEntries(entries);
 }
 
 function parseMirror(value: unknown, path: string): readonly string[] {
@@ -59,7 +72,8 @@ function parseMirror(value: unknown, path: string): readonly string[] {
     );
   if (!Array.isArray(endpoint)) throw invalid(`${path}.endpoint`, "must be a list of URLs");
   return endpoint.map((item: unknown) => {
-    const scheme = typeof item === "string" && /^(localhost|127\.[\d.]+):(?!443\b)/.test(item) ? "http" : "https";
+    const scheme =
+      typeof item === "string" && /^(localhost|127\.[\d.]+|\[::1\]):(?!443\b)/.test(item) ? "http" : "https";
     const url = typeof item === "string" ? URL.parse(item.includes("://") ? item : `${scheme}://${item}`) : null;
     if (url === null || !/^https?:$/.test(url.protocol) || url.username + url.password + url.search + url.hash !== "")
       throw invalid(`${path}.endpoint`, "must be a list of http or https URLs without credentials");

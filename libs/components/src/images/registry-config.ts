@@ -1,7 +1,9 @@
 // Translates the registries file into containerd's configuration: a hosts.toml for each registry, which containerd reads at
 // each pull, and the last section of its config.toml, which has the credentials and is read at its start.
+// containerd 1.x cannot read a bracket in a table's header, so an IPv6 address goes into dotted keys instead.
 import { AppError } from "@keelson/base";
 import { defaultRegistrySection, registrySectionStart, registryTable } from "../containerd/registry-section.ts";
+import { quoted } from "../containerd/toml.ts";
 import { hostPattern, type Registries, type RegistryTls } from "./registries-file.ts";
 
 /** `directory` is where containerd sees the files of `hostFiles`. */
@@ -11,15 +13,24 @@ export function registrySection(registries: Registries | undefined, directory: s
     if (auth === undefined || (host === "docker.io" && registries.configs[serverOf(host)]?.auth !== undefined))
       return [];
     const fields = (["username", "password", "auth", "identitytoken"] as const).flatMap((name) =>
-      auth[name] === undefined ? [] : `      ${name} = ${quoted(auth[name])}\n`,
+      auth[name] === undefined ? [] : `${name} = ${quoted(auth[name])}\n`,
     );
-    return `    [${registryTable}.configs.${quoted(serverOf(host))}.auth]\n${fields.join("")}`;
+    return { table: `configs.${quoted(serverOf(host))}.auth`, fields };
   });
-  return `${registrySectionStart}    config_path = ${quoted(directory)}\n${logins.join("")}`;
+  const isDotted = logins.some(({ table }) => table.includes("["));
+  const lines = logins.flatMap(({ table, fields }) =>
+    isDotted
+      ? fields.map((field) => `    ${table}.${field}`)
+      : [`    [${registryTable}.${table}]\n`, ...fields.map((field) => `      ${field}`)],
+  );
+  return `${registrySectionStart}    config_path = ${quoted(directory)}\n${lines.join("")}`;
 }
 
-/** Texts by relative path. Mirrors are tried in order, and then the registry itself. */
-export function hostFiles({ mirrors, configs }: Registries): ReadonlyMap<string, string> {
+/**
+ * Texts by relative path. Mirrors are tried in order, and then the registry itself. containerd 2 takes that order from
+ * the headers, and overlooks a mirror in dotted keys.
+ */
+export function hostFiles({ mirrors, configs }: Registries, containerdMajor = 2): ReadonlyMap<string, string> {
   const files = new Map<string, string>();
   const withTls = Object.keys(configs).filter((host) => configs[host]?.tls !== undefined);
   for (const registry of new Set([...Object.keys(mirrors), ...withTls])) {
@@ -41,10 +52,14 @@ export function hostFiles({ mirrors, configs }: Registries): ReadonlyMap<string,
         skipVerify === true ? "skip_verify = true\n" : "",
       ].join("");
     };
-    const hosts = [...new Set(mirrors[registry] ?? mirrors["*"])].map((endpoint, index) => {
+    const endpoints = [...new Set(mirrors[registry] ?? mirrors["*"])];
+    const isDotted = containerdMajor < 2 && endpoints.some((endpoint) => endpoint.includes("["));
+    const hosts = endpoints.map((endpoint, index) => {
       const { host, pathname } = new URL(endpoint);
       const path = pathname === "/" ? "" : "override_path = true\n";
-      return `\n[host.${quoted(endpoint)}]\ncapabilities = ["pull", "resolve"]\n${path}${tlsLines(host, `mirror-${index + 1}`)}`;
+      const table = `host.${quoted(endpoint)}`;
+      const fields = `capabilities = ["pull", "resolve"]\n${path}${tlsLines(host, `mirror-${index + 1}`)}`;
+      return isDotted ? `\n${fields.replace(/^(?=.)/gm, () => `${table}.`)}` : `\n[${table}]\n${fields}`;
     });
     const server = registry === "*" ? "" : `server = ${quoted(`https://${serverOf(registry)}`)}\n`;
     // containerd 1.6 rejects a file without a `host` table.
@@ -55,9 +70,4 @@ export function hostFiles({ mirrors, configs }: Registries): ReadonlyMap<string,
 
 function serverOf(registry: string): string {
   return registry === "docker.io" ? "registry-1.docker.io" : registry;
-}
-
-/** A JSON string is a TOML string, except that TOML forbids a raw DEL. */
-function quoted(text: string): string {
-  return JSON.stringify(text.toWellFormed()).replaceAll("\u007f", "\\u007f");
 }
