@@ -163,8 +163,9 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     await live.listen("live", 80);
     await n2.place.programs.run("nft", ["delete", "table", "ip", "nat"]);
     await eventually(() => outside.tryToAsk(n2.address, 8081), "live saw 172.30.99.1");
-    rmSync(cacheOf("live"));
     const rules = async (): Promise<string> => (await n2.place.programs.run("nft", ["list", "ruleset"])).stdout;
+    expect(new Set((await rules()).match(/CNI-DN-\w+/g)).size).toBe(1);
+    rmSync(cacheOf("live"));
     await eventually(async () => (await rules()).includes("8081"), false);
   });
 
