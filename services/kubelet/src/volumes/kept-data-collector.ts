@@ -3,7 +3,7 @@
 import { resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
-import type { Threshold, Thresholds } from "@keelson/pods";
+import type { Thresholds } from "@keelson/pods";
 import type { Clock, FileTree, Logger } from "@keelson/ports";
 import { keptVolumesMax, usageFreshMs } from "../limits.ts";
 import { Semaphore } from "../pods/semaphore.ts";
@@ -22,6 +22,7 @@ export type KeptDataCollectorWorld = {
   readonly diskUsageMax: number;
 };
 
+type Threshold = NonNullable<Thresholds[keyof Thresholds]>;
 type Meter = Pick<UsageMeter, "measure">;
 
 export class KeptDataCollector {

@@ -2,7 +2,7 @@
 // to no other, gives it up with the history or the disk's space, and never touches anything outside its directory.
 import { hasKeptData, localPath, resources, restoredVolume, type Node, type PersistentVolume } from "@keelson/api";
 import { AppError, assert, createPrng, must, utf8 } from "@keelson/base";
-import type { ApiClient, ApiFailure } from "@keelson/control";
+import type { ApiClient } from "@keelson/control";
 import type { UsageReport } from "@keelson/pods";
 import type { FileTree, OwnedScope } from "@keelson/ports";
 import { createScope } from "@keelson/process";
@@ -145,7 +145,7 @@ class TestNode {
 
   #client(onNode: (node: Node | undefined) => void): ApiClient {
     const { api } = this;
-    const compacted: ApiFailure = { ok: false, status: { code: 410, reason: "Expired", message: "too old" } };
+    const compacted = { ok: false, status: { code: 410, reason: "Expired", message: "too old" } } as const;
     const own: Partial<ApiClient> = {
       list: (type, options) =>
         options?.resourceVersionMatch === "Exact" && Number(options.resourceVersion) < this.historyStart
@@ -225,7 +225,7 @@ test("kept data lasts as long as the history of its deletion, whatever the clock
   node.wallOffsetMs = 365 * 24 * 60 * minuteMs;
   await node.start();
   await node.clock.advance(minuteMs);
-  node.api.fault = () => ({ ok: false, status: { code: 504, reason: "Timeout", message: "too large a revision" } });
+  node.api.fault = () => ({ code: 504, reason: "Timeout", message: "too large a revision" });
   await node.clock.advance(minuteMs);
   expect(await node.stored()).toEqual([".deleted/a", ".deleted/b"]);
   node.api.fault = undefined;

@@ -85,7 +85,7 @@ export class LocalVolumes {
     const { client } = this.#world;
     // The informer may lag behind a deletion or a restore, and moving data for an old version would reverse either.
     const read = await client.get<PersistentVolume>(resources.persistentvolumes, name);
-    if (!read.ok) return throwUnlessGone(read);
+    if (!read.ok) return throwUnlessGone(read.status);
     const volume = read.object;
     if (!this.#isDue(volume)) return;
     // Also for a volume that is leaving: it may have been restored and deleted again since the last look.
@@ -99,7 +99,7 @@ export class LocalVolumes {
       ...volume,
       metadata: { ...volume.metadata, finalizers },
     });
-    if (!written.ok) throwUnlessGone(written);
+    if (!written.ok) throwUnlessGone(written.status);
   }
 
   async #restore(volume: PersistentVolume): Promise<void> {
@@ -149,7 +149,7 @@ export class LocalVolumes {
       if (!isForced && names === (node()?.metadata.annotations?.[localPath.keptAnnotation] ?? "")) return;
       const patch = { metadata: { annotations: { [localPath.keptAnnotation]: names === "" ? null : names } } };
       const written = await client.patch(resources.nodes, nodeName, patch, { type: "merge" });
-      if (!written.ok) throwUnlessGone(written);
+      if (!written.ok) throwUnlessGone(written.status);
     });
   }
 
@@ -171,6 +171,6 @@ function isLeaving({ metadata, status }: PersistentVolume): boolean {
   return (metadata.deletionTimestamp ?? undefined) !== undefined && status?.phase !== "Bound";
 }
 
-function throwUnlessGone({ status }: ApiFailure): void {
+function throwUnlessGone(status: ApiFailure): void {
   if (status.code !== 404) throw new AppError("kubelet.node-refused", status.message);
 }
