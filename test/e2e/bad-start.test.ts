@@ -25,7 +25,10 @@ test("unknown flags are named, all at once", async () => {
 });
 
 test("an unknown command points to --help", async () => {
-  expect(await keelson("upp")).toMatchObject({ code: 1, err: "keelson: no such command: upp. Try: keelson --help\n" });
+  expect(await keelson("upp")).toMatchObject({
+    code: 1,
+    err: "keelson: no such command: upp. Did you mean up? Try: keelson --help\n",
+  });
 });
 
 test("a busy port is named with who wants it", async () => {

@@ -54,4 +54,4 @@ export type { Conflict, Remark, UndoPlan, UndoStep } from "./undo/plan.ts";
 export { planUndoCommand } from "./undo/undo-command.ts";
 export { planUndoTo } from "./undo/undo-to.ts";
 export type { Wait } from "./waits/wait.ts";
-export { isTagName, resolveWhen } from "./when.ts";
+export { isTagName, parseMoment, resolveWhen } from "./when.ts";

@@ -55,6 +55,13 @@ function contextOf(compacted: number) {
 test.each([
   ["12", 12],
   ["10", 10],
+  ["#12", 12],
+  ["~12", 12],
+  ["00:00:12", 12],
+  ["0:00:11.500", 11],
+  ["01:00:12+0100", 12],
+  ["1970-01-01 00:00:12 UTC", 12],
+  ["1s 500ms ago", 12],
   ["NOW", 13],
   ["good", 12],
   ["1500ms", 12],
@@ -74,12 +81,19 @@ test.each(["9", "old", "1h", "2d", "1970-01-01"])(
   },
 );
 
+test("a printed time names its whole second, and a time of day its latest occurrence", async () => {
+  expect(await resolveWhen(contextOf(10), "00:00:12", { isStart: true })).toBe(11);
+  const nowMs = Date.parse("2026-03-01T00:10:00Z");
+  expect(parseMoment("23:50:00", nowMs)).toBe(Date.parse("2026-02-28T23:50:00Z"));
+  expect(parseMoment("00:10:30", nowMs)).toBe(Date.parse("2026-03-01T00:10:30Z"));
+});
+
 test("a range may start before a cluster that has lost no history", async () => {
   expect(await resolveWhen(contextOf(0), "1h", { isStart: true })).toBe(1);
 });
 
 test("any other text is rejected by name, and never gives an invalid time", async () => {
-  for (const when of ["14", "nosuchtag", "-5m", "2026-13-01", ""])
+  for (const when of ["14", "nosuchtag", "-5m", "2026-13-01", "2026-02-30", "25:00", "#", ""])
     await expect(resolveWhen(contextOf(10), when)).rejects.toMatchObject({ code: "history.bad-request" });
   const text = fc.oneof(fc.string(), fc.stringMatching(/^[\d.:TZdhms +-]{0,30}$/));
   fc.assert(

@@ -21,7 +21,9 @@ export function isTagName(name: string): boolean {
 export async function resolveWhen(context: WhenContext, when: string, { isStart = false } = {}): Promise<number> {
   const { index, nowMs } = context;
   if (when.toLowerCase() === "now") return index.revision;
-  if (/^\d+$/.test(when)) return keptRevision(index, Number(when));
+  // The dashboard prints `#1470`, and blame `~1470`.
+  const [, digits] = /^(?:[#~]|revision )?(\d+)$/i.exec(when) ?? [];
+  if (digits !== undefined) return keptRevision(index, Number(digits));
   if (isTagName(when)) {
     const tagged = await context.tag(when);
     if (tagged === undefined) throw new AppError("history.bad-request", `there is no tag ${JSON.stringify(when)}`);
@@ -29,10 +31,14 @@ export async function resolveWhen(context: WhenContext, when: string, { isStart 
   }
   const timeMs = parseMoment(when, nowMs);
   if (timeMs === undefined) {
-    const forms = "a revision, a time (2026-01-31T12:00:00Z), a time ago (10m) or a tag";
+    const forms = "a revision, a time (20:40:05 or 2026-01-31T12:00:00Z), a time ago (10m) or a tag";
     throw new AppError("history.bad-request", `${JSON.stringify(when)} is not ${forms}`);
   }
-  const revision = index.revisionAt(timeMs) ?? (isStart && index.compacted === 0 ? 1 : undefined);
+  // A time as the CLI prints it has lost its milliseconds. A range includes the changes of that second at either end.
+  const isWholeSecond = /(?:^| )\d\d?:\d\d:\d\d$/.test(when);
+  const revision =
+    index.revisionAt(timeMs + (isWholeSecond ? (isStart ? -1 : 999) : 0)) ??
+    (isStart && index.compacted === 0 ? 1 : undefined);
   if (revision === undefined) throw compacted(index, new Date(timeMs).toISOString());
   return revision;
 }
@@ -50,13 +56,38 @@ export function compacted(index: IndexView, what: string): AppError {
   return new AppError("history.compacted", `history does not go back to ${what}: ${oldest}`);
 }
 
-/** Unix milliseconds of a time ago, such as `2d` or `1h30m`, or of an ISO 8601 time. Without a zone it is UTC. */
+const dayMs = 86_400_000;
+/** A time of day that is at most this far ahead is today's: clocks differ. */
+const clockSkewMs = 60_000;
+
+/**
+ * Unix milliseconds of a time ago, such as `2d` or `1h 30m ago`, of an ISO 8601 time, or of the latest occurrence of a
+ * time of day. Without a zone it is UTC.
+ */
 export function parseMoment(text: string, nowMs: number): number | undefined {
-  const [, days = "0", rest = ""] = /^(?:(\d{1,4})d)?([^]*)$/.exec(text.toLowerCase()) ?? [];
-  const agoMs = rest === "" && text !== "" ? 0 : /^\d/.test(rest) ? parseDuration(rest) : undefined;
-  if (agoMs !== undefined) return Math.max(0, nowMs - agoMs - Number(days) * 86_400_000);
-  const [, date, time = "00:00", zone = "Z"] =
-    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:\d\d)?)?$/.exec(text.toUpperCase()) ?? [];
-  const parsed = date === undefined ? Number.NaN : Date.parse(`${date}T${time}${zone}`);
-  return Number.isNaN(parsed) ? undefined : parsed;
+  const agoMs = parseAgo(
+    text
+      .toLowerCase()
+      .replace(/ ago$/, "")
+      .replaceAll(/(?<=[a-z]) /g, ""),
+  );
+  if (agoMs !== undefined) return Math.max(0, nowMs - agoMs);
+  const [, date, time, zone = "Z"] =
+    /^(?:(\d{4}-\d\d-\d\d)(?:[T ](?=\d)|$))?(?:(\d\d?:\d\d(?::\d\d(?:\.\d+)?)?) ?(?:Z|UTC|([+-]\d\d:?\d\d))?)?$/.exec(
+      text.toUpperCase(),
+    ) ?? [];
+  if (date === undefined && time === undefined) return undefined;
+  const day = date ?? "1970-01-02";
+  const parsed = Date.parse(
+    `${day}T${(time ?? "00:00").replace(/^\d:/, "0$&")}${zone.replace(/(?<=\d\d)(?=\d\d$)/, ":")}`,
+  );
+  // JavaScript takes February 30 for a day in March.
+  if (Number.isNaN(parsed) || !new Date(day).toISOString().startsWith(day)) return undefined;
+  return date === undefined ? parsed + Math.floor((nowMs + clockSkewMs - parsed) / dayMs) * dayMs : parsed;
+}
+
+function parseAgo(text: string): number | undefined {
+  const [, days, rest = ""] = /^(?:(\d{1,4})d)?([^]*)$/.exec(text) ?? [];
+  const restMs = rest === "" && days !== undefined ? 0 : /^\d/.test(rest) ? parseDuration(rest) : undefined;
+  return restMs === undefined ? undefined : restMs + Number(days ?? 0) * dayMs;
 }

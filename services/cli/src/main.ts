@@ -3,7 +3,10 @@ import { productVersion, stderrIsJournal } from "@keelson/adapters/node";
 import { namingSources } from "@keelson/adapters/telemetry";
 import { AppError, messageOf } from "@keelson/base";
 import { usualDataDir } from "@keelson/supervisor";
+import { splitLeadingFlags, withOutputFormat } from "./arguments.ts";
+import { closest } from "./closest.ts";
 import type { Command, CommandContext } from "./command.ts";
+import { guardOutput } from "./exit.ts";
 import { printable } from "./history/output.ts";
 
 const journal = stderrIsJournal(process.env);
@@ -18,6 +21,8 @@ const context: CommandContext = {
   problem: (text) => void process.stderr.write(`${journal ? "<3>" : ""}keelson: ${text}\n`),
 };
 
+const { broken, exit } = guardOutput(context.problem);
+
 /** These commands load only their own modules, because `up` stays resident as the cluster's supervisor. */
 const lightweight: Readonly<Record<string, () => Promise<Command>>> = {
   up: async () => (await import("./commands/up.ts")).upCommand,
@@ -25,19 +30,25 @@ const lightweight: Readonly<Record<string, () => Promise<Command>>> = {
   status: async () => (await import("./commands/running.ts")).statusCommand,
 };
 
-async function main(argv: readonly string[]): Promise<number> {
+async function main(words: readonly string[]): Promise<number> {
+  const { leading, rest: argv } = splitLeadingFlags(words);
   if (/^--?version$|^version$/.test(argv[0] ?? "")) {
     context.out(`keelson ${productVersion}\n`);
     return 0;
   }
   const command = await commandOf(argv);
   if (command === undefined) return explain(argv);
-  const rest = argv.slice(command.name.split(" ").length);
-  if (command.isTool?.(rest) !== true && rest.some((word) => /^--?(help|h)$/.test(word))) {
+  const rest = [...leading, ...argv.slice(command.name.split(" ").length)];
+  if (command.isTool?.(rest) === true) return command.run(rest, context);
+  if (rest.some((word) => /^--?(help|h)$/.test(word))) {
     context.out(`${command.help}\n`);
     return 0;
   }
-  return command.run(rest, context);
+  const formatted = withOutputFormat(command.flags, rest);
+  const out = formatted.isYaml ? (await import("./yaml-output.ts")).asYaml(context.out) : context.out;
+  const run = command.run(formatted.argv, { ...context, out });
+  // A command that can follow only reads, and would never end by itself.
+  return Object.hasOwn(command.flags, "follow") ? Promise.race([run, broken.then(() => 0)]) : run;
 }
 
 async function commandOf(argv: readonly string[]): Promise<Command | undefined> {
@@ -57,7 +68,10 @@ async function explain(argv: readonly string[]): Promise<number> {
   }
   const group = commands.filter(({ name }) => `${name} `.startsWith(`${words.join(" ")} `));
   if (group.length === 0) {
-    context.problem(`no such command: ${words.join(" ")}. Try: keelson --help`);
+    const names = commands.map(({ name }) => name);
+    const meant = closest(words.slice(0, 2).join(" "), names) ?? closest(words[0] ?? "", names);
+    const hint = meant === undefined ? "" : `Did you mean ${meant}? `;
+    context.problem(`no such command: ${words.join(" ")}. ${hint}Try: keelson --help`);
     return 1;
   }
   context.out(`keelson ${words.join(" ")}:\n\n${list(group)}\n\nAdd --help to a command for details.\n`);
@@ -78,19 +92,13 @@ Run keelson COMMAND --help for details. A local cluster keeps its files in a dat
 `;
 }
 
-// A terminal that was closed must not keep a cluster from being stopped.
-for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
-
-main(process.argv.slice(2)).then(
-  (code) => process.exit(code),
-  (error: unknown) => {
-    // The CLI's own messages include the next step. Other errors get their code, which docs/errors.md explains.
-    const code = error instanceof AppError && !error.code.startsWith("cli.") ? ` (${error.code})` : "";
-    const message = messageOf(error);
-    // These quote the cluster, whose text must not control the terminal.
-    const isQuoted = error instanceof AppError && /^cli\.(?:history|undo|export)$/.test(error.code);
-    context.problem(`${isQuoted ? printable(message) : message}${code}`);
-    if (!(error instanceof AppError) && error instanceof Error) context.err(`${namingSources(error.stack)}\n`);
-    process.exit(1);
-  },
-);
+main(process.argv.slice(2)).then(exit, (error: unknown) => {
+  // The CLI's own messages include the next step. Other errors get their code, which docs/errors.md explains.
+  const code = error instanceof AppError && !error.code.startsWith("cli.") ? ` (${error.code})` : "";
+  const message = messageOf(error);
+  // These quote the cluster, whose text must not control the terminal.
+  const isQuoted = error instanceof AppError && /^cli\.(?:history|undo|export)$/.test(error.code);
+  context.problem(`${isQuoted ? printable(message) : message}${code}`);
+  if (!(error instanceof AppError) && error instanceof Error) context.err(`${namingSources(error.stack)}\n`);
+  return exit(1);
+});

@@ -1,9 +1,11 @@
 // `keelson logs`: the stored logs of a pod, a workload or a namespace, merged by time.
 import { setTimeout as sleep } from "node:timers/promises";
-import { AppError, parseDuration, text } from "@keelson/base";
+import { AppError, text } from "@keelson/base";
+import { parseMoment } from "@keelson/history";
 import { logTimeOf, tailLinesMax, toLogTime } from "@keelson/logs";
 import { bodyOf, type Connection, objectIn } from "../history/connection.ts";
-import { historyCommand, namespaceFlag, takeObject } from "../history/history-command.ts";
+import { historyCommand, namespaceFlag, onlyObject } from "../history/history-command.ts";
+import { requireKnown } from "../history/known-names.ts";
 import { linesOf } from "../history/lines.ts";
 import type { Output, Span } from "../history/output.ts";
 
@@ -37,8 +39,8 @@ export const logsCommand = historyCommand({
     ...namespaceFlag,
     selector: { kind: "string", default: undefined, help: "only pods with these labels (-l)" },
     container: { kind: "string", default: undefined, help: "only this container (-c)" },
-    since: { kind: "string", default: undefined, help: "only lines from this time, or this long ago, such as 2h" },
-    until: { kind: "string", default: undefined, help: "only lines before this time, or this long ago" },
+    since: { kind: "string", default: undefined, help: "only lines from WHEN, such as 2h or 20:40:05" },
+    until: { kind: "string", default: undefined, help: "only lines before WHEN" },
     grep: { kind: "string", default: undefined, help: "only lines that match this RE2 pattern" },
     tail: { kind: "int", default: -1, min: -1, max: tailLinesMax, help: "only the last lines; -1 for all" },
     follow: { kind: "bool", default: false, help: "keep printing new lines, also of new pods (-f)" },
@@ -47,12 +49,13 @@ export const logsCommand = historyCommand({
   args: [0, 2],
   run: async ({ values, args, connection, output }) => {
     const namespace = values.namespace ?? connection.namespace;
+    const object = onlyObject(args);
     const parameters = {
-      ...subjectOf(takeObject(args).object),
+      ...subjectOf(object),
       labelSelector: values.selector,
       container: values.container,
-      since: timeOf("since", values.since),
-      until: timeOf("until", values.until),
+      since: await timeOf(connection, values.since),
+      until: await timeOf(connection, values.until),
       grep: values.grep,
       tail: values.tail < 0 ? undefined : String(values.tail),
       follow: values.follow ? "true" : undefined,
@@ -64,7 +67,12 @@ export const logsCommand = historyCommand({
       isEmpty = false;
       print(output, event, values.timestamps);
     }
-    if (isEmpty) output.hint(`no stored logs match in the namespace ${namespace}`);
+    if (!isEmpty) return 0;
+    await requireKnown(connection, {
+      object: object === "" || object.includes("/") ? object : `pod/${object}`,
+      namespace,
+    });
+    output.hint(`no stored logs match in the namespace ${namespace}`);
     return 0;
   },
 });
@@ -80,13 +88,15 @@ function subjectOf(object: string): Parameters {
   return kind === "pod" ? { pod: name } : { workload: `${kind}/${name}` };
 }
 
-function timeOf(flag: string, value: string | undefined): string | undefined {
-  if (value === undefined) return undefined;
-  const agoMs = parseDuration(value);
-  const time = agoMs === undefined ? toLogTime(value) : logTimeOf(Math.max(0, Date.now() - agoMs));
-  if (time === undefined)
-    throw new AppError("cli.usage", `--${flag} must be a duration such as 2h, or a time such as 2026-01-31T12:00:00Z`);
-  return time;
+/** A time is not resolved by the history, because logs can be older than it. */
+async function timeOf(connection: Connection, when: string | undefined): Promise<string | undefined> {
+  if (when === undefined) return undefined;
+  const exact = toLogTime(when);
+  if (exact !== undefined) return exact;
+  const timeMs =
+    parseMoment(when, Date.now()) ??
+    (await connection.get<{ atMs?: number }>(`revisions/${await connection.revisionOf(when)}`)).atMs;
+  return logTimeOf(timeMs ?? 0);
 }
 
 function print(output: Output, event: Logged, hasTimestamps: boolean): void {

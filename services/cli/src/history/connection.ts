@@ -125,7 +125,13 @@ export function rejection(code: number, status: JsonObject): AppError {
   return new AppError(
     "cli.history",
     isUnknownPath ? "this API server has no history API: it is not Keelson, or an earlier release" : message,
+    { cause: { httpStatus: code } },
   );
+}
+
+/** True for a rejection with HTTP status 404. */
+export function isNotFound(error: unknown): boolean {
+  return error instanceof AppError && isJsonObject(error.cause) && error.cause["httpStatus"] === 404;
 }
 
 export async function bodyOf(response: HttpClientResponse): Promise<Uint8Array> {

@@ -1,8 +1,10 @@
 // What the history commands share: their common flags, how they find the cluster, and how they name an object.
 import { AppError } from "@keelson/base";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
+import { withLongFlags } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
-import { Connection, type Parameters } from "./connection.ts";
+import { Connection, isNotFound, type Parameters } from "./connection.ts";
+import { requireKnown } from "./known-names.ts";
 import { loadKubeconfig } from "./kubeconfig.ts";
 import { Output } from "./output.ts";
 
@@ -15,7 +17,7 @@ export const clusterFlags = {
   },
   context: { kind: "string", default: undefined, help: "the kubeconfig's context to use" },
   as: { kind: "string", default: undefined, help: "impersonate this user" },
-  json: { kind: "bool", default: false, help: "print JSON" },
+  json: { kind: "bool", default: false, help: "print JSON (-o json); -o yaml prints YAML" },
   color: { kind: "string", default: "auto", oneOf: ["auto", "always", "never"], help: "when to use colour" },
 } as const satisfies FlagSpec;
 
@@ -64,18 +66,6 @@ export type HistoryCommand<Spec extends FlagSpec> = {
   readonly run: (run: Run<Spec>) => Promise<number>;
 };
 
-const shortFlags: Readonly<Record<string, string>> = {
-  A: "all-namespaces",
-  n: "namespace",
-  l: "selector",
-  p: "patch",
-  f: "follow",
-  y: "yes",
-  o: "output",
-  d: "delete",
-  c: "container",
-};
-
 export function historyCommand<const Spec extends FlagSpec>(command: HistoryCommand<Spec>): Command {
   const { name, summary, usage } = command;
   const flags = { ...command.flags, ...clusterFlags };
@@ -85,13 +75,7 @@ export function historyCommand<const Spec extends FlagSpec>(command: HistoryComm
     flags,
     help: `keelson ${name} ${usage}\n\n${command.description}\n\n${flagsHelp(flags)}`,
     run: async (argv, context) => {
-      const parsed = parseFlags(flags, {
-        argv: argv.map((word) =>
-          word.replace(/^-(\w)(?==|$)/, (all, letter: string) =>
-            shortFlags[letter] ? `--${shortFlags[letter]}` : all,
-          ),
-        ),
-      });
+      const parsed = parseFlags(flags, { argv: withLongFlags(flags, argv) });
       const [least, most] = command.args;
       if (!parsed.ok || parsed.positional.length < least || parsed.positional.length > most)
         throw new AppError(
@@ -103,11 +87,26 @@ export function historyCommand<const Spec extends FlagSpec>(command: HistoryComm
       try {
         const output = new Output(context, common);
         return await command.run({ values: parsed.values, args: parsed.positional, connection, output, context });
+      } catch (error) {
+        if (isNotFound(error)) await requireKnown(connection, namedIn(parsed.positional, parsed.values, connection));
+        throw error;
       } finally {
         await connection.close();
       }
     },
   };
+}
+
+/** The object at the start of the arguments, if there is one. */
+function namedIn(
+  args: readonly string[],
+  values: Readonly<Record<string, unknown>>,
+  connection: Connection,
+): Parameters {
+  const { namespace } = values;
+  const { object } = takeObject(args);
+  if (!object.includes("/")) return {};
+  return { object, namespace: typeof namespace === "string" ? namespace : connection.namespace };
 }
 
 export type ClusterChoice = Partial<FlagValues<typeof clusterFlags & typeof fileFlag>>;
@@ -127,11 +126,19 @@ export async function connect(values: ClusterChoice, name: string, { env }: Comm
   return connectToRecording(await readExport(file));
 }
 
-/** Takes `KIND/NAME` or `KIND NAME` from the start of the arguments. */
+/** Takes `KIND/NAME` or `KIND NAME` from the start of the arguments, or a revision as `1470` or `#1470`. */
 export function takeObject(args: readonly string[]): { readonly object: string; readonly rest: readonly string[] } {
   const [first = "", second] = args;
+  if (/^[#~]?\d+$/.test(first)) return { object: first.replace(/^\D/, ""), rest: args.slice(1) };
   const isSplit = !first.includes("/") && second !== undefined;
   return { object: isSplit ? `${first}/${second}` : first, rest: args.slice(isSplit ? 2 : 1) };
+}
+
+/** Like `takeObject`, for a command that takes nothing after the object. */
+export function onlyObject(args: readonly string[]): string {
+  const { object, rest } = takeObject(args);
+  if (rest.length > 0) throw new AppError("cli.usage", `unexpected argument: ${rest.join(" ")}; name one object`);
+  return object;
 }
 
 /** A named object is in the context's namespace by default. Anything wider covers all namespaces. */

@@ -1,5 +1,13 @@
 // Prints changes, patches and the chain of what an object waits for.
-import { type Change, type ObjectRef, patchLines, type Versions, type Wait } from "@keelson/history";
+import {
+  applicationName,
+  type Change,
+  type GitOpsOrigin,
+  type ObjectRef,
+  patchLines,
+  type Versions,
+  type Wait,
+} from "@keelson/history";
 import type { Output, Span } from "./output.ts";
 
 /** UTC, with the date unless it is today's. */
@@ -46,7 +54,12 @@ function unverified({ cause }: Change): string {
 export function printChange(output: Output, change: Change): void {
   const { atMs, command, because, cause } = change;
   output.line(["yellow", `revision ${change.revision}`]);
-  output.line("Author:  ", command === undefined ? change.who : `${change.user} (${command})`);
+  output.line(
+    "Author:  ",
+    change.gitOps !== undefined ? change.user : command === undefined ? change.who : `${change.user} (${command})`,
+  );
+  if (change.impersonator !== undefined) output.line("Sent by: ", `${change.impersonator}, impersonating the author`);
+  for (let origin = change.gitOps; origin !== undefined; origin = origin.parent) printOrigin(output, origin);
   if (atMs !== undefined) output.line("Date:    ", new Date(atMs).toISOString());
   if (cause !== undefined)
     output.line("Cause:   ", `revision ${cause.revision}${cause.link === "recorded" ? "" : ` (${cause.link})`}`);
@@ -55,6 +68,14 @@ export function printChange(output: Output, change: Change): void {
   output.line("    ", ["cyan", qualified(change)], `: ${change.did}`);
   output.line();
   printPatch(output, { ...change, before: change.before, after: change.after });
+}
+
+function printOrigin(output: Output, origin: GitOpsOrigin): void {
+  const { revision, isReapplied, repository, path, startedBy } = origin;
+  output.line("Applied: ", applicationName(origin), startedBy === undefined ? "" : `, synced by ${startedBy}`);
+  const label = origin.commit === undefined ? "Version: " : "Commit:  ";
+  if (revision !== undefined) output.line(label, revision, isReapplied ? " (applied before)" : "");
+  if (repository !== undefined) output.line("Source:  ", repository, path === undefined ? "" : ` ${path}`);
 }
 
 export function printPatch(

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { AppError } from "@keelson/base";
 import type { Change, StoredObject } from "@keelson/history";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import { withWholeTimes } from "../../arguments.ts";
 import type { Command } from "../../command.ts";
 import type { Connection } from "../../history/connection.ts";
 import { clusterFlags, connect, fileFlag } from "../../history/history-command.ts";
@@ -67,10 +68,11 @@ ${flagsHelp(flags)}`,
 };
 
 /** kubectl's arguments start at the first word after WHEN that is not one of this command's flags. */
-function splitArguments(argv: readonly string[]): {
+function splitArguments(words: readonly string[]): {
   readonly own: readonly string[];
   readonly kubectl: readonly string[];
 } {
+  const argv = withWholeTimes(words);
   let [at, hasWhen] = [0, false];
   for (; at < argv.length; at++) {
     const [, name = "", equals] = /^--([\w-]+)(=?)/.exec(argv[at] ?? "") ?? [];

@@ -6,7 +6,7 @@ import {
   namespaceFlag,
   scopeOf,
   secretsFlag,
-  takeObject,
+  onlyObject,
 } from "../../history/history-command.ts";
 import type { Span } from "../../history/output.ts";
 import { formatTime } from "../../history/render.ts";
@@ -25,7 +25,7 @@ the older ones were bisected.`,
   },
   args: [1, 2],
   run: async ({ values, args, connection, output }) => {
-    const scope = scopeOf(connection, takeObject(args).object, values);
+    const scope = scopeOf(connection, onlyObject(args), values);
     const blame = await connection.get<Blame>("blames", {
       ...scope,
       all: values.all,

@@ -13,6 +13,7 @@ import {
   takeObject,
 } from "../../history/history-command.ts";
 import { objectForFork } from "../../history/fork-objects.ts";
+import { requireKnown } from "../../history/known-names.ts";
 import type { Output, Span } from "../../history/output.ts";
 import { printPatch, qualified } from "../../history/render.ts";
 
@@ -46,6 +47,7 @@ namespace/NAME stands for the namespace and its contents. A list that was only r
       const until = to ?? (await connection.revisionOf("now"));
       const scope = scopeOf(connection, object, values);
       diffs = await Array.fromAsync(connection.items<ObjectDiff>("diffs", { ...scope, ...options, since, until }));
+      if (diffs.length === 0) await requireKnown(connection, scope);
     } else {
       if (more.length > 0)
         throw new AppError("cli.usage", "--against takes one moment and no object; narrow it with -n");
@@ -81,7 +83,7 @@ namespace/NAME stands for the namespace and its contents. A list that was only r
 /** A plain word is a tag if there is one of that name, and otherwise a kind. */
 async function secondMoment(connection: Connection, word: string | undefined): Promise<number | undefined> {
   if (word === undefined || word.includes("/")) return undefined;
-  if (/^\d|^now$/i.test(word)) return connection.revisionOf(word);
+  if (/^[#~]?\d|^now$/i.test(word)) return connection.revisionOf(word);
   const { items } = await connection.get<{ items: readonly { name: string }[] }>("tags");
   return items.some(({ name }) => name === word) ? connection.revisionOf(word) : undefined;
 }

@@ -1,6 +1,7 @@
 // `keelson events`: searches the Events of the whole history.
 import type { PastEvent } from "@keelson/history";
-import { fileFlag, historyCommand, scopeFlags, scopeOf, takeObject } from "../../history/history-command.ts";
+import { fileFlag, historyCommand, scopeFlags, scopeOf, onlyObject } from "../../history/history-command.ts";
+import { requireKnown } from "../../history/known-names.ts";
 import type { Span } from "../../history/output.ts";
 import { formatTime } from "../../history/render.ts";
 
@@ -24,7 +25,7 @@ export const eventsCommand = historyCommand({
   args: [0, 2],
   run: async ({ values, args, connection, output }) => {
     const parameters = {
-      ...scopeOf(connection, takeObject(args).object, values),
+      ...scopeOf(connection, onlyObject(args), values),
       since: values.since === undefined ? undefined : await connection.revisionOf(values.since, { start: true }),
       until: await connection.revisionOf(values.until ?? "now"),
       text: values.grep,
@@ -33,6 +34,7 @@ export const eventsCommand = historyCommand({
     const events: PastEvent[] = [];
     for await (const event of connection.items<PastEvent>("events", parameters))
       if (events.push(event) === values.limit) break;
+    if (events.length === 0) await requireKnown(connection, parameters);
     const rows = events.map(({ atMs, type, reason, namespace, object, message, count }): Span[] => [
       ["dim", formatTime(atMs)],
       type === "Warning" ? ["red", type] : type,

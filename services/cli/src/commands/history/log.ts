@@ -8,8 +8,9 @@ import {
   scopeFlags,
   scopeOf,
   secretsFlag,
-  takeObject,
+  onlyObject,
 } from "../../history/history-command.ts";
+import { requireKnown, similarUser } from "../../history/known-names.ts";
 import type { Output } from "../../history/output.ts";
 import { printChange, printChanges, type TableOptions } from "../../history/render.ts";
 
@@ -40,8 +41,10 @@ controllers did. WHEN is a revision, a time (2026-01-31T12:00:00Z), a time ago (
   run: async ({ values, args, connection, output }) => {
     if (values.follow && (values.until ?? values.file) !== undefined)
       throw new AppError("cli.usage", "--follow cannot be combined with --until or --file");
-    const scope = scopeOf(connection, takeObject(args).object, values);
-    const { by, all, patch, limit } = values;
+    const scope = scopeOf(connection, onlyObject(args), values);
+    const { all, patch, limit } = values;
+    // The column WHO has the program after the user.
+    const by = values.by?.replace(/ \(.*\)$/, "");
     const filter = { ...scope, by, all, patch, labelSelector: values.selector, showSecrets: values["show-secrets"] };
     const since = values.since === undefined ? undefined : await connection.revisionOf(values.since, { start: true });
     const until = await connection.revisionOf(values.until ?? "now");
@@ -59,9 +62,13 @@ controllers did. WHEN is a revision, a time (2026-01-31T12:00:00Z), a time ago (
     }
     const options = { patch, hasNamespace: scope["namespace"] === undefined };
     if (!values.follow) {
+      if (changes.length === 0) await requireKnown(connection, scope);
+      const meant = changes.length === 0 && by !== undefined ? await similarUser(connection, by) : undefined;
       if (output.isJson) output.json({ changes, hasMore });
       else print(output, changes, options);
-      if (changes.length === 0) output.hint(all ? "no changes" : "no changes; --all also lists those of controllers");
+      if (meant !== undefined) output.hint(`no changes by ${by}; did you mean --by ${meant}?`);
+      else if (changes.length === 0)
+        output.hint(all ? "no changes" : "no changes; --all also lists those of controllers");
       if (hasMore)
         output.hint(`more changes precede these: use --until ${(changes.at(-1)?.revision ?? 0) - 1}, or --limit 0`);
       return 0;

@@ -10,7 +10,7 @@ import {
   type SchedulingProfile,
 } from "@keelson/scheduling";
 import type { Connection, Parameters } from "../../history/connection.ts";
-import { fileFlag, historyCommand, namespaceFlag, scopeOf, takeObject } from "../../history/history-command.ts";
+import { fileFlag, historyCommand, namespaceFlag, scopeOf, onlyObject } from "../../history/history-command.ts";
 import type { Output, Span } from "../../history/output.ts";
 
 export const replayCommand = historyCommand({
@@ -28,7 +28,7 @@ so the result can differ from the decision.`,
   },
   args: [1, 2],
   run: async ({ values, args, connection, output }) => {
-    const { object } = takeObject(args);
+    const object = onlyObject(args);
     const scope = scopeOf(connection, object.includes("/") ? object : `pod/${object}`, values);
     const profile = profileWith(values.weight);
     await requireWholeCluster(connection);

@@ -12,8 +12,8 @@ export const allFlag = {
 export const showCommand = historyCommand({
   name: "show",
   summary: "show one change: its diff, its causes and all that followed",
-  usage: "REVISION",
-  description: "keelson log prints revisions.",
+  usage: "REVISION | TIME",
+  description: "keelson log prints both. With a time, it shows the last change that log lists up to then.",
   flags: { ...fileFlag, ...secretsFlag, ...allFlag },
   args: [1, 1],
   run: async ({ values, args: [when = ""], connection, output }) => {
@@ -27,7 +27,7 @@ export async function showRevision(
   output: Output,
   { when, isAll, showSecrets }: { readonly when: string; readonly isAll: boolean; readonly showSecrets: boolean },
 ): Promise<void> {
-  const shown = await connection.get<Shown>(`changes/${await connection.revisionOf(when)}`, { showSecrets });
+  const shown = await connection.get<Shown>(`changes/${await changeAt(connection, when)}`, { showSecrets });
   const effects = shown.effects.filter(({ isReport }) => isAll || !isReport);
   if (output.isJson) return output.json({ ...shown, effects });
   printChange(output, shown.change);
@@ -41,4 +41,12 @@ export async function showRevision(
   section("The same command also made:", shown.sameCommand);
   section("What followed:", effects);
   if (shown.isTruncated) output.hint("later effects are left out: run keelson show on one of the last");
+}
+
+/** The last revision up to a time is nearly always a Lease or a status, which is not what `log` printed with that time. */
+async function changeAt(connection: Connection, when: string): Promise<number> {
+  const until = await connection.revisionOf(when);
+  if (!when.includes(":")) return until;
+  for await (const { revision } of connection.items<Change>("changes", { until, limit: 1 })) return revision;
+  return until;
 }

@@ -1,0 +1,108 @@
+// Rewrites a command line from the forms that kubectl takes, and that Keelson prints, to those of the flag parser.
+import { AppError } from "@keelson/base";
+import type { FlagSpec } from "@keelson/process";
+
+/** A letter counts only for a command that has the flag. */
+const shortFlags: ReadonlyMap<string, string> = new Map([
+  ["A", "all-namespaces"],
+  ["c", "container"],
+  ["d", "delete"],
+  ["f", "follow"],
+  ["l", "selector"],
+  ["n", "namespace"],
+  ["o", "output"],
+  ["p", "patch"],
+  ["y", "yes"],
+]);
+
+/** Gives every known flag the form `--name` or `--name=value`: `-n shop`, `-nshop`, `-Ap` and `-namespace shop`. */
+export function withLongFlags(flags: FlagSpec, argv: readonly string[]): readonly string[] {
+  const words = withWholeTimes(argv);
+  const result: string[] = [];
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at] as string;
+    if (word === "--") return [...result, ...words.slice(at)];
+    const spelled = longForms(flags, word);
+    const last = spelled.at(-1) ?? "";
+    const flag = last.startsWith("--") && Object.hasOwn(flags, last.slice(2)) ? flags[last.slice(2)] : undefined;
+    const takesNext = flag !== undefined && flag.kind !== "bool" && at + 1 < words.length;
+    result.push(...spelled.slice(0, -1), takesNext ? `${last}=${words[++at]}` : last);
+  }
+  return result;
+}
+
+function longForms(flags: FlagSpec, word: string): readonly string[] {
+  // An object as Keelson prints it, pasted in quotes.
+  const [, object, namespace] = /^([^\s/]+\/\S+) -n (\S+)$/.exec(word) ?? [];
+  if (object !== undefined && Object.hasOwn(flags, "namespace")) return [object, `--namespace=${namespace}`];
+  if (!/^-[a-z]/i.test(word)) return [word];
+  if (Object.hasOwn(flags, word.slice(1).split("=")[0] ?? "")) return [`-${word}`];
+  const forms: string[] = [];
+  for (let at = 1; at < word.length; at++) {
+    const name = shortFlags.get(word.charAt(at));
+    if (name === undefined || !Object.hasOwn(flags, name)) return [word];
+    const rest = word.slice(at + 1);
+    if (rest !== "" && (flags[name]?.kind !== "bool" || rest.startsWith("=")))
+      return [...forms, `--${name}=${rest.replace(/^=/, "")}`];
+    forms.push(`--${name}`);
+  }
+  return forms;
+}
+
+/** Keelson prints a space between a date and a time, at which the shell splits them. */
+export function withWholeTimes(argv: readonly string[]): readonly string[] {
+  const words: string[] = [];
+  for (const word of argv) {
+    const isTimeOfDate = /^\d\d:\d\d(?::[\d.]+)?$/.test(word) && /(?:^|=)\d{4}-\d\d-\d\d$/.test(words.at(-1) ?? "");
+    words.push(isTimeOfDate ? `${words.pop()} ${word}` : word);
+  }
+  return words;
+}
+
+export type Formatted = {
+  readonly argv: readonly string[];
+  /** The command prints JSON, which is to be shown as YAML. */
+  readonly isYaml: boolean;
+};
+
+const formatFlags = {
+  output: { kind: "string", default: undefined, help: "" },
+  json: { kind: "bool", default: false, help: "" },
+} as const satisfies FlagSpec;
+
+/** Turns `-o FORMAT` into the command's own way of asking for JSON, if it has one. Throws AppError `cli.usage`. */
+export function withOutputFormat(flags: FlagSpec, argv: readonly string[]): Formatted {
+  const jsonFlag = jsonFlagOf(flags);
+  if (jsonFlag === undefined) return { argv: withLongFlags(flags, argv), isYaml: false };
+  const words = withLongFlags({ ...formatFlags, ...flags }, argv);
+  const end = words.includes("--") ? words.indexOf("--") : words.length;
+  const own = words.slice(0, end);
+  const isFormat = (word: string): boolean => /^--output(?:=|$)/.test(word);
+  const format = own.findLast(isFormat)?.slice("--output=".length).toLowerCase();
+  if (format !== undefined && !["json", "yaml", "text", "wide"].includes(format))
+    throw new AppError("cli.usage", `-o must be json, yaml or wide, not ${JSON.stringify(format)}`);
+  const others = own.filter((word) => !isFormat(word)).map((word) => (word === "--json" ? jsonFlag : word));
+  const json = format === "json" || format === "yaml" ? [jsonFlag] : [];
+  return { argv: [...json, ...others, ...words.slice(end)], isYaml: format === "yaml" };
+}
+
+/** Undefined also if the command's `--output` means something else, such as a file. */
+function jsonFlagOf({ json, output }: FlagSpec): string | undefined {
+  if (output === undefined) return json === undefined ? undefined : "--json";
+  return output.kind === "string" && output.oneOf?.includes("json") === true ? "--output=json" : undefined;
+}
+
+/** Splits off the flags that kubectl also takes before its command: `keelson -n shop log`. */
+export function splitLeadingFlags(argv: readonly string[]): {
+  readonly leading: readonly string[];
+  readonly rest: readonly string[];
+} {
+  let at = 0;
+  while (at < argv.length) {
+    const [flag, value] =
+      /^(?:-[no]|--(?:namespace|output|kubeconfig|context|as|data-dir)(?==|$))(.*)$/s.exec(argv[at] ?? "") ?? [];
+    if (flag === undefined) break;
+    at += value === "" ? 2 : 1;
+  }
+  return { leading: argv.slice(0, at), rest: argv.slice(at) };
+}

@@ -1,0 +1,61 @@
+// Tells a misspelt name from an object without changes, and says which name was probably meant.
+import { AppError } from "@keelson/base";
+import { type Change, displayName, type ObjectRef, type StoredObject } from "@keelson/history";
+import { closest } from "../closest.ts";
+import { type Connection, historyPath, type Parameters, rejection } from "./connection.ts";
+import { qualified } from "./render.ts";
+
+/** Objects and changes among which a similar name is looked for. */
+const candidatesMax = 1_000;
+
+/**
+ * For a query that found nothing. Throws AppError `cli.history` if its object or namespace does not exist and did not
+ * within the history. What the caller may not read passes.
+ */
+export async function requireKnown(connection: Connection, { object = "", namespace = "" }: Parameters): Promise<void> {
+  const named = [
+    ...(String(object).includes("/") ? [String(object)] : []),
+    ...(namespace === "" ? [] : [`namespace/${namespace}`]),
+  ];
+  for (const one of named) {
+    const { code, body } = await connection.send("GET", historyPath("blames", { object: one, namespace }));
+    if (code < 300) return;
+    if (code !== 404) continue;
+    const meant = await similarObject(connection, one, String(namespace));
+    const hint = meant === undefined ? "" : `; did you mean ${qualified({ object: displayName(meant), ref: meant })}?`;
+    throw new AppError("cli.history", rejection(code, body).message + hint);
+  }
+}
+
+/** One of that name in another namespace, or else one with a similar name. */
+async function similarObject(
+  connection: Connection,
+  object: string,
+  namespace: string,
+): Promise<ObjectRef | undefined> {
+  const [kind, name = ""] = object.split("/");
+  const refs = (await firstPage<StoredObject>(connection, "states", { object: kind })).map(({ ref }) => ref);
+  const nearestFirst = refs.toSorted((a, b) => Number(b.namespace === namespace) - Number(a.namespace === namespace));
+  const meant = closest(
+    name,
+    nearestFirst.map((ref) => ref.name),
+  );
+  return nearestFirst.find((ref) => ref.name === meant);
+}
+
+/** A user with a similar name who changed something recently. Users are not registered, so none can be known to be wrong. */
+export async function similarUser(connection: Connection, user: string): Promise<string | undefined> {
+  const users = new Set((await firstPage<Change>(connection, "changes", {})).map((change) => change.user));
+  if (users.has(user)) return undefined;
+  return users.values().find((other) => other.endsWith(`:${user}`)) ?? closest(user, users);
+}
+
+/** Empty if the request is rejected: a suggestion is optional. */
+async function firstPage<Item>(
+  connection: Connection,
+  resource: string,
+  parameters: Parameters,
+): Promise<readonly Item[]> {
+  const { code, body } = await connection.send("GET", historyPath(resource, { ...parameters, limit: candidatesMax }));
+  return code < 300 ? (body["items"] as readonly Item[]) : [];
+}
