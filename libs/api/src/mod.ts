@@ -278,6 +278,7 @@ export type { Applied, ApplyRequest } from "./managed/apply.ts";
 export { applyConfiguration } from "./managed/apply.ts";
 export { applyFields } from "./managed/merge.ts";
 export { managerOfUserAgent } from "./managed/managers.ts";
+export { revertManagers } from "./managed/revert.ts";
 export type { Writer } from "./managed/track.ts";
 export { sameButForTimes, trackManagedFields } from "./managed/track.ts";
 

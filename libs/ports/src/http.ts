@@ -15,6 +15,8 @@ export interface HttpRequest {
   readonly query: string;
   readonly headers: HttpHeaders;
   readonly remoteAddress: string;
+  /** Equal for the requests of one HTTP/2 connection, and different from that of any other. */
+  readonly connectionId?: string | undefined;
   /** Subject of the verified client certificate. */
   readonly clientCertificate:
     | {

@@ -1,5 +1,6 @@
 // The HTTP/2 connections of one listener, on @keelson/http2, because Node's implementation costs more than most
 // requests do. Each connection has limits on its streams and running handlers, including those of cancelled requests.
+import { randomUUID } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { errorCode, type MessageHead, type Stream } from "@keelson/http2";
 import type { HttpHandler } from "@keelson/ports";
@@ -22,6 +23,7 @@ export class Http2Connections {
     socket.on("error", () => socket.destroy());
     const client: Client = {
       remoteAddress: socket.remoteAddress ?? "",
+      connectionId: randomUUID(),
       get clientCertificate() {
         return peerCertificate(socket, socket);
       },

@@ -6,7 +6,7 @@ import type { HttpHeaders, HttpRequest, HttpResponse } from "@keelson/ports";
 import { apiHeaderBytesMax, earlyResponseLingerMs, responseBytesMax } from "./limits.ts";
 
 /** The client of one connection. */
-export type Client = Pick<HttpRequest, "remoteAddress" | "clientCertificate">;
+export type Client = Pick<HttpRequest, "remoteAddress" | "connectionId" | "clientCertificate">;
 
 type RequestHead = Pick<HttpRequest, "method" | "path" | "query" | "headers"> & { readonly isTooLarge: boolean };
 
@@ -73,6 +73,10 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
 
   get remoteAddress(): string {
     return this.#client.remoteAddress;
+  }
+
+  get connectionId(): string | undefined {
+    return this.#client.connectionId;
   }
 
   get clientCertificate(): HttpRequest["clientCertificate"] {

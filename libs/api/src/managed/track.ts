@@ -16,6 +16,8 @@ export type Writer = {
   readonly subresource: string;
   /** Now in seconds precision. */
   readonly now: string;
+  /** The entries that come with the object are stored as they are, which a second write could also achieve. */
+  readonly keepsManagedFields?: boolean;
 };
 
 /** The object with managedFields as they are after this write; `old` is undefined on create. */
@@ -29,6 +31,7 @@ export function trackManagedFields(
   if (isReset(given) && writer.subresource === "") return withManagers(object, undefined);
   const useGiven = writer.subresource === "" && (given ?? []).length > 0;
   const before = readManagers(useGiven ? given : old?.metadata.managedFields);
+  if (useGiven && writer.keepsManagedFields === true) return withManagers(object, writeManagers(before));
   const hasStatus = kind.subresources.some((subresource) => subresource.name === "status");
   const compared = compareFields(stripped(old ?? blank(kind)), stripped(object), positionOfObject(kind));
   const taken = ownable(compared.touched, writer.subresource, hasStatus);

@@ -10,6 +10,7 @@ export type Step = {
   readonly verb: "create" | "update" | "delete" | "evict";
   readonly target: Target;
   readonly patch: readonly PatchLine[];
+  readonly why?: string | undefined;
 };
 
 export type Preview = {
@@ -19,6 +20,8 @@ export type Preview = {
   readonly notes: readonly string[];
   /** With conflicts, the action must be forced. */
   readonly conflicts: readonly string[];
+  /** The action runs only if the user accepts each of these by its `id`. */
+  readonly destroys?: readonly { readonly id: string; readonly text: string }[];
 };
 
 export type Action = {

@@ -10,7 +10,7 @@ import { remove } from "./delete.ts";
 import { drain } from "./drain.ts";
 import { edit } from "./edit.ts";
 import { cordon, restart, scale } from "./patches.ts";
-import { restore, undo } from "./undo.ts";
+import { type Consent, restore, undo } from "./undo.ts";
 
 export type ActionRequest =
   | { readonly name: "restart" | "cordon" | "uncordon" | "drain" | "delete"; readonly target: Target }
@@ -22,16 +22,25 @@ export type ActionRequest =
 /** `revision` is that of the first write, for undo. It is undefined if nothing had to change. */
 export type Outcome = { readonly revision: number | undefined; readonly notes: readonly string[] };
 
-type Order = { readonly request: ActionRequest; readonly reason: string; readonly isForced: boolean };
+type Order = {
+  readonly request: ActionRequest;
+  readonly reason: string;
+  readonly isForced: boolean;
+  /** The ids of the losses that the user accepts. */
+  readonly accepted?: readonly string[];
+};
 
 export const preview: Operation<ActionRequest, Preview> = async ({ user, emit }, request) =>
-  emit(await actionOf(user, request, false).preview());
+  emit(await actionOf(user, request, { isForced: false, accepted: [] }).preview());
 
-export const perform: Operation<Order, Outcome> = async ({ user, emit }, { request, reason, isForced }) => {
+export const perform: Operation<Order, Outcome> = async (
+  { user, emit },
+  { request, reason, isForced, accepted = [] },
+) => {
   if (reason.length > reasonLengthMax) throw new Error(`a reason has at most ${reasonLengthMax} characters`);
   const run = new Run(request.name, reason.trim());
   const since = (await resolveWhen(user.api, "now")).revision;
-  const notes = await actionOf(user, request, isForced).perform(run);
+  const notes = await actionOf(user, request, { isForced, accepted }).perform(run);
   await emit({ revision: await firstWrite(user, run, since), notes });
 };
 
@@ -50,7 +59,8 @@ async function firstWrite(user: User, run: Run, since: number): Promise<number |
   return undefined;
 }
 
-function actionOf(user: User, request: ActionRequest, isForced: boolean): Action {
+function actionOf(user: User, request: ActionRequest, consent: Consent): Action {
+  const { isForced } = consent;
   switch (request.name) {
     case "scale":
       return scale(user, request.target, request.replicas);
@@ -66,8 +76,8 @@ function actionOf(user: User, request: ActionRequest, isForced: boolean): Action
     case "edit":
       return edit(user, request.target, { ...request, isForced });
     case "restore":
-      return restore(user, request.target, request.to, isForced);
+      return restore(user, request.target, request.to, consent);
     case "undo":
-      return undo(user, request.revision, isForced);
+      return undo(user, request.revision, consent);
   }
 }

@@ -1,37 +1,51 @@
 // Takes back a command, or returns an object to an earlier revision, as `keelson undo` does.
 import { setTimeout as sleep } from "node:timers/promises";
-import { applyUndo, type Change, patchLines, type Remark, type UndoPlan, type UndoSession } from "@keelson/history";
+import {
+  applyUndo,
+  type Change,
+  lossId,
+  patchLines,
+  type Remark,
+  type UndoPlan,
+  type UndoSession,
+} from "@keelson/history";
 import type { Query } from "../cluster/api.ts";
 import { historyScope, type Target, targetOf } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { resolveWhen } from "../views/clock.ts";
 import type { Action } from "./action.ts";
 
-export function undo(user: User, revision: number, isForced: boolean): Action {
-  return undoing(user, { revision }, `keelson undo ${revision}`, isForced);
+/** `accepted` are the ids of the losses that the user has seen and agreed to. */
+export type Consent = { readonly isForced: boolean; readonly accepted: readonly string[] };
+
+export function undo(user: User, revision: number, consent: Consent): Action {
+  return undoing(user, { revision }, `keelson undo ${revision}`, consent);
 }
 
-export function restore(user: User, target: Target, to: number, isForced: boolean): Action {
+export function restore(user: User, target: Target, to: number, consent: Consent): Action {
   const { object, namespace } = historyScope(target);
   const command = `keelson undo ${object}${namespace === "" ? "" : ` -n ${namespace}`} --to ${to}`;
-  return undoing(user, { object, namespace, to }, command, isForced);
+  return undoing(user, { object, namespace, to }, command, consent);
 }
 
-function undoing({ api }: User, what: Query, command: string, isForced: boolean): Action {
+function undoing({ api }: User, what: Query, command: string, { isForced, accepted }: Consent): Action {
   // A plan holds the values of Secrets. Only the previews of its steps, which hide them, go to the browser.
-  const planOf = (query: Query): Promise<UndoPlan> => api.history("undoplans", { ...query, showSecrets: true });
+  const planOf = (query: Query): Promise<UndoPlan> =>
+    api.history("undoplans", { ...query, showSecrets: true, deleteData: true });
   return {
     preview: async () => {
-      const { steps, notes, conflicts } = await planOf(what);
+      const { steps, notes, conflicts, destroys } = await planOf(what);
       return {
-        command,
-        steps: steps.map(({ action, ref, preview }) => ({
+        command: destroys.length === 0 ? command : `${command} --delete-data`,
+        steps: steps.map(({ action, ref, preview, why }) => ({
+          why,
           verb: action,
           target: targetOf(ref),
           patch: action === "update" ? patchLines(preview) : [],
         })),
         notes: notes.map(sentenceOf),
         conflicts: conflicts.map(sentenceOf),
+        destroys: destroys.map((loss) => ({ id: lossId(loss), text: sentenceOf(loss) })),
       };
     },
     perform: async (run) => {
@@ -49,9 +63,10 @@ function undoing({ api }: User, what: Query, command: string, isForced: boolean)
         planOf: (revision) => planOf({ revision }),
       };
       const reason = run.reason === "" ? plan.reason : `${plan.reason}: ${run.reason}`;
-      const applied = await applyUndo(session, { ...plan, reason }, isForced);
+      const applied = await applyUndo(session, { ...plan, reason }, isForced, accepted);
       if (!applied.ok) throw new Error(applied.message, { cause: applied.cause });
-      return applied.notes.map(sentenceOf);
+      const lasting = plan.notes.filter(({ type }) => type === "gitops" || type === "run-again");
+      return [...lasting, ...applied.notes].map(sentenceOf);
     },
   };
 }

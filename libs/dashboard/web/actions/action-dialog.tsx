@@ -23,6 +23,7 @@ export function ActionDialog({ request: initial, onDone, onClose }: Props): Reac
   const [[reason, setReason], [typedName, setTypedName]] = [useState(""), useState("")];
   const [[isForced, setForced], [isRunning, setRunning]] = [useState(false), useState(false)];
   const [problem, setProblem] = useState<string>();
+  const [accepted, setAccepted] = useState<readonly string[]>([]);
   const request = initial.name === "scale" ? { ...initial, replicas: Number(replicas) } : initial;
   const { result: preview, failure, isStale } = useOperation("preview", request);
   // These take much with them, so the user types their name.
@@ -30,17 +31,20 @@ export function ActionDialog({ request: initial, onDone, onClose }: Props): Reac
     request.name === "delete" && /^(?:namespaces|customresourcedefinitions\.)/.test(request.target.resource)
       ? request.target.name
       : "";
+  const losses = preview?.destroys?.map(({ id }) => id) ?? [];
+  const isAccepted = losses.every((id) => accepted.includes(id));
   const isReady =
     preview !== undefined &&
     !isStale &&
     preview.steps.length > 0 &&
     (isForced || preview.conflicts.length === 0) &&
+    isAccepted &&
     typedName === guardedName;
   const verb = request.name === "edit" ? "Apply" : capitalized(request.name);
   const subject = request.name === "undo" ? `revision ${request.revision}` : request.target.name;
   const submit = (): void => {
     setRunning(true);
-    connection.call("perform", { request, reason, isForced }).then(onDone, (error: Error) => {
+    connection.call("perform", { request, reason, isForced, accepted }).then(onDone, (error: Error) => {
       setProblem(error.message);
       setRunning(false);
     });
@@ -67,6 +71,9 @@ export function ActionDialog({ request: initial, onDone, onClose }: Props): Reac
           </label>
         )}
         {preview ? <Plan preview={preview} /> : failure === undefined && <Placeholder />}
+        {losses.length > 0 && (
+          <Checkbox label="Delete this data" value={isAccepted} onChange={(isOn) => setAccepted(isOn ? losses : [])} />
+        )}
         {preview && preview.conflicts.length > 0 && (
           <Checkbox label="Do it anyway" value={isForced} onChange={setForced} />
         )}
@@ -89,7 +96,7 @@ export function ActionDialog({ request: initial, onDone, onClose }: Props): Reac
           </button>
           <button
             type="submit"
-            className={/delete|drain/.test(request.name) ? "danger" : "primary"}
+            className={/delete|drain/.test(request.name) || losses.length > 0 ? "danger" : "primary"}
             disabled={!isReady || isRunning}
           >
             {isRunning ? "Working…" : verb}
@@ -100,14 +107,16 @@ export function ActionDialog({ request: initial, onDone, onClose }: Props): Reac
   );
 }
 
-function Plan({ preview: { steps, notes, conflicts, command } }: { readonly preview: Preview }): ReactNode {
+function Plan({ preview }: { readonly preview: Preview }): ReactNode {
+  const { steps, notes, conflicts, command, destroys = [] } = preview;
   return (
     <>
       {steps.length === 0 && <p className="muted">There is nothing to change.</p>}
       <ul className="plan">
-        {steps.map(({ verb, target, patch }, index) => (
+        {steps.map(({ verb, target, patch, why }, index) => (
           <li key={index}>
             <span className={`verb verb-${verb}`}>{verb}</span> <ObjectLink target={target} hasNamespace />
+            {why !== undefined && <p className="muted">{capitalized(why)}</p>}
             {verb === "update" && <Patch lines={patch} />}
           </li>
         ))}
@@ -117,6 +126,14 @@ function Plan({ preview: { steps, notes, conflicts, command } }: { readonly prev
           {note}
         </Notice>
       ))}
+      {destroys.length > 0 && (
+        <Notice tone="failed">
+          <strong>This destroys data</strong>
+          {destroys.map(({ id, text }) => (
+            <p key={id}>{text}</p>
+          ))}
+        </Notice>
+      )}
       {conflicts.map((conflict) => (
         <Notice key={conflict} tone="failed">
           {conflict}

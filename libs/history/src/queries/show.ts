@@ -5,6 +5,7 @@ import { type Change, changeOf } from "../change.ts";
 import { commandGapMs, pageItemsMax, undoObjectsMax } from "../limits.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
+import { helmRunOf } from "../undo/helm-run.ts";
 import { compacted } from "../when.ts";
 import { chainOf, effectsOf } from "./causes.ts";
 
@@ -44,6 +45,8 @@ export async function loadRevision(reader: Reader, revision: number): Promise<Lo
 export async function commandChanges(reader: Reader, change: LoadedChange): Promise<readonly LoadedChange[]> {
   const { row, cause } = change;
   if (row.command === 0 || row.isByComponent) return [change];
+  const helmRun = await helmRunOf(reader, change);
+  if (helmRun !== undefined) return helmRun;
   const sameCommand = (rows: Iterable<Row>): Row[] => {
     const found: Row[] = [];
     for (const other of rows) {

@@ -1,8 +1,9 @@
 // Applies an undo plan whole or not at all: a dry run first, and a rollback if a write fails nevertheless.
 import { messageOf } from "@keelson/base";
 import type { Change } from "../change.ts";
+import { keyOfRef } from "../object-ref.ts";
 import { executeUndo, type UndoClient } from "./execute.ts";
-import type { Remark, UndoPlan } from "./plan.ts";
+import type { Loss, Remark, UndoPlan } from "./plan.ts";
 
 export type UndoSession = {
   /** The command that is recorded with the session's writes. */
@@ -25,11 +26,16 @@ export type AppliedUndo = {
 /** The message also says what state the cluster was left in. */
 export type FailedUndo = { readonly ok: false; readonly message: string; readonly cause: unknown };
 
+/** `accepted` are the losses that the user has seen and agreed to. A plan that destroys anything else is not applied. */
 export async function applyUndo(
   session: UndoSession,
-  { steps, reason }: UndoPlan,
+  { steps, reason, destroys }: UndoPlan,
   isForced: boolean,
+  accepted: readonly string[] = [],
 ): Promise<AppliedUndo | FailedUndo> {
+  const loss = destroys.find((one) => !accepted.includes(lossId(one)));
+  if (loss !== undefined)
+    return { ok: false, message: `${loss.object}: ${loss.message}; nothing was changed`, cause: undefined };
   try {
     await executeUndo(session.clientFor(reason), steps, { isDryRun: true, isForced });
   } catch (cause) {
@@ -52,9 +58,16 @@ export async function applyUndo(
   }
 }
 
+/** Identifies a loss across two plans of the same undo. */
+export function lossId({ type, ref }: Loss): string {
+  return `${type} ${keyOfRef(ref)}`;
+}
+
 async function rollBack(session: UndoSession, revision: number | undefined, reason: string): Promise<string> {
   if (revision === undefined) return "nothing was changed";
-  const { steps } = await session.planOf(revision);
+  const { steps, destroys } = await session.planOf(revision);
+  if (destroys.length > 0)
+    return `the earlier steps stay, because taking them back could destroy data: see keelson undo ${revision}`;
   await executeUndo(session.clientFor(`rollback of a failed ${reason}`), steps, { isDryRun: false, isForced: false });
   return "the earlier steps were taken back";
 }

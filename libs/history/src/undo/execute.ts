@@ -1,12 +1,11 @@
 // Carries out an undo with ordinary requests, so that authorization and admission apply as for any client.
-import { isJsonObject, jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
+import { jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { revert } from "../diff/revert.ts";
-import { textAt, withField } from "../json.ts";
-import { isCustom, isResource, type ObjectRef } from "../object-ref.ts";
+import { fieldAt, isTerminating, listAt, objectAt, textAt, withField } from "../json.ts";
+import { isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { CreateStep, DeleteStep, Remark, UndoStep, UpdateStep } from "./plan.ts";
-import { isBookkeepingConflict } from "./planner.ts";
+import { managersOf, revertObject, withRevertedManagers } from "./revert-object.ts";
 
 export type ApiResponse = { readonly code: number; readonly body: JsonObject };
 
@@ -30,6 +29,8 @@ export type ExecuteOptions = {
 const attemptsMax = 40;
 const retryMs = 250;
 
+const done: ApiResponse = { code: 200, body: {} };
+
 /** Returns what turned out differently from the plan. Throws AppError `history.undo-rejected` at the first rejection. */
 export async function executeUndo(
   client: UndoClient,
@@ -37,12 +38,16 @@ export async function executeUndo(
   options: ExecuteOptions,
 ): Promise<readonly Remark[]> {
   const run = new UndoRun(client, options);
+  const containers = steps.filter(({ action, ref }) => action === "create" && ref.namespace === "");
+  const visited = new Set<string>();
   for (const step of steps) {
-    // A dry run cannot check an object whose namespace or definition does not exist yet.
-    const needsEarlierStep = steps.some((other) => other.action === "create" && contains(other.ref, step.ref));
-    if (!(options.isDryRun && needsEarlierStep)) await run.step(step, needsEarlierStep);
+    // A dry run cannot check an object whose namespace or definition does not exist yet, nor a second step for one.
+    const needsEarlierStep = containers.some(({ ref }) => contains(ref, step.ref));
+    const isSecondStep = visited.has(keyOfRef(step.ref));
+    visited.add(keyOfRef(step.ref));
+    if (!(options.isDryRun && (needsEarlierStep || isSecondStep))) await run.step(step, needsEarlierStep);
   }
-  if (!options.isDryRun) for (const step of steps) if (step.action === "create") await run.restoreOwners(step);
+  if (!options.isDryRun) for (const step of steps) if (step.action !== "delete") await run.restoreOwners(step);
   return run.notes;
 }
 
@@ -62,37 +67,39 @@ class UndoRun {
   constructor(client: UndoClient, options: ExecuteOptions) {
     this.#client = client;
     this.#options = options;
-    this.#query = `?fieldManager=keelson-undo${options.isDryRun ? "&dryRun=All" : ""}`;
+    this.#query = `?fieldManager=keelson-undo&keepManagedFields=true${options.isDryRun ? "&dryRun=All" : ""}`;
   }
 
   async step(step: UndoStep, needsEarlierStep: boolean): Promise<void> {
+    const claimUid = step.action === "delete" ? undefined : step.claimUid;
+    if (claimUid !== undefined && !this.#uids.has(claimUid) && !this.#options.isDryRun)
+      return this.#note(step, "is left as it is, because its claim was not restored");
     for (let attempt = 1; ; attempt++) {
       const { code, body } = await this.#attempt(step);
       if (code < 300) return;
-      const isRace = code === 409 && step.action === "update";
-      if (attempt === attemptsMax || !(isRace || (needsEarlierStep && code === 404))) throw rejected(step, body);
-      await this.#client.sleep(isRace ? 0 : retryMs);
+      if (attempt === attemptsMax || !(needsEarlierStep && code === 404)) throw rejected(step, body);
+      await this.#client.sleep(retryMs);
     }
   }
 
   /** Owners that were not restored are left out, because the garbage collector would delete the object again. */
-  async restoreOwners(step: CreateStep): Promise<void> {
-    if (!this.#uids.has(step.formerUid)) return;
-    const ownerReferences: JsonValue[] = [];
-    for (const owner of step.owners.filter(isJsonObject)) {
-      const uid = this.#uids.get(textAt(owner, "uid"));
-      if (uid !== undefined) ownerReferences.push(withField(owner, ["uid"], uid));
-      else
-        this.notes.push({
-          object: step.object,
-          message: `is no longer owned by ${textAt(owner, "kind")} ${textAt(owner, "name")}`,
-        });
-    }
-    if (ownerReferences.length === 0) return;
-    const { code, body } = await this.#client.send("PATCH", pathOf(step) + this.#query, {
-      metadata: { ownerReferences },
+  async restoreOwners(step: CreateStep | UpdateStep): Promise<void> {
+    const uid = step.action === "create" ? this.#uids.get(step.formerUid) : step.uid;
+    const formerUids = (step.owners ?? []).map((owner) => textAt(owner, "uid")).filter((one) => this.#uids.has(one));
+    if (uid === undefined || formerUids.length === 0) return;
+    const renamed = (values: readonly JsonValue[] = []): readonly JsonValue[] =>
+      JSON.parse(
+        formerUids.reduce((json, one) => json.replaceAll(one, this.#uids.get(one) ?? one), JSON.stringify(values)),
+      ) as JsonValue[];
+    const owners = renamed(step.owners?.filter((owner) => formerUids.includes(textAt(owner, "uid"))));
+    const managers = renamed(step.ownerManagers);
+    const { code, body } = await this.#modify(step, uid, (current) => {
+      const present = listAt(current, "metadata", "ownerReferences");
+      const missing = owners.filter((owner) => !present.some((one) => textAt(one, "uid") === textAt(owner, "uid")));
+      const owned = withField(current, ["metadata", "ownerReferences"], [...present, ...missing]);
+      return withRevertedManagers(current, owned, { before: managers, after: managers });
     });
-    if (code >= 300) this.notes.push({ object: step.object, message: `has no owners: ${textAt(body, "message")}` });
+    if (code >= 300) this.#note(step, `did not get its owners back: ${textAt(body, "message")}`);
   }
 
   #attempt(step: UndoStep): Promise<ApiResponse> {
@@ -105,37 +112,67 @@ class UndoRun {
 
   async #create(step: CreateStep): Promise<ApiResponse> {
     const collection = pathOf(step, { hasName: false }) + this.#query;
-    let response = await this.#client.send("POST", collection, step.body);
+    const body = this.#bound(step, step.progress ? withField(step.body, ["spec", "suspend"], true) : step.body);
+    let response = await this.#client.send("POST", collection, body);
     if (response.code === 409 && step.mayExist)
-      response = await this.#client.send("PATCH", pathOf(step) + this.#query, step.body);
+      response = await this.#client.send("PATCH", pathOf(step) + this.#query, body);
     if (response.code === 409 && textAt(response.body, "reason") === "AlreadyExists") {
-      this.notes.push({
-        object: step.object,
-        message: "has just been created by another client, and is left as it is",
-      });
-      return { code: 200, body: {} };
+      this.#note(step, "has just been created by another client, and is left as it is");
+      return done;
     }
     if (response.code === 422 && step.fallback !== undefined && /allocated/.test(textAt(response.body, "message"))) {
       response = await this.#client.send("POST", collection, step.fallback);
-      this.notes.push({
-        object: step.object,
-        message: "has a new address or node port, because its former one is taken",
-      });
+      this.#note(step, "has a new address or node port, because its former one is taken");
     }
-    if (response.code < 300) this.#uids.set(step.formerUid, uidOf(response.body));
-    return response;
+    if (response.code >= 300) return response;
+    this.#uids.set(step.formerUid, uidOf(response.body));
+    return step.progress === undefined || this.#options.isDryRun ? response : this.#resume(step, uidOf(response.body));
   }
 
-  async #update(step: UpdateStep): Promise<ApiResponse> {
-    const current = await this.#client.send("GET", pathOf(step));
-    if (current.code >= 300) return current;
-    const { object, conflicts } = revert(current.body, step.edits);
-    const [conflict] = conflicts.filter((path) => !isBookkeepingConflict(path));
-    if (conflict !== undefined && !this.#options.isForced)
-      throw rejected(step, { message: `${conflict} has just changed again` });
-    return jsonEqual(object, current.body)
-      ? { code: 200, body: {} }
-      : this.#client.send("PUT", pathOf(step) + this.#query, object);
+  /** A Job is created suspended, and runs only once its status says what it has done already. */
+  async #resume(step: CreateStep, uid: string): Promise<ApiResponse> {
+    const patch = { metadata: { uid }, status: objectAt(step.progress) };
+    const { code, body } = await this.#client.send("PATCH", `${pathOf(step)}/status${this.#query}`, patch);
+    const suspend = fieldAt(step.body, "spec", "suspend");
+    if (code < 300) return this.#modify(step, uid, (job) => withField(job, ["spec", "suspend"], suspend));
+    this.#note(step, `is suspended, and will start from the beginning if it is resumed: ${textAt(body, "message")}`);
+    return done;
+  }
+
+  #update(step: UpdateStep): Promise<ApiResponse> {
+    return this.#modify(step, step.uid, (current) => {
+      const { object, conflicts } = revertObject(current, step.edits);
+      if (step.claimUid !== undefined && isTerminating(current))
+        throw rejected(step, { message: "it is being deleted" });
+      if (conflicts[0] !== undefined && !this.#options.isForced)
+        throw rejected(step, { message: `${conflicts[0]} has just changed again` });
+      return this.#bound(step, object);
+    });
+  }
+
+  /** Reads, changes and writes the object, again if another write came in between. */
+  async #modify(
+    step: UndoStep,
+    uid: string | undefined,
+    change: (current: JsonObject) => JsonObject,
+  ): Promise<ApiResponse> {
+    for (let attempt = 1; ; attempt++) {
+      const current = await this.#client.send("GET", pathOf(step));
+      if (current.code >= 300) return current;
+      if (uid !== undefined && uidOf(current.body) !== uid)
+        return { code: 409, body: { message: "it has just been replaced by another object of its name" } };
+      const object = change(current.body);
+      if (jsonEqual(object, current.body)) return done;
+      // No entries would mean that the present ones stay.
+      const body = managersOf(object).length > 0 ? object : withField(object, ["metadata", "managedFields"], [{}]);
+      const response = await this.#client.send("PUT", pathOf(step) + this.#query, body);
+      if (response.code !== 409 || attempt === attemptsMax) return response;
+    }
+  }
+
+  #bound({ claimUid = "" }: CreateStep | UpdateStep, object: JsonObject): JsonObject {
+    const uid = this.#uids.get(claimUid);
+    return claimUid === "" || uid === undefined ? object : withField(object, ["spec", "claimRef", "uid"], uid);
   }
 
   async #delete(step: DeleteStep): Promise<ApiResponse> {
@@ -150,7 +187,11 @@ class UndoRun {
       pathOf(step),
       this.#options.isDryRun ? { ...options, dryRun: ["All"] } : options,
     );
-    return response.code === 404 || response.code < 300 ? { code: 200, body: {} } : response;
+    return response.code === 404 || response.code < 300 ? done : response;
+  }
+
+  #note({ object }: UndoStep, message: string): void {
+    this.notes.push({ object, message });
   }
 }
 

@@ -1,157 +1,196 @@
 // Collects the steps, conflicts and notes of an undo, one object at a time.
-import { jsonEqual, type JsonObject } from "@keelson/api";
+import { jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { type Change, plainRef, tidy } from "../change.ts";
-import { type Edit, revert } from "../diff/revert.ts";
-import { controllerReference, isTerminating, listAt, textAt, withField, withoutFields } from "../json.ts";
+import { plainRef, tidy } from "../change.ts";
+import type { Edit } from "../diff/revert.ts";
+import { controllerReference, fieldAt, isTerminating, listAt, textAt, withField } from "../json.ts";
 import { undoObjectsMax } from "../limits.ts";
-import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
-import { uidOf } from "../owners.ts";
+import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { ownerOf, uidOf } from "../owners.ts";
 import { hideSecretValues, isForgotten, isSecret, type Versions } from "../presentation.ts";
-import type { Reader } from "../reader.ts";
-import type { Conflict, Remark, UndoPlan, UndoStep } from "./plan.ts";
-import {
-  bodyOf,
-  hasFinished,
-  isDefaultAccount,
-  rankOf,
-  withoutAllocations,
-  withoutServerFields,
-} from "./restorable.ts";
+import type { Found, Reader } from "../reader.ts";
+import type { Conflict, CreateStep, Note, NoteType, UndoStep, UpdateStep } from "./plan.ts";
+import { bodyOf, hasFinished, isDefaultAccount, progressOf, withoutAllocations } from "./restorable.ts";
+import { managedEdit, managersOf, revertObject, withRevertedManagers } from "./revert-object.ts";
+
+/** A step, and the object before and after it. */
+export type Planned = Versions & {
+  readonly step: UndoStep;
+  /** Runs before the other steps. */
+  readonly isEarly?: boolean | undefined;
+};
+
+/** `isEarly` and the step's own optional fields. */
+export type StepOptions = Pick<UpdateStep, "why" | "claimUid"> & Pick<Planned, "isEarly">;
+
+const ownersPath = ["metadata", "ownerReferences"];
 
 export class Planner {
-  readonly #reader: Reader;
-  readonly #steps = new Map<string, UndoStep>();
-  readonly #conflicts: Conflict[] = [];
-  readonly #notes: Remark[] = [];
+  readonly reader: Reader;
+  readonly planned: Planned[] = [];
+  readonly conflicts: Conflict[] = [];
+  readonly notes: Note[] = [];
+  /** The deleted claims to restore, by key. They are planned last, together with their volumes. */
+  readonly claims = new Map<string, Found>();
+  readonly #restored = new Set<string>();
 
   constructor(reader: Reader) {
-    this.#reader = reader;
+    this.reader = reader;
   }
 
-  note(ref: ObjectRef, message: string): void {
-    this.#notes.push({ object: displayName(ref), message });
+  note(ref: ObjectRef, type: NoteType, message: string): void {
+    this.notes.push({ object: displayName(ref), ref: plainRef(ref), type, message });
   }
 
   conflict(ref: ObjectRef, message: string, { isForceable }: { readonly isForceable: boolean }): void {
-    this.#conflicts.push({ object: displayName(ref), message, isForceable });
+    this.conflicts.push({ object: displayName(ref), message, isForceable });
   }
 
-  /** Creates a deleted object again. */
-  async create(ref: ObjectRef, stored: JsonObject): Promise<void> {
-    if (this.#steps.has(keyOfRef(ref))) return;
-    if (hasFinished(ref, stored)) return this.note(ref, "had finished, and is not run again");
-    const current = await this.#reader.get(ref);
-    if (isTerminating(current))
-      return this.conflict(ref, "is still being deleted: try again when it is gone", { isForceable: false });
-    if (current !== undefined) return this.note(ref, "exists again, and is left as it is");
+  /** Brings a deleted object back, unless its name is taken. */
+  async restore(ref: ObjectRef, stored: JsonObject): Promise<void> {
+    const key = keyOfRef(ref);
+    if (this.#restored.has(key)) return;
+    this.#restored.add(key);
+    if (hasFinished(ref, stored)) return this.note(ref, "finished", "had finished, and is not run again");
+    if (isResource(ref, "persistentvolumeclaims")) return void this.claims.set(key, { ref, object: stored });
+    const current = await this.reader.get(ref);
+    if (current === undefined) return this.create(ref, stored);
+    if (!isTerminating(current)) return this.note(ref, "exists-again", "exists again, and is left as it is");
+    const isBound = isResource(ref, "persistentvolumes") && textAt(current, "status", "phase") === "Bound";
+    const message = isBound
+      ? "stays Terminating, with its data, until its claim is deleted; a deletion cannot be cancelled"
+      : "is still being deleted: try again when it is gone";
+    this.conflict(ref, message, { isForceable: false });
+  }
+
+  /** Creates an object from a stored version. */
+  async create(ref: ObjectRef, stored: JsonObject, { isEarly, ...more }: StepOptions = {}): Promise<void> {
     if (!(await this.#hasContents(ref, [stored]))) return;
-    const body = await this.#withVolume(ref, bodyOf(ref, stored));
-    const fallback = withoutAllocations(ref, body);
-    this.#add({
+    const references = listAt(stored, ...ownersPath);
+    const owners = await this.#absentOwners(ref, references);
+    const values = withOwners(
+      bodyOf(ref, stored),
+      references.filter((one) => !owners.includes(one)),
+    );
+    const body = withRevertedManagers({}, values, { before: managersOf(stored), after: [] });
+    const [fallback, progress] = [withoutAllocations(ref, body), progressOf(ref, stored)];
+    const step: CreateStep = {
       ...targetOf(ref, stored, { before: undefined, after: body }),
+      ...more,
       action: "create",
       body,
       ...(fallback && { fallback }),
+      ...(progress && { progress }),
       formerUid: uidOf(stored),
-      owners: listAt(stored, "metadata", "ownerReferences"),
+      owners,
+      ...(owners.length > 0 && { ownerManagers: managersOf(stored) }),
       mayExist: isDefaultAccount(ref),
-    });
+    };
+    this.#add({ step, before: undefined, after: body, isEarly });
   }
 
   /** Reverts `edits`, which are oldest first. */
   async update(ref: ObjectRef, stored: readonly Edit[]): Promise<void> {
-    const current = await this.#reader.get(ref);
+    const current = await this.reader.get(ref);
     if (current === undefined) return this.conflict(ref, "has been deleted since", { isForceable: false });
-    if (
-      !(await this.#hasContents(
-        ref,
-        stored.flatMap(({ before, after }) => [before, after]),
-      ))
-    )
-      return;
-    const edits = stored.map(({ before, after }) => ({
-      before: withoutServerFields(before),
-      after: withoutServerFields(after),
-    }));
-    const { object, conflicts } = revert(current, edits);
-    if (jsonEqual(object, current)) return;
-    const visible = conflicts.filter((path) => !isBookkeepingConflict(path));
-    if (visible.length > 0) {
-      const last = this.#reader.index.changesOf(keyOfRef(ref)).find((row) => !row.isStatus && !row.isByComponent);
-      const by = last === undefined ? "" : ` (the last change is revision ${last.revision}, by ${last.user})`;
-      this.conflict(ref, `${visible.join(", ")} changed again since${by}`, { isForceable: true });
-    }
+    const versions = stored.flatMap(({ before, after }) => [before, after]);
+    if (stored[0] === undefined || !(await this.#hasContents(ref, versions))) return;
+    const first = stored[0].before;
+    // A reference to an owner that is gone would make the garbage collector delete the object.
+    const present = new Set(listAt(current, ...ownersPath).map(uidIn));
+    const returning = versions.flatMap((one) => listAt(one, ...ownersPath)).filter((one) => !present.has(uidIn(one)));
+    const absent = new Set((await this.#absentOwners(ref, returning)).map(uidIn));
+    const pruned = (object: JsonObject): JsonObject =>
+      withOwners(
+        object,
+        listAt(object, ...ownersPath).filter((one) => !absent.has(uidIn(one))),
+      );
+    const edits = stored.map(({ before, after }) => managedEdit({ before: pruned(before), after: pruned(after) }));
+    const kept = new Set(listAt(versions.at(-1), ...ownersPath).map(uidIn));
+    const owners = listAt(first, ...ownersPath).filter((one) => absent.has(uidIn(one)) && !kept.has(uidIn(one)));
+    const { object, conflicts } = revertObject(current, edits);
+    if (jsonEqual(object, current) && owners.length === 0) return;
+    if (uidOf(current) !== uidOf(versions.at(-1)))
+      this.conflict(ref, `was deleted, and this is another object of its name${await this.lastChange(ref)}`, {
+        isForceable: true,
+      });
+    else if (conflicts.length > 0)
+      this.conflict(ref, `${conflicts.join(", ")} changed again since${await this.lastChange(ref)}`, {
+        isForceable: true,
+      });
     const controller = controllerReference(current);
-    if (controller !== undefined) this.note(ref, `its ${textAt(controller, "kind")} may change it back`);
-    this.#add({ ...targetOf(ref, current, { before: current, after: object }), action: "update", edits });
+    if (controller !== undefined && !jsonEqual(object, current))
+      this.note(ref, "may-change-back", `its ${textAt(controller, "kind")} may change it back`);
+    const step: UpdateStep = {
+      ...targetOf(ref, current, {
+        before: current,
+        after: withOwners(object, [...listAt(object, ...ownersPath), ...owners]),
+      }),
+      action: "update",
+      edits,
+      uid: uidOf(current),
+      ...(owners.length > 0 && { owners, ownerManagers: managersOf(first) }),
+    };
+    this.#add({ step, before: current, after: object });
   }
 
-  delete(ref: ObjectRef, current: JsonObject): void {
+  /** Changes an object in a way that is not a return to one of its versions. */
+  change(ref: ObjectRef, { from, to }: Record<"from" | "to", JsonObject>, { isEarly, ...more }: StepOptions): void {
+    const step: UpdateStep = {
+      ...targetOf(ref, from, { before: from, after: to }),
+      ...more,
+      action: "update",
+      edits: [managedEdit({ before: to, after: from })],
+      uid: uidOf(from),
+    };
+    this.#add({ step, before: from, after: to, isEarly });
+  }
+
+  delete(ref: ObjectRef, current: JsonObject, more: Pick<StepOptions, "why"> = {}): void {
     if (isTerminating(current)) return;
-    if (isResource(ref, "persistentvolumeclaims") && textAt(current, "spec", "volumeName") !== "")
-      this.note(ref, "deleting it also deletes its data, unless the reclaim policy of its volume is Retain");
+    const versions = { before: current, after: undefined };
     this.#add({
-      ...targetOf(ref, current, { before: current, after: undefined }),
-      action: "delete",
-      uid: uidOf(current),
+      step: { ...targetOf(ref, current, versions), ...more, action: "delete", uid: uidOf(current) },
+      ...versions,
     });
   }
 
-  finish(reason: string, changes: readonly Change[]): UndoPlan {
-    const [deletions, others] = [true, false].map((isDeletion) =>
-      [...this.#steps.values()]
-        .filter(({ action }) => (action === "delete") === isDeletion)
-        .sort((a, b) => rankOf(a.ref) - rankOf(b.ref)),
-    );
-    const steps = [...(others ?? []), ...(deletions ?? []).reverse()];
-    return { reason, changes, steps, conflicts: this.#conflicts, notes: this.#notes };
+  /** ` (the last change is revision 9, by ada)`, or nothing. */
+  async lastChange(ref: ObjectRef): Promise<string> {
+    const row = this.reader.changesOf(keyOfRef(ref)).find((one) => !one.isStatus && !one.isByComponent);
+    const [last] = await this.reader.load(row === undefined ? [] : [row]);
+    return last === undefined ? "" : ` (the last change is revision ${last.row.revision}, by ${last.row.user})`;
   }
 
-  #add(step: UndoStep): void {
-    this.#steps.set(keyOfRef(step.ref), step);
-    if (this.#steps.size > undoObjectsMax) throw tooLarge();
+  #add(planned: Planned): void {
+    if (this.planned.push(planned) > undoObjectsMax) throw tooLarge();
+  }
+
+  /** The references whose owner is gone, is going, or may not be read. */
+  async #absentOwners(ref: ObjectRef, references: readonly JsonValue[]): Promise<JsonValue[]> {
+    const absent: JsonValue[] = [];
+    for (const reference of references) {
+      const owner = referredBy(this.reader, ref, reference);
+      const current = owner && (await this.reader.get(owner));
+      if (current === undefined || isTerminating(current) || uidOf(current) !== uidIn(reference))
+        absent.push(reference);
+    }
+    return absent;
   }
 
   /** False, with a conflict, if the earlier versions cannot be given to the caller. */
   async #hasContents(ref: ObjectRef, versions: readonly JsonObject[]): Promise<boolean> {
+    const revisions = versions.map((version) => Number(textAt(version, "metadata", "resourceVersion") || Infinity));
+    const oldest = revisions.reduce((a, b) => Math.min(a, b), this.reader.revision);
     const problem = versions.some(isForgotten)
       ? "its earlier contents were erased with keelson forget"
       : versions.some((version) => textAt(version, "apiVersion") === "")
         ? "its earlier contents cannot be decrypted or decoded"
-        : (await this.#reader.maySeeValues(ref))
+        : (await this.reader.maySeeValues(ref, oldest))
           ? undefined
           : "reading its earlier values needs the verb list on it";
     if (problem !== undefined) this.conflict(ref, problem, { isForceable: false });
     return problem === undefined;
-  }
-
-  /** A claim gets its volume back if that was retained, and otherwise a new one. */
-  async #withVolume(ref: ObjectRef, body: JsonObject): Promise<JsonObject> {
-    if (isResource(ref, "persistentvolumes") && textAt(body, "spec", "persistentVolumeReclaimPolicy") === "Delete")
-      this.note(ref, "its reclaim policy is Delete, so its data may be gone");
-    const name = isResource(ref, "persistentvolumeclaims") ? textAt(body, "spec", "volumeName") : "";
-    if (name === "") return body;
-    const volumeRef = builtinRef("persistentvolumes", "", name);
-    const volume = await this.#reader.get(volumeRef);
-    const isRetained =
-      textAt(volume, "spec", "persistentVolumeReclaimPolicy") === "Retain" &&
-      textAt(volume, "spec", "claimRef", "namespace") === ref.namespace &&
-      textAt(volume, "spec", "claimRef", "name") === ref.name;
-    if (volume !== undefined && isRetained) {
-      const reserved = withoutFields(volume, [
-        ["spec", "claimRef", "uid"],
-        ["spec", "claimRef", "resourceVersion"],
-      ]);
-      await this.update(volumeRef, [{ before: reserved, after: volume }]);
-      return body;
-    }
-    const isKnown = await this.#reader.mayRead(volumeRef);
-    const fate = isKnown
-      ? "the data of its volume is gone"
-      : "you may not read its volume, so it cannot be bound again";
-    this.note(ref, `${fate}: the claim comes back with a new, empty volume`);
-    return withField(body, ["spec", "volumeName"], undefined);
   }
 }
 
@@ -159,9 +198,18 @@ export function tooLarge(): AppError {
   return new AppError("history.too-large", `an undo can change at most ${undoObjectsMax} objects: undo them in parts`);
 }
 
-/** Every `kubectl apply` rewrites this annotation, whichever field it changes. */
-export function isBookkeepingConflict(path: string): boolean {
-  return path.endsWith('["kubectl.kubernetes.io/last-applied-configuration"]');
+/** The object that an owner reference of `ref` names; undefined if its kind is not served. */
+export function referredBy({ kinds }: Reader, ref: ObjectRef, reference: JsonValue): ObjectRef | undefined {
+  return ownerOf(kinds, ref, { metadata: { ownerReferences: [reference] } });
+}
+
+export function uidIn(reference: JsonValue): string {
+  return textAt(reference, "uid");
+}
+
+function withOwners(object: JsonObject, references: readonly JsonValue[]): JsonObject {
+  if (jsonEqual(references, fieldAt(object, ...ownersPath) ?? [])) return object;
+  return withField(object, ownersPath, references.length === 0 ? undefined : references);
 }
 
 function targetOf(ref: ObjectRef, object: JsonObject, versions: Versions) {

@@ -2,7 +2,7 @@
 import type { JsonObject } from "@keelson/api";
 import { controllerReference, fieldAt, listAt, objectAt, textAt, withField, withoutFields } from "../json.ts";
 import { isCustom, isResource, type ObjectRef, resourceName } from "../object-ref.ts";
-import { isRoutine } from "../queries/scope.ts";
+import { isRoutine, type Scope } from "../queries/scope.ts";
 
 const serverFields = [
   ["status"],
@@ -40,7 +40,33 @@ export function isDerived(ref: ObjectRef, object: JsonObject): boolean {
   if (isResource(ref, "ipaddresses.networking.k8s.io")) return true;
   if (isResource(ref, "endpoints"))
     return textAt(object, "metadata", "labels", "endpoints.kubernetes.io/managed-by") !== "";
+  if (isEphemeralClaim(ref, object)) return true;
   return controllerReference(object) !== undefined && !holdsData.has(resourceName(ref));
+}
+
+/** A pod also controls a claim that `whenScaled: Delete` gives up, but that is not named after it. */
+function isEphemeralClaim(ref: ObjectRef, object: JsonObject): boolean {
+  const controller = controllerReference(object);
+  const isNamedAfterPod = textAt(controller, "kind") === "Pod" && ref.name.startsWith(`${textAt(controller, "name")}-`);
+  return isResource(ref, "persistentvolumeclaims") && isNamedAfterPod;
+}
+
+const replaceable: ReadonlySet<string> = new Set([
+  ...["pods", "replicasets.apps", "controllerrevisions.apps"],
+  ...["endpoints", "endpointslices.discovery.k8s.io", "ipaddresses.networking.k8s.io"],
+]);
+
+/** True for resources that controllers write in large numbers, and that are never restored with an owner. */
+export function isReplaceable(ref: ObjectRef): boolean {
+  return isRoutine(ref) || replaceable.has(resourceName(ref));
+}
+
+/** What is deleted together with a Namespace or a CustomResourceDefinition. */
+export function contentsOf(ref: ObjectRef): Scope | undefined {
+  if (isResource(ref, "namespaces")) return { object: undefined, namespace: ref.name };
+  if (!isResource(ref, "customresourcedefinitions.apiextensions.k8s.io")) return undefined;
+  const [resource = "", ...group] = ref.name.split(".");
+  return { object: { group: group.join("."), resource, namespace: "", name: "" }, namespace: "" };
 }
 
 /** Every namespace gets this object from a controller. */
@@ -55,6 +81,18 @@ export function hasFinished(ref: ObjectRef, object: JsonObject): boolean {
   return conditions.some(
     (one) => /^(?:Complete|Failed)$/.test(textAt(one, "type")) && textAt(one, "status") === "True",
   );
+}
+
+/** The part of a Job's status that says which pods need not run again; undefined if there is none. */
+export function progressOf(ref: ObjectRef, job: JsonObject): JsonObject | undefined {
+  if (!isResource(ref, "jobs.batch")) return undefined;
+  const count = (result: string): number =>
+    Number(fieldAt(job, "status", result) ?? 0) + listAt(job, "status", "uncountedTerminatedPods", result).length;
+  const [succeeded, failed] = [count("succeeded"), count("failed")];
+  if (succeeded + failed === 0) return undefined;
+  const indexes = ["completedIndexes", "failedIndexes"].map((name) => [name, textAt(job, "status", name)] as const);
+  const counts = textAt(job, "spec", "completionMode") === "Indexed" ? { failed } : { succeeded, failed };
+  return { ...counts, ...Object.fromEntries(indexes.filter(([, value]) => value !== "")) };
 }
 
 /** The body of a request that creates the object again. It has no owners yet. */
@@ -101,6 +139,8 @@ export function withoutAllocations(ref: ObjectRef, body: JsonObject): JsonObject
 const order = [
   "namespaces",
   "customresourcedefinitions.apiextensions.k8s.io",
+  // A volume is bound to the UID of its restored claim.
+  "persistentvolumeclaims",
   "persistentvolumes",
   "*",
   "custom",

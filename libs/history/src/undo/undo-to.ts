@@ -1,17 +1,27 @@
 // Plans `keelson undo OBJECT --to WHEN`: returns an object, or a namespace with its contents, to an earlier state.
 import type { JsonObject } from "@keelson/api";
+import { AppError } from "@keelson/base";
 import { fieldAt, isTerminating, withField } from "../json.ts";
 import { undoObjectsMax } from "../limits.ts";
 import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { uidOf } from "../owners.ts";
 import { loadSpans, spansOf } from "../queries/diff.ts";
 import { isRoutine, rowsForward, withContents } from "../queries/scope.ts";
 import type { Reader } from "../reader.ts";
-import type { UndoPlan } from "./plan.ts";
+import { finishPlan } from "./finish-plan.ts";
+import type { PlanOptions, UndoPlan } from "./plan.ts";
 import { Planner, tooLarge } from "./planner.ts";
 import { assignedFields, isDefaultAccount, isDerived } from "./restorable.ts";
 
-export async function planUndoTo(reader: Reader, target: ObjectRef, revision: number): Promise<UndoPlan> {
+/** Throws AppError `history.not-found` if no such object exists, or has existed since. */
+export async function planUndoTo(
+  reader: Reader,
+  target: ObjectRef,
+  revision: number,
+  options: PlanOptions = {},
+): Promise<UndoPlan> {
   await reader.require(target);
+  await requireKnown(reader, target);
   const planner = new Planner(reader);
   const scope = withContents({ object: target, namespace: "" });
   const isTarget = (ref: ObjectRef): boolean => keyOfRef(ref) === keyOfRef(target);
@@ -23,13 +33,32 @@ export async function planUndoTo(reader: Reader, target: ObjectRef, revision: nu
     if (!isTarget(ref) && (isDerived(ref, earlier ?? after ?? {}) || (earlier === undefined && isDefaultAccount(ref))))
       continue;
     if (earlier === undefined) {
-      if (after !== undefined) planner.delete(ref, after);
-    } else if (after === undefined || isTerminating(after)) await planner.create(ref, earlier);
-    else await planner.update(ref, [{ before: withAssignedFields(earlier, after), after }]);
+      if (after !== undefined) planner.delete(ref, after, { why: await whyDeleted(reader, ref, revision) });
+    } else if (after === undefined || isTerminating(after)) await planner.restore(ref, earlier);
+    else {
+      if (uidOf(earlier) !== uidOf(after) && !isDefaultAccount(ref))
+        planner.note(ref, "replaced", "is another object of the same name, which gets the earlier one's fields");
+      await planner.update(ref, [{ before: withAssignedFields(earlier, after), after }]);
+    }
   }
   if (isResource(target, "namespaces") && !(await reader.mayReadEverything()))
-    planner.note(target, "only objects that you may read are restored");
-  return planner.finish(`undo of ${displayName(target)} to revision ${revision}`, []);
+    planner.note(target, "incomplete", "only objects that you may read are restored");
+  const reason = `undo of ${displayName(target)} to revision ${revision}`;
+  return finishPlan(planner, { ...options, reason, changes: [] });
+}
+
+async function requireKnown(reader: Reader, target: ObjectRef): Promise<void> {
+  const [last] = await reader.load([...reader.changesOf(keyOfRef(target)).take(1)]);
+  if (last !== undefined || (await reader.get(target)) !== undefined) return;
+  const where = target.namespace === "" ? "" : ` in the namespace ${JSON.stringify(target.namespace)}`;
+  throw new AppError("history.not-found", `there is no ${displayName(target)}${where}, now or in the history`);
+}
+
+async function whyDeleted(reader: Reader, ref: ObjectRef, revision: number): Promise<string> {
+  const creation = reader.changesOf(keyOfRef(ref)).find(({ type }) => type === "create");
+  const [loaded] = await reader.load(creation === undefined ? [] : [creation]);
+  const by = loaded === undefined ? "" : `: ${loaded.row.user} created it in revision ${loaded.row.revision}`;
+  return `it did not exist at revision ${revision}${by}`;
 }
 
 function withAssignedFields(earlier: JsonObject, current: JsonObject): JsonObject {

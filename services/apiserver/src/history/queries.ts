@@ -107,8 +107,9 @@ async function listDiffs(request: HistoryRequest): Promise<object> {
 async function planUndo(request: HistoryRequest): Promise<object> {
   const [revision, to] = [request.number("revision"), request.text("to")];
   if ((revision === undefined) === (to === "")) throw badParameter("specify either revision, or object and to");
-  if (revision !== undefined) return planUndoCommand(request.reader, revision);
-  return planUndoTo(request.reader, await request.object(), await request.revision(to));
+  const options = { mayDeleteData: request.flag("deleteData") };
+  if (revision !== undefined) return planUndoCommand(request.reader, revision, options);
+  return planUndoTo(request.reader, await request.object(), await request.revision(to), options);
 }
 
 async function listEvents(request: HistoryRequest): Promise<object> {

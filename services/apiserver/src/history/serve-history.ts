@@ -32,7 +32,7 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
 const parameters: ReadonlySet<string> = new Set([
   ...["object", "namespace", "field", "labelSelector", "by", "text", "name", "revision"],
   ...["since", "until", "at", "to", "start", "limit", "continue", "watch", "timeout"],
-  ...["all", "patch", "reverse", "showSecrets"],
+  ...["all", "patch", "reverse", "showSecrets", "deleteData"],
 ]);
 
 export async function serveHistory(parts: HistoryParts, context: RequestContext): Promise<Answer> {

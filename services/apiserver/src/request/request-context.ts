@@ -42,7 +42,9 @@ export function causeOf(context: RequestContext): WriteCause {
   const trace = context.span.traceparent;
   const agent = headers["user-agent"];
   const why = headers["keelson-why"];
-  const session = (headers["kubectl-session"] ?? headers["keelson-session"])?.slice(0, commandLengthMax);
+  // Helm names no session, but one run of it uses one connection.
+  const connection = agent?.startsWith("Helm/") === true ? context.request.connectionId : undefined;
+  const session = (headers["kubectl-session"] ?? headers["keelson-session"] ?? connection)?.slice(0, commandLengthMax);
   const command = (headers["kubectl-command"] ?? headers["keelson-command"])?.slice(0, commandLengthMax);
   const { subresource } = context.info;
   return {

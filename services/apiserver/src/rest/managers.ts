@@ -7,7 +7,7 @@ import {
   trackManagedFields,
   type Writer,
 } from "@keelson/api";
-import type { WriteOptions } from "@keelson/rest";
+import { flag, type WriteOptions } from "@keelson/rest";
 import type { RequestContext } from "../request/request-context.ts";
 
 /** The manager of a write: the `fieldManager` parameter, or the name in the user agent. */
@@ -16,7 +16,9 @@ export function writerOf(context: RequestContext, options: WriteOptions, subreso
     options.fieldManager === ""
       ? managerOfUserAgent(context.request.headers["user-agent"] ?? "")
       : options.fieldManager;
-  return { manager, subresource, now: formatTime(context.startedMs) };
+  // `keelson undo` gives fields back to their earlier owners in the write that gives them their earlier values.
+  const keepsManagedFields = flag(context.query, "keepManagedFields");
+  return { manager, subresource, now: formatTime(context.startedMs), keepsManagedFields };
 }
 
 /** Brings managedFields up to date; `old` is undefined on create. */

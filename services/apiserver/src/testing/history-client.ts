@@ -16,9 +16,9 @@ export async function askHistory<Answer>(
   return answer.json() as Answer;
 }
 
-/** Carries out the plan unless it has conflicts. */
+/** Carries out the plan unless it has conflicts, also if it destroys data. */
 export async function undo(test: TestServer, query: string, session: string): Promise<UndoPlan> {
-  const plan = await askHistory<UndoPlan>(test, `undoplans?${query}&showSecrets=true`);
+  const plan = await askHistory<UndoPlan>(test, `undoplans?${query}&showSecrets=true&deleteData=true`);
   const send = async (method: string, path: string, body?: JsonObject) => {
     const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
     const answer = await test.send({

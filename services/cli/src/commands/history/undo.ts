@@ -5,6 +5,7 @@ import {
   type AppliedUndo,
   applyUndo,
   type Change,
+  lossId,
   type Remark,
   type UndoPlan,
   type UndoSession,
@@ -31,17 +32,24 @@ for the namespace and its contents. It prints its plan and asks; without a termi
       default: false,
       help: "overwrite later changes that conflict, and skip objects that cannot be restored",
     },
+    "delete-data": {
+      kind: "bool",
+      default: false,
+      help: "apply a plan that destroys the data of volumes, or objects that the command did not create",
+    },
   },
   args: [1, 2],
   run: async ({ values, args, connection, output, context }) => {
     const { object } = takeObject(args);
-    if (/^\d+$/.test(object) === (values.to !== undefined))
+    if (/^#?\d+$/.test(object) === (values.to !== undefined))
       throw new AppError(
         "cli.usage",
         "specify either a revision, or an object and --to: keelson undo deploy/web --to 10m",
       );
     const target =
-      values.to === undefined ? { revision: object } : { ...scopeOf(connection, object, values), to: values.to };
+      values.to === undefined
+        ? { revision: object.replace("#", "") }
+        : { ...scopeOf(connection, object, values), to: await connection.revisionOf(values.to) };
     const plan = await planOf(connection, target);
     const finish = (code: number, result: object = { isApplied: false }): number => {
       if (output.isJson) output.json({ ...plan, steps: plan.steps.map(withoutBodies), ...result });
@@ -54,6 +62,10 @@ for the namespace and its contents. It prints its plan and asks; without a termi
       );
       return finish(1);
     }
+    if (plan.destroys.length > 0 && !values["delete-data"]) {
+      output.hint("nothing was changed, because the plan destroys data; --delete-data allows that");
+      return finish(1);
+    }
     if (plan.steps.length === 0) {
       output.hint("there is nothing to undo");
       return finish(0);
@@ -62,10 +74,12 @@ for the namespace and its contents. It prints its plan and asks; without a termi
       output.hint("nothing was changed; --yes applies the plan without asking");
       return finish(0);
     }
-    const { revision, notes } = await apply(connection, plan, values.force);
+    // While the question was open, a claim may have got a volume, or a namespace new contents.
+    const { destroys } = values.yes ? plan : await planOf(connection, target);
+    const { revision, notes } = await apply(connection, { ...plan, destroys }, values.force, plan.destroys.map(lossId));
     if (!output.isJson) {
       printRemarks(output, "note", notes);
-      output.line(["green", "Done."], revision === undefined ? "" : ` To take this back: keelson undo ${revision}`);
+      output.line(outcomeOf(plan), revision === undefined ? "" : ` To take this back: keelson undo ${revision}`);
     }
     return finish(0, { isApplied: true, revision, notes: [...plan.notes, ...notes] });
   },
@@ -73,14 +87,27 @@ for the namespace and its contents. It prints its plan and asks; without a termi
 
 /** The plan holds the values of Secrets, which are sent back to the server and never printed. */
 function planOf(connection: Connection, target: Parameters): Promise<UndoPlan> {
-  return connection.get("undoplans", { ...target, showSecrets: true });
+  return connection.get("undoplans", { ...target, showSecrets: true, deleteData: true });
 }
 
-function withoutBodies({ action, object, ref, preview }: UndoStep): object {
-  return { action, object, ref, ...preview };
+function outcomeOf({ notes }: UndoPlan): readonly ["green" | "yellow", string] {
+  if (notes.some(({ type }) => type === "run-again"))
+    return ["yellow", "Not finished: run this again when the deletion is complete."];
+  if (notes.some(({ type }) => type === "gitops"))
+    return ["yellow", "Applied, but it will not last until git says the same."];
+  return ["green", "Done."];
 }
 
-async function apply(connection: Connection, plan: UndoPlan, isForced: boolean): Promise<AppliedUndo> {
+function withoutBodies({ action, object, ref, preview, why }: UndoStep): object {
+  return { action, object, ref, why, ...preview };
+}
+
+async function apply(
+  connection: Connection,
+  plan: UndoPlan,
+  isForced: boolean,
+  accepted: readonly string[],
+): Promise<AppliedUndo> {
   const session: UndoSession = {
     command: "keelson undo",
     clientFor: (why) => ({
@@ -91,25 +118,31 @@ async function apply(connection: Connection, plan: UndoPlan, isForced: boolean):
     changes: (since, until) => connection.items<Change>("changes", { since, until, reverse: true, all: true }),
     planOf: (revision) => planOf(connection, { revision }),
   };
-  const applied = await applyUndo(session, plan, isForced);
+  const applied = await applyUndo(session, plan, isForced, accepted);
   if (!applied.ok) throw new AppError("cli.undo", applied.message, { cause: applied.cause });
   return applied;
 }
 
-function printPlan(output: Output, { changes, steps, conflicts, notes }: UndoPlan): void {
+function printPlan(output: Output, { changes, steps, conflicts, notes, destroys }: UndoPlan): void {
   if (changes.length > 0) {
     printChanges(output, changes);
     output.line();
   }
   for (const step of steps) {
-    output.line([step.action === "delete" ? "red" : "green", step.action], " ", ["cyan", qualified(step)]);
+    output.line(
+      [step.action === "delete" ? "red" : "green", step.action],
+      " ",
+      ["cyan", qualified(step)],
+      step.why === undefined ? "" : `: ${step.why}`,
+    );
     if (step.action === "update") printPatch(output, { ...step, ...step.preview });
   }
   printRemarks(output, "note", notes);
+  printRemarks(output, "destroys", destroys);
   printRemarks(output, "conflict", conflicts);
 }
 
-function printRemarks(output: Output, label: "note" | "conflict", remarks: readonly Remark[]): void {
+function printRemarks(output: Output, label: "note" | "destroys" | "conflict", remarks: readonly Remark[]): void {
   for (const { object, message } of remarks)
     output.line([label === "note" ? "yellow" : "red", `${label}: `], ["cyan", object], `: ${message}`);
 }

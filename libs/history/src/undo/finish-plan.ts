@@ -1,0 +1,60 @@
+// Completes a plan once every object has been considered: volumes, what will differ, what is destroyed, and the order.
+import type { Change } from "../change.ts";
+import { textAt } from "../json.ts";
+import { isResource } from "../object-ref.ts";
+import { lossesOf } from "./losses.ts";
+import type { PlanOptions, UndoPlan, UndoStep } from "./plan.ts";
+import { type Planned, type Planner, uidIn } from "./planner.ts";
+import { rankOf } from "./restorable.ts";
+import { restoreClaims } from "./restore-claims.ts";
+import { hasEphemeralVolumes, replacesPods } from "./workloads.ts";
+
+export async function finishPlan(
+  planner: Planner,
+  { reason, changes, mayDeleteData }: PlanOptions & { readonly reason: string; readonly changes: readonly Change[] },
+): Promise<UndoPlan> {
+  await restoreClaims(planner);
+  noteDifferences(planner);
+  const destroys = await lossesOf(planner);
+  const { conflicts, notes } = planner;
+  const plan = { reason, changes, steps: inOrder(planner.planned), conflicts, notes, destroys };
+  if (destroys.length === 0 || mayDeleteData === true) return plan;
+  // A client that does not know `destroys` runs all steps when it is forced.
+  const refusals = destroys.map(({ object, message }) => ({
+    object,
+    message: `${message}; this needs keelson undo --delete-data, of the cluster's release`,
+    isForceable: false,
+  }));
+  return { ...plan, steps: [], conflicts: [...conflicts, ...refusals] };
+}
+
+function noteDifferences(planner: Planner): void {
+  const restored = new Set(planner.planned.flatMap(({ step }) => (step.action === "create" ? step.formerUid : [])));
+  for (const { step, before, after } of planner.planned) {
+    if (step.action === "delete" || after === undefined) continue;
+    for (const owner of step.owners ?? []) {
+      const name = `${textAt(owner, "kind")} ${textAt(owner, "name")}`;
+      if (!restored.has(uidIn(owner))) planner.note(step.ref, "no-owner", `is no longer owned by ${name}`);
+    }
+    const startsPods = before === undefined || replacesPods(before, after) || replacesPods(after, before);
+    if (startsPods && hasEphemeralVolumes(after))
+      planner.note(step.ref, "ephemeral-data", "the ephemeral volumes of its new pods start empty");
+    if (step.action === "create" && isResource(step.ref, "jobs.batch"))
+      planner.note(step.ref, "job-resumes", describeResumption(step.progress));
+  }
+}
+
+function describeResumption(progress: Planned["after"]): string {
+  const restart = "the pods that were running start again";
+  if (progress === undefined) return restart;
+  const indexes = textAt(progress, "completedIndexes");
+  const done = indexes === "" ? `completions: ${textAt(progress, "succeeded") || "0"}` : `indexes ${indexes}`;
+  return `keeps its progress (${done}), and ${restart}. It stays suspended if you may not patch its status`;
+}
+
+function inOrder(planned: readonly Planned[]): readonly UndoStep[] {
+  const rank = ({ step, isEarly }: Planned): number => (isEarly === true ? -1 : rankOf(step.ref));
+  const steps = planned.toSorted((a, b) => rank(a) - rank(b)).map(({ step }) => step);
+  const deletions = steps.filter(({ action }) => action === "delete").reverse();
+  return [...steps.filter(({ action }) => action !== "delete"), ...deletions];
+}

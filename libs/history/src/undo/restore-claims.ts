@@ -1,0 +1,151 @@
+// Brings deleted claims back, each with its data if that still exists. A volume is bound to the UID of the restored
+// claim, after that has been created, so that no other claim of the same name can take it.
+import {
+  hasKeptData,
+  type JsonObject,
+  keepsDeletedData,
+  localPath,
+  type Node,
+  type PersistentVolume,
+  restoredVolume,
+} from "@keelson/api";
+import { isTerminating, listAt, textAt, withField, withoutFields } from "../json.ts";
+import { builtinRef, displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { uidOf } from "../owners.ts";
+import type { Found, Reader } from "../reader.ts";
+import type { Planner } from "./planner.ts";
+
+const protection = "kubernetes.io/pvc-protection";
+const policyPath = ["spec", "persistentVolumeReclaimPolicy"];
+
+export async function restoreClaims(planner: Planner): Promise<void> {
+  for (const claim of planner.claims.values()) {
+    const current = await planner.reader.get(claim.ref);
+    if (current === undefined) await restoreDeleted(planner, claim);
+    else if (uidOf(current) === uidOf(claim.object)) await rescue(planner, claim, current);
+    else if (isTerminating(current))
+      planner.conflict(claim.ref, "is still being deleted: try again when it is gone", { isForceable: false });
+    else {
+      const hint = "to get its former volume back if that was kept, delete the new claim and undo again";
+      const isOtherVolume = ![volumeOf(current).name, ""].includes(volumeOf(claim.object).name);
+      planner.note(claim.ref, "exists-again", `exists again, and is left as it is${isOtherVolume ? `; ${hint}` : ""}`);
+    }
+  }
+}
+
+export function volumeOf(claim: JsonObject): ObjectRef {
+  return builtinRef("persistentvolumes", "", textAt(claim, "spec", "volumeName"));
+}
+
+export function isRetained(volume: JsonObject | undefined): boolean {
+  return textAt(volume, ...policyPath) === "Retain";
+}
+
+export function isKeptByNode(volume: JsonObject | undefined): boolean {
+  return volume !== undefined && keepsDeletedData(volume as PersistentVolume);
+}
+
+async function restoreDeleted(planner: Planner, claim: Found): Promise<void> {
+  const ref = volumeOf(claim.object);
+  const problem = ref.name === "" ? undefined : await restoreVolume(planner, ref, claim);
+  if (problem === undefined) return planner.create(claim.ref, claim.object);
+  const outcome = "the claim comes back with a new, empty volume";
+  if (problem === "gone") planner.note(claim.ref, "data-gone", `the data of its volume is gone: ${outcome}`);
+  else planner.conflict(claim.ref, `${obstacles[problem]}. If you force it, ${outcome}`, { isForceable: true });
+  await planner.create(claim.ref, withField(claim.object, ["spec", "volumeName"], undefined));
+}
+
+const obstacles = {
+  unreadable: "you may not read its volume or node, but an administrator's undo may bring its data back",
+  leaving: "its node is putting the data of its volume aside: try again when the volume is gone",
+} as const;
+
+/** Plans the steps that give the claim its volume back, or says why there are none. */
+async function restoreVolume(
+  planner: Planner,
+  ref: ObjectRef,
+  claim: Found,
+): Promise<"gone" | keyof typeof obstacles | undefined> {
+  const { reader } = planner;
+  if (!(await reader.mayGet(ref))) return "unreadable";
+  const claimUid = uidOf(claim.object);
+  const why = `it holds the data of ${displayName(claim.ref)}`;
+  const volume = await reader.get(ref);
+  if (volume !== undefined) {
+    if (!isTerminating(volume) && textAt(volume, "spec", "claimRef", "name") === "") return undefined;
+    if (!isReservedFor(volume, claim.ref)) return "gone";
+    // A volume that no provisioner can delete fails, and keeps its data.
+    const stays = isRetained(volume) || textAt(volume, "status", "phase") === "Failed";
+    if (isTerminating(volume) || !stays) return isRetained(volume) || isKeptByNode(volume) ? "leaving" : "gone";
+    planner.change(ref, { from: volume, to: unbound(volume) }, { claimUid, why });
+    return undefined;
+  }
+  const last = await lastVersionOf(reader, ref);
+  if (last === undefined || !isReservedFor(last, claim.ref)) return "gone";
+  // The command may have deleted the volume too. It comes back here, bound to the restored claim, or not at all.
+  const planned = planner.planned.findIndex(({ step }) => keyOfRef(step.ref) === keyOfRef(ref));
+  if (planned >= 0) planner.planned.splice(planned, 1);
+  if (isRetained(last)) await planner.create(ref, unbound(last), { claimUid, why });
+  else if (!isKeptByNode(last)) return "gone";
+  else {
+    const nodeRef = builtinRef("nodes", "", textAt(last, "metadata", "labels", localPath.nodeLabel));
+    const node = await reader.get(nodeRef);
+    if (!hasKeptData(last as PersistentVolume, node as Node | undefined))
+      return node !== undefined || (await reader.mayGet(nodeRef)) ? "gone" : "unreadable";
+    await planner.create(ref, unbound(restoredVolume(last as PersistentVolume, "") as JsonObject), { claimUid, why });
+  }
+  return undefined;
+}
+
+/**
+ * A claim that is in use stays Terminating, and its volume is reclaimed as soon as its pods stop. A deletion cannot be
+ * cancelled, so the volume is retained while the claim is removed and created again. The pods keep running.
+ */
+async function rescue(planner: Planner, claim: Found, current: JsonObject): Promise<void> {
+  if (!isTerminating(current)) return;
+  const ref = volumeOf(current);
+  const volume = await planner.reader.get(ref);
+  if (volume === undefined || isTerminating(volume)) {
+    const message =
+      ref.name === "" || (volume === undefined && (await planner.reader.mayGet(ref)))
+        ? "is still being deleted: try again when it is gone"
+        : volume === undefined
+          ? "is being deleted, and you may not read its volume. Keep its pods running, and ask an administrator for this undo"
+          : `is being deleted, as is ${displayName(ref)}. Keep its pods running until you have set that to Retain`;
+    return planner.conflict(claim.ref, message, { isForceable: false });
+  }
+  const retained = withField(volume, policyPath, "Retain");
+  const why = `it holds the data of ${displayName(claim.ref)}`;
+  if (!isRetained(volume)) planner.change(ref, { from: volume, to: retained }, { isEarly: true, why });
+  const namespace = await planner.reader.get(builtinRef("namespaces", "", claim.ref.namespace));
+  const finalizers = listAt(current, "metadata", "finalizers");
+  if (isTerminating(namespace) || finalizers.some((one) => one !== protection && one !== "foregroundDeletion")) {
+    const message = `is still being deleted. Its data is saved by retaining ${displayName(ref)}: undo again when it is gone`;
+    return planner.note(claim.ref, "run-again", message);
+  }
+  planner.change(
+    claim.ref,
+    { from: current, to: withField(current, ["metadata", "finalizers"], undefined) },
+    { isEarly: true, why: "its deletion cannot be cancelled, so it is completed while the volume is retained" },
+  );
+  await planner.create(claim.ref, withField(claim.object, ["spec", "volumeName"], ref.name));
+  planner.change(ref, { from: retained, to: unbound(volume) }, { claimUid: uidOf(current), why });
+}
+
+function isReservedFor(volume: JsonObject, { namespace, name }: ObjectRef): boolean {
+  return (
+    textAt(volume, "spec", "claimRef", "namespace") === namespace && textAt(volume, "spec", "claimRef", "name") === name
+  );
+}
+
+function unbound(volume: JsonObject): JsonObject {
+  return withoutFields(volume, [
+    ["spec", "claimRef", "uid"],
+    ["spec", "claimRef", "resourceVersion"],
+  ]);
+}
+
+async function lastVersionOf(reader: Reader, ref: ObjectRef): Promise<JsonObject | undefined> {
+  const [removal] = await reader.load([...reader.changesOf(keyOfRef(ref)).take(1)]);
+  return removal?.before;
+}

@@ -1,0 +1,125 @@
+// Restores what controllers removed because of a command: the contents of a namespace or definition, the dependents of a
+// deleted owner and their references to it, and the claims of a StatefulSet that was scaled down.
+import type { JsonObject } from "@keelson/api";
+import { controllerReference, isTerminating, listAt, textAt } from "../json.ts";
+import { commandGapMs } from "../limits.ts";
+import { isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { isOwnedBy, uidOf } from "../owners.ts";
+import { loadSpans, spansOf } from "../queries/diff.ts";
+import { isRoutine, rowsForward } from "../queries/scope.ts";
+import { startsDeletion } from "../queries/why.ts";
+import type { LoadedChange, Reader } from "../reader.ts";
+import type { Row } from "../revision-index.ts";
+import { type Planner, referredBy, uidIn } from "./planner.ts";
+import { contentsOf, isDerived, isReplaceable } from "./restorable.ts";
+import { deletesClaims, hasOrdinal, ordinalOfClaim } from "./workloads.ts";
+
+/** `deleted` are the command's deletions, oldest first, each with the object as it was before the command. */
+export async function restoreDeleted(planner: Planner, deleted: readonly LoadedChange[]): Promise<void> {
+  const { reader } = planner;
+  const owners = new Set<string>();
+  const restore = async (ref: ObjectRef, object: JsonObject, { isNamed = false } = {}): Promise<void> => {
+    if (owners.has(uidOf(object))) return;
+    owners.add(uidOf(object));
+    await restoreOrLeave(planner, { ref, object, isNamed });
+  };
+  for (const { row, before } of deleted) if (before !== undefined) await restore(row.ref, before, { isNamed: true });
+  for (const { row } of deleted) {
+    const scope = contentsOf(row.ref);
+    if (scope === undefined) continue;
+    const range = { after: row.revision, until: removalOf(reader, row)?.revision ?? reader.revision };
+    const rows = Iterator.from(rowsForward(reader.index, scope, range)).filter(
+      (one) => one.key !== row.key && !isRoutine(one.ref),
+    );
+    for (const { ref, before, after } of await loadSpans(reader, spansOf(rows)))
+      if (before !== undefined && !isTerminating(before) && (after === undefined || isTerminating(after)))
+        await restore(ref, before);
+    if (!(await reader.mayReadEverything()))
+      planner.note(row.ref, "incomplete", "only objects that you may read are restored");
+  }
+  const released: LoadedChange[] = [];
+  for (const change of await reader.load(followingRows(reader, deleted))) {
+    const { row, before, after } = change;
+    if (before === undefined || !isOwnedBy(before, owners)) continue;
+    if (startsDeletion(change)) await restore(row.ref, before);
+    else if (after !== undefined && lostOwner(change, owners)) released.push(change);
+  }
+  for (const changes of Map.groupBy(released, ({ row }) => row.key).values())
+    await restoreOwners(planner, changes, owners);
+}
+
+/** A built-in controller surely makes its objects again, so of those only one that the command names is mentioned. */
+async function restoreOrLeave(
+  planner: Planner,
+  { ref, object, isNamed }: { readonly ref: ObjectRef; readonly object: JsonObject; readonly isNamed: boolean },
+): Promise<void> {
+  if (!isDerived(ref, object)) return planner.restore(ref, object);
+  const controller = controllerReference(object);
+  const owner = controller === undefined ? undefined : referredBy(planner.reader, ref, controller);
+  const isOperators = controller !== undefined && (owner === undefined || isCustom(owner));
+  if (isNamed || isOperators || isCustom(ref) || isResource(ref, "jobs.batch"))
+    planner.note(ref, "left-to-controller", "is not restored: its controller replaces it if it is needed");
+}
+
+function removalOf(reader: Reader, deletion: Row): Row | undefined {
+  const later = reader.changesOf(deletion.key).filter(({ id, type }) => id >= deletion.id && type === "delete");
+  return [...later].at(-1);
+}
+
+/** What the cluster's components wrote near the deleted objects, until a while after the last of them was gone. */
+function followingRows(reader: Reader, deleted: readonly LoadedChange[]): readonly Row[] {
+  const [first] = deleted;
+  if (first === undefined) return [];
+  const namespaces = new Set(deleted.map(({ row }) => row.ref.namespace));
+  const goneMs = deleted.reduce((last, { row }) => Math.max(last, removalOf(reader, row)?.timeMs ?? Infinity), 0);
+  const rows: Row[] = [];
+  for (const row of reader.index.forward(first.row.revision, reader.revision)) {
+    if (row.timeMs > goneMs + commandGapMs) break;
+    const isNear = namespaces.has("") || namespaces.has(row.ref.namespace);
+    if (row.isByComponent && !row.isStatus && row.type !== "create" && isNear && !isReplaceable(row.ref))
+      rows.push(row);
+  }
+  return rows;
+}
+
+/** The garbage collector removes the reference from an orphan, and from an object that has another owner. */
+function lostOwner({ before, after }: LoadedChange, owners: ReadonlySet<string>): boolean {
+  const [had = [], has = []] = [before, after].map((one) => listAt(one, "metadata", "ownerReferences").map(uidIn));
+  return had.some((uid) => owners.has(uid) && !has.includes(uid));
+}
+
+async function restoreOwners(
+  planner: Planner,
+  changes: readonly LoadedChange[],
+  restored: ReadonlySet<string>,
+): Promise<void> {
+  const [first] = changes;
+  if (first === undefined || restored.has(uidOf(first.before))) return;
+  const { ref } = first.row;
+  const current = await planner.reader.get(ref);
+  if (uidOf(current) !== uidOf(first.before) || isTerminating(current))
+    return planner.note(ref, "incomplete", "outlived its owner, but has been deleted since, and is not restored");
+  await planner.update(
+    ref,
+    changes.flatMap(({ before, after }) => (before && after ? { before, after } : [])),
+  );
+}
+
+/** Restores the claims that `whenScaled: Delete` removed after this update of a StatefulSet. */
+export async function restoreScaledClaims(planner: Planner, { row, before, after }: LoadedChange): Promise<void> {
+  if (before === undefined || after === undefined || !deletesClaims(after, "whenScaled")) return;
+  const { reader } = planner;
+  const scope = { object: { ...row.ref, group: "", resource: "persistentvolumeclaims", name: "" }, namespace: "" };
+  const rows = Iterator.from(rowsForward(reader.index, scope, { after: row.revision, until: reader.revision })).filter(
+    ({ ref, isStatus }) => {
+      const ordinal = ordinalOfClaim(before, ref.name);
+      return !isStatus && ordinal !== undefined && hasOrdinal(before, ordinal) && !hasOrdinal(after, ordinal);
+    },
+  );
+  for (const changes of Map.groupBy(await reader.load([...rows]), (change) => keyOfRef(change.row.ref)).values()) {
+    const [first, deletion] = [changes[0], changes.find(startsDeletion)];
+    const isScaledAway = textAt(controllerReference(deletion?.before), "kind") === "Pod";
+    if (first?.before !== undefined && isScaledAway && deletion?.row.isByComponent === true)
+      await planner.restore(first.row.ref, first.before);
+  }
+}

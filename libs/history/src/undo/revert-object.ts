@@ -1,0 +1,53 @@
+// Takes back edits in the current version of an object: its values, and who owns them.
+import { jsonEqual, type JsonObject, type JsonValue, type ManagedFieldsEntry, revertManagers } from "@keelson/api";
+import { type Edit, revert, type Reverted } from "../diff/revert.ts";
+import { fieldAt, listAt, withField } from "../json.ts";
+import type { ManagedEdit } from "./plan.ts";
+import { withoutServerFields } from "./restorable.ts";
+
+const lastApplied = ["metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"];
+
+/** The edit between two stored versions. */
+export function managedEdit({ before, after }: Edit): ManagedEdit {
+  return {
+    before: withoutServerFields(before),
+    after: withoutServerFields(after),
+    managers: { before: managersOf(before), after: managersOf(after) },
+  };
+}
+
+/** `edits` are oldest first. */
+export function revertObject(current: JsonObject, edits: readonly ManagedEdit[]): Reverted {
+  const conflicts = new Set<string>();
+  const object = edits.reduceRight((later, edit) => {
+    const reverted = revert(later, [keepingLaterApply(edit, later)]);
+    for (const path of reverted.conflicts) conflicts.add(path);
+    return withRevertedManagers(later, reverted.object, edit.managers ?? { before: [], after: [] });
+  }, current);
+  return { object, conflicts: [...conflicts] };
+}
+
+/** Every `kubectl apply` rewrites this annotation, and the next one compares with it, so that of a later apply stays. */
+function keepingLaterApply({ before, after }: Edit, current: JsonObject): Edit {
+  const applied = fieldAt(after, ...lastApplied);
+  const isAppliedSince = !jsonEqual(applied, fieldAt(current, ...lastApplied));
+  return { before: isAppliedSince ? withField(before, lastApplied, applied) : before, after };
+}
+
+export function withRevertedManagers(
+  current: JsonObject,
+  reverted: JsonObject,
+  { before, after }: NonNullable<ManagedEdit["managers"]>,
+): JsonObject {
+  const entries = { before: entriesOf(before), after: entriesOf(after), current: entriesOf(managersOf(current)) };
+  const managers = revertManagers(entries, { current, reverted }) as JsonValue[];
+  return withField(reverted, ["metadata", "managedFields"], managers.length === 0 ? undefined : managers);
+}
+
+export function managersOf(object: JsonObject): readonly JsonValue[] {
+  return listAt(object, "metadata", "managedFields");
+}
+
+function entriesOf(managers: readonly JsonValue[]): readonly ManagedFieldsEntry[] {
+  return managers as readonly ManagedFieldsEntry[];
+}

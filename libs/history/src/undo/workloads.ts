@@ -1,0 +1,50 @@
+// What a change to a workload does to its pods and claims.
+import { jsonEqual, type JsonObject } from "@keelson/api";
+import { fieldAt, listAt, objectAt, textAt } from "../json.ts";
+
+/** Fields of workloads whose change can make the controller delete pods, or the Jobs that hold them. */
+const disruptiveFields = [
+  ...["template", "ordinals", "paused", "updateStrategy"],
+  ...["suspend", "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit", "ttlSecondsAfterFinished"],
+  ...["concurrencyPolicy", "successfulJobsHistoryLimit", "failedJobsHistoryLimit"],
+];
+
+/** True if the workload's controller may delete any of its pods after this change. */
+export function replacesPods(before: JsonObject, after: JsonObject): boolean {
+  return replicasOf(after) < replicasOf(before) || replacesAllPods(before, after);
+}
+
+export function replacesAllPods(before: JsonObject, after: JsonObject): boolean {
+  return disruptiveFields.some((name) => !jsonEqual(fieldAt(before, "spec", name), fieldAt(after, "spec", name)));
+}
+
+export function replicasOf(workload: JsonObject): number {
+  return Number(fieldAt(workload, "spec", "replicas") ?? 1);
+}
+
+/** Of a pod or any workload. */
+export function hasEphemeralVolumes(object: JsonObject): boolean {
+  return [[], ["spec", "template"], ["spec", "jobTemplate", "spec", "template"]].some((path) =>
+    listAt(objectAt(object, ...path), "spec", "volumes").some((volume) => fieldAt(volume, "ephemeral") !== undefined),
+  );
+}
+
+export function deletesClaims(set: JsonObject | undefined, when: "whenScaled" | "whenDeleted"): boolean {
+  return textAt(set, "spec", "persistentVolumeClaimRetentionPolicy", when) === "Delete";
+}
+
+export function firstOrdinalOf(set: JsonObject): number {
+  return Number(fieldAt(set, "spec", "ordinals", "start") ?? 0);
+}
+
+export function hasOrdinal(set: JsonObject, ordinal: number): boolean {
+  return ordinal >= firstOrdinalOf(set) && ordinal < firstOrdinalOf(set) + replicasOf(set);
+}
+
+/** The ordinal of the StatefulSet's replica that a claim of this name belongs to, if any. */
+export function ordinalOfClaim(set: JsonObject, claim: string): number | undefined {
+  const [, prefix, ordinal] = /^(.*)-(0|[1-9]\d*)$/.exec(claim) ?? [];
+  const name = textAt(set, "metadata", "name");
+  const templates = listAt(set, "spec", "volumeClaimTemplates");
+  return templates.some((one) => `${textAt(one, "metadata", "name")}-${name}` === prefix) ? Number(ordinal) : undefined;
+}
