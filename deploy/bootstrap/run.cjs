@@ -5,7 +5,7 @@ const { spawnSync } = require("node:child_process");
 const { isAbsolute, join } = require("node:path");
 const { handOver } = require("./hand-over.cjs");
 const { compiledOnce, handToMain } = require("./hand-to-main.cjs");
-const { ensureNightlyPrograms, ensureTestPrograms } = require("./test-programs.cjs");
+const { ensureNightlyPrograms, ensureTestPrograms, ensureVmPrograms } = require("./test-programs.cjs");
 const {
   ensureClusterPrograms,
   ensureDependencies,
@@ -16,6 +16,8 @@ const {
   root,
   say,
 } = require("./toolchain.cjs");
+
+const asksForHelp = (args) => args.some((word) => /^--?h(elp)?$/.test(word));
 
 const commands = {
   start: (args) => {
@@ -28,7 +30,7 @@ const commands = {
     handOver(nodeBinary(), [join(root, "test/run.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   nightly: (args) => {
-    if (!args.some((word) => /^--?h(elp)?$/.test(word))) ensureNightlyPrograms();
+    if (!asksForHelp(args)) ensureNightlyPrograms();
     handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   check: () => {
@@ -50,6 +52,10 @@ const commands = {
   machines: (args) => {
     if (args[0] === "up") ensureClusterPrograms([]);
     handOver(nodeBinary(), [join(root, "test/machines/main.ts"), ...args], { env: environment(), cwd: root });
+  },
+  vm: (args) => {
+    if (!asksForHelp(args)) ensureVmPrograms();
+    handOver(nodeBinary(), [join(root, "test/vm/main.ts"), ...args], { env: environment(), cwd: root });
   },
   operators: (args) => {
     if (!process.env.KUBECONFIG) ensureClusterPrograms(["--runtime=hollow"]);

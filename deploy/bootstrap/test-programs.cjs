@@ -3,7 +3,7 @@
 
 const { spawnSync } = require("node:child_process");
 const { existsSync } = require("node:fs");
-const { ensureNodePrograms, ensureTools, onPath, say, toolsFolder } = require("./toolchain.cjs");
+const { ensureNodePrograms, ensureTools, fail, onPath, say, toolsFolder } = require("./toolchain.cjs");
 
 /** Commands and their Debian packages: what `npm test` needs. */
 const quick = {
@@ -33,8 +33,20 @@ const complete = {
   zsh: "zsh",
 };
 
-/** S3-compatible storage for the tests of backups. Debian does not package it. */
-const seaweedFs = "seaweedfs=4.18";
+/** What `npm run vm` needs. */
+const virtualMachines = {
+  busybox: "busybox-static",
+  curl: "curl",
+  debootstrap: "debootstrap",
+  ip: "iproute2",
+  kubectl: "kubernetes-client",
+  "mkfs.ext4": "e2fsprogs",
+  "qemu-system-x86_64": "qemu-system-x86",
+  ssh: "openssh-client",
+};
+
+/** Commands that Debian does not package, and their packages in conda-forge. `weed` is S3-compatible storage. */
+const condaForge = { helm: "kubernetes-helm=4.2", kubelet: "kubernetes-node=1.34", weed: "seaweedfs=4.18" };
 
 /** `isComplete`: for every test, not only those of a plain `npm test`. */
 function ensureTestPrograms(isComplete) {
@@ -42,7 +54,7 @@ function ensureTestPrograms(isComplete) {
   if (missing.length > 0) say(`missing programs: ${missing.join(", ")}; tests that need them will be skipped`);
   if (!isComplete) return;
   ensureNodePrograms();
-  ensureSeaweedFs();
+  ensureFromCondaForge("weed");
 }
 
 function ensureNightlyPrograms() {
@@ -50,6 +62,13 @@ function ensureNightlyPrograms() {
   if (ensureTools({ pg_lsclusters: "postgresql" }).length > 0)
     say("PostgreSQL is missing; the power cut test will be skipped");
   ensureCrictl();
+  ensureFromCondaForge("helm");
+}
+
+function ensureVmPrograms() {
+  const missing = ensureTools(virtualMachines);
+  if (missing.length > 0) fail(`missing programs: ${missing.join(", ")}`);
+  ensureFromCondaForge("kubelet");
 }
 
 /** Neither Debian 12 nor conda-forge packages it. */
@@ -60,14 +79,16 @@ function ensureCrictl() {
     say("crictl could not be built with Go; its test will be skipped");
 }
 
-function ensureSeaweedFs() {
-  if (onPath("weed") || existsSync(`${toolsFolder}/bin/weed`)) return;
-  if (!onPath("micromamba"))
-    return say("weed is missing: install micromamba or SeaweedFS, or tests of S3 will be skipped");
-  say(`installing ${seaweedFs} from conda-forge …`);
-  const create = ["create", "--yes", "--quiet", "--prefix", toolsFolder, "--channel", "conda-forge", seaweedFs];
-  if (spawnSync("micromamba", create, { stdio: ["ignore", 2, 2] }).status !== 0)
-    say("SeaweedFS could not be installed; tests of S3 will be skipped");
+/** Installs `command` into the tools folder, unless it exists. */
+function ensureFromCondaForge(command) {
+  if (onPath(command) || existsSync(`${toolsFolder}/bin/${command}`)) return;
+  const wanted = condaForge[command];
+  if (!onPath("micromamba")) return say(`${command} is missing: install it or micromamba, or its tests cannot run`);
+  say(`installing ${wanted} from conda-forge …`);
+  const action = existsSync(`${toolsFolder}/conda-meta`) ? "install" : "create";
+  const words = [action, "--yes", "--quiet", "--prefix", toolsFolder, "--channel", "conda-forge", wanted];
+  if (spawnSync("micromamba", words, { stdio: ["ignore", 2, 2] }).status !== 0)
+    say(`${wanted} could not be installed; its tests cannot run`);
 }
 
-module.exports = { ensureNightlyPrograms, ensureTestPrograms };
+module.exports = { ensureNightlyPrograms, ensureTestPrograms, ensureVmPrograms };

@@ -33,6 +33,12 @@ export const nightlyTiers: readonly NightlyTier[] = [
     commands: () => [["test/run.ts"]],
   },
   {
+    name: "vm",
+    summary: "the Debian package under systemd and cgroup v2, through reboots, a full disk and greedy pods",
+    // As `npm run vm`, which installs the emulator.
+    commands: () => [["deploy/bootstrap/run.cjs", "vm"]],
+  },
+  {
     name: "conformance",
     summary:
       "the tests modelled on Kubernetes' conformance suite, operators in Node and Go, and client-go over protobuf",
