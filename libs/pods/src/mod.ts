@@ -33,6 +33,8 @@ export type { ContainerConfigInput, SandboxConfigInput } from "./config/runtime-
 export { containerConfig, sandboxConfig } from "./config/runtime-config.ts";
 export { serviceVariables } from "./config/service-variables.ts";
 export { sysctlPatternProblem, sysctlVerdict } from "./config/sysctls.ts";
+export type { IdRange } from "./config/user-namespace.ts";
+export { formatIdRange, freeIdRange, parseIdRange, podIdPool, withMappedMounts } from "./config/user-namespace.ts";
 export { LogLines, TailFinder } from "./logs/log-lines.ts";
 export type { LogOptions, LogOptionsResult } from "./logs/log-options.ts";
 export { parseLogOptions } from "./logs/log-options.ts";
@@ -140,6 +142,7 @@ export {
   podDirectory,
   podsDirectory,
   subPathDirectory,
+  userNamespacePath,
   volumeDirectory,
 } from "./volumes/layout.ts";
 export type { MountEntry } from "./volumes/mount-table.ts";

@@ -4,14 +4,12 @@ import type { Container, Pod } from "@keelson/api";
 import { initContainers, mainContainers } from "./pod-spec.ts";
 
 /** A message that names the unsupported field; undefined if a real node can run the pod. */
-export function unsupportedReason(pod: Pod): string | undefined {
-  const field = unsupportedField(pod);
+export function unsupportedReason(pod: Pod, hasUserNamespaces: boolean = false): string | undefined {
+  const field = pod.spec?.hostUsers === false && !hasUserNamespaces ? "spec.hostUsers: false" : unsupportedField(pod);
   return field === undefined ? undefined : `${field} is not supported by this node`;
 }
 
 function unsupportedField(pod: Pod): string | undefined {
-  const { hostUsers } = pod.spec ?? {};
-  if (hostUsers === false) return "spec.hostUsers: false";
   const lists = { containers: mainContainers(pod), initContainers: initContainers(pod) };
   for (const [list, containers] of Object.entries(lists))
     for (const [index, container] of containers.entries()) {

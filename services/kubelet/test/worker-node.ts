@@ -8,6 +8,7 @@ import {
   type ImageUser,
   type RuntimeContainer,
   type RuntimeSandbox,
+  type Verdict,
 } from "@keelson/pods";
 import { createScope } from "@keelson/process";
 import type { criv1 } from "@keelson/wire";
@@ -29,11 +30,13 @@ export class WorkerNode {
   sandboxes: readonly RuntimeSandbox[] = [];
   containers: readonly RuntimeContainer[] = [];
   imageUser: ImageUser = { uid: undefined, username: "" };
+  userNamespaceHandlers: readonly string[] = [];
   /** Returns the exit code of a probe or hook. */
   exec: (command: string) => Promise<number> = () => Promise.resolve(0);
   /** Sandbox starts and stops, and container starts, in order. */
   readonly history: string[] = [];
   readonly configs: criv1.ContainerConfig[] = [];
+  readonly sandboxConfigs: criv1.PodSandboxConfig[] = [];
   readonly mountedImages: string[] = [];
   readonly statuses: PodStatus[] = [];
   #worker: PodWorker | undefined;
@@ -68,6 +71,11 @@ export class WorkerNode {
     await this.clock.advance(1_000);
   }
 
+  async evict(verdict: Verdict): Promise<void> {
+    this.#worker?.evict(verdict);
+    await this.clock.advance(1_000);
+  }
+
   /** Ends a running container with exit code 1. */
   async crash(name: string): Promise<void> {
     this.#exit(this.containers.find((container) => container.name === name)?.id);
@@ -90,8 +98,9 @@ export class WorkerNode {
     return {
       imageRef: (image: string) => image,
       imageUser: () => this.imageUser,
-      runSandbox: ({ metadata }: criv1.PodSandboxConfig) => {
-        const attempt = metadata?.attempt ?? 0;
+      runSandbox: (config: criv1.PodSandboxConfig) => {
+        this.sandboxConfigs.push(config);
+        const attempt = config.metadata?.attempt ?? 0;
         this.sandboxes = [{ id: `s${attempt}`, attempt, ready: true, createdMs: 0, ips: [] }, ...this.sandboxes];
         this.history.push(`run s${attempt}`);
       },
@@ -156,12 +165,18 @@ export class WorkerNode {
         retire: nothing,
         mounts: ({ images }: ContainerMountsRequest) => {
           this.mountedImages.push(...(images?.values() ?? []));
-          return { ok: true, mounts: [] };
+          return { ok: true, mounts: [{ containerPath: "/etc/hosts" }] };
         },
       },
       cgroups: noCgroups,
       unsupportedReason,
-      features: () => Promise.resolve({ appArmor: true, supplementalGroupsPolicy: true }),
+      features: () =>
+        Promise.resolve({
+          appArmor: true,
+          supplementalGroupsPolicy: true,
+          userNamespaceHandlers: this.userNamespaceHandlers,
+        }),
+      hostIds: () => Promise.resolve({ first: 131_072, count: 65_536 }),
       imageNameProblem: nothing,
       allowedUnsafeSysctls: [],
       services: () => [],

@@ -43,7 +43,6 @@ export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> =
   ...Object.fromEntries(
     unsupportedVolumeTypes.map((type) => [`core.v1.Volume.${type}`, noStart("this volume type is not supported")]),
   ),
-  "core.v1.PodSpec.hostUsers": { ...noStart("user namespaces are not supported"), values: [false] },
   "core.v1.Lifecycle.stopSignal": { missing: "the container gets its image's stop signal" },
   "core.v1.PodSecurityContext.seLinuxChangePolicy": { missing: "volumes are never mounted with an SELinux context" },
   "storage.v1.CSIDriverSpec.seLinuxMount": {

@@ -11,6 +11,7 @@ import { noDns, podDns, type DnsSettings, type PodDnsInput } from "./pod-dns.ts"
 import { kernelHostname } from "./pod-hostname.ts";
 import { appArmorProfile, seccompProfile } from "./security-profiles.ts";
 import { dottedSysctl } from "./sysctls.ts";
+import { userNamespaceOptions, type IdRange } from "./user-namespace.ts";
 import { expandReferences } from "./environment.ts";
 import {
   containerHashAnnotation,
@@ -39,6 +40,8 @@ export type SandboxConfigInput = {
   readonly dns: Omit<PodDnsInput, "node">;
   /** The node's DNS settings. If undefined, pods that inherit them get the runtime's default. */
   readonly nodeDns?: DnsSettings;
+  /** The host IDs of the pod's user namespace, if it has one. */
+  readonly hostIds?: IdRange | undefined;
 };
 
 export function sandboxConfig({
@@ -48,6 +51,7 @@ export function sandboxConfig({
   cgroups,
   dns,
   nodeDns = noDns,
+  hostIds,
 }: SandboxConfigInput): Init<criv1.PodSandboxConfig> {
   const name = pod.metadata?.name ?? "";
   const namespace = pod.metadata?.namespace ?? "";
@@ -64,7 +68,7 @@ export function sandboxConfig({
     linux: {
       cgroupParent: cgroups === undefined ? "" : cgroupParent(pod, cgroups),
       securityContext: {
-        namespaceOptions: namespaceOptions(pod),
+        namespaceOptions: namespaceOptions(pod, hostIds),
         privileged: [...mainContainers(pod), ...initContainers(pod)].some(
           (container) => container.securityContext?.privileged === true,
         ),
@@ -78,11 +82,12 @@ export function sandboxConfig({
   };
 }
 
-function namespaceOptions(pod: Pod): Init<criv1.NamespaceOption> {
+function namespaceOptions(pod: Pod, hostIds: IdRange | undefined): Init<criv1.NamespaceOption> {
   const mode = (host: boolean | undefined): number =>
     host === true ? criv1.NamespaceMode.NODE : criv1.NamespaceMode.POD;
   const shared = pod.spec?.shareProcessNamespace === true;
   return {
+    ...userNamespaceOptions(hostIds),
     network: mode(pod.spec?.hostNetwork),
     ipc: mode(pod.spec?.hostIPC),
     pid:
@@ -128,6 +133,8 @@ export type ContainerConfigInput = {
   readonly imageUid?: number | undefined;
   /** In place of `imageUid`, if the image gives its user by name. */
   readonly imageUsername?: string | undefined;
+  /** The host IDs of the pod's user namespace, if it has one. */
+  readonly hostIds?: IdRange | undefined;
 };
 
 export function containerConfig(input: ContainerConfigInput): Init<criv1.ContainerConfig> {
@@ -193,6 +200,7 @@ function securityOf({
   imageUid,
   imageUsername = "",
   targetId,
+  hostIds,
 }: ContainerConfigInput): Init<criv1.LinuxContainerSecurityContext> {
   const own = container.securityContext ?? {};
   const shared = pod.spec?.securityContext ?? {};
@@ -209,7 +217,7 @@ function securityOf({
       addAmbientCapabilities: [],
     },
     namespaceOptions: {
-      ...namespaceOptions(pod),
+      ...namespaceOptions(pod, hostIds),
       ...(targetId === undefined ? {} : { pid: criv1.NamespaceMode.TARGET, targetId }),
     },
     ...(user === undefined ? {} : { runAsUser: { value: BigInt(user) } }),

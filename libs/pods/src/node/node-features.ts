@@ -10,6 +10,8 @@ export type NodeFeatures = {
   readonly imageVolumes: boolean;
   readonly recursiveReadOnlyMounts: boolean;
   readonly supplementalGroupsPolicy: boolean;
+  /** The runtime handlers that have user namespaces; the default one has the empty name. */
+  readonly userNamespaceHandlers?: readonly string[];
   /** The runtime does not create a container's log directory, as containerd does. */
   readonly needsLogDirectory?: boolean;
 };

@@ -32,6 +32,8 @@ export type RuntimeHealth = {
   readonly version: string;
   /** The runtime's error message; undefined if it is healthy. */
   readonly problem: string | undefined;
+  /** Empty for a runtime that does not report them. */
+  readonly handlers?: NonNullable<NodeStatus["runtimeHandlers"]>;
 };
 
 export type NodeDescription = {
@@ -115,6 +117,7 @@ export function nodeLabels({ name, machine, labels }: NodeDescription): Readonly
 /** The status to report; conditions keep their transition times while they do not change. */
 export function nodeStatus(description: NodeDescription, previous: Node | undefined, nowMs: number): NodeStatus {
   const { machine, health, podsMax, pressure } = description;
+  const { handlers = previous?.status?.runtimeHandlers ?? [] } = health;
   const devices = (count: "total" | "healthy") =>
     Object.fromEntries([...(description.devices ?? [])].map(([name, counts]) => [name, String(counts[count])]));
   const capacity = {
@@ -150,6 +153,7 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
       systemUUID: machine.machineId,
     },
     images: description.images,
+    ...(handlers.length + (previous?.status?.runtimeHandlers ?? []).length === 0 ? {} : { runtimeHandlers: handlers }),
   };
 }
 
@@ -240,6 +244,11 @@ export function statusDiffers(a: NodeStatus | undefined, b: NodeStatus): boolean
       (status?.addresses ?? []).map(({ type, address }) => `${type} ${address}`).sort(),
       status?.nodeInfo === undefined ? [] : sorted(status.nodeInfo as unknown as Record<string, string>),
       status?.daemonEndpoints?.kubeletEndpoint?.Port,
+      (status?.runtimeHandlers ?? []).map(({ name = "", features }) => [
+        name,
+        features?.userNamespaces,
+        features?.recursiveReadOnlyMounts,
+      ]),
       (status?.conditions ?? [])
         .filter(({ type }) => type !== "NetworkUnavailable")
         .map(({ type, status: value, reason, message }) => JSON.stringify([type, value, reason, message]))

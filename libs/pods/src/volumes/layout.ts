@@ -54,3 +54,8 @@ export function cleanPath(path: string): string {
     .filter((name) => name !== "" && name !== ".")
     .join("/");
 }
+
+/** The record of the host IDs of a pod's user namespace. */
+export function userNamespacePath(podPath: string): string {
+  return `${podPath}/userns`;
+}

@@ -46,7 +46,7 @@ export async function waitForRuntime(runtime: RuntimeClient, { scope, telemetry 
 
 export async function checkRuntime(runtime: RuntimeClient, before: RuntimeHealth): Promise<RuntimeHealth> {
   try {
-    const [version, { status }] = await Promise.all([runtime.version(), runtime.status()]);
+    const [version, { status, runtimeHandlers }] = await Promise.all([runtime.version(), runtime.status()]);
     // Other conditions are warnings, such as deprecations, and do not make the node NotReady.
     const problems = (status?.conditions ?? [])
       .filter(({ status: holds, type }) => !holds && (type === "RuntimeReady" || type === "NetworkReady"))
@@ -55,7 +55,16 @@ export async function checkRuntime(runtime: RuntimeClient, before: RuntimeHealth
         return `container runtime ${what}: ${type}=false reason:${reason} message:${message}`;
       });
     const problem = problems.length === 0 ? undefined : problems.join(", ");
-    return { name: version.runtimeName, version: version.runtimeVersion, problem };
+    const handlers = runtimeHandlers
+      .map(({ name, features }) => ({
+        name,
+        features: {
+          recursiveReadOnlyMounts: features?.recursiveReadOnlyMounts === true,
+          userNamespaces: features?.userNamespaces === true,
+        },
+      }))
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    return { name: version.runtimeName, version: version.runtimeVersion, problem, handlers };
   } catch (error) {
     return { ...before, problem: `container runtime is down: ${describeFailure(error)}` };
   }

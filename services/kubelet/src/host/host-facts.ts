@@ -11,7 +11,7 @@ export async function readHostCapacity(world: {
 }): Promise<HostCapacity> {
   const { files, machine } = world;
   const limits = await Promise.all(
-    ["pid_max", "threads-max"].map(async (name) => Number(await readKernelFile(files, `/proc/sys/kernel/${name}`))),
+    ["pid_max", "threads-max"].map(async (name) => Number(await readHostFile(files, `/proc/sys/kernel/${name}`))),
   );
   const { cpus, memoryBytes } = machine;
   return { cpus, memoryBytes, pids: Math.min(...limits), hugePages: await readHugePages(files) };
@@ -21,16 +21,18 @@ export async function readHugePages(files: FileTree): Promise<readonly HugePageP
   if ((await files.look(hugePagesDirectory)) === undefined) return [];
   const pools = (await files.list(hugePagesDirectory)).map(async (name) => ({
     pageBytes: Number(/\d+/.exec(name)?.[0] ?? 0) * 1024,
-    pages: Number(await readKernelFile(files, `${hugePagesDirectory}/${name}/nr_hugepages`)),
+    pages: Number(await readHostFile(files, `${hugePagesDirectory}/${name}/nr_hugepages`)),
   }));
   return await Promise.all(pools);
 }
 
 export async function readSwapBytes(files: FileTree): Promise<number> {
-  return Number(/^SwapTotal:\s+(\d+) kB$/m.exec(await readKernelFile(files, "/proc/meminfo"))?.[1] ?? 0) * 1024;
+  return Number(/^SwapTotal:\s+(\d+) kB$/m.exec(await readHostFile(files, "/proc/meminfo"))?.[1] ?? 0) * 1024;
 }
 
 /** Trimmed; empty if the file is missing. */
-export async function readKernelFile(files: FileTree, path: string): Promise<string> {
-  return (await files.look(path)) === undefined ? "" : text(await files.read(path)).trim();
+export async function readHostFile(files: FileTree, path: string): Promise<string> {
+  return (await files.look(path, { follow: true })) === undefined
+    ? ""
+    : text(await files.read(path, { follow: true })).trim();
 }

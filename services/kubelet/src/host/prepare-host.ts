@@ -4,7 +4,7 @@ import { reservationProblem, type Machine } from "@keelson/pods";
 import type { Disk, FileTree, Logger } from "@keelson/ports";
 import { Cgroupfs } from "../cgroups/cgroupfs.ts";
 import type { ResourceConfig } from "../cgroups/flags.ts";
-import { readHostCapacity, readKernelFile, readSwapBytes } from "./host-facts.ts";
+import { readHostCapacity, readHostFile, readSwapBytes } from "./host-facts.ts";
 
 export type HostWorld = {
   readonly files: FileTree;
@@ -50,7 +50,7 @@ async function differentTunables(files: FileTree): Promise<readonly Record<"name
   const all = Object.entries(kernelTunables).map(async ([name, wanted]) => ({
     name,
     wanted,
-    found: await readKernelFile(files, sysctlPath(name)),
+    found: await readHostFile(files, sysctlPath(name)),
   }));
   return (await Promise.all(all)).filter(({ wanted, found }) => found !== "" && found !== wanted);
 }

@@ -27,6 +27,9 @@ async function detect({ files, runtime }: World): Promise<NodeFeatures> {
     imageVolumes: mountsImages({ name: runtimeName, version: runtimeVersion }),
     recursiveReadOnlyMounts: defaultHandler?.features?.recursiveReadOnlyMounts === true,
     supplementalGroupsPolicy: status.features?.supplementalGroupsPolicy === true,
+    userNamespaceHandlers: status.runtimeHandlers
+      .filter(({ features }) => features?.userNamespaces)
+      .map(({ name }) => name),
     needsLogDirectory: runtimeName === "docker",
   };
 }

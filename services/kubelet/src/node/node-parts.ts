@@ -11,6 +11,7 @@ import {
   type Allocatable,
   type CgroupDriver,
   type DnsSettings,
+  type IdRange,
   type Machine,
   type NodeFeatures,
   type Thresholds,
@@ -48,6 +49,7 @@ import { type PodClaims, simulatedClaims } from "../dra/contract.ts";
 import { DraDrivers } from "../dra/drivers.ts";
 import { readHugePages } from "../host/host-facts.ts";
 import { setOwnOomScore } from "../host/prepare-host.ts";
+import { UserNamespaces } from "../host/user-namespaces.ts";
 import { PluginRegistry, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { note } from "../pods/pod-events.ts";
 import type { Prober } from "../prober/contract.ts";
@@ -78,7 +80,9 @@ export type NodeParts = {
   readonly claims: PodClaims;
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
-  readonly unsupportedReason: (pod: Pod) => string | undefined;
+  readonly unsupportedReason: (pod: Pod, hasUserNamespaces: boolean) => string | undefined;
+  /** The host IDs of the user namespace of the pod with this UID; undefined on a simulated node. */
+  readonly hostIds: (uid: string) => Promise<IdRange | undefined>;
   readonly imageNameProblem: (image: string) => string | undefined;
   readonly features: () => Promise<NodeFeatures>;
   /** Hard eviction thresholds. */
@@ -124,6 +128,7 @@ export function simulatedNode({ cache, clock, nodeName, runtime, ...world }: Sim
     claims: simulatedClaims,
     cgroups: noCgroups,
     unsupportedReason: () => undefined,
+    hostIds: () => Promise.resolve(undefined),
     features: () =>
       Promise.resolve({
         appArmor: true,
@@ -256,12 +261,14 @@ export function realNode(world: RealNodeWorld): NodeParts {
     ["DRAPlugin", drivers],
   ]);
   const plugins = new PluginRegistry({ ...world, logger, root: config.rootDir, handlers });
+  const userNamespaces = new UserNamespaces(files, config.rootDir);
   const storageSize = storageCapacity(files, config.rootDir, logger);
   return {
     cgroups,
     devices,
     claims,
     unsupportedReason,
+    hostIds: (uid) => userNamespaces.hostIds(uid),
     imageNameProblem,
     features: nodeFeatures(world),
     thresholds: config.thresholds,

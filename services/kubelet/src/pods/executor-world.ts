@@ -1,7 +1,15 @@
 // The dependencies of a pod's actions: those shared by all pods on the node, and those of the pod's worker.
 import type { Pod, Service } from "@keelson/api";
 import type { Clock, Disk, Scope, Telemetry } from "@keelson/ports";
-import type { Allocatable, DnsSettings, NodeFeatures, PodMemory, RuntimePod, SandboxConfigInput } from "@keelson/pods";
+import type {
+  Allocatable,
+  DnsSettings,
+  IdRange,
+  NodeFeatures,
+  PodMemory,
+  RuntimePod,
+  SandboxConfigInput,
+} from "@keelson/pods";
 import type { ApiClient, EventRecorder } from "@keelson/control";
 import type { PodCgroups } from "../cgroups/contract.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
@@ -31,7 +39,9 @@ export type ExecutorWorld = {
   readonly claims: PodClaims;
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
-  readonly unsupportedReason: (pod: Pod) => string | undefined;
+  readonly unsupportedReason: (pod: Pod, hasUserNamespaces: boolean) => string | undefined;
+  /** The host IDs of the user namespace of the pod with this UID; undefined on a simulated node. */
+  readonly hostIds: (uid: string) => Promise<IdRange | undefined>;
   /** The message of `InvalidImageName`, if this node cannot use the name. */
   readonly imageNameProblem: (image: string) => string | undefined;
   readonly features: () => Promise<NodeFeatures>;
@@ -45,7 +55,7 @@ export type ExecutorWorld = {
   readonly hostIp: string;
   readonly hostIps: readonly string[];
   /** What all sandboxes of the node share. */
-  readonly sandboxes: Omit<SandboxConfigInput, "pod" | "attempt" | "nodeDns">;
+  readonly sandboxes: Omit<SandboxConfigInput, "pod" | "attempt" | "nodeDns" | "hostIds">;
   /** The node's current DNS settings. */
   readonly nodeDns: () => Promise<DnsSettings>;
   readonly memoryCapacityBytes: number;

@@ -7,6 +7,7 @@ import {
   podDirectory,
   podsDirectory,
   usedVolumes,
+  userNamespacePath,
   volumeDirectory,
   volumeSetup,
   wantedAllocation,
@@ -161,7 +162,9 @@ export class DiskVolumes implements PodVolumes {
 
   async retire(uid: string): Promise<void> {
     await this.#forget(uid, async () => {
-      await this.#clear(`${await this.#pathOf(uid)}/volumes`);
+      const podPath = await this.#pathOf(uid);
+      await this.#clear(`${podPath}/volumes`);
+      await this.#world.files.remove(userNamespacePath(podPath));
     });
   }
 

@@ -41,7 +41,6 @@ const values: Json = {
   "Volume.scaleIO": { gateway: "https://scaleio.example", system: "s", volumeName: "v", secretRef },
   "Volume.storageos": { volumeName: "v" },
   "Volume.vsphereVolume": { volumePath: "v" },
-  "PodSpec.hostUsers": false,
   "Lifecycle.stopSignal": "SIGUSR1",
   "PodSecurityContext.seLinuxChangePolicy": "Recursive",
   "PodSecurityContext.windowsOptions": { runAsUserName: "ContainerUser" },

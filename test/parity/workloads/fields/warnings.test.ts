@@ -77,9 +77,10 @@ test("a write that adds such a field to a template is warned about, and a later 
     expect(answer.code, answer.text()).toBeLessThan(300);
     return answer.headers["warning"];
   };
-  expect(await apply(1, { hostUsers: true })).toBeUndefined();
-  expect(await apply(1, { hostUsers: false })).toContain("spec.template.spec.hostUsers: has no effect");
-  expect(await apply(2, { hostUsers: false })).toBeUndefined();
+  const securityContext = { seLinuxChangePolicy: "Recursive" };
+  expect(await apply(1, { hostUsers: false })).toBeUndefined();
+  expect(await apply(1, { securityContext })).toContain("securityContext.seLinuxChangePolicy: has no effect");
+  expect(await apply(2, { securityContext })).toBeUndefined();
   expect(await apply(2, { schedulingGroup: { podGroupName: "g" } })).toContain(
     "spec.template.spec.schedulingGroup: dropped",
   );

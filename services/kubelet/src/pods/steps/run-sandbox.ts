@@ -13,6 +13,7 @@ import {
   sandboxFailed,
   sandboxStarted,
   sysctlVerdict,
+  type IdRange,
   type Verdict,
 } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
@@ -30,8 +31,10 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
   }
   if (attempt > 0)
     note(world, host, "Normal", "SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
-  const refusal = world.unsupportedReason(pod);
-  if (refusal !== undefined) {
+  const lack = await userNamespaceProblem(world, pod);
+  const unsupported = world.unsupportedReason(pod, lack === undefined);
+  if (unsupported !== undefined) {
+    const refusal = lack === undefined ? unsupported : `${unsupported}: ${lack}`;
     note(world, host, "Warning", "Failed", `Error: ${refusal}`);
     const failure = { reason: "CreateContainerConfigError", message: refusal, nowMs: world.clock.monoMs() };
     return host.setMemory(podRejected(host.memory(), [...initContainers(pod), ...mainContainers(pod)], failure));
@@ -62,7 +65,8 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
     const tooLong = hostnameProblem(pod, dns.domain);
     if (tooLong !== undefined) throw new AppError("kubelet.hostname", tooLong);
     const handler = await runtimeHandler(world, pod);
-    await world.runtime.runSandbox(sandboxConfig({ ...world.sandboxes, nodeDns, pod, attempt }), handler);
+    const hostIds = await hostIdsOf(world, pod);
+    await world.runtime.runSandbox(sandboxConfig({ ...world.sandboxes, nodeDns, pod, attempt, hostIds }), handler);
     await world.metrics.time(world.metrics.cgroups, world.cgroups.set(pod), { operation_type: "create" });
     host.setMemory(sandboxStarted(host.memory()));
     span.end();
@@ -79,6 +83,26 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
 /** Why the node's settings or features do not allow the pod. Rejects if the runtime is down. */
 export async function nodeVerdict(world: ExecutorWorld, pod: Pod): Promise<Verdict | undefined> {
   return sysctlVerdict(pod, world.allowedUnsafeSysctls) ?? featureVerdict(pod, await world.features());
+}
+
+/** Undefined for a pod without a user namespace. Throws AppError if it cannot have one. */
+export async function hostIdsOf(world: ExecutorWorld, { metadata, spec }: Pod): Promise<IdRange | undefined> {
+  return spec?.hostUsers === false ? await world.hostIds(metadata?.uid ?? "") : undefined;
+}
+
+/** A runtime that does not report user namespaces might ignore the request for one. */
+async function userNamespaceProblem(world: ExecutorWorld, pod: Pod): Promise<string | undefined> {
+  if (pod.spec?.hostUsers !== false) return undefined;
+  const { userNamespaceHandlers = [] } = await world.features();
+  try {
+    const handler = await runtimeHandler(world, pod);
+    if (userNamespaceHandlers.includes(handler)) return undefined;
+    const which = handler === "" ? "its container runtime" : `the runtime handler ${handler}`;
+    return `${which} does not report user namespaces, as containerd 2.0 with runc 1.2 does`;
+  } catch (error) {
+    if (error instanceof AppError) return error.message;
+    throw error;
+  }
 }
 
 /** The handler of the pod's RuntimeClass; empty if it has none. */

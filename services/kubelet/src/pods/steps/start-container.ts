@@ -22,6 +22,7 @@ import {
   targetContainer,
   volumeImages,
   withDevices,
+  withMappedMounts,
   type ContainerConfigInput,
   type PodAction,
 } from "@keelson/pods";
@@ -31,6 +32,7 @@ import { runHook } from "../lifecycle-hooks.ts";
 import { note, spanOf } from "../pod-events.ts";
 import { fetchEnvFiles, fetchReferences } from "./references.ts";
 import { limitPod } from "./resize-container.ts";
+import { hostIdsOf } from "./run-sandbox.ts";
 
 export type Start = PodAction & { readonly kind: "start" };
 
@@ -64,8 +66,10 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   const targetId = target === undefined ? undefined : runningContainer(host.runtimePod(), target)?.id;
   if (target !== undefined && targetId === undefined)
     return fail("CreateContainerError", `unable to find target container "${target}"`);
+  const hostIds = await hostIdsOf(world, pod).catch(problemOf);
+  if (typeof hostIds === "string") return fail("CreateContainerConfigError", hostIds);
   const attemptOfSandbox = host.runtimePod().sandboxes[0]?.attempt ?? 0;
-  const sandbox = sandboxConfig({ ...world.sandboxes, pod, attempt: attemptOfSandbox });
+  const sandbox = sandboxConfig({ ...world.sandboxes, pod, attempt: attemptOfSandbox, hostIds });
   const config = containerConfig({
     pod,
     container,
@@ -77,6 +81,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     imageUid: user.imageUid,
     imageUsername: user.imageUsername,
     targetId,
+    hostIds,
   });
   // The container may have been resized since its last run.
   if (attempt > 0) await limitPod(world, host);
@@ -86,7 +91,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     await makeLogDirectory(world, host, container);
     created = await world.runtime.createContainer(
       action.sandboxId,
-      withDevices({ ...config, CDIDevices: claimed.map((name) => ({ name })) }, devices),
+      withMappedMounts(withDevices({ ...config, CDIDevices: claimed.map((name) => ({ name })) }, devices), hostIds),
       sandbox,
     );
   } catch (error) {
