@@ -51,3 +51,14 @@ export const undoObjectsMax = 5_000;
 export const relatedObjectsMax = 500;
 export const waitsPerObjectMax = 4;
 export const waitDepthMax = 8;
+
+/** The search for copies of erased values. Beyond a limit, the answer says that it is incomplete. */
+export const copySearch = {
+  /** Shorter values, such as `true` or `admin`, are found everywhere. */
+  valueLengthMin: 6,
+  valuesMax: 64,
+  copiesMax: 100,
+  rowsMax: 2_000_000,
+  readsMax: 30_000,
+  bytesMax: 64 * 1024 * 1024,
+} as const;

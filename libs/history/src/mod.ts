@@ -1,5 +1,6 @@
 // Queries over a cluster's history, and undo.
 export type { Authorize } from "./access.ts";
+export { isComponent } from "./cause.ts";
 export type { Change, Link } from "./change.ts";
 export { plainRef } from "./change.ts";
 export type { PatchLine } from "./diff/patch-lines.ts";
@@ -28,6 +29,8 @@ export type { Versions } from "./presentation.ts";
 export { forgottenAnnotation, hideSecretValues, isForgotten, isSecret, withoutBookkeeping } from "./presentation.ts";
 export type { Blame, BlameLine } from "./queries/blame.ts";
 export { blame, lastVersion } from "./queries/blame.ts";
+export type { Copies, Copy } from "./queries/copies.ts";
+export { findCopies, holdsData } from "./queries/copies.ts";
 export type { ObjectDiff } from "./queries/diff.ts";
 export { compareStates, diff } from "./queries/diff.ts";
 export type { PastEvent } from "./queries/events.ts";

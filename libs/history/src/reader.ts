@@ -59,6 +59,11 @@ export class Reader {
     return new Reader({ ...this.#options, revision }, this);
   }
 
+  /** The same view, with the values of the Secrets that the caller may list. */
+  withSecrets(): Reader {
+    return new Reader({ ...this.#options, showsSecrets: true }, this);
+  }
+
   get revision(): number {
     return this.#options.revision ?? this.index.revision;
   }

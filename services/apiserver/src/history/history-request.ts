@@ -21,12 +21,14 @@ import { nodeNameOf } from "../auth/node-authorizer.ts";
 import { requestTimeoutMs } from "../limits.ts";
 import { listsRedactedPods } from "../registry/core/pod/redaction.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { taggedRevision } from "./tags.ts";
 
 export type HistoryRequestParts = {
   readonly history: History;
   readonly store: EtcdClient;
+  readonly objects: ObjectStore;
   readonly authorizer: Authorizer;
   readonly kinds: () => KindTable;
   readonly world: Pick<ApiserverWorld, "clock">;
@@ -37,6 +39,7 @@ export class HistoryRequest {
   readonly reader: Reader;
   readonly context: RequestContext;
   readonly store: EtcdClient;
+  readonly objects: ObjectStore;
 
   /** The request sees every revision that was committed before it arrived. */
   static async open(parts: HistoryRequestParts, context: RequestContext): Promise<HistoryRequest> {
@@ -58,13 +61,14 @@ export class HistoryRequest {
         return (await parts.authorizer.ask({ ...asked, ...about, version: "*", path: "", isHistory: true })).allowed;
       },
     });
-    return new HistoryRequest(reader, context, parts.store);
+    return new HistoryRequest(reader, context, parts);
   }
 
-  private constructor(reader: Reader, context: RequestContext, store: EtcdClient) {
+  private constructor(reader: Reader, context: RequestContext, { store, objects }: HistoryRequestParts) {
     this.reader = reader;
     this.context = context;
     this.store = store;
+    this.objects = objects;
   }
 
   text(name: string): string {

@@ -178,6 +178,24 @@ it("why traces a pod that cannot start to the deletion of its ConfigMap", async 
   ]);
 });
 
+it("no client can make its change look erased, or like a status update", async () => {
+  await create(maps("default"), "m", { data: { color: "red" } });
+  const annotations = { "history.keelson.io/forgotten": "true" };
+  await write("PATCH", `${maps("default")}/m`, { metadata: { annotations } });
+  const revision = await write("PATCH", `${maps("default")}/m`, { data: { color: "blue" } });
+  expect((await log("object=cm/m&namespace=default"))[0]?.did).toBe("changed data.color from red to blue");
+  expect((await undo(test, `revision=${revision}`, "1")).conflicts).toEqual([]);
+
+  await create("/api/v1/namespaces/default/serviceaccounts", "default");
+  await create("/api/v1/namespaces/default/pods", "p", { spec: { containers: [{ name: "c", image: "i" }] } });
+  await write("PATCH", "/api/v1/namespaces/default/pods/p/status", { metadata: { labels: { app: "web" } } });
+  await write("PATCH", "/api/v1/namespaces/default/pods/p/status", { status: { message: "routine" } });
+  expect((await log("object=pods")).map(({ fields }) => fields.join())).toEqual([
+    expect.stringContaining("labels"),
+    "",
+  ]);
+});
+
 describe("a user who may read only one namespace", () => {
   let [hidden, seen] = [0, 0];
   const grant = (verbs: string[]) =>

@@ -1,8 +1,9 @@
 // Proves who may write and read stored logs, and that they stay readable after their pod or node is gone.
+import { must } from "@keelson/base";
 import { encodeChunk, MemoryLogStore, subjectOf } from "@keelson/logs";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
-import { createTestServer, type TestAnswer, type TestRequest } from "../testing/test-server.ts";
+import { createTestServer, startExchange, type TestAnswer, type TestRequest } from "../testing/test-server.ts";
 
 const pods = "/api/v1/namespaces/default/pods";
 const node = (name: string): TestRequest["user"] => ({
@@ -44,7 +45,7 @@ async function cluster(storeCount = 1) {
     send({ path: `/apis/logs.keelson.io/v1/namespaces/default/lines?${query}`, ...(user && { user }) });
   const remove = (name: string): Promise<TestAnswer> =>
     send({ method: "DELETE", path: `${pods}/${name}?gracePeriodSeconds=0` });
-  return { stores, send, createPod, ship, read, remove };
+  return { api, stores, send, createPod, ship, read, remove };
 }
 
 test("a node writes the logs of its own pods only, also after their deletion, and reads none", async () => {
@@ -151,4 +152,22 @@ test("chunks of earlier releases, which do not name their namespace's UID, go by
   await send({ method: "POST", path: "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", body });
   expect(textsOf(await read("", { commonName: "ada", organizations: [] }))).toEqual(["new", "end"]);
   expect(textsOf(await read(""))).toEqual(["old", "new", "end"]);
+});
+
+test("the search for a query's runs ends when its client leaves", async () => {
+  const { api, createPod, ship, stores } = await cluster();
+  const [run, store] = [await createPod("web", "a"), must(stores[0], "there is a store")];
+  await ship(
+    "a",
+    Array.from({ length: 200 }, (_, restart) => ({ ...run, restart, lines: line(1, "text") })),
+  );
+  const last = store.last.bind(store);
+  let lookups = 0;
+  const exchange = startExchange(api.server, { path: "/apis/logs.keelson.io/v1/namespaces/default/lines" });
+  store.last = (subject) => {
+    if (++lookups === 20) exchange.disconnect();
+    return last(subject);
+  };
+  await exchange.handled;
+  expect(lookups).toBeLessThan(50);
 });

@@ -1,5 +1,6 @@
 // What the handlers of cluster logs share.
 import { type ChunkHeader, logTimeOf } from "@keelson/logs";
+import type { Attributes } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { currentNamespace, holdsInAllNamespaces } from "../auth/namespace-scope.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
@@ -18,28 +19,41 @@ export type LogsParts = {
 /** Whether a right covers a chunk, whose last line has the time `lastTime`. */
 export type LogRight = (header: ChunkHeader, lastTime: string) => boolean;
 
+/** With `isSearch`, the caller finds pods by other means than a name, which also needs the right to list them. */
+export type WantedPods = { readonly name: string; readonly isSearch: boolean };
+
 /**
  * The caller's right to get `pods/log` of this pod or, with an empty name, of all pods in the request's namespace.
- * Undefined if there is none.
+ * Without one, the attributes that were denied.
  */
 export async function logRightOf(
   { authorizer, objects }: LogsParts,
   { info, user }: RequestContext,
-  name: string,
-): Promise<LogRight | undefined> {
-  const path = `/api/v1/namespaces/${info.namespace}/pods/${name}/log`;
-  const about = { verb: "get", group: "", version: "v1", resource: "pods", subresource: "log", name, path };
-  const asked = { ...attributesOf(info, user), ...about, nodeName: "" };
+  wanted: WantedPods,
+): Promise<{ readonly covers: LogRight } | { readonly denied: Attributes }> {
+  const path = `/api/v1/namespaces/${info.namespace}/pods`;
+  const pods = { ...attributesOf(info, user), group: "", version: "v1", resource: "pods", nodeName: "" };
+  const name = wanted.name || anyPod;
+  const needed = [
+    { ...pods, verb: "get", subresource: "log", name, path: `${path}/${name}/log` },
+    ...(wanted.isSearch ? [{ ...pods, verb: "list", subresource: "", name: "", path }] : []),
+  ];
   const namespace = currentNamespace(objects, info.namespace);
-  if (!(await authorizer.ask(asked)).allowed) return undefined;
-  // A rule whose resourceNames has the empty name allows no pod.
-  if (name === "" && !(await authorizer.ask({ ...asked, name: noPodName })).allowed) return undefined;
-  if (await holdsInAllNamespaces(authorizer, { ...asked, name: name || noPodName })) return () => true;
-  if (namespace === undefined || namespace.uid !== currentNamespace(objects, info.namespace)?.uid) return () => false;
+  let isClusterWide = true;
+  for (const asked of needed) {
+    if (!(await authorizer.ask(asked)).allowed) return { denied: asked };
+    isClusterWide &&= await holdsInAllNamespaces(authorizer, asked);
+  }
+  if (isClusterWide) return { covers: () => true };
+  // The namespace may have been replaced while a webhook decided.
+  if (namespace === undefined || namespace.uid !== currentNamespace(objects, info.namespace)?.uid)
+    return { covers: () => false };
   const created = logTimeOf(namespace.createdMs);
-  return ({ namespaceUid }, lastTime) =>
-    namespaceUid === undefined ? lastTime >= created : namespaceUid === namespace.uid;
+  return {
+    covers: ({ namespaceUid }, lastTime) =>
+      namespaceUid === undefined ? lastTime >= created : namespaceUid === namespace.uid,
+  };
 }
 
-/** No pod can have this name, so a right to it is a right to all pods. */
-const noPodName = "(any)";
+/** No pod can have this name, so a right to it is a right to all pods. A rule can name the empty name. */
+const anyPod = "(any)";

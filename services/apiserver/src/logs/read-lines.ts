@@ -81,15 +81,19 @@ async function selectionOf(parts: LogsParts, context: RequestContext): Promise<S
   const labels = parseSelector(first(query, "labelSelector"));
   if (!labels.ok) throw badParameter(labels.message);
   const { clock } = parts.world;
-  let checked: { readonly right: Promise<LogRight | undefined>; readonly atMs: number } | undefined;
+  const wanted = { name: pod, isSearch: pod === "" || workload !== "" || first(query, "labelSelector") !== "" };
+  let checked: { readonly right: ReturnType<typeof logRightOf>; readonly atMs: number } | undefined;
   // Checked again while following, so that revoking the permission ends the stream.
   const authorize = async (): Promise<LogRight> => {
     if (checked === undefined || clock.monoMs() - checked.atMs >= logPermissionMs)
-      checked = { right: logRightOf(parts, context, pod), atMs: clock.monoMs() };
+      checked = { right: logRightOf(parts, context, wanted), atMs: clock.monoMs() };
     const right = await checked.right;
-    if (right !== undefined) return right;
-    const where = `${pod === "" ? "" : ` of pod "${pod}"`} in the namespace "${info.namespace}"`;
-    throw new AppError("logs.forbidden", `User "${user.name}" cannot get resource "pods/log"${where}`);
+    if ("covers" in right) return right.covers;
+    const what =
+      right.denied.verb === "list"
+        ? 'list resource "pods", as a query that does not only name a pod needs,'
+        : `get resource "pods/log"${pod === "" ? "" : ` of pod "${pod}"`}`;
+    throw new AppError("logs.forbidden", `User "${user.name}" cannot ${what} in the namespace "${info.namespace}"`);
   };
   await authorize();
   return {

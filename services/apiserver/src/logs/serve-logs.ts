@@ -22,22 +22,39 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
   ["logs.unavailable", [503, "ServiceUnavailable"]],
 ]);
 
+type Route = (parts: LogsParts, context: RequestContext) => Promise<Answer>;
+
+/** By verb and resource. */
+export const logRoutes: ReadonlyMap<string, Route> = new Map<string, Route>([
+  ["create nodes/chunks", serveChunks],
+  ["list lines", serveLines],
+]);
+
 export async function serveLogs(parts: LogsParts, context: RequestContext): Promise<Answer> {
-  const { version, verb, resource, subresource, underNamespace } = context.info;
-  const route = `${version} ${verb} ${resource}/${subresource}`;
-  const stores = parts.world.logStores;
+  const { version, verb, resource, subresource } = context.info;
+  const route = logRoutes.get(`${verb} ${resource}${subresource === "" ? "" : `/${subresource}`}`);
+  if (route === undefined || version !== "v1") return answerFailure(pathNotFound());
   try {
-    // A kubelet takes 404 to mean that there is nowhere to ship logs.
-    if (route === "v1 create nodes/chunks" && !underNamespace && stores !== undefined)
-      return await storeChunks(parts, context, stores());
-    if (route !== "v1 list lines/" || !underNamespace) return answerFailure(pathNotFound());
-    if (stores === undefined) throw new AppError("logs.unavailable", "this cluster has no log store");
-    return await withinReaderLimit(parts, context.user.name, () => readLines(parts, context, stores));
+    return await route(parts, context);
   } catch (error) {
     const known = error instanceof AppError ? statuses.get(error.code) : undefined;
     if (known === undefined || !(error instanceof AppError)) throw error;
     return answerFailure(failure(...known, error.message));
   }
+}
+
+async function serveChunks(parts: LogsParts, context: RequestContext): Promise<Answer> {
+  const stores = parts.world.logStores;
+  // A kubelet takes 404 to mean that there is nowhere to ship logs.
+  if (context.info.underNamespace || stores === undefined) return answerFailure(pathNotFound());
+  return storeChunks(parts, context, stores());
+}
+
+async function serveLines(parts: LogsParts, context: RequestContext): Promise<Answer> {
+  const stores = parts.world.logStores;
+  if (!context.info.underNamespace) return answerFailure(pathNotFound());
+  if (stores === undefined) throw new AppError("logs.unavailable", "this cluster has no log store");
+  return withinReaderLimit(parts, context.user.name, () => readLines(parts, context, stores));
 }
 
 /** Queries are long-running, so Priority and Fairness does not limit them. */

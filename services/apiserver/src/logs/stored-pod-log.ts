@@ -78,11 +78,11 @@ async function open(
   since: string,
 ): Promise<LogQuery | undefined> {
   const filter: LineFilter = { since, until: undefined, grep: () => true };
-  const right = await logRightOf(parts, context, run.pod);
-  if (right === undefined) return undefined;
+  const right = await logRightOf(parts, context, { name: run.pod, isSearch: false });
+  if ("denied" in right) return undefined;
   const accepts = async (header: ChunkHeader, lastTime: string): Promise<boolean> => {
     throwIfCancelled(context);
-    return right(header, lastTime);
+    return right.covers(header, lastTime);
   };
   try {
     return await LogQuery.open(parts.world.logStores?.() ?? [], { ...run, workload: "", accepts }, filter);

@@ -1,8 +1,9 @@
 // Reads and conditional writes of single objects. A read-modify-write starts from the cached object. If that would end
 // the request without a write, the object is first confirmed with the store.
 import { AppError, prefixEnd, utf8 } from "@keelson/base";
-import type { FailureStatus, KubeObject } from "@keelson/api";
+import { type FailureStatus, jsonEqual, type KubeObject } from "@keelson/api";
 import type { EtcdClient, StoreEntry, StoreGuard, StoreWriteOptions, WriteCause } from "@keelson/feeds";
+import { isComponent } from "@keelson/history";
 import { resourceOfKey } from "@keelson/wire";
 import { withMeta } from "@keelson/rest";
 import { type CachedObject, parseStored } from "../cache/cached-object.ts";
@@ -163,10 +164,17 @@ export class ObjectStore {
         return { ok: true, object, removed: wanted.kind === "remove", revision: stored.revision };
       }
       const write = wanted.kind === "write" ? this.#cache.ownWrites.begin(key, wanted.object) : undefined;
+      const cause =
+        wanted.kind === "write" ? causeOfUpdate(options.cause, stored.object, wanted.object) : options.cause;
       const written =
         write === undefined
-          ? await this.#store.delete(key, stored.revision, { cause: options.cause, guard: options.guard })
-          : await this.#store.update(key, write.value, stored.revision, await this.#updateOptions(key, options));
+          ? await this.#store.delete(key, stored.revision, { cause, guard: options.guard })
+          : await this.#store.update(
+              key,
+              write.value,
+              stored.revision,
+              await this.#updateOptions(key, { ...options, cause }),
+            );
       if (written.ok) {
         return {
           ok: true,
@@ -216,4 +224,13 @@ const leaseKeysMax = 1_000;
 
 function atRevision(object: KubeObject, revision: number): KubeObject {
   return withMeta(object, { resourceVersion: String(revision) });
+}
+
+/** The history folds status updates away, so a client's update that also changes metadata must not count as one. */
+function causeOfUpdate(cause: WriteCause, before: KubeObject, after: KubeObject): WriteCause {
+  if (cause.subresource !== "status" || isComponent(cause.actor ?? "")) return cause;
+  const fields = ["labels", "annotations", "finalizers", "ownerReferences"] as const;
+  if (fields.every((field) => jsonEqual(before.metadata[field], after.metadata[field]))) return cause;
+  const { subresource: _subresource, ...rest } = cause;
+  return rest;
 }

@@ -20,6 +20,7 @@ export type MemoryStore = EtcdClient & {
 
 /** The revision of the first change. */
 const firstRevision = 2;
+const space = 0x20;
 
 export function createMemoryStore(onChange: (record: RevisionRecord) => void): MemoryStore {
   let revision = 1;
@@ -111,7 +112,11 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
           .toSorted((a, b) => a - b)
           .flatMap((at) => (at > compacted ? (log[at - firstRevision] ?? []) : []))
           .map(({ event, ...item }) => ({ ...item, events: [event] })),
-      erase: () => Promise.reject(new AppError("store.no-history", "the memory store cannot erase")),
+      erase: async (key, replacement) => {
+        const kept = current(utf8(key));
+        for (const { entry } of versions.get(key) ?? [])
+          if (entry !== undefined && entry !== kept) entry.value.fill(space).set(replacement);
+      },
       createPlain: async (key, value, cause) => write(key, { value, expected: 0, how: { cause } }).ok,
     },
     range,
