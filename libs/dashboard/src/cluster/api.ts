@@ -6,7 +6,7 @@ import { isJsonObject, type JsonObject, parseExactJson } from "@keelson/api";
 import { AppError, concatBytes, text, utf8 } from "@keelson/base";
 import type { ClientConfig } from "@keelson/control";
 import { type ApiResponse, textAt } from "@keelson/history";
-import type { HttpClientResponse, HttpOrigin } from "@keelson/ports";
+import type { HttpClient, HttpClientResponse, HttpOrigin } from "@keelson/ports";
 import { WebSocket } from "ws";
 import { messageBytesMax, requestTimeoutMs } from "../limits.ts";
 
@@ -49,12 +49,14 @@ const reloadIntervalMs = 10_000;
 
 export class Api {
   readonly #load: () => ClientConfig;
+  readonly #http: HttpClient;
   #config: ClientConfig;
   #origin: HttpOrigin;
   #loadedMs = Date.now();
 
-  constructor(load: () => ClientConfig) {
+  constructor(load: () => ClientConfig, http: HttpClient = createNodeHttpClient()) {
     this.#load = load;
+    this.#http = http;
     this.#config = load();
     this.#origin = this.#connect();
   }
@@ -176,7 +178,7 @@ export class Api {
 
   #connect(): HttpOrigin {
     const { origin, protocol } = this.server;
-    return createNodeHttpClient().origin(origin, protocol === "https:" ? this.#config : undefined);
+    return this.#http.origin(origin, protocol === "https:" ? this.#config : undefined);
   }
 
   /** The server's URL has a path if it is behind a proxy. */

@@ -7,8 +7,8 @@ import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { readScrapeTargets, readUsage, type UsageParts } from "../usage/serve-usage.ts";
 import { commands } from "./commands.ts";
-import { HistoryRequest } from "./history-request.ts";
-import { queries } from "./queries.ts";
+import { badParameter, HistoryRequest } from "./history-request.ts";
+import { queries, type Query } from "./queries.ts";
 import { watchChanges, type WatchChangesParts } from "./watch-changes.ts";
 
 export type HistoryParts = WatchChangesParts & UsageParts;
@@ -29,38 +29,50 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
   ["store.no-history", [503, "ServiceUnavailable"]],
 ]);
 
-const parameters: ReadonlySet<string> = new Set([
+export const historyParameters: ReadonlySet<string> = new Set([
   ...["object", "namespace", "field", "labelSelector", "by", "text", "name", "revision"],
   ...["since", "until", "at", "to", "start", "limit", "continue", "watch", "timeout"],
   ...["all", "patch", "reverse", "showSecrets", "deleteData"],
 ]);
 
+type Route = (parts: HistoryParts, context: RequestContext) => Promise<Answer>;
+
+/** By verb and resource. */
+export const historyRoutes: ReadonlyMap<string, Route> = new Map<string, Route>([
+  ...[...queries, ...commands].map(([name, query]) => [name, routeOf(query)] as const),
+  ["watch changes", serveWatch],
+  ["list usage", async (parts, context) => answerOf(await readUsage(parts, context), context.info)],
+  ["list scrapetargets", async (parts, context) => answerOf(await readScrapeTargets(parts, context), context.info)],
+]);
+
 export async function serveHistory(parts: HistoryParts, context: RequestContext): Promise<Answer> {
   const { info } = context;
-  const route = `${info.verb} ${info.resource}`;
-  const handler = queries.get(route) ?? commands.get(route);
-  const isServed = info.version === "v1" && !info.underNamespace && info.subresource === "";
-  if (isServed && (route === "list usage" || route === "list scrapetargets")) return serveUsage(parts, context);
-  if (!isServed || (handler === undefined && route !== "watch changes")) return answerFailure(pathNotFound());
-  const unknown = context.query.keys().find((name) => name !== "" && !parameters.has(name));
-  if (unknown !== undefined)
-    return answerFailure(failure(400, "BadRequest", `unknown parameter ${JSON.stringify(unknown)}`));
+  const route = historyRoutes.get(`${info.verb} ${info.resource}`);
+  if (route === undefined || info.version !== "v1" || info.underNamespace || info.subresource !== "")
+    return answerFailure(pathNotFound());
   try {
-    if (handler !== undefined) return answerOf(await handler(await HistoryRequest.open(parts, context)), info);
-    await watchChanges(parts, context);
-    return { kind: "streamed" };
+    return await route(parts, context);
   } catch (error) {
     return answerFailure(statusOf(error));
   }
 }
 
-async function serveUsage(parts: UsageParts, context: RequestContext): Promise<Answer> {
-  try {
-    const read = context.info.resource === "usage" ? readUsage : readScrapeTargets;
-    return answerOf(await read(parts, context), context.info);
-  } catch (error) {
-    return answerFailure(statusOf(error));
-  }
+function routeOf(query: Query): Route {
+  return async (parts, context) => {
+    checkParameters(context);
+    return answerOf(await query(await HistoryRequest.open(parts, context)), context.info);
+  };
+}
+
+async function serveWatch(parts: HistoryParts, context: RequestContext): Promise<Answer> {
+  checkParameters(context);
+  await watchChanges(parts, context);
+  return { kind: "streamed" };
+}
+
+function checkParameters({ query }: RequestContext): void {
+  const unknown = query.keys().find((name) => name !== "" && !historyParameters.has(name));
+  if (unknown !== undefined) throw badParameter(`unknown parameter ${JSON.stringify(unknown)}`);
 }
 
 /** Sent as a stream, whose body the audit log never records: it can hold objects of any kind, Secrets too. */

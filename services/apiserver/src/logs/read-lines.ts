@@ -12,14 +12,14 @@ import { commonHeaders } from "../request/respond.ts";
 import { entriesOf, type Reading, throwIfCancelled } from "./entries.ts";
 import { type LogRight, logRightOf, type LogsParts } from "./parts.ts";
 
-const parameters: ReadonlySet<string> = new Set([
+export const lineParameters: ReadonlySet<string> = new Set([
   ...["pod", "uid", "workload", "labelSelector", "container"],
   ...["since", "until", "grep", "tail", "limit", "follow", "timeout"],
 ]);
 
 export async function readLines(parts: LogsParts, context: RequestContext, stores: LogStores): Promise<Answer> {
   const { query: asked, response } = context;
-  const unknown = asked.keys().find((name) => name !== "" && !parameters.has(name));
+  const unknown = asked.keys().find((name) => name !== "" && !lineParameters.has(name));
   if (unknown !== undefined) throw badParameter(`unknown parameter ${JSON.stringify(unknown)}`);
   const [tail, limit, follow] = [numberOf(asked, "tail"), numberOf(asked, "limit"), flag(asked, "follow")];
   if ((tail ?? 0) > tailLinesMax) throw badParameter(`tail must be at most ${tailLinesMax}`);

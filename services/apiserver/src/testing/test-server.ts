@@ -116,7 +116,24 @@ export async function createTestServer(
   };
 }
 
+/** A request in progress. `handled` resolves when its handler has returned. */
+export type TestExchange = TestAnswer & { readonly handled: Promise<void> };
+
+/** Returns at once, so that a test can disconnect at any moment. */
+export function startExchange(server: ApiServer, asked: TestRequest): TestExchange {
+  const answer = recordResponse(() => undefined, false);
+  const handled = createHandler(server, { record: () => undefined })(requestOf(asked), answer.response);
+  return Object.assign(answer, { handled });
+}
+
 function send(handler: ReturnType<typeof createHandler>, asked: TestRequest): Promise<TestAnswer> {
+  return new Promise((resolve, reject) => {
+    const answer = recordResponse(() => resolve(answer), asked.headers?.["upgrade"] !== undefined);
+    handler(requestOf(asked), answer.response).then(() => resolve(answer), reject);
+  });
+}
+
+function requestOf(asked: TestRequest): HttpRequest {
   const [path = "", query = ""] = asked.path.split("?");
   const bytes =
     asked.body === undefined
@@ -124,7 +141,7 @@ function send(handler: ReturnType<typeof createHandler>, asked: TestRequest): Pr
       : asked.body instanceof Uint8Array
         ? asked.body
         : utf8(typeof asked.body === "string" ? asked.body : JSON.stringify(asked.body));
-  const request: HttpRequest = {
+  return {
     method: asked.method ?? "GET",
     path,
     query,
@@ -136,10 +153,6 @@ function send(handler: ReturnType<typeof createHandler>, asked: TestRequest): Pr
       yield bytes;
     },
   };
-  return new Promise((resolve, reject) => {
-    const answer = recordResponse(() => resolve(answer), asked.headers?.["upgrade"] !== undefined);
-    handler(request, answer.response).then(() => resolve(answer), reject);
-  });
 }
 
 function recordResponse(headSent: () => void, isUpgrade: boolean): TestAnswer & { readonly response: HttpResponse } {
