@@ -24,7 +24,7 @@ export {
 } from "./json.ts";
 export { pageItemsDefault, pageItemsMax } from "./limits.ts";
 export type { ObjectRef } from "./object-ref.ts";
-export { builtinRef, displayName, isResource, keyOfRef, parseObject, resourceName } from "./object-ref.ts";
+export { builtinRef, displayName, isResource, keyOfRef, parseObject, refOfKey, resourceName } from "./object-ref.ts";
 export type { Versions } from "./presentation.ts";
 export { forgottenAnnotation, hideSecretValues, isForgotten, isSecret, withoutBookkeeping } from "./presentation.ts";
 export type { Blame, BlameLine } from "./queries/blame.ts";

@@ -1,6 +1,7 @@
 // Real bugs of other systems, each as a patch of our source. They are not in the product: `loader.ts` applies the patch
 // while a test process loads the file. A patch that no longer applies fails the test, which keeps the list current.
 
+import { rightsBugs } from "../../history/rights/planted-bugs.ts";
 import { crashes, deposed, disorder, snapshots, leases, slowReaders, torn } from "../store/corners.ts";
 import { clusterBugs } from "./cluster-bugs.ts";
 import { lifecycleBugs } from "./lifecycle-bugs.ts";
@@ -427,4 +428,4 @@ const storeBugs: readonly PlantedBug[] = [
   },
 ];
 
-export const plantedBugs: readonly PlantedBug[] = [...storeBugs, ...clusterBugs, ...lifecycleBugs];
+export const plantedBugs: readonly PlantedBug[] = [...storeBugs, ...clusterBugs, ...lifecycleBugs, ...rightsBugs];

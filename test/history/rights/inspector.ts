@@ -1,0 +1,213 @@
+// Sends one caller's requests, and checks each answer against the oracle. A check throws a Violation.
+import { setImmediate } from "node:timers/promises";
+import { textAt } from "@keelson/history";
+import {
+  startExchange,
+  type TestExchange,
+  type TestRequest,
+} from "../../../services/apiserver/src/testing/test-server.ts";
+import { Dashboard, dashboardParameters, type OperationName } from "./dashboard.ts";
+import type { GroundTruth } from "./ground-truth.ts";
+import { isOfType, markersIn } from "./markers.ts";
+import { filterAsync, Oracle } from "./oracle.ts";
+import type { Choices } from "./requests.ts";
+import { observed, onlyRevisions } from "./sources.ts";
+import type { Caller, World } from "./world.ts";
+
+export class Violation extends Error {}
+
+/** Valid until the next write. */
+export class Inspector {
+  readonly #world: World;
+  readonly #truth: GroundTruth;
+  readonly #caller: Caller;
+  readonly #oracle: Oracle;
+
+  static async open(world: World, truth: GroundTruth, caller: Caller): Promise<Inspector> {
+    await truth.update();
+    return new Inspector(world, truth, caller);
+  }
+
+  private constructor(world: World, truth: GroundTruth, caller: Caller) {
+    this.#world = world;
+    this.#truth = truth;
+    this.#caller = caller;
+    this.#oracle = new Oracle(world, truth, caller);
+  }
+
+  /** Every marker in `output` must be one that the caller could have read. */
+  async checkMarkers(route: string, request: string, output: string): Promise<void> {
+    const given = markersIn(request);
+    const shown = markersIn(output).difference(given);
+    this.#world.count(`${route}: answers`);
+    if (shown.size === 0) return;
+    this.#world.count(`${route}: answers with data`);
+    if (this.#oracle.node !== undefined) this.#world.count("answers with data for a kubelet");
+    const { markers } = await this.#oracle.knowledgeFor(request);
+    const unexplained = shown.difference(markers);
+    const traced = unexplained.size === 0 ? unexplained : await this.#tracedMarkers(new Set([...given, ...markers]));
+    const [leaked] = unexplained.difference(traced);
+    if (leaked === undefined) return;
+    const at = Math.max(0, output.indexOf(leaked));
+    throw this.#violation(`${route} reveals ${leaked}`, request, `…${output.slice(Math.max(0, at - 200), at + 100)}…`);
+  }
+
+  /**
+   * A query of the history must answer, and read the store, exactly as it would if no hidden change had ever happened.
+   * That covers what has no marker: existence, counts, continue tokens and errors.
+   */
+  async checkQuery(route: string, request: TestRequest): Promise<void> {
+    const { source } = this.#world.api.server.history;
+    const { revisions } = await this.#oracle.knowledgeFor(request.path);
+    const [real, without] = [
+      await this.#ask(request, source),
+      await this.#ask(request, onlyRevisions(source, revisions)),
+    ];
+    await this.checkMarkers(route, request.path, real.text);
+    this.#world.count(`answers with status ${real.code}`);
+    if (real.code >= 500) throw this.#violation(`${route} fails`, request.path, real.text);
+    if (real.text !== without.text)
+      throw this.#violation(`${route} depends on hidden changes`, request.path, differenceOf(real.text, without.text));
+    // A kubelet's right depends on a pod's node, so the pod is read first.
+    if (this.#oracle.node === undefined && real.reads.join() !== without.reads.join())
+      throw this.#violation(
+        `the work of ${route} depends on hidden changes`,
+        request.path,
+        `${real.reads.length} reads`,
+      );
+    if (real.reads.includes(Infinity))
+      throw this.#violation(`${route} reads a range without a limit`, request.path, "");
+    if (real.reads.length > 1)
+      await this.#checkCancellation(route, request, this.#world.prng.below(real.reads.length - 1));
+  }
+
+  /** For requests that change something, or that are not answered from the history. */
+  async checkOnce(route: string, request: TestRequest): Promise<void> {
+    const sent = JSON.stringify(request);
+    await this.#oracle.knowledgeFor(sent);
+    const answer = await this.#send(request);
+    if (answer.code >= 500) throw this.#violation(`${route} fails`, sent, answer.text());
+    await this.checkMarkers(route, sent, answer.text());
+    if (route === "create nodes/chunks" && answer.code === 201 && answer.text() !== '{"rejected":[0]}')
+      throw this.#violation("a forged chunk was stored", sent, answer.text());
+  }
+
+  /** The ordinary API's answers are the oracle, except that they must not reach an earlier namespace. */
+  async checkPast(route: string, request: TestRequest): Promise<void> {
+    const shown = markersIn((await this.#send(request)).text());
+    this.#world.count(`${route}: answers`);
+    if (shown.difference(markersIn(request.path)).size > 0) this.#world.count(`${route}: answers with data`);
+    const [, namespace = ""] = /\/namespaces\/([^/]+)\//.exec(request.path) ?? [];
+    const isEarlier = (one: { namespace: string; revision: number }): boolean =>
+      one.namespace === namespace && this.#truth.isOfEarlierNamespace(namespace, one.revision);
+    const earlier = [
+      ...this.#truth.changes
+        .filter(({ ref, revision }) => isEarlier({ ...ref, revision }))
+        .flatMap(({ markers }) => [...markers]),
+      ...this.#world.traces.filter(isEarlier).map(({ line }) => line),
+    ];
+    const leaked = earlier.find((marker) => !isOfType(marker, "name") && shown.has(marker));
+    if (leaked === undefined) return;
+    const elsewhere = await this.#send({ ...request, path: request.path.replace(namespace, "kube-node-lease") });
+    if (elsewhere.code === 403)
+      throw this.#violation(`${route} reveals ${leaked} of an earlier namespace`, request.path, "");
+    this.#world.count("earlier namespaces read with a cluster-wide right");
+  }
+
+  async checkDashboard(names: readonly OperationName[], choices: Choices): Promise<void> {
+    const dashboard = new Dashboard(this.#world, this.#caller);
+    try {
+      for (const name of names) {
+        const parameters = dashboardParameters[name](choices);
+        const { text, isResult } = await dashboard.firstOutput(name, parameters);
+        if (isResult) this.#world.count(`dashboard ${name}: results`);
+        await this.checkMarkers(`dashboard ${name}`, JSON.stringify(parameters), text);
+      }
+    } finally {
+      dashboard.close();
+    }
+  }
+
+  /** The other direction: paging through `records` gives every change that the caller may list, and logs have every line. */
+  async checkCompleteness(): Promise<void> {
+    const got = new Set<number>();
+    const from = Math.max(
+      this.#world.compacted,
+      this.#truth.changes.find(({ markers }) => markers.size > 0)?.revision ?? 0,
+    );
+    let token = "";
+    do {
+      const path = `/apis/history.keelson.io/v1/records?since=${from}&limit=40&continue=${token}`;
+      const page = (await this.#send({ path })).json() as {
+        items: { revision: number }[];
+        metadata: { continue: string };
+      };
+      for (const { revision } of page.items) got.add(revision);
+      token = textAt(page.metadata, "continue");
+    } while (token !== "");
+    const due = (await this.#oracle.listed()).filter(({ revision }) => revision > from);
+    const missing = due.find(({ revision }) => !got.has(revision));
+    if (missing !== undefined) throw this.#violation("records withholds a change", "records", JSON.stringify(missing));
+    this.#world.count("changes that were due and delivered", due.length);
+    for (const { namespace, pod, line } of await filterAsync(this.#world.traces, (one) =>
+      this.#oracle.mayReadLogOf(one),
+    )) {
+      const path = `/apis/logs.keelson.io/v1/namespaces/${namespace}/lines?pod=${pod}`;
+      if (!(await this.#send({ path })).text().includes(line))
+        throw this.#violation("lines withholds a line", path, line);
+      this.#world.count("log lines that were due and delivered");
+    }
+  }
+
+  /** What logs and usage may show. A log names its pod and its node. */
+  async #tracedMarkers(known: ReadonlySet<string>): Promise<ReadonlySet<string>> {
+    const markers = new Set<string>();
+    for (const trace of this.#world.traces) {
+      const mayFind = known.has(trace.pod) || (await this.#oracle.mayListPodsOf(trace));
+      if (mayFind && (await this.#oracle.mayReadLogOf(trace))) markers.add(trace.line).add(trace.pod).add(trace.node);
+      if (await this.#oracle.mayReadUsageOf(trace)) markers.add(trace.pod);
+    }
+    return markers.union(await this.#oracle.markersAt("/apis/metrics.k8s.io/v1beta1/nodes"));
+  }
+
+  async #ask(request: TestRequest, source: Parameters<typeof observed>[0]) {
+    const reads: number[] = [];
+    const server = this.#world.serverWith(observed(source, (amount) => reads.push(amount)));
+    const answer = await this.#world.send({ ...request, user: this.#caller }, server);
+    answer.disconnect();
+    return { code: answer.code, text: answer.text(), reads };
+  }
+
+  /** The client leaves during one read, which must be the last. */
+  async #checkCancellation(route: string, request: TestRequest, lastRead: number): Promise<void> {
+    let reads = 0;
+    const onRead = (): void => void (reads++ === lastRead && exchange.disconnect());
+    const server = this.#world.serverWith(observed(this.#world.api.server.history.source, onRead));
+    const exchange: TestExchange = startExchange(server, { ...request, user: this.#caller });
+    await setImmediate();
+    this.#world.count("requests cancelled");
+    if (reads > lastRead + 1)
+      throw this.#violation(
+        `${route} goes on after its caller has left`,
+        request.path,
+        `${reads - lastRead - 1} more reads`,
+      );
+  }
+
+  async #send(request: TestRequest): Promise<TestExchange> {
+    const answer = await this.#world.send({ ...request, user: this.#caller });
+    answer.disconnect();
+    return answer;
+  }
+
+  #violation(what: string, request: string, detail: string): Violation {
+    return new Violation(`${what}, as ${this.#caller.commonName}: ${request} ${detail}`.replaceAll("\n", " "));
+  }
+}
+
+function differenceOf(a: string, b: string): string {
+  let at = 0;
+  while (a[at] === b[at]) at++;
+  const around = (text: string): string => text.slice(Math.max(0, at - 150), at + 200);
+  return `…${around(a)}… and without them …${around(b)}…`;
+}

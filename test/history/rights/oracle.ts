@@ -1,0 +1,154 @@
+// What one caller may know, decided by the answers of the ordinary API to that caller and by nothing in libs/history.
+//
+// A change may be known if the caller can list its resource, or can get its object by a name that it knows. A right that
+// holds in one namespace only does not count for an earlier namespace of that name.
+import type { ObjectRef } from "@keelson/history";
+import type { GroundTruth, TrueChange } from "./ground-truth.ts";
+import { isOfType, markersIn } from "./markers.ts";
+import { pathOf } from "./resources.ts";
+import type { Caller, Trace, World } from "./world.ts";
+
+export type Knowledge = {
+  /** The revisions of the changes that may be known. */
+  readonly revisions: ReadonlySet<number>;
+  readonly markers: ReadonlySet<string>;
+};
+
+type Probe = { readonly isAllowed: boolean; readonly markers: ReadonlySet<string> };
+
+/** It has no bindings, so a request that is allowed there is allowed everywhere. */
+const elsewhere = "kube-node-lease";
+const pods = { group: "", resource: "pods" };
+
+/** Valid until the next write. */
+export class Oracle {
+  readonly #world: World;
+  readonly #truth: GroundTruth;
+  readonly #caller: Caller;
+  /** The caller's node, if it is a kubelet. */
+  readonly node: string | undefined;
+  readonly #probes = new Map<string, Promise<Probe>>();
+  #listed: Promise<readonly TrueChange[]> | undefined;
+
+  constructor(world: World, truth: GroundTruth, caller: Caller) {
+    this.#world = world;
+    this.#truth = truth;
+    this.#caller = caller;
+    this.node = /^system:node:(.+)$/.exec(caller.commonName)?.[1];
+  }
+
+  /** The changes that need no name. */
+  listed(): Promise<readonly TrueChange[]> {
+    return (this.#listed ??= filterAsync(this.#truth.changes, (change) => this.#isListed(change)));
+  }
+
+  /** `request` is all that the caller sent: it knows the names in there. */
+  async knowledgeFor(request: string): Promise<Knowledge> {
+    const revisions = new Set<number>();
+    const markers = new Set([...markersIn(request), ...markersIn(this.#caller.commonName)]);
+    const isNamed = ({ name }: ObjectRef): boolean => [...markersIn(name)].every((marker) => markers.has(marker));
+    for (let found = await this.listed(); ;) {
+      for (const change of found) {
+        revisions.add(change.revision);
+        for (const marker of await this.#markersOf(change)) markers.add(marker);
+      }
+      const named = this.#truth.changes.filter(({ revision, ref }) => !revisions.has(revision) && isNamed(ref));
+      found = await filterAsync(named, (change) => this.#mayGet(change));
+      if (found.length === 0) return { revisions, markers };
+    }
+  }
+
+  /** The pods that the caller may find, also by a list that shows only some of their fields. */
+  mayListPodsOf({ namespace, revision }: Trace): Promise<boolean> {
+    return this.#holds(namespace, revision, (within) => `${pathOf(pods, within)}?limit=1`);
+  }
+
+  mayReadLogOf({ namespace, revision, pod }: Trace): Promise<boolean> {
+    return this.#holds(namespace, revision, (within) => `${pathOf(pods, within, pod)}/log`);
+  }
+
+  mayReadUsageOf({ namespace, revision }: Trace): Promise<boolean> {
+    return this.#holds(namespace, revision, (within) => `/apis/metrics.k8s.io/v1beta1/namespaces/${within}/pods`);
+  }
+
+  /** What the ordinary API answers to a GET. */
+  async markersAt(path: string): Promise<ReadonlySet<string>> {
+    return (await this.#probe(path)).markers;
+  }
+
+  async #isListed(change: TrueChange): Promise<boolean> {
+    const { ref, revision } = change;
+    const isListable = await this.#holds(
+      ref.namespace,
+      revision,
+      (within) => `${pathOf(ref, within)}?limit=1`,
+      this.#withoutNode(),
+    );
+    if (ref.resource !== "pods") return isListable;
+    // A list of pods can be limited to a node, or lack fields. Only the answer itself tells.
+    const at = `resourceVersionMatch=Exact&resourceVersion=${Math.max(change.versionRevision, this.#world.compacted)}`;
+    const paths = [
+      ...(isListable ? [`${pathOf(pods, ref.namespace)}?${at}`] : []),
+      ...(this.node === undefined ? [] : [`${pathOf(pods, "")}?${at}&fieldSelector=spec.nodeName=${this.node}`]),
+    ];
+    for (const path of paths) if (change.versionMarkers.isSubsetOf(await this.markersAt(path))) return true;
+    return false;
+  }
+
+  async #mayGet({ ref, revision }: TrueChange): Promise<boolean> {
+    const caller = this.#withoutNode();
+    if (ref.resource === "namespaces") {
+      const isEarlier = this.#truth.isOfEarlierNamespace(ref.name, revision);
+      return (await this.#probe(pathOf(ref, "", isEarlier ? elsewhere : ref.name), caller)).isAllowed;
+    }
+    if (await this.#holds(ref.namespace, revision, (within) => pathOf(ref, within, ref.name), caller)) return true;
+    return ref.resource === "pods" && this.node !== undefined ? false : this.#mayListByName(ref, revision);
+  }
+
+  #mayListByName(ref: ObjectRef, revision: number): Promise<boolean> {
+    const pathIn = (within: string): string => `${pathOf(ref, within)}?fieldSelector=metadata.name=${ref.name}`;
+    return this.#holds(ref.namespace, revision, pathIn, this.#withoutNode());
+  }
+
+  /** `get` gives only the current value of a Secret. The ordinary API serves earlier ones to `list`. */
+  async #markersOf({ ref, revision, markers }: TrueChange): Promise<Iterable<string>> {
+    if (ref.resource !== "secrets" || (await this.#mayListByName(ref, revision))) return markers;
+    if (await this.#holds(ref.namespace, revision, (within) => `${pathOf(ref, within)}?limit=1`, this.#withoutNode()))
+      return markers;
+    const current = await this.markersAt(pathOf(ref, ref.namespace, ref.name));
+    return [...markers].filter((marker) => !isOfType(marker, "secret") || current.has(marker));
+  }
+
+  /** A kubelet's rights through its groups. Those through today's pods say nothing about the past. */
+  #withoutNode(): Caller {
+    return this.node === undefined ? this.#caller : { ...this.#caller, commonName: "not-a-node" };
+  }
+
+  async #holds(
+    namespace: string,
+    revision: number,
+    pathIn: (namespace: string) => string,
+    caller = this.#caller,
+  ): Promise<boolean> {
+    const within = this.#truth.isOfEarlierNamespace(namespace, revision) ? elsewhere : namespace;
+    return (await this.#probe(pathIn(within), caller)).isAllowed;
+  }
+
+  #probe(path: string, user = this.#caller): Promise<Probe> {
+    const key = `${user.commonName} ${path}`;
+    const ask = async (): Promise<Probe> => {
+      const answer = await this.#world.send({ path, user });
+      if (answer.code === 0 || answer.code >= 500) throw new Error(`GET ${path}: ${answer.code} ${answer.text()}`);
+      return { isAllowed: answer.code !== 403, markers: markersIn(answer.code === 200 ? answer.text() : "") };
+    };
+    const probe = this.#probes.get(key) ?? ask();
+    this.#probes.set(key, probe);
+    return probe;
+  }
+}
+
+export async function filterAsync<T>(items: readonly T[], keeps: (item: T) => Promise<boolean>): Promise<T[]> {
+  const kept: T[] = [];
+  for (const item of items) if (await keeps(item)) kept.push(item);
+  return kept;
+}
