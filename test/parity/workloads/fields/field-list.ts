@@ -32,9 +32,10 @@ export type Field = {
 
 export type Coverage = "scenario" | "own test" | NonNullable<Field["notice"]> | "left";
 
-/** Upstream leaves these to add-ons, so it has no behaviour to record. The values are the tests that cover them. */
+/** Upstream leaves these to add-ons or needs a newer runtime, so it has no behaviour to record. The values are the tests that cover them. */
 const ownTests: Readonly<Record<string, string>> = {
   "ServiceSpec.loadBalancerIP": "test/e2e/nodes/load-balancer.test.ts",
+  "PodSpec.hostUsers": "services/kubelet/src/host/user-namespaces.test.ts",
   "PodSpec.resourceClaims": "test/scheduler/devices.test.ts",
   "PodResourceClaim.name": "test/scheduler/devices.test.ts",
   "PodResourceClaim.resourceClaimName": "test/scheduler/devices.test.ts",
