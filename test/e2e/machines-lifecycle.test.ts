@@ -67,6 +67,20 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
     expect([await members(m1), await nodes(m1)]).toEqual([3, "m1 m2 m3 w4"]);
   });
 
+  test("a control plane whose kubelet fails never gets a vote", async () => {
+    const promotions = async (): Promise<number> => {
+      const pages = [m1, m2, m3].map(async ({ address }) => (await fetch(`http://${address}:2381/metrics`)).text());
+      const counts = (await Promise.all(pages)).map((text) => /^\w+_promote_successes\w* (\d+)/m.exec(text)?.[1] ?? 0);
+      return counts.reduce<number>((sum, count) => sum + Number(count), 0);
+    };
+    const before = await promotions();
+    expect(before).toBeGreaterThan(0);
+    const broken = await joinSpare(lines.controlPlane, "--extra-args=kubelet.address=192.0.2.1");
+    expect(broken).toMatchObject(failure("kubelet keeps exiting"));
+    expect(broken.err).toContain("as it was before");
+    expect([await members(m1), await promotions()]).toEqual([3, before]);
+  });
+
   test("settings change after init, and bad ones are taken back", async () => {
     const good = ["--apiserver-cert-extra-sans=api.example.com", "--extra-args=kubelet.max-pods=42"];
     expect(await on(m2, "reconfigure", ...good)).toMatchObject({ code: 0, err: "" });

@@ -2,7 +2,7 @@
 // ends the connections of a CA that is no longer trusted. Container runtimes, and so containers, keep running.
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";
-import { logPlace, type ProcessKind, type ProcessState } from "@keelson/supervisor";
+import { Deadline, logPlace, type ProcessKind, type ProcessState } from "@keelson/supervisor";
 
 /** Those that accept client certificates or use a NATS seed, dependencies first. */
 const order: readonly ProcessKind[] = [
@@ -34,11 +34,11 @@ export async function restartServers(supervisor: Restartable, signal?: AbortSign
 }
 
 async function untilReady(supervisor: Restartable, name: string): Promise<void> {
-  const deadline = performance.now() + readyLimitMs;
+  const deadline = new Deadline(readyLimitMs);
   for (;;) {
     const state = (await supervisor.states()).find((one) => one.name === name);
     if (state === undefined || state.ready || state.stopped) return;
-    if (performance.now() > deadline)
+    if (deadline.hasPassed([state.pid]))
       throw new AppError("local.not-ready", `${name} is not ready after its restart (${logPlace(state)})`);
     await sleep(pollMs);
   }

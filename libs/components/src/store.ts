@@ -26,7 +26,11 @@ export type StoreOptions = {
   readonly peerTls: (TlsFiles & { readonly allowedCommonName?: string }) | undefined;
   readonly eventLog: EventLogAccess | undefined;
   /** For a cluster whose members join, leave and change their addresses. */
-  readonly dynamicMembership?: { readonly peerAddressesFile: string };
+  readonly dynamicMembership?: {
+    readonly peerAddressesFile: string;
+    /** Whether a learner asks for its vote as soon as it has caught up. Default: true. */
+    readonly autoPromote?: boolean;
+  };
 };
 
 export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpec {
@@ -62,7 +66,7 @@ export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpe
     ...eventLogFlags(options.eventLog),
     ...(dynamicMembership && {
       // A new member is a learner until it has caught up, so a join never weakens the quorum.
-      "auto-promote": true,
+      "auto-promote": dynamicMembership.autoPromote ?? true,
       // JetStream would be a second quorum to maintain. Followers read what they missed from the store.
       "event-log-capture": false,
       "peer-addresses-file": dynamicMembership.peerAddressesFile,

@@ -4,6 +4,7 @@ import { rmSync } from "node:fs";
 import type { Server } from "node:http";
 import { createServer, request } from "@keelson/adapters/node-http";
 import { AppError, messageOf } from "@keelson/base";
+import { Deadline, whenPassed } from "./deadline.ts";
 import type { NodeReport } from "./report.ts";
 import { type ProcessAction, processActions, type Supervisor } from "./supervisor.ts";
 
@@ -79,8 +80,8 @@ function isAction(text: string | undefined): text is ProcessAction {
   return processActions.some((action) => action === text);
 }
 
-/** A report is quick; a stop takes as long as the slowest process. */
-const answerLimitMs = { GET: 10_000, POST: 60_000 } as const;
+/** A report is quick; a stop takes as long as the slowest process. Both last longer on a busy machine. */
+const answerLimitMs = { GET: 20_000, POST: 120_000 } as const;
 
 /** The socket is missing, or nothing listens on it. */
 const notListening: ReadonlySet<string | undefined> = new Set([
@@ -97,20 +98,22 @@ const notListening: ReadonlySet<string | undefined> = new Set([
  */
 export function askControl(socketPath: string, method: "GET" | "POST", url: string): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    const call = request({ socketPath, method, path: url, timeout: answerLimitMs[method] }, (response) => {
+    const call = request({ socketPath, method, path: url }, (response) => {
       let text = "";
       response.setEncoding("utf8");
       response.on("data", (chunk: string) => (text += chunk));
+      response.on("error", (error) => call.emit("error", error));
       response.on("end", () => {
         const body = JSON.parse(text === "" ? "{}" : text) as { error?: string };
         if (response.statusCode === 200) resolve(body);
         else reject(new AppError("control.refused", body.error ?? `status ${response.statusCode}`));
       });
     });
-    call.on("timeout", () => {
+    const cancel = whenPassed(new Deadline(answerLimitMs[method]), () => {
       const hint = "stopped with Ctrl-Z? continue it with: fg";
       call.destroy(new AppError("control.silent", `the cluster's supervisor does not answer; ${hint}`));
     });
+    call.on("close", cancel);
     call.on("error", (error: NodeJS.ErrnoException) => {
       if (error instanceof AppError) reject(error);
       else if (notListening.has(error.code))

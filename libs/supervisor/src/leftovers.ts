@@ -2,6 +2,7 @@
 // deleted): found by the data directory in their environment, and stopped before anything is started again.
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Deadline } from "./deadline.ts";
 import { sourceEnding } from "./own-modules/bundles.ts";
 
 /** Environment variable that marks every process of a cluster with its data directory. */
@@ -36,9 +37,9 @@ async function terminate(pids: readonly number[], isRunning: (pid: number) => bo
   };
   signal("SIGCONT");
   signal("SIGTERM");
-  const deadline = Date.now() + limitMs;
+  const deadline = new Deadline(limitMs);
   while (pids.some(isRunning)) {
-    if (Date.now() > deadline) signal("SIGKILL");
+    if (deadline.hasPassed(pids)) signal("SIGKILL");
     await sleep(50);
   }
 }

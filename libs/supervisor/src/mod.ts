@@ -3,6 +3,7 @@ export { type Backend, type Relayed, serveFront } from "./balancer.ts";
 export { ensureBundles } from "./bundles/make.ts";
 export { askControl, type NodeControl, serveControl } from "./control.ts";
 export { type Layout, layoutOf } from "./data-layout.ts";
+export { Deadline } from "./deadline.ts";
 export { compileCache, ownModulesFlag, usualDataDir } from "./installation.ts";
 export { ownerVariable, stopLeftovers } from "./leftovers.ts";
 export { logPlace } from "./logs/process-output.ts";
@@ -18,4 +19,4 @@ export {
   reportOf,
   type Role,
 } from "./report.ts";
-export { createSupervisor, type ProcessAction, processActions, type Supervisor } from "./supervisor.ts";
+export { createSupervisor, type ProcessAction, processActions, startingPids, type Supervisor } from "./supervisor.ts";

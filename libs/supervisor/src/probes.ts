@@ -3,14 +3,16 @@ import { connect, createServer } from "node:net";
 import { request } from "@keelson/adapters/node-http";
 import type { Probe } from "./process-spec.ts";
 
-const probeTimeoutMs = 1_000;
+/** The kernel accepts a connection however busy the process is. This allows for one lost SYN. */
+const connectTimeoutMs = 1_500;
+const answerTimeoutMs = 1_000;
 const loopback = "127.0.0.1";
 
 /** Resolves with whether the probe passed; never rejects. */
-export function probe(target: Probe): Promise<boolean> {
+export function probe(target: Probe, timeoutMs = answerTimeoutMs): Promise<boolean> {
   switch (target.kind) {
     case "http":
-      return httpGet(target.port, target.path, target.host).then((body) => body !== undefined);
+      return httpGet(target, timeoutMs).then((body) => body !== undefined);
     case "tcp":
       return accepts({ host: loopback, port: target.port });
     case "socket":
@@ -19,9 +21,12 @@ export function probe(target: Probe): Promise<boolean> {
 }
 
 /** GETs `path`; the body of a 200 answer, else undefined. */
-export function httpGet(port: number, path: string, host = loopback): Promise<string | undefined> {
+export function httpGet(
+  { host = loopback, port, path }: { readonly host?: string | undefined; readonly port: number; readonly path: string },
+  timeoutMs = answerTimeoutMs,
+): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const call = request({ host, port, path, timeout: probeTimeoutMs, agent: false }, (response) => {
+    const call = request({ host, port, path, timeout: timeoutMs, agent: false }, (response) => {
       let body = "";
       response.setEncoding("utf8");
       response.on("data", (chunk: string) => (body += chunk));
@@ -39,13 +44,14 @@ export function accepts(
   target: { readonly host: string; readonly port: number } | { readonly path: string },
 ): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = connect({ ...target, timeout: probeTimeoutMs });
+    const socket = connect({ ...target, timeout: connectTimeoutMs });
     const finish = (result: boolean): void => {
       socket.destroy();
       resolve(result);
     };
     socket.on("connect", () => finish(true));
-    socket.on("timeout", () => finish(false));
+    // If this process was not scheduled meanwhile, the connection is there already, and its event comes first.
+    socket.on("timeout", () => setImmediate(finish, false));
     socket.on("error", () => finish(false));
   });
 }

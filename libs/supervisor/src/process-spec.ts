@@ -50,6 +50,8 @@ export type ProcessSpec = {
   readonly requiredFiles?: readonly string[];
   /** It is started only by name, and is not listed while it is stopped. */
   readonly isOnDemand?: boolean;
+  /** It is stopped before all others, since it may need them for this long after SIGTERM. */
+  readonly drainMs?: number;
   /** Lower stages are started first, without waiting for them to be ready, and stopped last. */
   readonly stage: number;
 };
@@ -72,4 +74,6 @@ export type ProcessState = {
   readonly restarts: number;
   /** Why the last run ended, while it is not alive. */
   readonly lastExit: string | undefined;
+  /** Why it last exited, if it has done so several times without staying ready in between. */
+  readonly crashLoop?: string | undefined;
 };

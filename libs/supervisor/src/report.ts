@@ -58,7 +58,7 @@ export async function reportOf(state: ProcessState, spec: ProcessSpec | undefine
   const metrics =
     !state.alive || state.paused || spec?.metricsPort === undefined
       ? undefined
-      : await httpGet(spec.metricsPort, "/metrics", spec.host);
+      : await httpGet({ host: spec.host, port: spec.metricsPort, path: "/metrics" });
   if (metrics === undefined) return { ...state, role: "", revision: undefined };
   return { ...state, role: roleOf(state.kind, metrics), revision: revisionOf(metrics) };
 }

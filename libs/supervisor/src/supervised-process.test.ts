@@ -111,3 +111,25 @@ test("a restart gives a new process, unless a stop comes before it or in between
   await sample.restart();
   expect(sample.state).toMatchObject({ alive: false, stopped: true });
 });
+
+test("a process that answers its probe slowly becomes ready", async () => {
+  const script =
+    "require('http').createServer((_, out) => setTimeout(() => out.end(), 1200)).listen(28995, '127.0.0.1')";
+  const slow: ProcessSpec = { ...spec(script, 28995), probe: { kind: "http", port: 28995, path: "/readyz" } };
+  const { sample, until } = follow((onChange) => new SupervisedProcess(slow, onChange));
+  sample.start();
+  expect(await until(({ ready }) => ready)).toMatchObject({ restarts: 0 });
+  await sample.stop();
+});
+
+test("a crash loop is reported also while the process runs again, and also without a log file", async () => {
+  const crashing = { ...spec("process.exit(7)", 28996), logFile: "/dev/null/sample.log" };
+  const { sample, until } = follow((onChange) => new SupervisedProcess(crashing, onChange));
+  sample.start();
+  expect((await until(({ restarts }) => restarts === 1)).crashLoop).toBeUndefined();
+  await until(({ crashLoop }) => crashLoop !== undefined);
+  sample.start();
+  expect(sample.state).toMatchObject({ alive: true, crashLoop: "exit code 7" });
+  await sample.stop();
+  expect(sample.state.crashLoop).toBeUndefined();
+});

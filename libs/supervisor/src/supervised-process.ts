@@ -1,8 +1,8 @@
 // One child process: started, probed, and restarted with back-off when it exits, unless it was stopped on purpose.
 import type { ChildProcess } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { writeWhole } from "@keelson/adapters/whole-file";
 import { messageOf } from "@keelson/base";
+import { Deadline, whenPassed } from "./deadline.ts";
 import { journalTagOf, fatalMessage, spawnLogged } from "./logs/process-output.ts";
 import { probe } from "./probes.ts";
 import type { ProcessSpec, ProcessState } from "./process-spec.ts";
@@ -19,13 +19,21 @@ const dependencyWaitMsMax = 5_000;
 /** An exit needs no probe. API servers are probed more often, because the load balancer goes by the result. */
 const steadyPollMs = 5_000;
 const balancedPollMs = 1_000;
+/** A process that answers slowly is ready all the same. */
+const probeTimeoutMs = 30_000;
+/** A ready API server is given this many times its last answer's duration, so that a hang soon ends its traffic. */
+const balancedSlowdownMax = 10;
 const stopGraceMs = 6_000;
+/** So many exits are a crash loop, unless the process stayed ready for `stableMs` after one of them. */
+const crashLoopExits = 3;
+const stableMs = 60_000;
 
 export class SupervisedProcess {
   #spec: ProcessSpec;
   readonly #onChange: () => void;
   readonly #mustWait: () => boolean | "must";
   #child: ChildProcess | undefined;
+  #killed: ChildProcess | undefined;
   #exited: Promise<void> = Promise.resolve();
   #ready = false;
   #wanted = false;
@@ -34,6 +42,8 @@ export class SupervisedProcess {
   #stops = 0;
   #quickFailures = 0;
   #lastExit: string | undefined;
+  /** Exits that nobody asked for, since it last ran stably. */
+  #crashes = { count: 0, last: "" };
   #restartTimer: NodeJS.Timeout | undefined;
   #probeNow: () => void = () => undefined;
 
@@ -69,6 +79,7 @@ export class SupervisedProcess {
       paused: this.#paused,
       restarts: this.#restarts,
       lastExit: this.#lastExit,
+      crashLoop: this.#wanted && this.#crashes.count >= crashLoopExits ? this.#crashes.last : undefined,
     };
   }
 
@@ -87,9 +98,14 @@ export class SupervisedProcess {
     const child = this.#child;
     if (child === undefined) return;
     child.kill("SIGTERM");
-    const late = setTimeout(() => child.kill("SIGKILL"), stopGraceMs);
+    const grace = new Deadline(stopGraceMs + (this.#spec.drainMs ?? 0));
+    const cancel = whenPassed(
+      grace,
+      () => child.kill("SIGKILL"),
+      () => [child.pid],
+    );
     await this.#exited;
-    clearTimeout(late);
+    cancel();
   }
 
   /** Like `stop` and `start`, but a `stop` before it or in between wins. */
@@ -104,11 +120,13 @@ export class SupervisedProcess {
   /** SIGKILL; the supervisor restarts it like any crash. */
   kill(): void {
     this.#paused = false;
+    this.#killed = this.#child;
     this.#child?.kill("SIGKILL");
   }
 
   pause(): void {
     this.#paused = this.#child?.kill("SIGSTOP") ?? false;
+    this.#ready = false;
     this.#probeNow();
     this.#onChange();
   }
@@ -134,6 +152,7 @@ export class SupervisedProcess {
         this.#ready = false;
         this.#paused = false;
         this.#lastExit = how;
+        if (this.#wanted && child !== this.#killed) this.#crashes = { count: this.#crashes.count + 1, last: how };
         resolve();
         if (this.#wanted) this.#scheduleRestart(performance.now() - startedAt);
         this.#onChange();
@@ -177,19 +196,27 @@ export class SupervisedProcess {
   async #watch(child: ChildProcess): Promise<void> {
     let hasRunPostStart = false;
     let waitMs = readyPollMs;
+    let timeoutMs = probeTimeoutMs;
+    let unreadyAtMs = performance.now();
+    const isBalanced = this.#spec.kind === "apiserver";
     while (this.#child === child) {
-      let ready = this.#paused ? false : await probe(this.spec.probe);
+      const askedMs = performance.now();
+      let ready = !this.#paused && (await probe(this.spec.probe, timeoutMs)) && !this.#paused;
+      const expectedMs = Math.max(balancedPollMs, (performance.now() - askedMs) * balancedSlowdownMax);
+      timeoutMs = ready && isBalanced ? Math.min(Math.ceil(expectedMs), probeTimeoutMs) : probeTimeoutMs;
       if (ready && !hasRunPostStart) {
         hasRunPostStart = await this.#runPostStart();
         ready = hasRunPostStart;
       }
       if (this.#child !== child) return;
+      if (!ready) unreadyAtMs = performance.now();
+      else if (performance.now() - unreadyAtMs >= stableMs) this.#crashes = { count: 0, last: "" };
       if (ready !== this.#ready) {
         this.#ready = ready;
         this.#onChange();
       }
       waitMs = ready ? readyPollMs : Math.min(waitMs * readyPollGrowth, readyPollMsMax);
-      const steadyMs = this.#spec.kind === "apiserver" ? balancedPollMs : steadyPollMs;
+      const steadyMs = isBalanced ? balancedPollMs : steadyPollMs;
       await this.#pauseProbing(ready ? steadyMs : waitMs);
     }
   }
@@ -209,8 +236,7 @@ export class SupervisedProcess {
 function writeConfigFiles({ configFiles = {} }: ProcessSpec): void {
   for (const [path, text] of Object.entries(configFiles)) {
     try {
-      mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, text, { mode: 0o600 });
+      writeWhole(path, text);
     } catch (error) {
       process.stderr.write(`cannot write ${path}: ${messageOf(error)}\n`);
     }

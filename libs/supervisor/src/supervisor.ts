@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError } from "@keelson/base";
+import { Deadline, whenPassed } from "./deadline.ts";
 import { keepLogsSmall } from "./logs/log-rotation.ts";
 import { logPlace } from "./logs/process-output.ts";
 import type { ProcessKind, ProcessSpec, ProcessState } from "./process-spec.ts";
@@ -14,7 +15,7 @@ export type Supervisor = {
   start(): void;
   /**
    * Resolves when all wanted processes are ready. Rejects with AppError `local.not-ready` when no further process
-   * becomes ready for `timeoutMs`, and with `local.refused` when one repeatedly rejects its data.
+   * becomes ready within a `Deadline` of `timeoutMs`, and with `local.refused` when one repeatedly rejects its data.
    */
   allReady(timeoutMs: number): Promise<void>;
   /** One process by name; rejects with AppError `local.unknown-process`. */
@@ -88,23 +89,27 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
           states()
             .filter((state) => !state.ready && !state.stopped)
             .map(describe);
+        const deadline = new Deadline(timeoutMs);
         const giveUp = (): void =>
-          reject(new AppError("local.not-ready", `not ready after ${timeoutMs / 1000} s: ${waiting().join("; ")}`));
-        let timer = setTimeout(giveUp, timeoutMs);
+          reject(
+            new AppError("local.not-ready", `not ready after ${deadline.waitedSeconds} s: ${waiting().join("; ")}`),
+          );
+        const cancel = whenPassed(deadline, giveUp, () => startingPids(states()));
         let fewest = Number.POSITIVE_INFINITY;
         const check = (): void => {
           const refusing = states().find(refusesData);
           if (refusing !== undefined) {
-            clearTimeout(timer);
+            cancel();
             reject(new AppError("local.refused", describe(refusing)));
             return;
           }
           const { length } = waiting();
           if (length >= fewest) return;
           fewest = length;
-          clearTimeout(timer);
-          if (length === 0) resolve();
-          else timer = setTimeout(giveUp, timeoutMs);
+          deadline.renew();
+          if (length > 0) return;
+          cancel();
+          resolve();
         };
         listeners.push(check);
         check();
@@ -123,6 +128,7 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
       const all = [...processes.values()];
       // Clients of the API server first and together, then the API servers, then the store and the runtimes.
       for (const group of [
+        all.filter(({ spec }) => spec.drainMs !== undefined),
         all.filter(({ spec }) => spec.stage >= 2),
         all.filter(({ spec }) => spec.stage === 1),
         all.filter(({ spec }) => spec.stage === 0),
@@ -132,6 +138,11 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
       stopLogRotation();
     },
   };
+}
+
+/** The processes whose work a wait for readiness counts as progress. One that keeps crashing makes none. */
+export function startingPids(states: readonly ProcessState[]): readonly (number | undefined)[] {
+  return states.filter(({ ready, crashLoop }) => !ready && crashLoop === undefined).map(({ pid }) => pid);
 }
 
 /** Errors that a restart does not fix. It is retried a few times, since a lock may belong to a process that is exiting. */

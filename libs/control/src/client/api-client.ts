@@ -31,6 +31,8 @@ export type ApiClientOptions = {
   readonly userAgent: string;
   /** Index of the server to try first, modulo the number of servers; spreads clients across them. Default 0. */
   readonly preferredServer?: number | undefined;
+  /** How long a call without a timeout of its own waits for a server that has its request. Default: a few seconds, then it fails over. */
+  readonly answerTimeoutMs?: number | undefined;
 };
 
 /** Nothing is sent before the first call. */
@@ -41,6 +43,7 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
   const exchange: Exchange = {
     servers,
     clock: options.clock,
+    answerTimeoutMs: options.answerTimeoutMs,
     headers: () => ({
       "user-agent": options.userAgent,
       "keelson-watch-trace": "true",

@@ -28,6 +28,7 @@ export type Call = {
 export type Exchange = {
   readonly servers: Servers;
   readonly clock: Clock;
+  readonly answerTimeoutMs?: number | undefined;
   /** User agent and authorization; a function because the token may be rotated. */
   readonly headers: () => HttpHeaders;
 };
@@ -80,6 +81,7 @@ async function withRetries<T>(
 ): Promise<ApiOutcome<T>> {
   const { clock } = exchange;
   const deadline = clock.monoMs() + (call.options?.timeoutMs ?? callTimeoutMs);
+  const answerTimeoutMs = call.options?.timeoutMs === undefined ? exchange.answerTimeoutMs : undefined;
   let pauseMs = retryBaseMs;
   let last: unknown;
   for (;;) {
@@ -87,7 +89,7 @@ async function withRetries<T>(
       const leftMs = deadline - clock.monoMs();
       if (leftMs <= 0) break;
       if (call.options?.authority?.holds() === false) throw givenUp(call, "the sender is no longer the leader", last);
-      const timeoutMs = Math.min(Math.ceil(leftMs), attemptTimeoutMs);
+      const timeoutMs = answerTimeoutMs ?? Math.min(Math.ceil(leftMs), attemptTimeoutMs);
       try {
         const outcome = await attempt(server, timeoutMs);
         const waitMs = call.options?.isRejectionFinal === true ? undefined : retryDelayOf(outcome);

@@ -9,11 +9,13 @@ import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
 import { keepCertificatesRenewed } from "../pki/renewal-task.ts";
 import { publishMachineReport } from "../status/report-task.ts";
+import { promoteWhenReady } from "../store/promotion-task.ts";
 import { keepImages } from "./images-task.ts";
 import { applyManifests } from "./manifests-task.ts";
 import type { AgentTask } from "./task.ts";
 
 export const agentTasks: readonly AgentTask[] = [
+  promoteWhenReady,
   keepCertificatesRenewed,
   keepClusterAccess,
   keepNetworkCredentials,

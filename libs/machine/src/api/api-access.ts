@@ -6,6 +6,7 @@ import { createNodeClock, productVersion } from "@keelson/adapters/node";
 import { keyOf, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { type ApiClient, type ApiFailure, type ClientConfig, createApiClient, parseKubeconfig } from "@keelson/control";
+import { Deadline } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 
 const readFile = (path: string): string => readFileSync(path, "utf8");
@@ -48,9 +49,19 @@ export function apiAt(servers: readonly string[], { ca, token, certificate, key 
   return clientFor({ servers, ca, token, certificate, key, namespace: undefined });
 }
 
+/** For a client that has no other server to fail over to. */
+const slowAnswerMs = 30_000;
+
 function clientFor(config: ClientConfig): ApiClient {
   const userAgent = `keelson/${productVersion}`;
-  return createApiClient({ http: createNodeHttpClient(), clock: createNodeClock(), config, userAgent });
+  const answerTimeoutMs = config.servers.length === 1 ? slowAnswerMs : undefined;
+  return createApiClient({
+    http: createNodeHttpClient(),
+    clock: createNodeClock(),
+    config,
+    userAgent,
+    answerTimeoutMs,
+  });
 }
 
 /** A machine that is still starting may respond more slowly than the client's timeout. */
@@ -69,15 +80,22 @@ export async function put<T extends ObjectLike>(client: ApiClient, type: Resourc
   if (refusal !== "none") throw refused(name, refusal);
 }
 
-export function refused(what: string, { message }: ApiFailure): AppError {
-  return new AppError("machine.refused", `the API server refused ${what}: ${message}`);
+/** Retryable if the server was overloaded, or could not reach the store. */
+export function refused(what: string, { code, message }: ApiFailure): AppError {
+  const retryable = code === 429 || code >= 500;
+  return new AppError("machine.refused", `the API server refused ${what}: ${message}`, { retryable });
 }
 
-/** Tries `attempt` until it returns a value; throws AppError `machine.not-ready` with what was waited for. */
+const pollMs = 100;
+
+/**
+ * Tries `attempt` until it returns a value, or a `Deadline` of `limitMs` has passed. Throws AppError `machine.not-ready`
+ * with what was waited for.
+ */
 export async function eventually<T>(what: string, limitMs: number, attempt: () => Promise<T | undefined>): Promise<T> {
-  const deadline = performance.now() + limitMs;
+  const deadline = new Deadline(limitMs);
   let last = "";
-  while (performance.now() < deadline) {
+  while (!deadline.hasPassed()) {
     try {
       const found = await attempt();
       if (found !== undefined) return found;
@@ -85,7 +103,21 @@ export async function eventually<T>(what: string, limitMs: number, attempt: () =
       if (!(error instanceof AppError)) throw error;
       last = `: ${error.message}`;
     }
-    await sleep(100);
+    await sleep(pollMs);
   }
-  throw new AppError("machine.not-ready", `no ${what} after ${Math.round(limitMs / 1000)} s${last}`);
+  throw new AppError("machine.not-ready", `no ${what} after ${deadline.waitedSeconds} s${last}`);
+}
+
+/** Repeats idempotent `work` after a lost answer or an overloaded server, until a `Deadline` of `limitMs` has passed. */
+export async function retrying<T>(work: () => Promise<T>, limitMs = putLimitMs): Promise<T> {
+  const deadline = new Deadline(limitMs);
+  for (;;) {
+    try {
+      return await work();
+    } catch (error) {
+      const isTransient = error instanceof AppError && (error.retryable || error.code === "api.uncertain");
+      if (!isTransient || deadline.hasPassed()) throw error;
+    }
+    await sleep(pollMs);
+  }
 }

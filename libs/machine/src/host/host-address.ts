@@ -68,7 +68,7 @@ type IpLink = {
 function addressesFromIp(): readonly HostAddress[] | undefined {
   const ip = findProgram("ip");
   if (ip === undefined) return undefined;
-  const ran = spawnSync(ip, ["-json", "-4", "address", "show"], { encoding: "utf8", timeout: 5_000 });
+  const ran = spawnSync(ip, ["-json", "-4", "address", "show"], { encoding: "utf8", timeout: 30_000 });
   if (ran.status !== 0) return undefined;
   return (JSON.parse(ran.stdout || "[]") as readonly IpLink[]).flatMap(({ ifname, flags, addr_info = [] }) =>
     addr_info

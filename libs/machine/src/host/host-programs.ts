@@ -4,7 +4,10 @@ import { AppError } from "@keelson/base";
 import type { Programs } from "@keelson/ports";
 import { findProgram } from "@keelson/supervisor";
 
-const queryTimeoutMs = 10_000;
+/** Some are Python programs, which start slowly on a busy machine. */
+const queryTimeoutMs = 60_000;
+/** For what must not be given up halfway. Longer than the service's `TimeoutStopSec`. */
+export const changeTimeoutMs = 15 * 60_000;
 const programs = createNodePrograms();
 
 export const hostPrograms: Programs = {
@@ -23,4 +26,10 @@ export async function outputOf(command: string, ...args: readonly string[]): Pro
     if (!(error instanceof AppError)) throw error;
     return undefined;
   }
+}
+
+/** Throws AppError `machine.service`, or `program.*`. */
+export async function systemctl(...words: readonly string[]): Promise<void> {
+  const { code, stderr } = await hostPrograms.run("systemctl", words, { timeoutMs: changeTimeoutMs });
+  if (code !== 0) throw new AppError("machine.service", `systemctl ${words.join(" ")}: ${stderr.trim()}`);
 }

@@ -23,7 +23,7 @@ export function withIpv6Address(settings: MachineSettings): MachineSettings {
 /** The global addresses that can be bound and that last: no privacy addresses, and none that is still being checked. */
 export function readIpv6Addresses(): readonly Ipv6Address[] {
   const usable = ["scope", "global", "-temporary", "-tentative", "-deprecated"];
-  const options = { encoding: "utf8", timeout: 5_000 } as const;
+  const options = { encoding: "utf8", timeout: 30_000 } as const;
   const ran = spawnSync(findProgram("ip") ?? "ip", ["-json", "-6", "address", "show", ...usable], options);
   if (ran.status !== 0) return [];
   return (JSON.parse(ran.stdout || "[]") as readonly IpLink[]).flatMap(({ ifname, addr_info = [] }) =>

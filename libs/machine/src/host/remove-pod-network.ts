@@ -5,7 +5,7 @@ import { AppError } from "@keelson/base";
 import type { ProgramResult } from "@keelson/ports";
 import { ownModulesFlag, sourceEnding } from "@keelson/supervisor";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { hostPrograms } from "./host-programs.ts";
+import { changeTimeoutMs, hostPrograms } from "./host-programs.ts";
 import { forwardsPodTraffic, removePodForwarding } from "./pod-forwarding.ts";
 
 export async function removePodNetwork(settings: MachineSettings): Promise<void> {
@@ -23,5 +23,5 @@ export async function removePodNetwork(settings: MachineSettings): Promise<void>
 /** `service`: a folder under services/. */
 export function cleanUp(service: string): Promise<ProgramResult> {
   const main = fileURLToPath(new URL(`../../../../services/${service}/src/main${sourceEnding}`, import.meta.url));
-  return hostPrograms.run(process.execPath, [ownModulesFlag, main, "--cleanup"]);
+  return hostPrograms.run(process.execPath, [ownModulesFlag, main, "--cleanup"], { timeoutMs: changeTimeoutMs });
 }

@@ -1,6 +1,6 @@
 // Starts and stops a machine's agent: as a systemd service or, without systemd, as a detached process that is not
 // restarted.
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,18 +10,20 @@ import {
   accepts,
   askControl,
   type ClusterReport,
+  Deadline,
   logPlace,
   ownModulesFlag,
-  type ProcessKind,
   type ProcessState,
   sourceEnding,
+  startingPids,
 } from "@keelson/supervisor";
 import type { MachineReport } from "../agent/describe-machine.ts";
 import type { MachineFiles } from "../files.ts";
+import { systemctl } from "./host-programs.ts";
 import { packagedFolder, packagedUnit, unitText } from "./systemd-unit.ts";
 
 const endLimitMs = 10_000;
-/** Generous, for a heavily loaded machine. */
+/** Without progress. A busy machine gets longer: see `Deadline`. */
 const readyLimitMs = 180_000;
 /** This many consecutive exits count as a crash loop. */
 const restartsMax = 4;
@@ -50,8 +52,8 @@ export async function startService(files: MachineFiles): Promise<void> {
     // After an upgrade, the path in the existing unit may be stale.
     if (hasPackagedUnit) rmSync(unitFile, { force: true });
     else writeFileSync(unitFile, unitText([process.execPath, commandLine]));
-    systemctl("daemon-reload");
-    systemctl("enable", "--now", "--no-block", unitName);
+    await systemctl("daemon-reload");
+    await systemctl("enable", "--now", "--no-block", unitName);
   } else {
     mkdirSync(dirname(supervisorLog), { recursive: true, mode: 0o700 });
     const log = openSync(supervisorLog, "a", 0o600);
@@ -61,9 +63,9 @@ export async function startService(files: MachineFiles): Promise<void> {
       .unref();
     closeSync(log);
   }
-  const deadline = performance.now() + readyLimitMs;
+  const deadline = new Deadline(readyLimitMs);
   while (!(await isServiceRunning(files))) {
-    if (hasExited || performance.now() > deadline) {
+    if (hasExited || deadline.hasPassed()) {
       const log = hasSystemd(files) ? "journalctl -u keelson" : supervisorLog;
       throw new AppError("machine.service", `the service did not start: see ${log}`);
     }
@@ -73,7 +75,7 @@ export async function startService(files: MachineFiles): Promise<void> {
 
 /** Containers keep running, and the next boot starts the service again. */
 export async function stopService(files: MachineFiles): Promise<void> {
-  if (hasUnit(files)) systemctl("stop", unitName);
+  if (hasUnit(files)) await systemctl("stop", unitName);
   const { controlSocket } = files.layout;
   if (!(await isServiceRunning(files))) return;
   try {
@@ -82,41 +84,73 @@ export async function stopService(files: MachineFiles): Promise<void> {
     if (!(error instanceof AppError && error.code === "control.not-running")) throw error;
   }
   // The agent removes its socket last, and would remove that of a new agent started too early.
-  const deadline = performance.now() + endLimitMs;
-  while (existsSync(controlSocket) && performance.now() < deadline) await sleep(pollMs);
+  const deadline = new Deadline(endLimitMs);
+  while (existsSync(controlSocket) && !deadline.hasPassed()) await sleep(pollMs);
 }
 
-export function removeService(files: MachineFiles): void {
+export async function removeService(files: MachineFiles): Promise<void> {
   if (!hasUnit(files)) return;
-  systemctl("disable", unitName);
+  await systemctl("disable", unitName);
   rmSync(unitFile, { force: true });
-  systemctl("daemon-reload");
+  await systemctl("daemon-reload");
 }
 
 function hasUnit(files: MachineFiles): boolean {
   return hasSystemd(files) && (hasPackagedUnit || existsSync(unitFile));
 }
 
-/** Those of `kinds`, or all. Throws AppError `machine.service` for one that keeps exiting, `machine.not-ready` after a wait. */
-export async function awaitProcesses({ layout }: MachineFiles, kinds?: readonly ProcessKind[]): Promise<void> {
-  const deadline = performance.now() + readyLimitMs;
-  const states = async (): Promise<readonly ProcessState[]> => {
-    const all = (await askControl(layout.controlSocket, "GET", "/processes")) as readonly ProcessState[];
-    return all.filter(({ kind }) => kinds?.includes(kind) ?? true);
-  };
-  const first = await states();
-  const keepsExiting = ({ ready, restarts, lastExit }: ProcessState, i: number): boolean =>
-    !ready && lastExit !== undefined && restarts - (first[i]?.restarts ?? 0) >= restartsMax;
-  for (let now = first; now.length === 0 || now.some(({ ready }) => !ready); now = await states()) {
+/** Throws AppError `control.*`. */
+export function processStates({ layout }: MachineFiles): Promise<readonly ProcessState[]> {
+  return askControl(layout.controlSocket, "GET", "/processes") as Promise<readonly ProcessState[]>;
+}
+
+/**
+ * Those that `isAwaited` picks, or all. Waits as long as further ones become ready. Throws AppError `machine.service` for one that
+ * keeps exiting, `machine.not-ready` when there is no progress.
+ */
+export async function awaitProcesses(
+  files: MachineFiles,
+  isAwaited: (state: ProcessState) => boolean = () => true,
+): Promise<void> {
+  const deadline = new Deadline(readyLimitMs);
+  const restartsBefore = new Map<string, number>();
+  const wereReady = new Set<string>();
+  for (; ; await sleep(pollMs)) {
+    const states = (await statesIfAnswered(files, deadline))?.filter(isAwaited);
+    if (states === undefined) continue;
+    for (const state of states) {
+      const { name, ready, restarts, lastExit } = state;
+      if (!restartsBefore.has(name)) restartsBefore.set(name, restarts);
+      if (ready && !wereReady.has(name)) deadline.renew();
+      if (ready) wereReady.add(name);
+      else if (lastExit !== undefined && restarts - (restartsBefore.get(name) ?? 0) >= restartsMax)
+        throw new AppError("machine.service", `${name} keeps exiting (${lastExit}; ${logPlace(state)})`);
+    }
+    // On a slow machine they may never all pass their probes at the same moment.
+    if (
+      states.length > 0 &&
+      states.every(
+        ({ name, alive, ready, restarts }) =>
+          ready || (alive && wereReady.has(name) && restarts === restartsBefore.get(name)),
+      )
+    )
+      return;
     const isHalted =
-      now.every(({ stopped }) => stopped) &&
-      ((await askControl(layout.controlSocket, "GET", "/cluster")) as MachineReport).isHalted;
-    const failed = now.find(keepsExiting);
-    if (failed !== undefined)
-      throw new AppError("machine.service", `${failed.name} keeps exiting (${failed.lastExit}; ${logPlace(failed)})`);
-    if (isHalted || performance.now() > deadline)
+      states.every(({ stopped }) => stopped) &&
+      ((await askControl(files.layout.controlSocket, "GET", "/cluster")) as MachineReport).isHalted;
+    if (isHalted || deadline.hasPassed(startingPids(states)))
       throw new AppError("machine.not-ready", "this machine's processes did not become ready");
-    await sleep(pollMs);
+  }
+}
+
+/** Undefined while the agent is too busy to answer, or systemd starts it again. */
+async function statesIfAnswered(files: MachineFiles, deadline: Deadline): Promise<readonly ProcessState[] | undefined> {
+  try {
+    return await processStates(files);
+  } catch (error) {
+    const mayReturn = error instanceof AppError && (error.code === "control.silent" || hasSystemd(files));
+    if (!mayReturn || deadline.hasPassed()) throw error;
+    return undefined;
   }
 }
 
@@ -134,10 +168,4 @@ export async function whatIsMissing({ layout }: MachineFiles): Promise<string> {
   } catch (error) {
     return `${messageOf(error)}; log ${layout.supervisorLog}`;
   }
-}
-
-function systemctl(...words: readonly string[]): void {
-  const ran = spawnSync("systemctl", words, { encoding: "utf8" });
-  if (ran.status === 0) return;
-  throw new AppError("machine.service", `systemctl ${words.join(" ")}: ${ran.stderr.trim() || ran.error?.message}`);
 }

@@ -1,14 +1,15 @@
 // Finds the containers of one runtime through their shims: a shim's command line contains the runtime's socket.
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Deadline } from "@keelson/supervisor";
 import { commandOf, processesHere } from "./processes-here.ts";
 
 const endLimitMs = 10_000;
 
 /** Kills the containers of the runtime whose state is in `folder`, then their shims. */
 export async function killShims(folder: string): Promise<void> {
-  const deadline = performance.now() + endLimitMs;
-  for (let shims = shimsOf(folder); shims.length > 0 && performance.now() < deadline; shims = shimsOf(folder)) {
+  const deadline = new Deadline(endLimitMs);
+  for (let shims = shimsOf(folder); shims.length > 0 && !deadline.hasPassed(); shims = shimsOf(folder)) {
     for (const pid of [...shims.flatMap(childrenOf), ...shims]) kill(pid);
     await sleep(50);
   }

@@ -10,7 +10,8 @@ export function unitText(command: readonly string[]): string {
   return `[Unit]
 Description=Keelson, a machine of a Kubernetes cluster
 Wants=network-online.target
-After=network-online.target
+# At shutdown, pods are stopped while the network and a runtime of the host still work.
+After=network-online.target remote-fs.target containerd.service crio.service
 # keelson init and keelson join write it.
 ConditionPathExists=/etc/keelson/machine.json
 StartLimitIntervalSec=0
@@ -28,8 +29,10 @@ KillMode=process
 Delegate=yes
 Restart=always
 RestartSec=1s
-TimeoutStartSec=10min
-WatchdogSec=1min
+# The agent has its own limits, which allow for a slow machine.
+TimeoutStartSec=1h
+TimeoutStopSec=10min
+WatchdogSec=3min
 LimitNOFILE=1048576
 LimitCORE=infinity
 TasksMax=infinity

@@ -1,9 +1,10 @@
 // `keelson init`: sets up the first machine of a cluster. Each phase is idempotent and can be run alone.
 import { readFileSync } from "node:fs";
 import { readExtraArgs } from "@keelson/components";
+import type { ApiClient } from "@keelson/control";
 import { clusterIdOf, type LifecyclePorts, type Operation, rollBack, runPlan, withRollback } from "@keelson/lifecycle";
 import type { FlagValues } from "@keelson/process";
-import { put, withAdmin } from "../api/api-access.ts";
+import { put, retrying, withAdmin } from "../api/api-access.ts";
 import { allowJoining, publishClusterInfo, publishSettings } from "../api/join-objects.ts";
 import {
   type JoinToken,
@@ -19,6 +20,7 @@ import { grantAdmins } from "../credentials/grant-admins.ts";
 import type { MachineFiles } from "../files.ts";
 import { labelControlPlane } from "../lifecycle/api-steps.ts";
 import { lifecyclePorts, newStoreToken } from "../lifecycle/lifecycle-ports.ts";
+import { reportingWait } from "../lifecycle/still-waiting.ts";
 import { ensureShared } from "../pki/shared-keys.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 import { ensureKubeconfigs } from "../pki/kubeconfigs.ts";
@@ -131,25 +133,28 @@ export const initPhases: readonly Phase<InitRequest>[] = [
       await perform({ kind: "save-settings", settings: request.settings });
       await perform({ kind: "start" });
       await perform({ kind: "await-api" });
-      await withAdmin(request.files, (client) => grantAdmins(client, request.files));
+      await asAdmin(request, "control-plane", (client) => grantAdmins(client, request.files));
     },
   },
   {
     name: "upload-config",
     help: "upload the cluster settings for joining machines",
-    run: ({ files, settings }) => withAdmin(files, (client) => publishSettings(client, settings.cluster)),
+    run: (request) => asAdmin(request, "upload-config", (client) => publishSettings(client, request.settings.cluster)),
   },
   {
     name: "upload-certs",
     help: "upload the shared CAs and keys, encrypted, for joining control planes",
-    run: ({ files, certificateKey }) =>
-      withAdmin(files, (client) => uploadCerts(client, files, certificateKey, Date.now())),
+    run: (request) =>
+      asAdmin(request, "upload-certs", (client) =>
+        uploadCerts(client, request.files, request.certificateKey, Date.now()),
+      ),
   },
   {
     name: "bootstrap-token",
     help: "create a bootstrap token and the RBAC rules for joining",
-    run: ({ files, settings, token, tokenTtlMs }) =>
-      withAdmin(files, async (client) => {
+    run: (request) =>
+      asAdmin(request, "bootstrap-token", async (client) => {
+        const { files, settings, token, tokenTtlMs } = request;
         const expiresMs = tokenTtlMs === 0 ? undefined : Date.now() + tokenTtlMs;
         await put(client, tokenType, tokenSecret(token, { expiresMs, description: "created by keelson init" }));
         await allowJoining(client);
@@ -159,7 +164,8 @@ export const initPhases: readonly Phase<InitRequest>[] = [
   {
     name: "mark-control-plane",
     help: "label and taint this machine's Node",
-    run: ({ files, settings }) => withAdmin(files, (client) => labelControlPlane(client, settings.name)),
+    run: (request) =>
+      asAdmin(request, "mark-control-plane", (client) => labelControlPlane(client, request.settings.name)),
   },
   {
     name: "wait-node",
@@ -167,6 +173,14 @@ export const initPhases: readonly Phase<InitRequest>[] = [
     run: (request) => portsOf(request, "wait-node").perform({ kind: "await-node-ready", name: request.settings.name }),
   },
 ];
+
+function asAdmin({ files, say }: InitRequest, phase: string, use: (client: ApiClient) => Promise<void>): Promise<void> {
+  const wait = { files, what: "waiting for the API server", say: (text: string) => say(phase, text) };
+  return reportingWait(
+    wait,
+    retrying(() => withAdmin(files, use)),
+  );
+}
 
 function portsOf({ files, ignored, say }: InitRequest, phase: string): LifecyclePorts {
   return lifecyclePorts(files, { ignored, say: (text) => say(phase, text) });

@@ -7,10 +7,11 @@ import type { ConfigMap } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import { certificatesIn } from "@keelson/pki";
 import { parseYaml } from "@keelson/process/yaml";
+import { Deadline } from "@keelson/supervisor";
 import { type JoinToken, textOfToken } from "../api/join-token.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 
-const timeoutMs = 5_000;
+const timeoutMs = 30_000;
 /** How long to retry a server that is starting or has just lost a peer. */
 const retryLimitMs = 30_000;
 const pauseMs = 500;
@@ -79,12 +80,12 @@ export function isSigned(text: string, signature: string | undefined, token: Joi
 
 /** Without `ca` the server is not verified, so the caller must verify the result. */
 async function clusterInfo(endpoint: string, ca?: string): Promise<ConfigMap> {
-  const deadline = performance.now() + retryLimitMs;
+  const deadline = new Deadline(retryLimitMs);
   for (;;) {
     try {
       return await askForInfo(endpoint, ca);
     } catch (error) {
-      if (!(error instanceof AppError) || !error.retryable || performance.now() > deadline) throw error;
+      if (!(error instanceof AppError) || !error.retryable || deadline.hasPassed()) throw error;
       await sleep(pauseMs);
     }
   }

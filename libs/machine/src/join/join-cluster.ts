@@ -10,7 +10,7 @@ import { certificatesIn, renderKubeconfig } from "@keelson/pki";
 import { disableProblems, partsByKind, readExtraArgs } from "@keelson/components";
 import type { FlagValues } from "@keelson/process";
 import { removeBootstrapKubeconfig } from "../access/bootstrap-kubeconfig.ts";
-import { apiAt, eventually, refused } from "../api/api-access.ts";
+import { apiAt, eventually, refused, retrying } from "../api/api-access.ts";
 import { configMapName } from "../api/join-objects.ts";
 import { type JoinToken, parseJoinToken, textOfToken } from "../api/join-token.ts";
 import { serversIn } from "../api/server-addresses.ts";
@@ -114,7 +114,7 @@ async function discoveredInputs(request: JoinRequest): Promise<JoinInputs> {
   const asNewcomer = { ca: found.ca, token: textOfToken(token) };
   const client = apiAt([found.server], asNewcomer);
   try {
-    const cluster = await clusterSettings(client, token, found);
+    const cluster = await retrying(() => clusterSettings(client, token, found));
     say("discovery", `found cluster ${cluster.clusterName} at ${endpoint}`);
     if (certificateKey === undefined)
       return {
@@ -122,9 +122,12 @@ async function discoveredInputs(request: JoinRequest): Promise<JoinInputs> {
         credentials: { ...credentialsOnDisk(files), api: () => asNewcomer },
         writeCredentials: (settings) => Promise.resolve(writeBootstrapCredentials(files, settings, asNewcomer)),
       };
-    const shared = await client.get(resources.secrets, `kube-system/${sharedSecretName}`);
-    if (!shared.ok) throw missingKeys(shared.status);
-    const keys = readSharedSecret(shared.object, certificateKey);
+    const shared = await retrying(async () => {
+      const secret = await client.get(resources.secrets, `kube-system/${sharedSecretName}`);
+      if (!secret.ok) throw missingKeys(secret.status);
+      return secret.object;
+    });
+    const keys = readSharedSecret(shared, certificateKey);
     const credentials = await credentialsFromKeys(files, keys);
     const servers = new Set([...(await apiServers(found, credentials)), `${machine.address}:${machine.apiPort}`]);
     return {

@@ -13,7 +13,7 @@ import { loadSettings } from "../settings/machine-settings.ts";
 
 const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
 const ingressService = "kube-system/ingress";
-/** A busy machine takes its time. */
+/** A busy machine gets longer: see `Deadline`. */
 const readyLimitMs = 180_000;
 
 /** Calls `use` with a client that is closed afterwards. */
@@ -31,7 +31,7 @@ export async function performApiStep(files: MachineFiles, inputs: ApiInputs, ste
   const { withCluster, withOwn } = inputs;
   switch (step.kind) {
     case "await-api":
-      await awaitProcesses(files, ["store", "apiserver"]);
+      await awaitProcesses(files, ({ kind }) => kind === "store" || kind === "apiserver");
       return awaitApi(withOwn);
     case "label-control-plane":
       return withOwn(async (client) => {

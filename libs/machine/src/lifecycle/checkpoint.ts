@@ -81,7 +81,7 @@ export async function rollBack(files: MachineFiles, { checkpoint = "none", previ
     for (const path of [kubernetesFolder(files), ...peerFiles(files)]) putBack(join(folder, basename(path)), path);
   }
   if (previous === undefined) {
-    removeService(files);
+    await removeService(files);
     removeSettings(files);
   } else saveSettings(files.settings, previous);
   rmSync(folder, everything);
@@ -95,7 +95,7 @@ function putBack(copy: string, path: string): void {
 /** Everything that `init` or `join` brought, also if half of it is missing. */
 export async function wipe(files: MachineFiles): Promise<void> {
   await removePods(files);
-  removeService(files);
+  await removeService(files);
   const folders = [files.layout.dataDir, files.kubelet, files.runtime, kubernetesFolder(files)];
   for (const path of folders) removePath(path);
   removeSettings(files);

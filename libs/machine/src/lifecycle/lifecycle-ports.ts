@@ -3,10 +3,10 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, must } from "@keelson/base";
 import type { LifecyclePorts, MachineSettings, Step } from "@keelson/lifecycle";
-import { apiAt } from "../api/api-access.ts";
+import { apiAt, retrying } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
 import { judge, preflight } from "../host/preflight.ts";
-import { whatIsMissing } from "../host/service.ts";
+import { awaitProcesses, whatIsMissing } from "../host/service.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
 import { peerUrl } from "../processes/store.ts";
 import { findSettings, loadSettings } from "../settings/machine-settings.ts";
@@ -17,6 +17,7 @@ import { type ApiInputs, findNode, nodeDeletionProblem, performApiStep, type Wit
 import { type Credentials, credentialsOnDisk } from "./credentials.ts";
 import { knownApiServers, machineFacts, otherControlPlanes } from "./machine-facts.ts";
 import { type MachineInputs, performMachineStep } from "./machine-steps.ts";
+import { reportingWait } from "./still-waiting.ts";
 import { type ClusterTrust, survey } from "./survey.ts";
 
 export type LifecycleInputs = MachineInputs &
@@ -34,11 +35,23 @@ export type LifecycleInputs = MachineInputs &
 /** Findings about files and ports that are this installation's own. */
 const occupied = /^(FileAvailable|DirAvailable|Port-)/;
 
+/** Short, since a member must also be removable while no API server answers. */
+const nodeLimitMs = 10_000;
+
+/** Steps that are mentioned only when they take long. */
+const quietProgress: Partial<Record<Step["kind"], string>> = {
+  start: "starting the service",
+  stop: "stopping the service",
+  "await-processes": "waiting for this machine's processes",
+  "label-control-plane": "waiting for the Node to register",
+  "delete-node": "deleting the Node",
+};
+
 const progress: Partial<Record<Step["kind"], string>> = {
   "stage-store": "preparing the store's data",
   "add-member": "adding a member to the store",
   "remove-member": "removing a member from the store",
-  "await-voter": "waiting for the store member to catch up",
+  "await-voter": "waiting for this machine's processes, and for its store member to catch up",
   "await-api": "waiting for the API server",
   "await-node-ready": "waiting for the Node to be Ready",
   restart: "restarting; containers keep running",
@@ -59,8 +72,10 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
     switch (step.kind) {
       case "add-member":
       case "remove-member":
-      case "await-voter":
         return performStoreStep(store(), step);
+      case "await-voter":
+        // The agent promotes the member only when the other processes are ready.
+        return awaitProcesses(files, ({ kind }) => kind !== "store").then(() => performStoreStep(store(), step));
       case "await-api":
       case "label-control-plane":
       case "await-node-ready":
@@ -68,7 +83,7 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
       case "publish-settings":
       case "publish-join-objects":
       case "notify-nodes":
-        return performApiStep(files, { ...inputs, withCluster, withOwn }, step);
+        return retrying(() => performApiStep(files, { ...inputs, withCluster, withOwn }, step));
       default:
         return performMachineStep(files, inputs, step);
     }
@@ -79,15 +94,25 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
       const findings = (await preflight(files, wanted)).filter(({ name }) => !(isInstalled && occupied.test(name)));
       for (const warning of judge(findings, inputs.ignored ?? [])) say(warning);
     },
-    tryLock: (holder) => orElse({ kind: "no-quorum" }, () => tryClusterLock(store(), holder)),
+    tryLock: (holder) =>
+      reportingWait(
+        { files, what: "waiting for the store's quorum", say },
+        orElse({ kind: "no-quorum" }, () => tryClusterLock(store(), holder)),
+      ),
     members: async () => {
       const members = await orElse([], () => listMembers(store()));
       for (const { address } of members) hosts.add(address);
       return members;
     },
     node: (name) =>
-      withCluster((client) =>
-        findNode(client, name, () => say(`the control plane's release cannot tell whether the name ${name} is taken`)),
+      retrying(
+        () =>
+          withCluster((client) =>
+            findNode(client, name, () =>
+              say(`the control plane's release cannot tell whether the name ${name} is taken`),
+            ),
+          ),
+        nodeLimitMs,
       ),
     nodeDeletionProblem: (name) => withCluster((client) => nodeDeletionProblem(client, name)),
     survey: (addresses) => {
@@ -97,7 +122,8 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
     perform: async (step) => {
       const text = progress[step.kind];
       if (text !== undefined) say(text);
-      await explaining(files, perform(step));
+      const what = text ?? quietProgress[step.kind] ?? `at the step ${step.kind}`;
+      await reportingWait({ files, what, say }, explaining(files, perform(step)));
     },
     peerUrlOf: peerUrl,
     newToken: newStoreToken,

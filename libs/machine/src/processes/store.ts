@@ -34,6 +34,10 @@ export function storeMember(input: MachineInput): ProcessSpec {
     clientTls: pki.tls("store-server"),
     peerTls: { ...pki.tls("store-peer"), allowedCommonName: kubeadmLayout.storePeerCommonName },
     eventLog: eventLogAccess(input, "store"),
-    dynamicMembership: { peerAddressesFile: peerAddressesFile(files) },
+    // During a join the agent promotes it.
+    dynamicMembership: {
+      peerAddressesFile: peerAddressesFile(files),
+      autoPromote: settings.operation?.kind !== "join",
+    },
   });
 }

@@ -16,7 +16,7 @@ const resyncEveryMs = 30_000;
 const apiTimeoutMs = 5_000;
 /** The API may be gone already, and the machine must still stop promptly. */
 const finalReportTimeoutMs = 500;
-const storeCall = { timeoutMs: 3_000 } as const;
+const storeCall = { timeoutMs: 10_000 } as const;
 
 export function publishMachineReport(context: AgentContext): RunningTask {
   const { files, settings, supervisor, describe } = context;

@@ -4,7 +4,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { text, utf8 } from "@keelson/base";
 import type { LockAttempt } from "@keelson/lifecycle";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
+import { Deadline } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
+import { majorityRuns } from "./membership.ts";
 import { isCallFailure, type StoreAccess, storeCall, withQuorum } from "./store-access.ts";
 
 const { CompareResult, CompareTarget, KV, Lease } = etcdserverpb;
@@ -14,10 +16,13 @@ const leaseSeconds = 30;
 const renewMs = 5_000;
 /** An election is over within this. */
 const quorumLimitMs = 6_000;
+/** While a majority of the voters runs, an election can only be slow. */
+const slowQuorumLimitMs = 60_000;
 const retryMs = 250;
 
 export async function tryClusterLock(access: StoreAccess, holder: string): Promise<LockAttempt> {
-  const deadline = performance.now() + quorumLimitMs;
+  const quickUntilMs = performance.now() + quorumLimitMs;
+  const deadline = new Deadline(slowQuorumLimitMs);
   for (;;) {
     try {
       return await withQuorum(access, (channel) => acquire(channel, access, holder));
@@ -26,7 +31,8 @@ export async function tryClusterLock(access: StoreAccess, holder: string): Promi
       // A store that has reached its quota takes no lock, and raising the quota needs a restart.
       if (error instanceof RpcError && error.status === rpcStatus.resourceExhausted)
         return { kind: "acquired", release: () => Promise.resolve() };
-      if (performance.now() > deadline) return { kind: "no-quorum" };
+      if (deadline.hasPassed() || (performance.now() > quickUntilMs && !(await majorityRuns(access))))
+        return { kind: "no-quorum" };
       await sleep(retryMs);
     }
   }

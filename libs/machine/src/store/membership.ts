@@ -4,7 +4,7 @@ import { AppError, messageOf } from "@keelson/base";
 import type { Member, StoreStep } from "@keelson/lifecycle";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import { replacesMetadata } from "@keelson/service-store/member";
-import { accepts } from "@keelson/supervisor";
+import { accepts, Deadline } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import { machinePorts } from "../ports.ts";
 import { peerUrl } from "../processes/store.ts";
@@ -22,7 +22,7 @@ const { Cluster } = etcdserverpb;
 
 const retryMs = 300;
 /** An election, or the previous change of members, is over within this. */
-const changeLimitMs = 30_000;
+const changeLimitMs = 60_000;
 /** A new member listens within this. */
 const startLimitMs = 60_000;
 /** As long as a new member is alive it may take its time: it copies the whole store. */
@@ -40,6 +40,24 @@ export async function listMembers(access: StoreAccess): Promise<readonly Member[
       isUp: await isUp(member, access),
     })),
   );
+}
+
+/** Whether enough voters accept connections for a quorum, however slowly they answer. */
+export async function majorityRuns(access: StoreAccess): Promise<boolean> {
+  const voters = (await lastKnownMembers(access)).filter(({ isLearner }) => !isLearner);
+  const listening = await Promise.all(voters.map((voter) => listensToPeers(addressOf(voter))));
+  return listening.filter(Boolean).length > voters.length / 2;
+}
+
+/** Makes the learner at `address` a voter. False when that has to wait: for the learner to catch up, or for a leader. */
+export async function promoteMember(access: StoreAccess, address: string): Promise<boolean> {
+  const promote = async (channel: RpcChannel): Promise<boolean> => {
+    const member = (await currentMembers(channel)).find((one) => addressOf(one) === address);
+    if (member === undefined || member.name === "") return false;
+    if (member.isLearner) await channel.unary(Cluster.MemberPromote, { ID: member.ID }, storeCall);
+    return true;
+  };
+  return (await attempt(() => withQuorum(access, promote))) ?? false;
 }
 
 async function currentMembers(channel: RpcChannel): Promise<readonly etcdserverpb.Member[]> {
@@ -105,13 +123,13 @@ function idOf(hex: string | undefined): bigint | undefined {
 }
 
 async function change(access: StoreAccess, what: string, call: (channel: RpcChannel) => Promise<void>): Promise<void> {
-  const deadline = performance.now() + changeLimitMs;
+  const deadline = new Deadline(changeLimitMs);
   for (;;) {
     try {
       return await withQuorum(access, call);
     } catch (error) {
       if (!isCallFailure(error)) throw error;
-      if (!isTransient(error) || performance.now() > deadline)
+      if (!isTransient(error) || deadline.hasPassed())
         throw new AppError("machine.no-majority", `the store did not ${what}: ${messageOf(error)}`, { cause: error });
       await sleep(retryMs);
     }
@@ -125,12 +143,11 @@ function isTransient(error: RpcError | AppError): boolean {
 }
 
 async function awaitVoter(address: string, find: () => Promise<etcdserverpb.Member | undefined>): Promise<void> {
-  const startedMs = performance.now();
+  const [start, catchUp] = [new Deadline(startLimitMs), new Deadline(catchUpLimitMs)];
   for (;;) {
     const member = await find();
     if (member !== undefined && member.name !== "" && !member.isLearner) return;
-    const waitedMs = performance.now() - startedMs;
-    if (waitedMs > catchUpLimitMs || (waitedMs > startLimitMs && !(await listensToPeers(address))))
+    if (catchUp.hasPassed() || (start.hasPassed() && !(await listensToPeers(address))))
       throw new AppError("machine.not-ready", `the store member at ${address} has not become a voter`);
     await sleep(retryMs);
   }

@@ -9,7 +9,7 @@ import type { MachineFiles } from "../files.ts";
 import { machinePorts } from "../ports.ts";
 
 /** Long enough for a busy machine. One that is off is noticed sooner, by its port. */
-export const storeCall = { timeoutMs: 10_000 } as const;
+export const storeCall = { timeoutMs: 15_000 } as const;
 
 export type StoreAccess = {
   /** Addresses of control planes. */

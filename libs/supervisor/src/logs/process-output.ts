@@ -5,12 +5,13 @@ import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readSync } from 
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { journalVariable, stderrIsJournal } from "@keelson/adapters/node";
+import { messageOf } from "@keelson/base";
 import type { CommandLine, ProcessSpec, ProcessState } from "../process-spec.ts";
 import { findProgram } from "../program-path.ts";
 
 const run = promisify(execFile);
 const logTailBytesMax = 4_096;
-const journalLimitMs = 2_000;
+const journalLimitMs = 5_000;
 
 /** Connects a program's output to the journal, then executes it. */
 const journalWriter =
@@ -36,12 +37,22 @@ export function spawnLogged(spec: ProcessSpec, { command, args }: CommandLine, d
       env: { ...options.env, [journalVariable]: "1" },
       stdio: ["ignore", "inherit", "inherit"],
     });
-  mkdirSync(dirname(spec.logFile), { recursive: true, mode: 0o700 });
-  const log = openSync(spec.logFile, "a", 0o600);
+  const log = openLog(spec.logFile);
   try {
     return spawn(command, args, { ...options, stdio: ["ignore", log, log] });
   } finally {
-    closeSync(log);
+    if (log !== "ignore") closeSync(log);
+  }
+}
+
+/** On a full or read-only disk, a process runs without its log. */
+function openLog(logFile: string): number | "ignore" {
+  try {
+    mkdirSync(dirname(logFile), { recursive: true, mode: 0o700 });
+    return openSync(logFile, "a", 0o600);
+  } catch (error) {
+    process.stderr.write(`cannot open ${logFile}: ${messageOf(error)}\n`);
+    return "ignore";
   }
 }
 
@@ -52,6 +63,7 @@ export async function fatalMessage({ logFile }: ProcessSpec, pid: number | undef
 }
 
 function tailOf(logFile: string): string {
+  if (!existsSync(logFile)) return "";
   const file = openSync(logFile, "r");
   const { size } = fstatSync(file);
   const end = Buffer.alloc(Math.min(size, logTailBytesMax));

@@ -10,11 +10,13 @@ import {
   askControl,
   type ClusterReport,
   compileCache,
+  Deadline,
   layoutOf,
   logPlace,
   ownModulesFlag,
   type ProcessState,
   sourceEnding,
+  startingPids,
 } from "@keelson/supervisor";
 import {
   parseStoreUp,
@@ -148,12 +150,14 @@ async function detached(
   child.once("exit", (code) => (exited = code ?? 1));
   child.unref();
   const progress = createProgress(context, request.json);
-  let [waiting, progressMs] = [Number.POSITIVE_INFINITY, started];
+  const deadline = new Deadline(readyLimitMs);
+  let waiting = Number.POSITIVE_INFINITY;
   for (;;) {
     const states = await currentStates(layout.controlSocket);
     if (states !== undefined) {
       const left = states.filter((process) => !process.ready).length;
-      if (left < waiting) [waiting, progressMs] = [left, performance.now()];
+      if (left < waiting) deadline.renew();
+      waiting = Math.min(waiting, left);
       progress.show(states);
       if (left === 0) {
         progress.done();
@@ -168,7 +172,8 @@ async function detached(
     if (exited !== undefined) {
       throw new AppError("cli.start-failed", `could not start: ${lastMessage(layout.supervisorLog, logStart)}`);
     }
-    if (performance.now() - progressMs > readyLimitMs) throw notReady(states, request, layout.supervisorLog);
+    if (deadline.hasPassed(states === undefined ? [child.pid] : startingPids(states)))
+      throw notReady(states, request, layout.supervisorLog);
     await sleep(pollMs);
   }
 }

@@ -3,7 +3,7 @@ import { createGrpcClient } from "@keelson/adapters/grpc";
 import { messageOf } from "@keelson/base";
 import { criv1 } from "@keelson/wire";
 
-const timeoutMs = 5_000;
+const timeoutMs = 30_000;
 
 /** Undefined when it answers; otherwise why not. `socket`: a path, with or without `unix://`. */
 export async function askCriVersion(socket: string): Promise<string | undefined> {

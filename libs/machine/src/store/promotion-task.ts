@@ -1,0 +1,20 @@
+// The agent task that gives a joining control plane its vote, once all its other processes are ready. Until then the
+// member is a learner, which the store does not need for its quorum, so a join that fails can always take it out again.
+import { repeat } from "../agent/repeat.ts";
+import type { AgentContext, RunningTask } from "../agent/task.ts";
+import { otherControlPlanes } from "../lifecycle/machine-facts.ts";
+import { promoteMember } from "./membership.ts";
+import { storeAccess } from "./store-access.ts";
+
+const pollMs = 200;
+
+export function promoteWhenReady({ files, settings, supervisor }: AgentContext): RunningTask | undefined {
+  if (settings.role !== "control-plane" || settings.operation?.kind !== "join") return undefined;
+  return repeat("promote this machine's store member", async () => {
+    // The store itself is not ready while it is a learner.
+    const isReady = supervisor.states().every(({ kind, ready, alive }) => (kind === "store" ? alive : ready));
+    const hosts = [...otherControlPlanes(files, settings), settings.address];
+    const votes = isReady && (await promoteMember(storeAccess(files, hosts), settings.address));
+    return { againMs: votes ? undefined : pollMs };
+  });
+}
