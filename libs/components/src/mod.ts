@@ -16,7 +16,7 @@ export { findNatsServer } from "./nats/find-server.ts";
 export { natsSpec } from "./nats/nats.ts";
 export { type NatsUserClass, natsUserClasses } from "./nats/permissions.ts";
 export { reloadNatsServers, tellNatsServers } from "./nats/reload.ts";
-export { environment, heapFlags, ownProcess, type ProcessHome, render } from "./own-process.ts";
+export { environment, type Flags, heapFlags, ownProcess, type ProcessHome, render } from "./own-process.ts";
 export { type MissingProgram, missingNodePrograms } from "./containerd/containers-possible.ts";
 export { type Distribution, hostDistribution, installAdvice } from "./host/distribution.ts";
 export {

@@ -61,6 +61,8 @@ export type MachineSettings = {
   readonly taints: readonly string[];
   /** Built-in parts that are off on this machine, in addition to the cluster's. */
   readonly disabled?: readonly string[];
+  /** Checks whose problems `keelson status` does not report for this machine. */
+  readonly ignoredChecks?: readonly string[];
   /** For this machine's node processes. */
   readonly extraArgs?: ExtraArgs;
   readonly cluster: ClusterSettings;

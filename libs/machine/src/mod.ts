@@ -25,4 +25,6 @@ export { changeFlags, reconfigured, reconfigureFlags } from "./settings/reconfig
 export { findSettings, loadSettings, type MachineSettings } from "./settings/machine-settings.ts";
 export { machineOf, readRequest } from "./settings/read-request.ts";
 export type { ClusterStatus, MachineStatus, QuorumStatus } from "./status/cluster-status.ts";
+export { machineAt, readOwnStatus } from "./status/own-status.ts";
+export type { Problem } from "./status/problem.ts";
 export { readClusterStatus } from "./status/read-status.ts";

@@ -1,7 +1,8 @@
 // One child process: started, probed, and restarted with back-off when it exits, unless it was stopped on purpose.
 import type { ChildProcess } from "node:child_process";
-import { writeWhole } from "@keelson/adapters/whole-file";
-import { messageOf } from "@keelson/base";
+import { dirname } from "node:path";
+import { requireFreeSpace, writeWhole } from "@keelson/adapters/node";
+import { AppError, messageOf } from "@keelson/base";
 import { Deadline, whenPassed } from "./deadline.ts";
 import { journalTagOf, fatalMessage, spawnLogged } from "./logs/process-output.ts";
 import { probe } from "./probes.ts";
@@ -23,6 +24,7 @@ const balancedPollMs = 1_000;
 const probeTimeoutMs = 30_000;
 /** A ready API server is given this many times its last answer's duration, so that a hang soon ends its traffic. */
 const balancedSlowdownMax = 10;
+const freeBytesMin = 64 * 1024 * 1024;
 const stopGraceMs = 6_000;
 /** So many exits are a crash loop, unless the process stayed ready for `stableMs` after one of them. */
 const crashLoopExits = 3;
@@ -206,7 +208,8 @@ export class SupervisedProcess {
       timeoutMs = ready && isBalanced ? Math.min(Math.ceil(expectedMs), probeTimeoutMs) : probeTimeoutMs;
       if (ready && !hasRunPostStart) {
         hasRunPostStart = await this.#runPostStart();
-        ready = hasRunPostStart;
+        // Those that wait for this process may be the ones that free the disk.
+        ready = hasRunPostStart || isDiskFull(this.spec);
       }
       if (this.#child !== child) return;
       if (!ready) unreadyAtMs = performance.now();
@@ -229,6 +232,16 @@ export class SupervisedProcess {
         resolve();
       };
     });
+  }
+}
+
+/** Of its data directory. */
+function isDiskFull({ logFile }: ProcessSpec): boolean {
+  try {
+    requireFreeSpace(dirname(logFile), freeBytesMin);
+    return false;
+  } catch (error) {
+    return error instanceof AppError && error.code === "disk.full";
   }
 }
 

@@ -38,6 +38,15 @@ test("one row per machine, the quorum, then the warnings", () => {
   expect(machinesTable({ ...status, store: { ...status.store, hasQuorum: false } })).toContain("NO QUORUM");
 });
 
+test("a problem is followed by its remedy, as indented text", () => {
+  const problems = [{ check: "Firewall", message: "ufw blocks\ntraffic", remedy: "Allow it:\n    ufw allow 80\u001b" }];
+  expect(
+    machinesTable({ ...status, machines: [{ ...quiet, problems }] })
+      .split("\n")
+      .slice(-3),
+  ).toEqual([String.raw`problem: cp-1: ufw blocks\u000atraffic`, "  Allow it:", String.raw`      ufw allow 80\u001b`]);
+});
+
 test("JSON has the same value and no control characters", () => {
   expect(JSON.parse(machinesJson(status))).toEqual(status);
   expect(machinesJson(status)).toMatch(/^[ -~\n]*$/);

@@ -1,5 +1,5 @@
 // The text of `keelson status` for all machines of a cluster. Nodes write the reports, so every string is made printable first.
-import type { ClusterStatus, MachineStatus, QuorumStatus } from "@keelson/machine";
+import type { ClusterStatus, MachineStatus, Problem, QuorumStatus } from "@keelson/machine";
 import { table } from "./render.ts";
 
 const missingReports: Readonly<Record<Exclude<MachineStatus["report"], "current">, string>> = {
@@ -23,7 +23,18 @@ export function machinesTable({ machines, store }: ClusterStatus): string {
   );
   const warnings = machines.flatMap(({ name, warnings: texts }) => texts.map((text) => `warning: ${name}: ${text}`));
   const head = ["NAME", "ROLE", "ADDRESS", "VERSION", "NODE", "STORE", "PROCESSES"];
-  return [table([head, ...rows]), "", ...[quorumLine(store), ...warnings].map(printable)].join("\n");
+  const problems = machines.flatMap(({ name, problems: own = [] }) => problemLines(own, `${name}: `));
+  return [table([head, ...rows]), "", ...[quorumLine(store), ...warnings].map(printable), ...problems].join("\n");
+}
+
+/** A remedy is indented, so that none of its lines can pass for a row or another problem. */
+export function problemLines(problems: readonly Problem[], prefix = ""): readonly string[] {
+  return problems
+    .flatMap(({ message, remedy }) => [
+      `problem: ${prefix}${message}`,
+      ...remedy.split("\n").map((line) => `  ${line}`),
+    ])
+    .map(printable);
 }
 
 /** JSON leaves C1 controls and bidirectional overrides as they are; escaped, they parse to the same value. */

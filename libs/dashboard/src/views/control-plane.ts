@@ -1,6 +1,9 @@
-// The control plane now: the store's members, the API servers, the leaders of the other components, certificates.
+// The control plane now: the store's members, the API servers, the leaders of the other components, certificates,
+// and the problems that machines report.
+import type { Node } from "@keelson/api";
 import type { MemberStatus } from "@keelson/feeds";
 import { listAt, textAt } from "@keelson/history";
+import { clusterStatusOf } from "@keelson/machine/cluster-status";
 import { isTransient, orElse } from "../cluster/api.ts";
 import { type Operation, poll } from "../operation.ts";
 
@@ -22,11 +25,29 @@ type Status = {
   }[];
 };
 
-export type ControlPlane = Status & { readonly apiServers: readonly string[]; readonly leaders: readonly Leader[] };
+/** The machine wrote the texts. */
+export type MachineProblem = {
+  readonly machine: string;
+  readonly check: string;
+  readonly message: string;
+  readonly remedy: string;
+};
+
+export type ControlPlane = Status & {
+  readonly apiServers: readonly string[];
+  readonly leaders: readonly Leader[];
+  readonly problems: readonly MachineProblem[];
+};
+
+const pollMs = 400;
+/** The list of Nodes can be large. */
+const pollsPerNodeList = 25;
 
 export const controlPlane: Operation<object, ControlPlane> = (context) => {
   const { api } = context.user;
-  let objects: Omit<ControlPlane, keyof Status> = { apiServers: [], leaders: [] };
+  let objects: Omit<ControlPlane, keyof Status | "problems"> = { apiServers: [], leaders: [] };
+  let problems: readonly MachineProblem[] = [];
+  let polls = 0;
   let reading: Promise<void> | undefined;
   // These reads need a quorum. The members must stay visible without one, so nothing waits for them.
   const readObjects = async (): Promise<void> => {
@@ -46,10 +67,23 @@ export const controlPlane: Operation<object, ControlPlane> = (context) => {
         })),
     };
   };
-  return poll(context, { at: undefined, intervalMs: 400 }, async () => {
+  // From the API server's cache, which needs no quorum.
+  const readProblems = async (): Promise<void> => {
+    problems = problemsOf(
+      listAt(await orElse(api.get("/api/v1/nodes?resourceVersion=0"), {}), "items") as readonly Node[],
+    );
+  };
+  const warn = (error: unknown): void => (isTransient(error) ? undefined : context.warn(error));
+  return poll(context, { at: undefined, intervalMs: pollMs }, async () => {
+    if (polls++ % pollsPerNodeList === 0) void readProblems().catch(warn);
     reading ??= readObjects()
-      .catch((error: unknown) => (isTransient(error) ? undefined : context.warn(error)))
+      .catch(warn)
       .finally(() => (reading = undefined));
-    return { ...((await api.get("/controlplane")) as Status), ...objects };
+    return { ...((await api.get("/controlplane")) as Status), ...objects, problems };
   });
 };
+
+function problemsOf(nodes: readonly Node[]): readonly MachineProblem[] {
+  const { machines } = clusterStatusOf({ server: "", nodes, unreachable: new Set(), hasQuorum: true });
+  return machines.flatMap(({ name, problems = [] }) => problems.map((problem) => ({ machine: name, ...problem })));
+}

@@ -18,8 +18,9 @@ export function ControlPlanePage(): ReactNode {
     <Page title="Control plane">
       {at !== undefined && <Notice tone="none">This page always shows the present.</Notice>}
       <Loaded from={useOperation("controlPlane", {})}>
-        {({ members, leaders, certificates, apiServers, server }) => (
+        {({ members, leaders, certificates, apiServers, server, problems }) => (
           <>
+            {problems.length > 0 && <MachineProblems problems={problems} />}
             <div className="section-heading">
               <h2>Store</h2>
               <Quorum members={members} />
@@ -80,6 +81,31 @@ export function ControlPlanePage(): ReactNode {
         )}
       </Loaded>
     </Page>
+  );
+}
+
+function MachineProblems({ problems }: Pick<ControlPlane, "problems">): ReactNode {
+  return (
+    <Section title="Problems of machines">
+      <SimpleTable
+        columns={["Machine", "Problem", "Remedy"]}
+        rows={problems.map(({ machine, message, remedy }) => [
+          machine,
+          capitalized(message),
+          <Remedy key="remedy" text={remedy} />,
+        ])}
+      />
+    </Section>
+  );
+}
+
+function Remedy({ text }: { readonly text: string }): ReactNode {
+  const [advice, ...commands] = text.split("\n");
+  return (
+    <>
+      {advice}
+      {commands.length > 0 && <pre>{commands.map((command) => command.trim()).join("\n")}</pre>}
+    </>
   );
 }
 

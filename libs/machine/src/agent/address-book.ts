@@ -2,6 +2,7 @@
 // The file has the format of /etc/hosts; the store reloads it when it changes.
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
+import { unlessDiskIsFull } from "./full-disk.ts";
 
 export class AddressBook {
   readonly file: string;
@@ -26,7 +27,9 @@ export class AddressBook {
   note(name: string, address: string): boolean {
     if (this.#entries.get(name) === address) return false;
     this.#entries.set(name, address);
-    writeWhole(this.file, [...this.#entries].map((entry) => `${entry[1]} ${entry[0]}\n`).join(""));
+    unlessDiskIsFull(() =>
+      writeWhole(this.file, [...this.#entries].map((entry) => `${entry[1]} ${entry[0]}\n`).join("")),
+    );
     return true;
   }
 }

@@ -5,6 +5,7 @@ import type { MachineFiles } from "../files.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
 import { clientUrl, peerUrl } from "../processes/store.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
+import type { Problem } from "../status/problem.ts";
 
 export type MachineView = {
   readonly files: MachineFiles;
@@ -13,14 +14,15 @@ export type MachineView = {
   readonly states: readonly ProcessState[];
   readonly apiServers: readonly string[];
   readonly warnings: readonly string[];
+  readonly problems: readonly Problem[];
   readonly isHalted: boolean;
 };
 
 /** `isHalted`: the agent will start no process, and a warning says why. */
-export type MachineReport = ClusterReport & { readonly isHalted: boolean };
+export type MachineReport = ClusterReport & Pick<MachineView, "isHalted" | "problems">;
 
 export async function describeMachine(view: MachineView): Promise<MachineReport> {
-  const { files, settings, specs, states, apiServers, warnings, isHalted } = view;
+  const { files, settings, specs, states, apiServers, warnings, problems, isHalted } = view;
   const { name, address, role, runtime } = settings;
   const leads = role === "control-plane";
   const ofNode = states.filter(({ kind }) => ["runtime", "network", "proxy", "node"].includes(kind));
@@ -57,6 +59,7 @@ export async function describeMachine(view: MachineView): Promise<MachineReport>
       : [],
     nodes: [{ name, runtime, on: true, ready: !isHalted && ofNode.every(({ ready }) => ready), address, enter: [] }],
     warnings,
+    problems,
     isHalted,
   };
 }

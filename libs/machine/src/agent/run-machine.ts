@@ -28,7 +28,11 @@ import { writeLogStoreFiles } from "../processes/log-store.ts";
 import { hasOwnRuntime } from "../processes/node.ts";
 import { machineProcesses } from "../processes/table.ts";
 import { loadSettings, type MachineSettings, saveSettings } from "../settings/machine-settings.ts";
+import { checkCrashLoops } from "../status/checks.ts";
+import { withoutIgnored } from "../status/host-problems.ts";
+import type { Problem } from "../status/problem.ts";
 import { describeMachine, type MachineReport } from "./describe-machine.ts";
+import { tolerateFullDisk, unlessDiskIsFull } from "./full-disk.ts";
 import { maintenanceProcesses } from "./maintenance.ts";
 import { Neighbours } from "./neighbours.ts";
 import { awaitOwnAddress } from "./own-address.ts";
@@ -61,7 +65,8 @@ export async function runMachine(
   const stored = loadSettings(files.settings);
   const settings = await awaitOwnAddress(stored, say, signal);
   // A command that is under way owns the file.
-  if (settings.address !== stored.address || stored.operation === undefined) saveSettings(files.settings, settings);
+  if (settings.address !== stored.address || stored.operation === undefined)
+    unlessDiskIsFull(() => saveSettings(files.settings, settings));
   const { layout } = files;
   for (const directory of [dirname(layout.processesFile), dirname(layout.controlSocket)]) {
     mkdirSync(directory, { recursive: true, mode: 0o711 });
@@ -161,7 +166,14 @@ class Agent {
     this.supervisor.start();
     if (clearance.run !== "everything") return;
     this.#neighbours.follow();
-    const context = { files, settings, supervisor: this.supervisor, describe: () => this.#describe() };
+    const context = {
+      files,
+      settings,
+      supervisor: this.supervisor,
+      describe: () => this.#describe(),
+      problems: () => this.#problems(),
+      apiServers: () => this.#neighbours.servers.addresses,
+    };
     this.#tasks = agentTasks.flatMap((start) => start(context) ?? []);
   }
 
@@ -201,16 +213,26 @@ class Agent {
       states: this.supervisor.states(),
       apiServers: this.#neighbours.servers.addresses,
       warnings: [this.#halted ?? [], this.#waitsFor ?? [], restoring, ofTasks].flat(),
+      problems: this.#problems(),
       isHalted: this.#halted !== undefined,
     });
+  }
+
+  #problems(): readonly Problem[] {
+    const { settings } = this.#options;
+    const ofTasks = this.#ended === undefined ? this.#tasks.flatMap((task) => task.problems?.() ?? []) : [];
+    const extraArgs = { ...settings.cluster.extraArgs, ...settings.extraArgs };
+    return withoutIgnored([...ofTasks, ...checkCrashLoops(this.supervisor.states(), extraArgs)], settings);
   }
 
   /** NATS servers find each other through those that they are told. */
   #writeRoutes(): void {
     const { input } = this.#options;
     if (input?.natsServer === undefined) return;
-    writeNatsConfig(input, this.#neighbours.hosts);
-    writeLogStoreFiles(input, this.#neighbours.hosts);
+    unlessDiskIsFull(() => {
+      writeNatsConfig(input, this.#neighbours.hosts);
+      writeLogStoreFiles(input, this.#neighbours.hosts);
+    });
   }
 }
 
@@ -225,10 +247,12 @@ async function prepare(files: MachineFiles, settings: MachineSettings): Promise<
   const pause = images.find(({ name }) => name === "pause");
   if (pause !== undefined) {
     await stopLeftRuntime(files);
-    writeRuntimeConfig(files, pause.reference, disabledPartsOf(settings).includes("pod-network"));
+    unlessDiskIsFull(() =>
+      writeRuntimeConfig(files, pause.reference, disabledPartsOf(settings).includes("pod-network")),
+    );
   }
   if (settings.role === "worker") return { files, settings, natsServer: undefined, images };
-  await renewAlone(files, settings, Date.now());
+  await renewAlone(files, settings, Date.now()).catch(tolerateFullDisk);
   return { files, settings, natsServer: findNatsServer(), metricsDatabase: findMetricsDatabase(), images };
 }
 

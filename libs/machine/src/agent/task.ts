@@ -2,6 +2,7 @@
 import type { ClusterReport, Supervisor } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
+import type { Problem } from "../status/problem.ts";
 
 export type AgentContext = {
   readonly files: MachineFiles;
@@ -9,11 +10,16 @@ export type AgentContext = {
   readonly supervisor: Supervisor;
   /** What `keelson status` shows on this machine. */
   readonly describe: () => Promise<ClusterReport>;
+  /** Of all tasks and processes. */
+  readonly problems: () => readonly Problem[];
+  /** `host:port` of each. */
+  readonly apiServers: () => readonly string[];
 };
 
 export type RunningTask = {
   /** Lines for `keelson status`. */
   readonly warnings?: () => readonly string[];
+  readonly problems?: () => readonly Problem[];
   readonly stop: () => void | Promise<void>;
 };
 

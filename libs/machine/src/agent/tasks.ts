@@ -7,7 +7,9 @@ import { keepDnsScaled } from "../dns/dns-task.ts";
 import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
 import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
+import { protectMachine } from "../host/protection.ts";
 import { keepCertificatesRenewed } from "../pki/renewal-task.ts";
+import { keepChecking } from "../status/checks-task.ts";
 import { publishMachineReport } from "../status/report-task.ts";
 import { promoteWhenReady } from "../store/promotion-task.ts";
 import { keepImages } from "./images-task.ts";
@@ -15,6 +17,7 @@ import { applyManifests } from "./manifests-task.ts";
 import type { AgentTask } from "./task.ts";
 
 export const agentTasks: readonly AgentTask[] = [
+  protectMachine,
   promoteWhenReady,
   keepCertificatesRenewed,
   keepClusterAccess,
@@ -27,5 +30,6 @@ export const agentTasks: readonly AgentTask[] = [
   applyManifests,
   keepDnsScaled,
   keepImages,
+  keepChecking,
   publishMachineReport,
 ];

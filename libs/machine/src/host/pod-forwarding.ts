@@ -17,9 +17,8 @@ export function keepPodsForwarded({ settings }: AgentContext): RunningTask | und
 }
 
 /** For `keelson reset`, once the agent has stopped. Throws AppError `program.*`. */
-export async function removePodForwarding(settings: MachineSettings): Promise<void> {
-  if (!forwardsPodTraffic(settings)) return;
-  for (const { family } of rulesOf(settings)) await removeForwarding(hostPrograms, podForwardChain, family);
+export async function removePodForwarding(): Promise<void> {
+  for (const family of [4, 6] as const) await removeForwarding(hostPrograms, podForwardChain, family);
 }
 
 function rulesOf({ cluster }: MachineSettings): readonly ReturnType<typeof podForwardRules>[] {

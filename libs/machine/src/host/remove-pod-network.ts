@@ -4,20 +4,30 @@ import { fileURLToPath } from "node:url";
 import { AppError } from "@keelson/base";
 import type { ProgramResult } from "@keelson/ports";
 import { ownModulesFlag, sourceEnding } from "@keelson/supervisor";
-import type { MachineSettings } from "../settings/machine-settings.ts";
+import { removeHostPortRules } from "./host-port-rules.ts";
 import { changeTimeoutMs, hostPrograms } from "./host-programs.ts";
-import { forwardsPodTraffic, removePodForwarding } from "./pod-forwarding.ts";
+import { removePodForwarding } from "./pod-forwarding.ts";
 
-export async function removePodNetwork(settings: MachineSettings): Promise<void> {
-  if (!forwardsPodTraffic(settings)) return;
-  // A host on which nft or iptables does not work has no such rules either, and must still be able to reset.
+/**
+ * Returns the failures: a host on which nft or iptables does not work must still be able to reset. `sandboxIds`: of the
+ * pods, whose host ports are freed.
+ */
+export async function removePodNetwork(sandboxIds: readonly string[]): Promise<readonly string[]> {
+  const cleanUpOrThrow = async (service: string): Promise<void> => {
+    const { code, stderr } = await cleanUp(service);
+    if (code !== 0) throw new AppError("program.refused", stderr.trim());
+  };
   const results = await Promise.allSettled([
-    cleanUp("kube-proxy"),
-    cleanUp("pod-network"),
-    removePodForwarding(settings),
+    cleanUpOrThrow("kube-proxy"),
+    cleanUpOrThrow("pod-network"),
+    removePodForwarding(),
+    removeHostPortRules(sandboxIds),
   ]);
-  for (const result of results)
-    if (result.status === "rejected" && !(result.reason instanceof AppError)) throw result.reason;
+  return results.flatMap((result) => {
+    if (result.status === "fulfilled") return [];
+    if (!(result.reason instanceof AppError)) throw result.reason;
+    return [result.reason.message];
+  });
 }
 
 /** `service`: a folder under services/. */

@@ -28,7 +28,7 @@ function childrenOf(parent: number): readonly number[] {
     .filter((pid) => pid > 0 && Number(/^\d+ \([^]*\) \S (\d+)/.exec(textOf(`/proc/${pid}/stat`))?.[1]) === parent);
 }
 
-function kill(pid: number): void {
+export function kill(pid: number): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {

@@ -1,6 +1,6 @@
 // A copy of a machine's files from before a command, and the way back to it. Each function can be repeated after an
 // interruption.
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import type { Operation } from "@keelson/lifecycle";
@@ -8,14 +8,17 @@ import { apiServersFile } from "../agent/follow-api-servers.ts";
 import { generationFile } from "../agent/generation-record.ts";
 import { peerAddressesFile } from "../agent/neighbours.ts";
 import type { MachineFiles } from "../files.ts";
-import { removeContainers } from "../host/remove-containers.ts";
-import { removePodNetwork } from "../host/remove-pod-network.ts";
-import { removeService } from "../host/service.ts";
-import { findSettings, saveSettings } from "../settings/machine-settings.ts";
+import { entriesOf, removeIfEmpty } from "../host/empty-folders.ts";
+import { removeDropIns } from "../host/protection.ts";
+import { removePodLogs, removePods } from "../host/remove-pods.ts";
+import { hasSystemd, removeService } from "../host/service.ts";
+import { saveSettings } from "../settings/machine-settings.ts";
 
 const everything = { recursive: true, force: true } as const;
 /** Written last: what the machine's data folders held. */
 const inventoryFile = "inventory.json";
+
+type Say = (text: string) => void;
 
 export function checkpointFolder({ layout }: MachineFiles, name: string): string {
   return join(layout.dataDir, name);
@@ -36,10 +39,6 @@ function peerFiles(files: MachineFiles): readonly string[] {
 
 function dataEntries({ layout, kubelet }: MachineFiles): readonly string[] {
   return [layout.data(""), kubelet].flatMap(entriesOf);
-}
-
-function entriesOf(folder: string): readonly string[] {
-  return existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : [];
 }
 
 export function writeCheckpoint(files: MachineFiles, name: string): void {
@@ -65,9 +64,13 @@ export function activateStagedStore(files: MachineFiles, checkpoint: string): vo
 }
 
 /** The logs stay: they say why the command failed. */
-export async function rollBack(files: MachineFiles, { checkpoint = "none", previous }: Operation): Promise<void> {
+export async function rollBack(
+  files: MachineFiles,
+  { checkpoint = "none", previous }: Operation,
+  say: Say,
+): Promise<void> {
   const folder = checkpointFolder(files, checkpoint);
-  if (previous === undefined) await removePods(files);
+  if (previous === undefined) await removePods(files, say);
   if (existsSync(join(folder, inventoryFile))) {
     const before = JSON.parse(readFileSync(join(folder, inventoryFile), "utf8")) as readonly string[];
     const store = files.layout.data("store");
@@ -81,7 +84,7 @@ export async function rollBack(files: MachineFiles, { checkpoint = "none", previ
     for (const path of [kubernetesFolder(files), ...peerFiles(files)]) putBack(join(folder, basename(path)), path);
   }
   if (previous === undefined) {
-    await removeService(files);
+    await uninstallService(files);
     removeSettings(files);
   } else saveSettings(files.settings, previous);
   rmSync(folder, everything);
@@ -93,11 +96,14 @@ function putBack(copy: string, path: string): void {
 }
 
 /** Everything that `init` or `join` brought, also if half of it is missing. */
-export async function wipe(files: MachineFiles): Promise<void> {
-  await removePods(files);
-  await removeService(files);
+export async function wipe(files: MachineFiles, say: Say): Promise<void> {
+  await removePods(files, say);
+  removePodLogs(files);
+  await uninstallService(files);
   const folders = [files.layout.dataDir, files.kubelet, files.runtime, kubernetesFolder(files)];
   for (const path of folders) removePath(path);
+  for (const path of ["run/keelson", "run/keelson-pod-network"]) removeIfEmpty(join(files.root, path));
+  removePath(join(files.root, "var/cache/keelson"));
   removeSettings(files);
 }
 
@@ -107,10 +113,9 @@ function removeSettings({ settings, clusterManifests }: MachineFiles): void {
   for (const path of paths) if (path !== clusterManifests) removePath(path);
 }
 
-async function removePods(files: MachineFiles): Promise<void> {
-  await removeContainers(files);
-  const settings = findSettings(files.settings);
-  if (settings !== undefined) await removePodNetwork(settings);
+function uninstallService(files: MachineFiles): Promise<void> {
+  if (hasSystemd(files)) removeDropIns();
+  return removeService(files);
 }
 
 /** A mount point is emptied. */

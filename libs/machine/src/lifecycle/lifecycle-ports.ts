@@ -22,7 +22,6 @@ import { type ClusterTrust, survey } from "./survey.ts";
 
 export type LifecycleInputs = MachineInputs &
   Pick<ApiInputs, "publishJoinObjects"> & {
-    readonly say: (text: string) => void;
     /** Of a machine that has no settings yet. */
     readonly wanted?: MachineSettings;
     readonly credentials?: Credentials;

@@ -9,8 +9,8 @@ import { awaitProcesses, startService, stopService } from "../host/service.ts";
 import { saveSettings } from "../settings/machine-settings.ts";
 import { activateStagedStore, checkpointFolder, rollBack, stagedStore, wipe, writeCheckpoint } from "./checkpoint.ts";
 
-/** What only some commands have. */
 export type MachineInputs = {
+  readonly say: (text: string) => void;
   readonly writeCredentials?: (settings: MachineSettings) => Promise<void>;
   /** Makes the directory of a store's only member from the backup. */
   readonly unpackBackup?: (directory: string, settings: MachineSettings) => Promise<void>;
@@ -40,7 +40,7 @@ async function perform(files: MachineFiles, inputs: MachineInputs, step: Machine
     case "discard-checkpoint":
       return rmSync(checkpointFolder(files, step.name), everything);
     case "roll-back":
-      return rollBack(files, step.operation);
+      return rollBack(files, step.operation, inputs.say);
     case "write-credentials":
       return inputs.writeCredentials?.(step.settings);
     case "stage-store":
@@ -61,7 +61,7 @@ async function perform(files: MachineFiles, inputs: MachineInputs, step: Machine
     case "await-processes":
       return awaitProcesses(files);
     case "wipe":
-      return wipe(files);
+      return wipe(files, inputs.say);
   }
 }
 

@@ -3,6 +3,7 @@ import { AppError } from "@keelson/base";
 import { readExtraArgs, type SplitArgs } from "@keelson/components";
 import { disableFlag } from "@keelson/components/disable";
 import type { FlagSpec, FlagValues } from "@keelson/process";
+import { checkNames } from "../status/problem.ts";
 import { checkClusterSettings } from "./check-settings.ts";
 import { initFlags, rootFlag } from "./flags.ts";
 import type { ClusterSettings, ExtraArgs, MachineSettings } from "./machine-settings.ts";
@@ -33,6 +34,11 @@ export const reconfigureFlags = {
   },
   disable: { ...disableFlag, help: `replaces the ${disableFlag.help}; empty turns all on again` },
   history: { kind: "duration", default: 86_400_000, help: "how long old revisions are kept; 0 keeps all" },
+  "ignore-checks": {
+    kind: "list",
+    default: [],
+    help: "replaces the checks that keelson status leaves out for this machine, such as Firewall",
+  },
   "ignore-preflight-errors": initFlags["ignore-preflight-errors"],
   "dry-run": { kind: "bool", default: false, help: "print the resulting settings, and change nothing" },
 } as const satisfies FlagSpec;
@@ -49,6 +55,7 @@ export const changeFlags = [
   "load-balancer-addresses",
   "disable",
   "history",
+  "ignore-checks",
 ] as const satisfies readonly (keyof Values)[];
 
 /** Only the flags in `given` count. Throws AppError `cli.usage`. */
@@ -83,7 +90,14 @@ export function reconfigured(settings: MachineSettings, values: Values, given: R
       `${ofControlPlane.join(", ")}: only control planes have this, and this is a worker`,
     );
   const own = given.has("disable") && settings.disabled !== undefined && { disabled: [] };
-  return { ...settings, ...own, extraArgs: changed("machine", settings.extraArgs), cluster };
+  const ignored = given.has("ignore-checks") && { ignoredChecks: values["ignore-checks"].map(checkNameOf) };
+  return { ...settings, ...own, ...ignored, extraArgs: changed("machine", settings.extraArgs), cluster };
+}
+
+function checkNameOf(given: string): string {
+  const name = checkNames.find((known) => known.toLowerCase() === given.toLowerCase());
+  if (name !== undefined) return name;
+  throw new AppError("cli.usage", `--ignore-checks: there is no check ${given}; there are ${checkNames.join(", ")}`);
 }
 
 function withChanges(present: ExtraArgs, added: ExtraArgs, removed: ExtraArgs): ExtraArgs {

@@ -2,6 +2,7 @@
 import type { Node } from "@keelson/api";
 import type { MachineRole } from "../settings/machine-settings.ts";
 import { decodeReport, type MachineReport, reportAnnotation, stoppedReport, type StoreRole } from "./machine-report.ts";
+import type { Problem } from "./problem.ts";
 
 export type MachineStatus = {
   readonly name: string;
@@ -17,6 +18,7 @@ export type MachineStatus = {
   readonly storeRole: StoreRole | undefined;
   readonly notReady: readonly string[];
   readonly warnings: readonly string[];
+  readonly problems?: readonly Problem[];
 };
 
 export type QuorumStatus = {
@@ -87,6 +89,7 @@ function machineOf(node: Node, unreachable: ReadonlySet<string>): MachineStatus 
     storeRole: isControlPlane(node) ? current?.store?.role : undefined,
     notReady: current?.notReady ?? [],
     warnings: current?.warnings ?? [],
+    problems: current?.problems ?? [],
   };
 }
 

@@ -10,7 +10,8 @@ const texts = fc.array(text, { maxLength: 20 });
 test("decoding undoes encoding", () => {
   const store = fc.record({ role: fc.constantFrom("leader", "learner", "down"), voters: texts });
   const role = fc.constantFrom("control-plane", "worker");
-  const reports = fc.record({ role, address: text, version: text, notReady: texts, warnings: texts, store });
+  const problems = fc.array(fc.record({ check: text, message: text, remedy: text }), { maxLength: 3 });
+  const reports = fc.record({ role, address: text, version: text, notReady: texts, warnings: texts, problems, store });
   fc.assert(
     fc.property(reports, (report) => {
       expect(decodeReport(encodeReport(report))).toEqual(report);
@@ -20,15 +21,17 @@ test("decoding undoes encoding", () => {
 });
 
 test("any value in any field gives a well-formed report or none", () => {
-  const field = fc.constantFrom("format", "role", "address", "version", "notReady", "warnings", "store");
+  const field = fc.constantFrom("format", "role", "address", "version", "notReady", "warnings", "problems", "store");
   const check = (name: string, value: unknown): void => {
     const report = decodeReport(
       JSON.stringify({ format: 1, role: "worker", address: "a", version: "v", [name]: value }),
     );
     if (report === undefined) return;
-    const { address, version, notReady, warnings, store } = report;
+    const { address, version, notReady, warnings, problems = [], store } = report;
     expect(
-      [address, version, ...notReady, ...warnings, ...(store?.voters ?? [])].filter((one) => typeof one !== "string"),
+      [address, version, ...notReady, ...warnings, ...problems.flatMap(Object.values), ...(store?.voters ?? [])].filter(
+        (one) => typeof one !== "string",
+      ),
     ).toEqual([]);
   };
   fc.assert(fc.property(field, fc.jsonValue(), check), seeded);

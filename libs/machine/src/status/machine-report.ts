@@ -2,6 +2,7 @@
 // when something happens. A node can write anything there: readers check the shape and treat every string as untrusted text.
 import type { ProcessState } from "@keelson/supervisor";
 import type { MachineRole } from "../settings/machine-settings.ts";
+import type { Problem } from "./problem.ts";
 
 export const reportAnnotation = "keelson.dev/machine-report";
 /** Left behind by an agent that stops, so that no report outlives its agent. */
@@ -9,6 +10,7 @@ export const stoppedReport = "stopped";
 
 const itemsMax = 20;
 const textLengthMax = 300;
+const remedyLengthMax = 2_000;
 
 const storeRoles = ["leader", "follower", "learner", "no-leader", "down"] as const;
 export type StoreRole = (typeof storeRoles)[number];
@@ -26,6 +28,8 @@ export type MachineReport = {
   /** Such as `dns` or `store (stopped)`. */
   readonly notReady: readonly string[];
   readonly warnings: readonly string[];
+  /** Absent in the reports of earlier releases. */
+  readonly problems?: readonly Problem[];
   readonly store?: StoreReport;
 };
 
@@ -43,12 +47,13 @@ export function encodeReport(report: MachineReport): string {
     ...report,
     notReady: textsOf(report.notReady),
     warnings: textsOf(report.warnings),
+    problems: report.problems && problemsOf(report.problems),
   });
 }
 
 /** Undefined for anything but a report of format 1. Unknown fields are ignored. */
 export function decodeReport(text: string): MachineReport | undefined {
-  const { format, role, address, version, notReady, warnings, store } = fieldsOf(parse(text));
+  const { format, role, address, version, notReady, warnings, problems, store } = fieldsOf(parse(text));
   if (format !== 1 || (role !== "control-plane" && role !== "worker")) return undefined;
   if (typeof address !== "string" || typeof version !== "string") return undefined;
   const member = fieldsOf(store);
@@ -59,6 +64,7 @@ export function decodeReport(text: string): MachineReport | undefined {
     version: version.slice(0, 45),
     notReady: textsOf(notReady),
     warnings: textsOf(warnings),
+    ...(problems !== undefined && { problems: problemsOf(problems) }),
     ...(storeRole === undefined ? {} : { store: { role: storeRole, voters: textsOf(member["voters"]) } }),
   };
 }
@@ -73,6 +79,18 @@ function parse(text: string): unknown {
 
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {};
+}
+
+function problemsOf(value: unknown): readonly Problem[] {
+  return (Array.isArray(value) ? value.slice(0, itemsMax).map(fieldsOf) : []).flatMap(({ check, message, remedy }) =>
+    typeof check === "string" && typeof message === "string" && typeof remedy === "string"
+      ? {
+          check: check.slice(0, 45),
+          message: message.slice(0, textLengthMax),
+          remedy: remedy.slice(0, remedyLengthMax),
+        }
+      : [],
+  );
 }
 
 function textsOf(value: unknown): readonly string[] {

@@ -19,7 +19,7 @@ const finalReportTimeoutMs = 500;
 const storeCall = { timeoutMs: 10_000 } as const;
 
 export function publishMachineReport(context: AgentContext): RunningTask {
-  const { files, settings, supervisor, describe } = context;
+  const { files, settings, supervisor, describe, problems } = context;
   const { role, address } = settings;
   const member = role === "control-plane" ? new OwnMember(files, address) : undefined;
   const stopping = new AbortController();
@@ -41,6 +41,7 @@ export function publishMachineReport(context: AgentContext): RunningTask {
       version: productVersion,
       notReady: notReadyOf(supervisor.states()),
       warnings,
+      problems: problems(),
       ...store,
     });
     if (text !== published && (await annotate(context, text, { timeoutMs: apiTimeoutMs, signal }))) published = text;

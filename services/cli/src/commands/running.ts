@@ -3,20 +3,12 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { AppError } from "@keelson/base";
-import {
-  askControl,
-  type ClusterReport,
-  layoutOf,
-  type ProcessAction,
-  processActions,
-  usualDataDir,
-} from "@keelson/supervisor";
+import { askControl, layoutOf, type ProcessAction, processActions, usualDataDir } from "@keelson/supervisor";
 import { clearCluster } from "@keelson/local/up";
-import { machineFiles, readClusterStatus } from "@keelson/machine";
+import { machineFiles } from "@keelson/machine";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import type { Command, CommandContext } from "../command.ts";
-import { machinesJson, machinesTable } from "../render-machines.ts";
-import { statusTable } from "../render.ts";
+import { showStatus } from "../show-status.ts";
 
 export const dataDirFlag = {
   "data-dir": { kind: "string", default: usualDataDir, help: "the cluster's data directory" },
@@ -53,8 +45,9 @@ export const downCommand: Command = {
 export const statusCommand: Command = {
   name: "status",
   summary: "show the status of a cluster's processes or machines",
-  help: `keelson status: show the state, role and revision of each process of a local cluster or of this machine. With --all or --kubeconfig,
-show all machines of a cluster. If there is no local cluster, it does so using $KUBECONFIG or ~/.kube/config.\n\n${flagsHelp(statusFlags)}`,
+  help: `keelson status: show the state, role and revision of each process of a local cluster or of this machine, and any problem
+with its remedy. With --all or --kubeconfig, show all machines of a cluster.
+If there is no local cluster, it does so using $KUBECONFIG or ~/.kube/config.\n\n${flagsHelp(statusFlags)}`,
   flags: statusFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(statusFlags, { argv });
@@ -62,13 +55,7 @@ show all machines of a cluster. If there is no local cluster, it does so using $
     const { values, given } = parsed;
     const dataDir = resolve(values["data-dir"]);
     const kubeconfigs = statusKubeconfigs({ ...values, dataDir, given }, context.env);
-    if (kubeconfigs.length > 0) {
-      const status = await readClusterStatus(kubeconfigs);
-      context.out(`${values.json ? machinesJson(status) : machinesTable(status)}\n`);
-      return 0;
-    }
-    const report = (await askControl(layoutOf(dataDir).controlSocket, "GET", "/cluster")) as ClusterReport;
-    context.out(values.json ? `${JSON.stringify(report, null, 2)}\n` : `${statusTable(report)}\n`);
+    await showStatus(kubeconfigs, { dataDir, isJson: values.json, context });
     return 0;
   },
 };

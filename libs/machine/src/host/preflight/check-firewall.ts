@@ -5,7 +5,7 @@ import { listenersOf } from "../../ports.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { forwardsPodTraffic } from "../pod-forwarding.ts";
 import type { FirewallFacts, HostFacts } from "./facts.ts";
-import { commandLines, fatal, type Finding, warning } from "./finding.ts";
+import { commandLines, type Finding } from "./finding.ts";
 
 type PortRange = { readonly first: number; readonly last: number; readonly protocol: string };
 
@@ -15,8 +15,20 @@ type Needs = {
   readonly podSubnets: readonly string[];
 };
 
-/** Input findings are warnings: rules that name sources or services may already allow what is needed. */
-export function checkFirewall({ firewall, hasNatsServer }: HostFacts, settings: MachineSettings): readonly Finding[] {
+export type Obstacle = { readonly isFatal: boolean; readonly message: string; readonly remedy: string };
+
+type Facts = Pick<HostFacts, "firewall" | "hasNatsServer">;
+
+export function checkFirewall(facts: Facts, settings: MachineSettings): readonly Finding[] {
+  return firewallObstacles(facts, settings).map(({ isFatal, message, remedy }) => ({
+    name: "Firewall",
+    isFatal,
+    text: `${message}. ${remedy}`,
+  }));
+}
+
+/** Those of input are not fatal: rules that name sources or services may already allow what is needed. */
+export function firewallObstacles({ firewall, hasNatsServer }: Facts, settings: MachineSettings): readonly Obstacle[] {
   const ports = listenersOf(settings, hasNatsServer)
     .filter(({ from, isOptional }) => from !== undefined && isOptional !== true)
     .flatMap(({ port, lastPort = port, protocols }) =>
@@ -33,7 +45,7 @@ export function checkFirewall({ firewall, hasNatsServer }: HostFacts, settings: 
   ];
 }
 
-function* checkUfw(status: string, { ports, podSubnets }: Needs): Iterable<Finding> {
+function* checkUfw(status: string, { ports, podSubnets }: Needs): Iterable<Obstacle> {
   if (/^Default: allow \(incoming\)/m.test(status)) return;
   const allowed = status.split("\n").filter((line) => line.includes(" ALLOW IN ") && !line.includes("(v6)"));
   const open = allowed.flatMap((line) => rangesIn(line.split(" ALLOW IN ")[0] ?? ""));
@@ -44,13 +56,17 @@ function* checkUfw(status: string, { ports, podSubnets }: Needs): Iterable<Findi
       .map((subnet) => `ufw allow from ${subnet}`),
   ];
   if (commands.length > 0)
-    yield warning("Firewall", `ufw blocks traffic that the cluster needs. Allow it:${commandLines(commands)}`);
+    yield {
+      isFatal: false,
+      message: "ufw blocks traffic that the cluster needs",
+      remedy: `Allow it:${commandLines(commands)}`,
+    };
 }
 
 function* checkFirewalld(
   facts: NonNullable<FirewallFacts["firewalld"]>,
   { ports, podSubnets }: Needs,
-): Iterable<Finding> {
+): Iterable<Obstacle> {
   const { zone, listing, trusted } = facts;
   const field = (text: string, name: string): string => new RegExp(`^\\s*${name}:(.*)`, "m").exec(text)?.[1] ?? "";
   if (field(listing, "target").trim() === "ACCEPT") return;
@@ -65,14 +81,14 @@ function* checkFirewalld(
     "firewall-cmd --reload",
   ]);
   yield dropsPods
-    ? fatal("Firewall", `firewalld rejects pod traffic. Allow it:${commands}`)
-    : warning("Firewall", `firewalld blocks ports that the cluster needs. Allow them:${commands}`);
+    ? { isFatal: true, message: "firewalld rejects pod traffic", remedy: `Allow it:${commands}` }
+    : { isFatal: false, message: "firewalld blocks ports that the cluster needs", remedy: `Allow them:${commands}` };
 }
 
 function* checkIptables(
   listings: NonNullable<FirewallFacts["iptables"]>,
   { ports, podSubnets }: Needs,
-): Iterable<Finding> {
+): Iterable<Obstacle> {
   for (const { command, listing } of listings) {
     if (!/^-P INPUT DROP|^-A INPUT -j (DROP|REJECT)/m.test(listing)) continue;
     const podSubnet = podSubnets.find((subnet) => subnet.includes(":") === command.startsWith("ip6"));
@@ -87,21 +103,24 @@ function* checkIptables(
         : [`${command} -I INPUT -s ${podSubnet} -j ACCEPT`]),
     ];
     if (commands.length > 0)
-      yield warning(
-        "Firewall",
-        `iptables drops input by default. Allow the cluster's traffic, and save the rules:${commandLines(commands)}`,
-      );
+      yield {
+        isFatal: false,
+        message: "iptables drops input by default",
+        remedy: `Allow the cluster's traffic, and save the rules:${commandLines(commands)}`,
+      };
   }
 }
 
-function* checkNftables(ruleset: string, { ports, podSubnets }: Needs): Iterable<Finding> {
+function* checkNftables(ruleset: string, { ports, podSubnets }: Needs): Iterable<Obstacle> {
   const commands: string[] = [];
   for (const [, table = "", body = ""] of ruleset.matchAll(/^table ((?:ip6?|inet) \S+) \{.*\n([^]*?)^\}/gm))
     for (const [, chain = "", rules = ""] of body.matchAll(/^\tchain (\S+) \{\n([^]*?)^\t\}/gm)) {
       if (table.startsWith("ip6 ") && podSubnets.length < 2) continue;
       // These chains belong to iptables-nft, and are checked through the iptables listing.
       if (/^ip6? filter$/.test(table) && ["INPUT", "FORWARD"].includes(chain)) continue;
-      const hook = /hook (input|forward) .*policy drop;/.exec(rules)?.[1];
+      const dropsRest = /policy drop;|^\t\t(counter (packets \d+ bytes \d+ )?)?(drop|reject)\b/m.test(rules);
+      // The table of firewalld is checked through its zones.
+      const hook = dropsRest && table !== "inet firewalld" ? /hook (input|forward) /.exec(rules)?.[1] : undefined;
       const insert = (match: string): number => commands.push(`nft insert rule ${table} ${chain} '${match} accept'`);
       if (hook === "input") {
         const open = [...rules.matchAll(/(tcp|udp) dport (\{[^}]*\}|\S+).* accept/g)].flatMap(
@@ -119,10 +138,11 @@ function* checkNftables(ruleset: string, { ports, podSubnets }: Needs): Iterable
       if (hook === "forward" && closed.length > 0) insert("ct status dnat");
     }
   if (commands.length > 0)
-    yield warning(
-      "Firewall",
-      `nftables drops traffic by default. Allow the cluster's, and add the rules to nftables.conf:${commandLines(commands)}`,
-    );
+    yield {
+      isFatal: false,
+      message: "nftables drops traffic by default",
+      remedy: `Allow the cluster's, and add the rules to nftables.conf:${commandLines(commands)}`,
+    };
 }
 
 function nftFamily(subnet: string): string {

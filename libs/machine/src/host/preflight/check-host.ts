@@ -18,7 +18,7 @@ const freeBytesAdvised = 5 * 1_024 * mebibyte;
 /** A time before this program was written, or more than a CA's lifetime after that, means that the clock is wrong. */
 const plausibleTime = { fromMs: Date.UTC(2025, 0), untilMs: Date.UTC(2045, 0) } as const;
 
-const enableTimeSync: Readonly<Record<Distribution, string>> = {
+export const enableTimeSync: Readonly<Record<Distribution, string>> = {
   debian: "apt-get install systemd-timesyncd && timedatectl set-ntp true",
   fedora: "dnf install chrony && systemctl enable --now chronyd",
   rhel: "dnf install chrony && systemctl enable --now chronyd",
@@ -106,7 +106,7 @@ function* checkResources(
   const forGood = devices.some((line) => line.startsWith("/dev/zram")) ? zram : "remove it from /etc/fstab";
   yield warning(
     "Swap",
-    `swap is on; pods get none of it, and it can stall the store. To turn it off: swapoff -a, then ${forGood}`,
+    `swap is on, and can stall the store; pods use it only with --extra-args kubelet.swap-behavior=LimitedSwap. To turn it off: swapoff -a, then ${forGood}`,
   );
 }
 

@@ -65,6 +65,6 @@ export type FirewallFacts = {
   /** While it runs: the zone of the advertised address's interface, and `--list-all` of that zone and of `trusted`. */
   readonly firewalld?: { readonly zone: string; readonly listing: string; readonly trusted: string } | undefined;
   readonly iptables?: readonly IptablesListing[] | undefined;
-  /** `nft --terse list ruleset` */
+  /** `nft --terse list table` of each table but Keelson's */
   readonly nftables?: string | undefined;
 };

@@ -22,14 +22,13 @@ import type { ContainerFacts, FirewallFacts, HostFacts, UnavailablePort } from "
 export async function gatherFacts(files: MachineFiles, settings: MachineSettings): Promise<HostFacts> {
   const store = files.layout.data("store");
   const { addresses } = readHostNetwork();
-  const link = addresses.find(({ address }) => address === settings.address)?.link;
   const hasNatsServer = findProgram("nats-server") !== undefined;
   const [isClockSynchronized, arping, unavailablePorts, containers, firewall] = await Promise.all([
     askClock(),
     findArping(hostPrograms),
     tryPorts(settings, hasNatsServer),
     settings.runtime === "containerd" ? containerFacts(settings) : undefined,
-    isLoopback(settings.address) ? {} : firewallFacts(link, isDualStack(settings.cluster)),
+    gatherFirewallFacts(settings),
   ]);
   return {
     distribution: hostDistribution(),
@@ -108,11 +107,14 @@ async function containerFacts({ criSocket }: MachineSettings): Promise<Container
   };
 }
 
-async function firewallFacts(link: string | undefined, hasIpv6: boolean): Promise<FirewallFacts> {
+/** A machine on loopback has no firewall in its way. */
+export async function gatherFirewallFacts({ address, cluster }: MachineSettings): Promise<FirewallFacts> {
+  if (isLoopback(address)) return {};
+  const hasIpv6 = isDualStack(cluster);
   const [ufw, firewalld, nftables, iptables] = await Promise.all([
     outputOf("ufw", "status", "verbose"),
-    firewalldFacts(link),
-    outputOf("nft", "--terse", "list", "ruleset"),
+    firewalldFacts(address),
+    foreignTables(),
     Promise.all([listIptables(hostPrograms), hasIpv6 ? listIptables(hostPrograms, 6) : []]).catch((error: unknown) => {
       if (!(error instanceof AppError)) throw error;
       return undefined; // another program holds the xtables lock
@@ -121,11 +123,22 @@ async function firewallFacts(link: string | undefined, hasIpv6: boolean): Promis
   return { ufw, firewalld, nftables, iptables: iptables?.flat() };
 }
 
-async function firewalldFacts(link: string | undefined): Promise<FirewallFacts["firewalld"]> {
+/** Without Keelson's own tables, which can be huge. */
+async function foreignTables(): Promise<string | undefined> {
+  const names = (await outputOf("nft", "list", "tables"))?.matchAll(/^table (ip6?|inet) (?!keelson)(\S+)$/gm);
+  if (names === undefined) return undefined;
+  const tables = [...names].map(([, family = "", name = ""]) =>
+    outputOf("nft", "--terse", "list", "table", family, name),
+  );
+  return (await Promise.all(tables)).join("");
+}
+
+async function firewalldFacts(address: string): Promise<FirewallFacts["firewalld"]> {
   const ask = async (...words: readonly string[]): Promise<string | undefined> =>
     (await outputOf("firewall-cmd", ...words))?.trim();
   const defaultZone = await ask("--get-default-zone");
   if (defaultZone === undefined) return undefined;
+  const link = readHostNetwork().addresses.find((one) => one.address === address)?.link;
   const zone = (link === undefined ? undefined : await ask(`--get-zone-of-interface=${link}`)) ?? defaultZone;
   const [listing = "", trusted = ""] = await Promise.all(
     [zone, "trusted"].map((name) => ask(`--zone=${name}`, "--list-all")),

@@ -22,6 +22,8 @@ install runs this command.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
     const files = machineFiles(readWords(rootFlag, argv, 0).values.root);
+    // Without systemd they are a file, and a full disk must not end the agent.
+    for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
     const systemd = takeServiceManager(process.env, context.problem);
     let ended: (code: number) => void = () => undefined;
     const end = new Promise<number>((resolve) => (ended = resolve));

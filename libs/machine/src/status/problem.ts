@@ -1,0 +1,20 @@
+// Something that has gone wrong on a machine since it was installed, with its remedy: the contract of `problems` in
+// `keelson status --json`. The texts hold no counters, so that a lasting problem is published once.
+
+export const checkNames = [
+  "Firewall",
+  "DiskSpace",
+  "StoreAlarm",
+  "Clock",
+  "CrashLoop",
+  "Service",
+  "HostSetup",
+] as const;
+
+export type Problem = {
+  /** One of `checkNames`, or a check of a later release. */
+  readonly check: string;
+  readonly message: string;
+  /** Further lines are commands to paste. */
+  readonly remedy: string;
+};
