@@ -2,14 +2,14 @@
 // agent does so at each start and writes only under /run, so it follows reboots, upgrades and a resized machine.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { documentText, messageOf } from "@keelson/base";
 import { repeat } from "../agent/repeat.ts";
 import type { AgentContext, RunningTask } from "../agent/task.ts";
 import type { MachineFiles } from "../files.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import type { Problem } from "../status/problem.ts";
-import { removeIfEmpty } from "./empty-folders.ts";
+import { entriesOf, removeIfEmpty } from "./empty-folders.ts";
 import { systemctl } from "./host-programs.ts";
 import { ownsHost } from "./owns-host.ts";
 import {
@@ -34,9 +34,7 @@ const runtimeUnits = "/run/systemd/system";
 /** An administrator's drop-ins sort later, and so override it. */
 const dropInName = "10-keelson.conf";
 /** Written by the kubelet, with the systemd cgroup driver. */
-const kubeletDropIns = ["cri-containerd-", "crio-", "docker-"].map(
-  (prefix) => `${runtimeUnits}/${prefix}.scope.d/50-keelson-kubelet.conf`,
-);
+const kubeletDropInFolders = /^kubepods.*\.slice\.d$/;
 
 /** Undefined on a machine that shares its host. */
 export function protectionOfKubelet(files: MachineFiles, settings: MachineSettings): KubeletProtection | undefined {
@@ -63,10 +61,12 @@ export function protectMachine({ files, settings }: AgentContext): RunningTask |
 
 /** The caller reloads systemd. */
 export function removeDropIns(): void {
-  for (const path of [...["system.slice", "keelson.service"].map(dropInOf), ...kubeletDropIns]) {
+  for (const path of ["system.slice", "keelson.service"].map(dropInOf)) {
     rmSync(path, { force: true });
     removeIfEmpty(dirname(path));
   }
+  for (const path of [runtimeUnits, `${runtimeUnits}.control`].flatMap(entriesOf))
+    if (kubeletDropInFolders.test(basename(path))) rmSync(path, { recursive: true });
 }
 
 function machineSize(): MachineSize {

@@ -6,11 +6,13 @@ import {
   podNetworkSpec,
   proxySpec,
   pullProxyEnvironment,
+  render,
   simulatedRuntimeSpec,
 } from "@keelson/components";
 import { disabledPartsOf } from "@keelson/lifecycle";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { ownRuntimeOf } from "../agent/own-runtime.ts";
+import { protectionOfKubelet } from "../host/protection.ts";
 import { machinePki } from "../pki/shared-keys.ts";
 import { kubeletCertDir } from "../pki/worker-certificates.ts";
 import { machinePorts, openAddress } from "../ports.ts";
@@ -84,7 +86,8 @@ function kubelet(input: MachineInput, runtime: readonly ProcessSpec[]): ProcessS
   const { caFile, ...serving } = machinePki(files).tls("kubelet-serving");
   const bootstrap = { kubeconfig: files.kubeconfig("bootstrap-kubelet"), certDir: kubeletCertDir(files) };
   const instance = { ...onNode(input, "kubelet", machinePorts.kubeletHealth), after: runtime.map(({ name }) => name) };
-  return kubeletSpec(instance, {
+  const protection = protectionOfKubelet(files, settings);
+  const spec = kubeletSpec(instance, {
     kubeconfig: files.kubeconfig("kubelet"),
     nodeName: settings.name,
     nodeIp: nodeIps(settings).join(","),
@@ -102,6 +105,8 @@ function kubelet(input: MachineInput, runtime: readonly ProcessSpec[]): ProcessS
     labels: settings.labels,
     taints: settings.taints,
   });
+  if (protection === undefined) return spec;
+  return { ...spec, args: [...spec.args, ...render(protection.flags)], drainMs: protection.drainMs };
 }
 
 function onNode(input: MachineInput, name: string, healthPort: number): Instance {
