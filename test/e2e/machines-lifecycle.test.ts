@@ -60,8 +60,10 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
     );
     const wrongKey = lines.controlPlane.replace(/\w{8}$/, "00000000");
     expect(await joinSpare(wrongKey)).toMatchObject(failure("machine.bad-key"));
-    const broken = await joinSpare(lines.worker, "--extra-args=kubelet.no-such-flag=1");
-    expect(broken).toMatchObject(failure("no-such-flag"));
+    const mistyped = await joinSpare(lines.worker, "--extra-args=kubelet.no-such-flag=1");
+    expect(mistyped.err).toMatch(/no-such-flag.*Nothing was changed/);
+    const broken = await joinSpare(lines.worker, "--extra-args=kubelet.address=192.0.2.1");
+    expect(broken).toMatchObject(failure("kubelet keeps exiting"));
     expect(broken.err).toContain("as it was before");
     expect(await secretsOn(spare)).toBe("");
     expect([await members(m1), await nodes(m1)]).toEqual([3, "m1 m2 m3 w4"]);
@@ -95,7 +97,11 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
     const capacity = () => lab.kubectl(m1, "get", "node/m2", "-o", "jsonpath={.status.capacity.pods}");
     await eventually("the new capacity", async () => (await capacity()).out === "42");
     const settings = readFileSync(machineFiles(m2.root).settings, "utf8");
-    expect(await on(m2, "reconfigure", "--extra-args=apiserver.no-such-flag=1")).toMatchObject(failure("no-such-flag"));
+    const mistyped = await on(m2, "reconfigure", "--extra-args=apiserver.no-such-flag=1");
+    expect([mistyped.out, mistyped.err]).toEqual(["", expect.stringContaining("no-such-flag")]);
+    expect(await on(m2, "reconfigure", "--extra-args=kubelet.address=192.0.2.1")).toMatchObject(
+      failure("as it was before"),
+    );
     expect(readFileSync(machineFiles(m2.root).settings, "utf8")).toBe(settings);
     expect(await status(m2)).toMatch(/^apiserver +ready/m);
   });

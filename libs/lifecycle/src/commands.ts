@@ -5,7 +5,7 @@ import { joinLockWaitMs, leaveLockWaitMs, lockPollMs } from "./limits.ts";
 import type { Plan, Rejection } from "./plan.ts";
 import { planJoin } from "./plans/join.ts";
 import { type LeaveFacts, planLeave, planRemoval, planReset } from "./plans/leave.ts";
-import { planReconfigure, planUpgrade } from "./plans/restart.ts";
+import { changedSettings, planReconfigure, planUpgrade } from "./plans/restart.ts";
 import { planRestore, type RestoreSource } from "./plans/restore.ts";
 import type { LifecyclePorts, LockAttempt } from "./ports.ts";
 import { runPlan } from "./run-plan.ts";
@@ -50,7 +50,7 @@ export async function reconfigure(
   change: (settings: MachineSettings) => MachineSettings,
 ): Promise<void> {
   const machine = await ports.machine();
-  if (machine.settings !== undefined) await ports.preflight(change(machine.settings), true);
+  if (machine.settings !== undefined) await ports.preflight(changedSettings(machine.settings, change), true);
   await runLocked(ports, { settings: lockerOf(machine), waitMs: 0 }, (store) =>
     Promise.resolve(planReconfigure({ machine, store }, change)),
   );

@@ -6,6 +6,8 @@ export type MachineFacts = {
   /** Undefined on a machine that is in no cluster. */
   readonly settings: MachineSettings | undefined;
   readonly isRunning: boolean;
+  /** Names of the processes that should run and are not ready, if the agent says. */
+  readonly failing?: readonly string[];
   /** Of the store member whose data are on this machine. */
   readonly memberId: string | undefined;
   /** Addresses of the other control planes, as last known here. */

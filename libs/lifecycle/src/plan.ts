@@ -22,7 +22,8 @@ export type MachineStep =
   | { readonly kind: "stop" }
   /** Stops and starts the processes with the installed release. Containers keep running. */
   | { readonly kind: "restart" }
-  | { readonly kind: "await-processes" }
+  /** `except`: names of processes. */
+  | { readonly kind: "await-processes"; readonly except?: readonly string[] }
   /** Removes containers, service and files; the settings go last. */
   | { readonly kind: "wipe" };
 

@@ -78,6 +78,7 @@ const sharedFlags = {
     env: "OTEL_EXPORTER_OTLP_ENDPOINT",
     help: "OTLP/HTTP base URL that traces, metrics and logs are exported to",
   },
+  "check-flags": { kind: "bool", default: false, help: "check the flags, and exit without starting" },
   "instance-name": { kind: "string", default: undefined, help: "name of this process in logs and traces" },
 } as const satisfies FlagSpec;
 
@@ -103,6 +104,7 @@ export async function runMain<Config>(options: MainOptions<Config>): Promise<voi
   const otlpEndpoint = flags["otlp-endpoint"]?.trim() || undefined;
   if (otlpEndpoint !== undefined && !isHttpUrl(otlpEndpoint))
     return fail(options.name, "--otlp-endpoint must be an http or https URL, such as http://127.0.0.1:4318.");
+  if (flags["check-flags"]) return;
   const telemetry = await createNodeTelemetry({
     service: options.name,
     instance: flags["instance-name"] ?? `${options.name}-${process.pid}`,
@@ -199,7 +201,7 @@ function splitArguments(argv: readonly string[]): { own: string[]; shared: strin
     const argument = argv[i] as string;
     const name = argument.replace(/^--?/, "").replace(/=.*$/, "");
     if (!argument.startsWith("-") || !Object.hasOwn(sharedFlags, name)) own.push(argument);
-    else if (argument.includes("=")) shared.push(argument);
+    else if (argument.includes("=") || name === "check-flags") shared.push(argument);
     else shared.push(argument, argv[++i] ?? "");
   }
   return { own, shared };

@@ -1,5 +1,6 @@
 // `keelson upgrade` and `keelson reconfigure`: the machine restarts with another release or other settings. A control
 // plane does so only while every other one is up.
+import { AppError } from "@keelson/base";
 import { isSuperseded, type MachineFacts, ownMember, type StoreFacts, votersDown } from "../facts.ts";
 import { type Plan, reject, type Rejection, save, type Step } from "../plan.ts";
 import { type MachineSettings, withoutOperation } from "../settings.ts";
@@ -16,7 +17,10 @@ export function planUpgrade(facts: RestartFacts): Plan | Rejection {
   return obstacleToRestarting(settings, facts) ?? { steps: restart, notes: notesOf(facts) };
 }
 
-/** If the machine does not come up with what `change` makes of its settings, it goes back to the old ones. */
+/**
+ * If the machine does not come up with what `change` makes of its settings, it goes back to the old ones. Processes that
+ * were failing already are no reason to go back: the old settings may be what is wrong.
+ */
 export function planReconfigure(
   facts: RestartFacts,
   change: (settings: MachineSettings) => MachineSettings,
@@ -25,22 +29,44 @@ export function planReconfigure(
   if (settings === undefined) return inNoCluster;
   const { operation } = settings;
   if (operation !== undefined && operation.kind !== "reconfigure") return unfinished(operation);
-  const obstacle = obstacleToRestarting(settings, facts);
+  // A store without quorum has nothing to lose, and a setting may be the cause.
+  const obstacle =
+    facts.store.hasQuorum || isSuperseded(facts.machine) ? obstacleToRestarting(settings, facts) : undefined;
   if (obstacle !== undefined) return obstacle;
   const previous = operation?.previous ?? withoutOperation(settings);
-  const wanted = change(previous);
+  const wanted = changedSettings(settings, change);
   const publishes =
     wanted.role === "control-plane" && JSON.stringify(wanted.cluster) !== JSON.stringify(previous.cluster);
+  const publish = publishes ? [{ kind: "publish-settings", settings: wanted } as const] : [];
+  const { failing = [] } = facts.machine;
+  const restartWorking: readonly Step[] = [{ kind: "restart" }, { kind: "await-processes", except: failing }];
+  const isRepair = failing.length > 0;
   return {
     steps: [
       save(wanted, { kind: "reconfigure", run: "everything", previous }),
-      ...restart,
-      ...(publishes ? [{ kind: "publish-settings", settings: wanted } as const] : []),
+      ...restartWorking,
+      ...(isRepair ? [] : publish),
       save(wanted),
     ],
-    undo: [save(previous), ...restart],
+    undo: [save(previous), ...restartWorking],
+    finish: isRepair ? [{ kind: "await-processes" }, ...publish] : [],
     notes: notesOf(facts),
   };
+}
+
+/** After an interrupted `reconfigure`, a command can either repeat it or take back what it has set. */
+export function changedSettings(
+  settings: MachineSettings,
+  change: (settings: MachineSettings) => MachineSettings,
+): MachineSettings {
+  const { operation } = settings;
+  if (operation?.kind !== "reconfigure" || operation.previous === undefined) return change(withoutOperation(settings));
+  try {
+    return change(operation.previous);
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    return change(withoutOperation(settings));
+  }
 }
 
 function obstacleToRestarting(settings: MachineSettings, { machine, store }: RestartFacts): Rejection | undefined {

@@ -116,8 +116,9 @@ export async function awaitProcesses(
   const restartsBefore = new Map<string, number>();
   const wereReady = new Set<string>();
   for (; ; await sleep(pollMs)) {
-    const states = (await statesIfAnswered(files, deadline))?.filter(isAwaited);
-    if (states === undefined) continue;
+    const all = await statesIfAnswered(files, deadline);
+    if (all === undefined) continue;
+    const states = all.filter(isAwaited);
     for (const state of states) {
       const { name, ready, restarts, lastExit } = state;
       if (!restartsBefore.has(name)) restartsBefore.set(name, restarts);
@@ -128,7 +129,7 @@ export async function awaitProcesses(
     }
     // On a slow machine they may never all pass their probes at the same moment.
     if (
-      states.length > 0 &&
+      all.length > 0 &&
       states.every(
         ({ name, alive, ready, restarts }) =>
           ready || (alive && wereReady.has(name) && restarts === restartsBefore.get(name)),
@@ -136,7 +137,7 @@ export async function awaitProcesses(
     )
       return;
     const isHalted =
-      states.every(({ stopped }) => stopped) &&
+      all.every(({ stopped }) => stopped) &&
       ((await askControl(files.layout.controlSocket, "GET", "/cluster")) as MachineReport).isHalted;
     if (isHalted || deadline.hasPassed(startingPids(states)))
       throw new AppError("machine.not-ready", "this machine's processes did not become ready");

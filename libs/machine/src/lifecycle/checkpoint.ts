@@ -114,7 +114,7 @@ function removeSettings({ settings, clusterManifests }: MachineFiles): void {
 }
 
 function uninstallService(files: MachineFiles): Promise<void> {
-  if (hasSystemd(files)) removeDropIns();
+  if (hasSystemd(files) && existsSync(files.layout.dataDir)) removeDropIns();
   return removeService(files);
 }
 

@@ -9,6 +9,7 @@ import { judge, preflight } from "../host/preflight.ts";
 import { awaitProcesses, whatIsMissing } from "../host/service.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
 import { peerUrl } from "../processes/store.ts";
+import { checkExtraArgs } from "../settings/check-extra-args.ts";
 import { findSettings, loadSettings } from "../settings/machine-settings.ts";
 import { tryClusterLock } from "../store/cluster-lock.ts";
 import { listMembers, performStoreStep } from "../store/membership.ts";
@@ -33,6 +34,9 @@ export type LifecycleInputs = MachineInputs &
 
 /** Findings about files and ports that are this installation's own. */
 const occupied = /^(FileAvailable|DirAvailable|Port-)/;
+
+/** No setting causes these, and they must not keep an installed machine from being repaired. */
+const ofRunningHost = ["CRI", "DiskSpace", "Firewall", "Mem"];
 
 /** Short, since a member must also be removable while no API server answers. */
 const nodeLimitMs = 10_000;
@@ -90,8 +94,10 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
   return {
     machine: () => machineFacts(files),
     preflight: async (wanted, isInstalled) => {
+      await checkExtraArgs(files, wanted, findSettings(files.settings));
       const findings = (await preflight(files, wanted)).filter(({ name }) => !(isInstalled && occupied.test(name)));
-      for (const warning of judge(findings, inputs.ignored ?? [])) say(warning);
+      for (const warning of judge(findings, [...(inputs.ignored ?? []), ...(isInstalled ? ofRunningHost : [])]))
+        say(warning);
     },
     tryLock: (holder) =>
       reportingWait(

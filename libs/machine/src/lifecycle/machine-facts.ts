@@ -8,14 +8,17 @@ import { apiServersFile, rememberedServers } from "../agent/follow-api-servers.t
 import { generationIn, loadGenerationRecord } from "../agent/generation-record.ts";
 import { otherHostsOf } from "../api/server-addresses.ts";
 import type { MachineFiles } from "../files.ts";
-import { isServiceRunning } from "../host/service.ts";
+import { isServiceRunning, processStates } from "../host/service.ts";
 import { findSettings } from "../settings/machine-settings.ts";
 
 export async function machineFacts(files: MachineFiles): Promise<MachineFacts> {
   const settings = findSettings(files.settings);
+  const isRunning = await isServiceRunning(files);
+  const states = isRunning ? await processStates(files).catch(() => []) : [];
   return {
     settings,
-    isRunning: await isServiceRunning(files),
+    isRunning,
+    failing: states.filter(({ ready, stopped }) => !ready && !stopped).map(({ name }) => name),
     memberId: memberIdOf(files),
     otherControlPlanes: settings === undefined ? [] : otherControlPlanes(files, settings),
     newestGeneration: generationIn(loadGenerationRecord(files)),

@@ -59,7 +59,7 @@ async function perform(files: MachineFiles, inputs: MachineInputs, step: Machine
       await stop(files);
       return startService(files);
     case "await-processes":
-      return awaitProcesses(files);
+      return awaitProcesses(files, ({ name }) => step.except?.includes(name) !== true);
     case "wipe":
       return wipe(files, inputs.say);
   }
