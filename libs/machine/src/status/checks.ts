@@ -99,7 +99,7 @@ export function checkAlarms(errors: readonly string[]): readonly Problem[] {
     NOSPACE: {
       message: "the store has the alarm NOSPACE, and rejects writes",
       remedy:
-        "If a control plane's disk is full, free some space. Otherwise the store has reached its quota: compact its history.\n    keelson etcdctl endpoint status -w json\n    keelson etcdctl compaction REVISION",
+        "It has reached its quota: compact its history.\n    keelson etcdctl endpoint status -w json\n    keelson etcdctl compaction REVISION",
     },
     CORRUPT: {
       message: "the store has the alarm CORRUPT: the data of its members differ",
@@ -107,6 +107,11 @@ export function checkAlarms(errors: readonly string[]): readonly Problem[] {
         "Run keelson reset on the control plane that the alarm names, and join it again:\n    keelson etcdctl alarm list",
     },
   };
+  if (errors.some((error) => error.includes("the disk is full")))
+    alarms.NOSPACE = {
+      message: "the store has the alarm NOSPACE, because this machine's disk is full",
+      remedy: "Free some space, and the alarm clears itself.",
+    };
   return Object.entries(alarms)
     .filter(([name]) => errors.some((error) => error.includes(`alarm:${name}`)))
     .map(([, texts]) => ({ check: "StoreAlarm", ...texts }));
