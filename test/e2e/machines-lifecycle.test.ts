@@ -62,7 +62,7 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
     expect(await joinSpare(wrongKey)).toMatchObject(failure("machine.bad-key"));
     const mistyped = await joinSpare(lines.worker, "--extra-args=kubelet.no-such-flag=1");
     expect(mistyped.err).toMatch(/no-such-flag.*Nothing was changed/);
-    const broken = await joinSpare(lines.worker, "--extra-args=kubelet.address=192.0.2.1");
+    const broken = await joinSpare(lines.worker, "--extra-args=kubelet.client-ca-file=/missing");
     expect(broken).toMatchObject(failure("kubelet keeps exiting"));
     expect(broken.err).toContain("as it was before");
     expect(await secretsOn(spare)).toBe("");
@@ -77,7 +77,7 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
     };
     const before = await promotions();
     expect(before).toBeGreaterThan(0);
-    const broken = await joinSpare(lines.controlPlane, "--extra-args=kubelet.address=192.0.2.1");
+    const broken = await joinSpare(lines.controlPlane, "--extra-args=kubelet.client-ca-file=/missing");
     expect(broken).toMatchObject(failure("kubelet keeps exiting"));
     expect(broken.err).toContain("as it was before");
     expect([await members(m1), await promotions()]).toEqual([3, before]);
@@ -99,7 +99,7 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
     const settings = readFileSync(machineFiles(m2.root).settings, "utf8");
     const mistyped = await on(m2, "reconfigure", "--extra-args=apiserver.no-such-flag=1");
     expect([mistyped.out, mistyped.err]).toEqual(["", expect.stringContaining("no-such-flag")]);
-    expect(await on(m2, "reconfigure", "--extra-args=kubelet.address=192.0.2.1")).toMatchObject(
+    expect(await on(m2, "reconfigure", "--extra-args=kubelet.client-ca-file=/missing")).toMatchObject(
       failure("as it was before"),
     );
     expect(readFileSync(machineFiles(m2.root).settings, "utf8")).toBe(settings);

@@ -1,4 +1,4 @@
-// Proves that a request beyond the store's message limit is a definite rejection, and not retried as overload.
+// Proves which of the store's rejections are final, and which make the client ask another member.
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { expect, test } from "vitest";
 import { mayHaveEffect, storeError } from "./endpoints.ts";
@@ -9,5 +9,11 @@ test("a message that is too large had no effect", () => {
     "grpc: received message larger than max (2622577 vs. 2097152)",
   );
   expect(storeError(error)).toMatchObject({ code: "store.too-large", retryable: false });
+  expect(mayHaveEffect(error)).toBe(false);
+});
+
+test("a learner's rejection is a reason to ask the next member", () => {
+  const error = new RpcError(rpcStatus.failedPrecondition, "etcdserver: rpc not supported for learner");
+  expect(storeError(error)).toMatchObject({ code: "store.unavailable", retryable: true });
   expect(mayHaveEffect(error)).toBe(false);
 });

@@ -194,11 +194,12 @@ async function isThere(probe: NetProbe | undefined, endpoint: string): Promise<b
 export const compactedText = "etcdserver: mvcc: required revision has been compacted";
 export const futureRevisionText = "etcdserver: mvcc: required revision is a future revision";
 const noSpaceText = "etcdserver: mvcc: database space exceeded";
+const learnerText = "etcdserver: rpc not supported for learner";
 
 const refusedTexts: ReadonlySet<string> = new Set([
   "etcdserver: no leader",
   "etcdserver: too many requests",
-  "etcdserver: rpc not supported for learner",
+  learnerText,
 ]);
 
 /** "Too many requests" implies that nothing was written, which is not known after an ambiguous attempt. */
@@ -225,6 +226,7 @@ export function storeError(error: unknown): AppError {
   if (message === compactedText) return new AppError("store.compacted", message, { cause: error });
   if (message === futureRevisionText) return new AppError("store.future", message, { cause: error });
   if (message === noSpaceText) return new AppError("store.no-space", message, { cause: error });
+  if (message === learnerText) return new AppError("store.unavailable", message, { retryable: true, cause: error });
   if (isTooLarge(error)) return new AppError("store.too-large", message, { cause: error });
   switch (error.status) {
     case rpcStatus.unavailable:
