@@ -38,17 +38,20 @@ export async function removeHostPortRules(sandboxIds: readonly string[]): Promis
       const input = ["*nat", ...changes, "COMMIT", ""].join("\n");
       const { code, stderr } = await hostPrograms.run(`${family}tables-restore`, ["-w", "--noflush"], { input });
       if (code !== 0) throw new AppError("program.refused", `${family}tables-restore: ${stderr.trim()}`);
-      await deleteTableIf(`${family} nat`, (rules) => rules.length === 0);
     }
+    // iptables creates this table for its first rule, and never deletes it.
+    const isBuiltIn = (line: string): boolean => /^\tchain (PREROUTING|INPUT|OUTPUT|POSTROUTING) /.test(line);
+    await deleteTableIf(`${family} nat`, (lines) => lines.every(isBuiltIn));
     // Where there is no iptables, the plug-in has a table of its own, and a pod's rules carry its sandbox's ID.
     const isForeign = (rule: string): boolean => / comment "/.test(rule) && !sandboxIds.some((id) => rule.includes(id));
     await deleteTableIf(`${family} cni_hostport`, (rules) => !rules.some(isForeign));
   }
 }
 
-async function deleteTableIf(table: string, isUnused: (rules: readonly string[]) => boolean): Promise<void> {
+/** `isUnused` gets the lines that name its chains, and their rules. */
+async function deleteTableIf(table: string, isUnused: (lines: readonly string[]) => boolean): Promise<void> {
   const listing = await outputOf("nft", "list", "table", ...table.split(" "));
   if (listing === undefined) return;
-  const rules = listing.split("\n").filter((line) => /^\t\t(?!type .* policy accept;)/.test(line));
-  if (isUnused(rules)) await outputOf("nft", "delete", "table", ...table.split(" "));
+  const lines = listing.split("\n").filter((line) => /^\t(\w|\t(?!type .* policy accept;))/.test(line));
+  if (isUnused(lines)) await outputOf("nft", "delete", "table", ...table.split(" "));
 }

@@ -60,12 +60,15 @@ export async function removeSandboxRemains({ ids, shimSockets }: RuntimeRecords)
   const inUse = networkNamespacesInUse();
   const abandoned = namespaces.filter((path) => !inUse.has(statSync(path).ino));
   for (const path of abandoned) await outputOf("ip", "netns", "delete", basename(path));
+  const isLast = abandoned.length === namespaces.length;
   // The plug-in for bandwidth limits makes these, and their names do not say for which pod.
-  const shapers =
-    abandoned.length === namespaces.length ? await outputOf("ip", "-brief", "link", "show", "type", "ifb") : "";
+  const shapers = isLast ? await outputOf("ip", "-brief", "link", "show", "type", "ifb") : "";
   for (const link of shapers?.match(/^bwp[0-9a-f]+/gm) ?? []) await outputOf("ip", "link", "delete", link);
   const results = entriesOf(`${cniState}/results`).filter(
-    (path) => basename(path).startsWith("keelson-") || ids.some((id) => path.includes(id)),
+    (path) =>
+      basename(path).startsWith("keelson-") ||
+      (isLast && basename(path).startsWith("cni-loopback-")) ||
+      ids.some((id) => path.includes(id)),
   );
   for (const path of [
     ...results,

@@ -19,7 +19,7 @@ import {
 } from "@keelson/supervisor";
 import type { MachineReport } from "../agent/describe-machine.ts";
 import type { MachineFiles } from "../files.ts";
-import { systemctl } from "./host-programs.ts";
+import { outputOf, systemctl } from "./host-programs.ts";
 import { packagedFolder, packagedUnit, unitText } from "./systemd-unit.ts";
 
 const endLimitMs = 10_000;
@@ -91,6 +91,7 @@ export async function stopService(files: MachineFiles): Promise<void> {
 export async function removeService(files: MachineFiles): Promise<void> {
   if (!hasUnit(files)) return;
   await systemctl("disable", unitName);
+  await outputOf("systemctl", "reset-failed", unitName); // it fails for a unit that is not loaded
   rmSync(unitFile, { force: true });
   await systemctl("daemon-reload");
 }

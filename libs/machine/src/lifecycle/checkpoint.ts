@@ -102,8 +102,8 @@ export async function wipe(files: MachineFiles, say: Say): Promise<void> {
   await uninstallService(files);
   const folders = [files.layout.dataDir, files.kubelet, files.runtime, kubernetesFolder(files)];
   for (const path of folders) removePath(path);
-  for (const path of ["run/keelson", "run/keelson-pod-network"]) removeIfEmpty(join(files.root, path));
-  removePath(join(files.root, "var/cache/keelson"));
+  for (const path of ["run/keelson-pod-network", "var/cache/keelson"]) removePath(join(files.root, path));
+  for (const path of [dirname(files.runtime), files.clusterManifests]) removeIfEmpty(path);
   removeSettings(files);
 }
 

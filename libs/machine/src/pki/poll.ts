@@ -8,7 +8,10 @@ const retryMs = 1_000;
 const failuresTolerated = 30;
 
 /** `step` returns the pause before the next one. It must not start a process once its signal is aborted. */
-export function poll(failure: string, step: (signal: AbortSignal) => Promise<number>): Required<Omit<RunningTask, "problems">> {
+export function poll(
+  failure: string,
+  step: (signal: AbortSignal) => Promise<number>,
+): Required<Omit<RunningTask, "problems">> {
   const stopping = new AbortController();
   let failures = 0;
   let lastError = "";
