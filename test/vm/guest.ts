@@ -11,7 +11,7 @@ import { guestLinks, type GuestName, whileServing } from "./network.ts";
 
 /** Longest that any one step may take, by the host's clock. */
 export const stepLimitMs = 20 * 60_000;
-const pollMs = 3_000;
+const pollMs = 8_000;
 const memory = "4G";
 /** All but the first two are for speed. With randomized addresses, QEMU would translate a program again at each start. */
 const kernelArguments =

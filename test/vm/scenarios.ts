@@ -4,12 +4,11 @@ import type { Scenario } from "./scenario.ts";
 import { forkBomb, fullDisk, manyPods, memoryBomb } from "./scenarios/exhaustion.ts";
 import { nftablesRestart, ufw } from "./scenarios/firewalls.ts";
 import { install, reset } from "./scenarios/install.ts";
-import { clockJumps, powerCut, reboot, serviceRestart } from "./scenarios/restarts.ts";
-import { join, upgrade } from "./scenarios/second-machine.ts";
+import { clockJumps, powerCut, reboot } from "./scenarios/restarts.ts";
+import { installEarlier, join, upgrade } from "./scenarios/second-machine.ts";
 
 export const scenarios: readonly Scenario[] = [
   install,
-  serviceRestart,
   reboot,
   powerCut,
   clockJumps,
@@ -18,6 +17,7 @@ export const scenarios: readonly Scenario[] = [
   nftablesRestart,
   ufw,
   fullDisk,
+  installEarlier,
   upgrade,
   join,
   manyPods,

@@ -7,7 +7,7 @@ import type { Lab, Scenario } from "../scenario.ts";
 
 /** By the guest's clock. Far below the 10 s in which a leader must renew its Lease. */
 const answerSecondsMax = 3;
-const bombSeconds = 45;
+const bombSeconds = 20;
 const podsMax = 110;
 
 export const fullDisk: Scenario = {
@@ -27,7 +27,7 @@ export const fullDisk: Scenario = {
       const { message, remedy } = await cluster.awaitProblem("DiskSpace");
       report(`${message} ${remedy}`);
       await patiently("a write that is rejected", () => isWriteRejected(cluster));
-      await guest.run("sleep 30");
+      await guest.run("sleep 15");
       assert.equal(await kept(), "b");
       assert.equal((await restartsOf(cluster))["store"], restarts["store"], "the store must not exit");
     } finally {

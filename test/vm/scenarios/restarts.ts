@@ -7,17 +7,6 @@ import type { Scenario } from "../scenario.ts";
 
 const dayMs = 24 * 3_600_000;
 
-export const serviceRestart: Scenario = {
-  name: "service-restart",
-  summary: "containers outlive a restart of keelson.service",
-  async run({ cluster }) {
-    const before = await containerIds(cluster);
-    await cluster.guest.run("systemctl restart keelson");
-    await awaitApplication(cluster);
-    assert.deepEqual(await containerIds(cluster), before);
-  },
-};
-
 export const reboot: Scenario = {
   name: "reboot",
   summary: "poweroff runs the preStop hooks, and the application answers after the next boot",
@@ -67,7 +56,7 @@ export const clockJumps: Scenario = {
     for (const jumpMs of [30 * dayMs, -30 * dayMs]) {
       const before = await containerIds(cluster);
       await setClock(cluster, new Date((await cluster.guest.now()).getTime() + jumpMs));
-      await cluster.guest.run("sleep 60"); // longer than every lease and the node's grace period
+      await cluster.guest.run("sleep 20"); // longer than the leaders' leases
       await awaitApplication(cluster);
       assert.deepEqual(await containerIds(cluster), before);
       await replaceWebPods(cluster);

@@ -8,11 +8,10 @@ import { earlierRelease } from "../packages.ts";
 import type { Scenario } from "../scenario.ts";
 import { nftablesRestart } from "./firewalls.ts";
 
-export const upgrade: Scenario = {
-  name: "upgrade",
-  summary: `a cluster of ${earlierRelease} is upgraded with its pods running, and then protects itself`,
-  async run(lab) {
-    const { second, packages } = lab;
+export const installEarlier: Scenario = {
+  name: "install-earlier",
+  summary: `the second guest becomes a cluster of ${earlierRelease}, with the application`,
+  async run({ second, packages }) {
     const cluster = new Cluster(second);
     await second.powerOn();
     await installPackage(second, packages.earlier);
@@ -20,7 +19,17 @@ export const upgrade: Scenario = {
     await cluster.init();
     await deployApplication(cluster);
     await awaitApplication(cluster);
+  },
+};
+
+export const upgrade: Scenario = {
+  name: "upgrade",
+  summary: "that cluster is upgraded with its pods running, then limits them, restores their host ports, and is reset",
+  async run(lab) {
+    const { second, packages } = lab;
+    const cluster = new Cluster(second);
     const before = await containerIds(cluster);
+    assert.equal(before.length, 2);
 
     await installPackage(second, packages.current);
     await second.run("keelson upgrade");
