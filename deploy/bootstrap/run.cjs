@@ -29,8 +29,10 @@ const commands = {
     ensureTestPrograms((process.env.KEELSON_TESTS || "quick") !== "quick" || /^(true|1)$/i.test(process.env.CI ?? ""));
     handOver(nodeBinary(), [join(root, "test/run.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
+  unit: (args) =>
+    handOver("vitest", [...(args.includes("--watch") ? [] : ["run"]), ...args], { env: environment(), cwd: root }),
   nightly: (args) => {
-    if (!asksForHelp(args)) ensureNightlyPrograms();
+    if (!asksForHelp(args) && !args.includes("--status")) ensureNightlyPrograms();
     handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   check: () => {
