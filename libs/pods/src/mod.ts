@@ -112,7 +112,7 @@ export { amountsOfContainer, amountsOfPod } from "./resources/amounts.ts";
 export type { Allocation } from "./resources/allocation.ts";
 export { actualAllocation, reportedAllocation, wantedAllocation, withAllocation } from "./resources/allocation.ts";
 export { type ContainerCgroupOptions, linuxResources } from "./resources/linux-resources.ts";
-export { hugePageCapacity, hugePageLimits, type HugePagePool, podHugePages } from "./resources/huge-pages.ts";
+export { hugePageCapacity, type HugePagePool, podHugePages, unlimitedHugePages } from "./resources/huge-pages.ts";
 export type { HostCapacity, Reservation } from "./resources/reservations.ts";
 export {
   allocatableCgroupSettings,

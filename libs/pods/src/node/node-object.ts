@@ -125,8 +125,7 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
     cpu: String(machine.cpus),
     memory: `${Math.floor(machine.memoryBytes / 1024)}Ki`,
     "ephemeral-storage": "102400Mi",
-    "hugepages-1Gi": "0",
-    "hugepages-2Mi": "0",
+    ...(Object.keys(description.capacity).some(isHugePages) ? {} : { "hugepages-1Gi": "0", "hugepages-2Mi": "0" }),
     pods: String(podsMax),
     ...description.capacity,
     ...devices("total"),
@@ -181,7 +180,13 @@ export function statusPatch(status: NodeStatus, previous: Node | undefined): obj
   // The merge key is `type`, so a merge would fold the two InternalIPs of a dual-stack node into one.
   const hasRepeatedType = own !== undefined && new Set(own.map(({ type }) => type)).size < own.length;
   const addresses = hasRepeatedType ? [...own, { $patch: "replace" }] : own;
-  return { status: { ...status, addresses, allocatable: { ...status.allocatable, ...Object.fromEntries(gone) } } };
+  const capacity = { ...status.capacity, ...Object.fromEntries(gone.filter(([name]) => isHugePages(name))) };
+  const allocatable = { ...status.allocatable, ...Object.fromEntries(gone) };
+  return { status: { ...status, addresses, capacity, allocatable } };
+}
+
+function isHugePages(resource: string): boolean {
+  return resource.startsWith("hugepages-");
 }
 
 function conditions(

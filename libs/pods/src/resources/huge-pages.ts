@@ -14,8 +14,13 @@ export function hugePageCapacity(pools: readonly HugePagePool[]): Readonly<Recor
   return Object.fromEntries(pools.map((pool) => [resourceName(pool), binary(pool.pageBytes * pool.pages)]));
 }
 
+/** For the cgroups above the pods. The value is upstream's. */
+export function unlimitedHugePages(pools: readonly HugePagePool[]): Limits {
+  return hugePageLimits(pools, () => 2 ** 62);
+}
+
 /** A limit for each pool, by the kernel's name of its page size. */
-export function hugePageLimits(pools: readonly HugePagePool[], bytes: (pool: HugePagePool) => number): Limits {
+function hugePageLimits(pools: readonly HugePagePool[], bytes: (pool: HugePagePool) => number): Limits {
   return Object.fromEntries(pools.map((pool) => [kernelName(pool), bytes(pool)]));
 }
 

@@ -1,7 +1,7 @@
 // What a node keeps from its pods (--kube-reserved, --system-reserved), and the limits of the cgroups that enforce it.
 import { parseQuantity, quantityMilliValue, quantityValue } from "@keelson/api";
 import { cpuShares, type CgroupSettings } from "./cgroup-settings.ts";
-import { hugePageLimits, type HugePagePool } from "./huge-pages.ts";
+import { unlimitedHugePages, type HugePagePool } from "./huge-pages.ts";
 
 const reservable = ["cpu", "memory", "ephemeral-storage", "pid"] as const;
 
@@ -62,9 +62,9 @@ export function allocatableCgroupSettings(
   return {
     cpuShares: cpuShares(host.cpus * 1000 - cpu),
     cpuLimit: 0,
-    memoryLimitBytes: Math.max(0, ordinaryMemoryBytes(host) - memory),
+    memoryLimitBytes: Math.max(0, host.memoryBytes - memory),
     pidsMax: Math.max(0, host.pids - pid),
-    hugePages: hugePageLimits(host.hugePages, ({ pageBytes, pages }) => pageBytes * pages),
+    hugePages: unlimitedHugePages(host.hugePages),
   };
 }
 

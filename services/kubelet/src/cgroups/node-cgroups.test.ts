@@ -74,15 +74,15 @@ test.each([
   await cgroups.set(pod);
   expect(await read(all)).toEqual({
     "cpu.weight": "137",
-    "cpu.max": "max 100000",
-    "memory.max": String(6.5 * gibibyte - 2 ** 24),
+    ...(driver === "cgroupfs" && { "cpu.max": "max 100000" }),
+    "memory.max": String(6.5 * gibibyte),
     "pids.max": "30000",
-    "hugetlb.2MB.max": String(2 ** 24),
+    "hugetlb.2MB.max": "4611686018427387904",
   });
   expect(await read(burstable)).toMatchObject({ "cpu.weight": "39", "hugetlb.2MB.max": "4611686018427387904" });
   expect(await read(own)).toEqual({
     "cpu.weight": "39",
-    "cpu.max": "150500 100000",
+    ...(driver === "cgroupfs" && { "cpu.max": "150500 100000" }),
     "memory.max": String(gibibyte),
     "pids.max": "100",
     "hugetlb.2MB.max": String(2 ** 22),
@@ -98,7 +98,7 @@ test("systemd gets the limits as properties, once, and keeps the slices at shutd
   await cgroups.set(pod);
   await cgroups.set(pod);
   expect(commands.filter((command) => command.includes("--runtime kubepods.slice"))).toEqual([
-    "set-property --runtime kubepods.slice CPUWeight=137 CPUQuota= MemoryMax=6962544640 TasksMax=30000",
+    "set-property --runtime kubepods.slice CPUWeight=137 CPUQuota= MemoryMax=6979321856 TasksMax=30000",
   ]);
   expect(await files.list("/run/systemd/system")).toEqual(["kubepods-.slice.d", "kubepods.slice.d"]);
 });
@@ -141,10 +141,10 @@ test("the memory limit of all pods waits until eviction has brought their usage 
   const { cgroups, read, write } = await setUp("cgroupfs", reserved, { ...unified, [usage]: String(7 * gibibyte) });
   await cgroups.set(pod);
   expect((await read("/kubepods"))["memory.max"]).toBeUndefined();
-  expect(await cgroups.podsMemory()).toEqual({ limitBytes: 6_962_544_640, workingSetBytes: 7 * gibibyte });
+  expect(await cgroups.podsMemory()).toEqual({ limitBytes: 6_979_321_856, workingSetBytes: 7 * gibibyte });
   await write(`${mount}/kubepods/memory.stat`, `anon 1\ninactive_file ${gibibyte}\n`);
   await cgroups.set(pod);
-  expect((await read("/kubepods"))["memory.max"]).toBe("6962544640");
+  expect((await read("/kubepods"))["memory.max"]).toBe("6979321856");
 });
 
 test("reservations are enforced on their own cgroups only if they are listed", async () => {

@@ -6,13 +6,13 @@ import {
   allocatableCgroupSettings,
   cgroupDirectory,
   cgroupName,
-  hugePageLimits,
   isTerminalPhase,
   podCgroupPath,
   podCgroupSettings,
   podHugePages,
   qosCgroupSettings,
   reservedCgroupSettings,
+  unlimitedHugePages,
   type CgroupSettings,
   type Cgroups,
   type ContainerCgroupOptions,
@@ -40,8 +40,6 @@ export type NodeCgroupsWorld = {
 };
 
 const branches = [["kubepods"], ["kubepods", "burstable"], ["kubepods", "besteffort"]] as const;
-/** Upstream's value for the QoS cgroups, which do not limit huge pages. */
-const hugePagesUnlimited = 2 ** 62;
 
 export class NodeCgroups implements PodCgroups {
   readonly #world: NodeCgroupsWorld;
@@ -156,7 +154,7 @@ export class NodeCgroups implements PodCgroups {
 
   async #weighClasses(): Promise<void> {
     const classes = qosCgroupSettings(this.#world.pods().filter(({ status }) => !isTerminalPhase(status?.phase)));
-    const hugePages = hugePageLimits((await readHostCapacity(this.#world)).hugePages, () => hugePagesUnlimited);
+    const hugePages = unlimitedHugePages((await readHostCapacity(this.#world)).hugePages);
     for (const name of ["burstable", "besteffort"] as const)
       await this.#update(this.#directory(["kubepods", name]), { ...classes[name], hugePages });
   }

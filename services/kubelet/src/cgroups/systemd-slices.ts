@@ -1,5 +1,5 @@
 // The systemd cgroup driver. Limits are set as slice properties, which systemd restores whenever it reloads, and then in
-// the cgroup files, because systemd has no hugetlb limits and rounds CPU quotas.
+// the cgroup files, because systemd has no hugetlb limits. The CPU quota is left to systemd, which takes whole percents.
 import { AppError, utf8 } from "@keelson/base";
 import { sliceProperties, type CgroupSettings } from "@keelson/pods";
 import type { FileTree, Programs } from "@keelson/ports";
@@ -30,7 +30,8 @@ export class SystemdSlices implements CgroupManager {
     const { cgroupfs } = this.#world;
     const properties = sliceProperties(settings, await cgroupfs.version());
     if (properties.length > 0) await this.#systemctl(["set-property", "--runtime", sliceOf(directory), ...properties]);
-    await cgroupfs.update(directory, settings);
+    const { cpuLimit: _rounded, ...exact } = settings;
+    await cgroupfs.update(directory, exact);
   }
 
   async remove(directory: string): Promise<void> {

@@ -97,7 +97,7 @@ type Shortage = {
 function shortage({ request }: PodInfo, { allocatable, requested, pods, podsMax }: NodeState): Shortage | undefined {
   // Ignore extended resources that the node does not list; the scheduler may have newer information.
   const scalars = [...request.scalars].flatMap(([name, wanted]): readonly Shortage[] => {
-    const capacity = allocatable.scalars.get(name);
+    const capacity = allocatable.scalars.get(name) ?? (name.startsWith("hugepages-") ? 0 : undefined);
     return capacity === undefined
       ? []
       : [{ name, requested: wanted, used: requested.scalars.get(name) ?? 0, capacity }];

@@ -2,6 +2,7 @@
 import { AppError, text } from "@keelson/base";
 import { mountsUnder, parseMountTable, type MountEntry } from "@keelson/pods";
 import type { FileTree, Programs } from "@keelson/ports";
+import { readSwapBytes } from "../host/host-facts.ts";
 
 export class Mounts {
   readonly #files: FileTree;
@@ -19,7 +20,11 @@ export class Mounts {
   /** `sizeBytes` 0: as much as the machine allows. */
   async tmpfs(directory: string, sizeBytes: number): Promise<void> {
     const options = sizeBytes === 0 ? [] : ["-o", `size=${sizeBytes}`];
-    await this.#run("mount", ["-t", "tmpfs", ...options, "tmpfs", directory]);
+    const args = ["-t", "tmpfs", ...options, "tmpfs", directory];
+    // Keeps Secrets and tokens out of the swap. Kernels before 6.4 reject the option.
+    const hasSwap = (await readSwapBytes(this.#files)) > 0;
+    if (hasSwap && (await this.#programs.run("mount", ["-o", "noswap", ...args])).code === 0) return;
+    await this.#run("mount", args);
   }
 
   /** `source` is not canonicalized, because it may be a file descriptor path of this process. */
