@@ -85,5 +85,7 @@ export const controlPlane: Operation<object, ControlPlane> = (context) => {
 
 function problemsOf(nodes: readonly Node[]): readonly MachineProblem[] {
   const { machines } = clusterStatusOf({ server: "", nodes, unreachable: new Set(), hasQuorum: true });
-  return machines.flatMap(({ name, problems = [] }) => problems.map((problem) => ({ machine: name, ...problem })));
+  return machines.flatMap(({ name, report, problems = [] }) =>
+    problems.map((problem) => ({ machine: report === "current" ? name : `${name} (last report)`, ...problem })),
+  );
 }

@@ -26,7 +26,7 @@ function member(role: StoreRole): string {
 const statusOf = (...nodes: readonly Node[]): ReturnType<typeof clusterStatusOf> =>
   clusterStatusOf({ server: "s", nodes, unreachable: new Set(["cp-1"]), hasQuorum: true });
 
-test("the report of a machine that does not answer counts for nothing", () => {
+test("the report of a machine that does not answer is not taken for its state", () => {
   const { machines, store } = statusOf(
     node("a-worker", member("leader")),
     node("cp-1", member("leader")),
@@ -42,6 +42,19 @@ test("the report of a machine that does not answer counts for nothing", () => {
     ["a-worker", "current", undefined, "dns"],
   ]);
   expect(store).toMatchObject({ up: ["cp-2"], unknown: ["cp-3"], leader: "cp-2", voters: { length: 5 } });
+});
+
+test("a machine whose firewall keeps the API server from its kubelet still shows that problem", () => {
+  const problems = [{ check: "Firewall", message: "ufw blocks traffic", remedy: "ufw allow 10250" }];
+  const report = encodeReport({
+    role: "control-plane",
+    address: "",
+    version: "",
+    notReady: [],
+    warnings: [],
+    problems,
+  });
+  expect(statusOf(node("cp-1", report)).machines).toMatchObject([{ report: "silent", problems }]);
 });
 
 test.each(["", "{", "null", "[]", '{"format":2}', '{"format":1,"role":"worker","address":1}'])(

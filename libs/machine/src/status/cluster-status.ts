@@ -18,6 +18,7 @@ export type MachineStatus = {
   readonly storeRole: StoreRole | undefined;
   readonly notReady: readonly string[];
   readonly warnings: readonly string[];
+  /** Those of its last report also when it is silent, since one of them may be why. */
   readonly problems?: readonly Problem[];
 };
 
@@ -89,7 +90,7 @@ function machineOf(node: Node, unreachable: ReadonlySet<string>): MachineStatus 
     storeRole: isControlPlane(node) ? current?.store?.role : undefined,
     notReady: current?.notReady ?? [],
     warnings: current?.warnings ?? [],
-    problems: current?.problems ?? [],
+    problems: last?.problems ?? [],
   };
 }
 
