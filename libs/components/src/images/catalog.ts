@@ -15,6 +15,8 @@ export type ImageArchive = {
   /** The normalized names that it provides: those that were not removed or loaded again since. */
   readonly references: readonly string[];
   readonly sizeBytes: number;
+  /** Of the nodes that can run its images. Absent in an entry of an earlier release. */
+  readonly architectures?: readonly string[];
   readonly loadedAt: string;
 };
 
@@ -27,6 +29,9 @@ export type NodeImageReport = {
 
 /** `version` is the Secret's resourceVersion. */
 export type StoredRegistries = Registries & { readonly version: string };
+
+/** What a node reports of an archive that it does not import. It is no failure. */
+export const otherArchitecture = "the images are for another architecture";
 
 export const reportAnnotation = "keelson.dev/images";
 const namespace = "kube-system";
@@ -128,7 +133,8 @@ function archivesIn(catalog: ConfigMap | undefined): readonly ImageArchive[] {
     Array.isArray(names) && names.every((name) => typeof name === "string" && /^\w\S*$/.test(name));
   const isValid = (one: Partial<ImageArchive> | null): one is ImageArchive =>
     /^[0-9a-f]{64}$/.test(one?.digest ?? "") && areNames(one?.names) && areNames(one?.references);
-  if (Array.isArray(archives) && archives.every(isValid)) return archives;
+  if (Array.isArray(archives) && archives.every(isValid))
+    return archives.map((one) => ({ ...one, references: one.references.map(normalizeReference) }));
   throw new AppError(
     "images.refused",
     `the ConfigMap ${namespace}/${catalogName} is damaged; undo its last change, or delete it`,

@@ -13,3 +13,10 @@ export const archivesMax = 200;
 export const problemLengthMax = 300;
 /** An archive that is not in the catalog may be one that is being loaded. */
 export const unlistedKeptMs = 10 * 60_000;
+/** Members of a tar file, the bytes of a member's extended header, and those of a manifest (containerd's limit). */
+export const tarMembersMax = 100_000;
+export const tarNameBytesMax = 64 * 1024;
+export const documentBytesMax = 20 * 1024 * 1024;
+/** Indexes within indexes. */
+export const indexDepthMax = 2;
+export const readPieceBytes = 1024 * 1024;

@@ -1,9 +1,10 @@
 // Images that are loaded from archives, and the cluster's registries file. docs/images.md describes both.
-export { archivePath, archivesDirectory, removeUnlistedArchives, storeArchive } from "./archive.ts";
+export { archivePath, archivesDirectory, loadArchive, removeUnlistedArchives, storeCopy } from "./archive.ts";
 export {
   changeCatalog,
   type ImageArchive,
   type NodeImageReport,
+  otherArchitecture,
   readCatalog,
   readRegistries,
   refused,
@@ -16,3 +17,4 @@ export { syncEveryMs } from "./limits.ts";
 export { type ImageNode, NodeImages, readDesired } from "./node-images.ts";
 export { normalizeReference } from "./reference.ts";
 export { parseRegistries, type Registries } from "./registries-file.ts";
+export * from "./deprecated.ts";

@@ -13,6 +13,7 @@ import { withRegistrySection } from "../containerd/registry-section.ts";
 import {
   type ImageArchive,
   type NodeImageReport,
+  otherArchitecture,
   readCatalog,
   readRegistries,
   refused,
@@ -20,7 +21,8 @@ import {
   type StoredRegistries,
 } from "./catalog.ts";
 import { importTimeoutMs, problemLengthMax, recheckEveryMs, retryEveryMs } from "./limits.ts";
-import { normalizeReference } from "./reference.ts";
+import { architectureHere } from "./platforms.ts";
+import { normalizeReference, referenceByDigest } from "./reference.ts";
 import type { Registries } from "./registries-file.ts";
 import { hostFiles, registrySection } from "./registry-config.ts";
 
@@ -90,7 +92,7 @@ export class NodeImages {
 
   #remember(fingerprint: string, results: readonly string[]): readonly string[] {
     const problems = [...new Set(results)]
-      .filter((one) => one !== "")
+      .filter((one) => one !== "" && one !== otherArchitecture)
       .map((one) => `images on ${this.#node.name}: ${one}`);
     this.#last = {
       fingerprint,
@@ -117,14 +119,28 @@ export class NodeImages {
     const rows = (await ctr("list")).matchAll(new RegExp(`^(\\S+) .*${archiveLabel}=(\\w+)`, "gm"));
     const sources = new Map([...rows].map(([, reference = "", digest]) => [reference, digest]));
     const results: Record<string, string> = {};
-    for (const { digest, names, references } of archives) {
+    for (const { digest, names, references, architectures } of archives) {
+      if (architectures?.includes(architectureHere) === false) {
+        results[digest.slice(0, 12)] = otherArchitecture;
+        continue;
+      }
       const isPresent = references.every((reference) => sources.get(reference) === digest);
       const importArchive = async (path: string): Promise<void> => {
         for (const name of names) sources.delete(normalizeReference(name));
-        await ctr("import", path);
+        // Without --platform, containerd also wants the 32-bit image that an index lists, which Docker does not save.
+        await ctr("import", "--platform", `linux/${architectureHere}`, path).catch(() => ctr("import", path));
+        const listed = (await ctr("list")).matchAll(/^(\S+) +\S+ +(sha256:\w+) /gm);
+        const manifests = new Map([...listed].map(([, name, manifest]) => [name, manifest]));
         for (const name of names) {
           const reference = normalizeReference(name);
-          if (reference !== name) await ctr("tag", "--force", name, reference);
+          // Charts pin images by digest, and a pod finds such an image only under that name.
+          const manifest = manifests.get(name);
+          const aliases = new Set([
+            reference,
+            manifest === undefined ? reference : referenceByDigest(reference, manifest),
+          ]);
+          aliases.delete(name);
+          if (aliases.size > 0) await ctr("tag", "--force", name, ...aliases);
           await ctr("label", reference, `${archiveLabel}=${digest}`, `${pinnedLabel}=pinned`);
           sources.set(reference, digest);
         }

@@ -12,7 +12,7 @@ import {
   readDesired,
   refused,
   removeUnlistedArchives,
-  storeArchive,
+  storeCopy,
   syncEveryMs,
 } from "@keelson/components/images";
 import { type ApiClient, parseKubeconfig } from "@keelson/control";
@@ -91,7 +91,7 @@ async function ensureArchive(files: MachineFiles, digest: string): Promise<void>
           yield piece;
         }
       };
-      return void (await storeArchive(directory, watched(), digest));
+      return await storeCopy(directory, watched(), digest);
     } catch (error) {
       failures.push(`${server}: ${messageOf(error)}`);
     } finally {

@@ -1,13 +1,19 @@
 // Parses the mount table in /proc/self/mountinfo (proc(5)).
 
-export type MountEntry = { readonly target: string; readonly type: string };
+export type MountEntry = {
+  readonly target: string;
+  readonly type: string /** Present if its files have SELinux labels of their own. */;
+  readonly hasLabels?: true;
+};
 
 /** Entries are in mount order; a later mount on the same target hides an earlier one. */
 export function parseMountTable(text: string): readonly MountEntry[] {
   return text.split("\n").flatMap((line) => {
     const [place = "", filesystem = ""] = line.split(" - ");
     const target = place.split(" ")[4];
-    return target === undefined ? [] : [{ target: plain(target), type: filesystem.split(" ")[0] ?? "" }];
+    const [type = "", , options = ""] = filesystem.split(" ");
+    const labels = options.split(",").includes("seclabel") ? { hasLabels: true as const } : {};
+    return target === undefined ? [] : [{ target: plain(target), type, ...labels }];
   });
 }
 

@@ -5,12 +5,13 @@ import { readTextFile } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import {
   changeCatalog,
+  loadArchive,
   normalizeReference,
+  otherArchitecture,
   parseRegistries,
   readCatalog,
   readRegistries,
   reportOf,
-  storeArchive,
   withArchive,
   writeRegistries,
 } from "@keelson/components/images";
@@ -40,7 +41,7 @@ const load: Command = {
   summary: "load images onto every node, without a registry",
   help: `keelson image load FILE|NAME|- …: load images onto every node, also onto those that join later.
 
-FILE is a Docker or OCI archive, which may be gzipped, and - reads one from standard input. NAME is an image of this host's Docker or
+FILE is a Docker or OCI archive, which may be compressed, and - reads one from standard input. NAME is an image of this host's Docker or
 Podman. On machines, run it as root on a control plane.
 
 ${flagsHelp(waitFlags)}`,
@@ -50,9 +51,12 @@ ${flagsHelp(waitFlags)}`,
     if (words.length === 0)
       throw new AppError("cli.usage", "name an archive or an image: keelson image load FILE|NAME");
     return await withCluster(values, async ({ client, archives }) => {
-      await requireRealNodes(client);
+      const ofNodes = (await requireRealNodes(client)).flatMap(({ status }) => status?.nodeInfo?.architecture ?? []);
       const stored = [];
-      for (const word of words) stored.push(await storeArchive(archives, openImage(word)));
+      for (const word of words) {
+        const { bytes, name } = openImage(word);
+        stored.push(await loadArchive(archives, bytes, { name, architectures: [...new Set(ofNodes)] }));
+      }
       const added = stored.map((archive) => ({ ...archive, loadedAt: new Date().toISOString() }));
       await changeCatalog(client, (catalog) => added.reduce(withArchive, catalog));
       const digests = (await readCatalog(client))
@@ -60,7 +64,9 @@ ${flagsHelp(waitFlags)}`,
         .filter((digest) => added.some((one) => one.digest === digest));
       const nodes = await awaitNodes(client, { timeoutMs: values.timeout, context }, ({ archives: results = {} }) => {
         const own = digests.map((digest) => results[digest.slice(0, 12)]);
-        return own.includes(undefined) ? undefined : (own.find((problem) => problem !== "") ?? "");
+        return own.includes(undefined)
+          ? undefined
+          : (own.find((one) => one !== "" && one !== otherArchitecture) ?? own.find((one) => one !== "") ?? "");
       });
       for (const reference of new Set(added.flatMap(({ names }) => names.map(normalizeReference)))) {
         context.out(`loaded ${reference} (${nodes})\n`);

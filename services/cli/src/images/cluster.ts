@@ -3,7 +3,13 @@ import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { archivesDirectory, type NodeImageReport, refused, reportOf } from "@keelson/components/images";
+import {
+  archivesDirectory,
+  type NodeImageReport,
+  otherArchitecture,
+  refused,
+  reportOf,
+} from "@keelson/components/images";
 import type { ApiClient } from "@keelson/control";
 import { apiOf, installerKubeconfig } from "@keelson/machine";
 import type { FlagValues } from "@keelson/process";
@@ -49,8 +55,9 @@ export async function realNodes(client: ApiClient): Promise<readonly Node[]> {
   );
 }
 
-export async function requireRealNodes(client: ApiClient): Promise<void> {
-  if ((await realNodes(client)).length > 0) return;
+export async function requireRealNodes(client: ApiClient): Promise<readonly Node[]> {
+  const nodes = await realNodes(client);
+  if (nodes.length > 0) return nodes;
   throw new AppError(
     "cli.image",
     "no node of this cluster runs real containers. Simulated nodes accept any image name and pull nothing",
@@ -85,11 +92,13 @@ export async function awaitNodes(
     );
     const pending = ready.filter(({ result }) => result === undefined).map(({ name }) => name);
     const failures = ready
-      .filter(({ result }) => result)
+      .filter(({ result }) => result && result !== otherArchitecture)
       .map(({ name, result }) => `\n  ${printable(`${name}: ${result}`)}`);
     const waitedMs = performance.now() - startedMs;
     if (timeoutMs === 0 || pending.length + failures.length === 0) {
       const done = all.filter(({ result }) => result === "").length;
+      const others = all.filter(({ result }) => result === otherArchitecture).length;
+      if (others > 0) return `${done} of ${all.length} nodes; ${others} of another architecture`;
       return done === all.length
         ? `${done} ${done === 1 ? "node" : "nodes"}`
         : `${done} of ${all.length} nodes; the others will follow`;

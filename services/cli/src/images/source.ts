@@ -7,12 +7,19 @@ import { findProgram } from "@keelson/supervisor";
 
 const inspectTimeoutMs = 30_000;
 
+export type ImageSource = {
+  readonly bytes: AsyncIterable<Uint8Array>;
+  /** An engine saves an image that was asked for by digest without a name. */
+  readonly name?: string;
+};
+
 /** Throws AppError `cli.image` if there is no such file or image. */
-export function openImage(word: string): AsyncIterable<Uint8Array> {
-  if (word === "-") return process.stdin;
+export function openImage(word: string): ImageSource {
+  if (word === "-") return { bytes: process.stdin };
   // A folder is likely the build context of an image with the same name.
-  if (statSync(word, { throwIfNoEntry: false })?.isDirectory() === false) return createReadStream(word);
-  if (/^[./]|\.(tar|tgz|gz)$/.test(word)) throw new AppError("cli.image", `there is no file ${word}`);
+  if (statSync(word, { throwIfNoEntry: false })?.isDirectory() === false) return { bytes: createReadStream(word) };
+  if (/^[./]|\.(tar|t?gz|t?zst|t?xz|tbz|bz2|lz4)$/.test(word))
+    throw new AppError("cli.image", `there is no file ${word}`);
   const engines = ["docker", "podman"].flatMap((name) => findProgram(name) ?? []);
   if (engines.length === 0)
     throw new AppError("cli.image", `there is no file ${word}, and neither docker nor podman is installed`);
@@ -23,7 +30,8 @@ export function openImage(word: string): AsyncIterable<Uint8Array> {
       timeout: inspectTimeoutMs,
     });
     // Without a tag, `docker save` takes every tag of the name.
-    if (status === 0) return saved(engine, /[:@][^/]*$/.test(word) ? word : `${word}:latest`);
+    const image = /[:@][^/]*$/.test(word) ? word : `${word}:latest`;
+    if (status === 0) return { bytes: saved(engine, image), ...(word.includes("@") && { name: word }) };
     answers.push(`${engine}: ${stderr.trim() || "no answer"}`);
   }
   throw new AppError("cli.image", `${word} is neither a file nor an image of this host (${answers.join("; ")})`);

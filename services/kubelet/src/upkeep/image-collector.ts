@@ -58,7 +58,12 @@ export class ImageCollector {
     let freedBytes = 0;
     for (const { id, size, repoTags } of candidates) {
       if (freedBytes >= wantedBytes) break;
-      await runtime.removeImage(id);
+      try {
+        await runtime.removeImage(id);
+      } catch (error) {
+        logger.log("warn", "failed to remove an image", { id, tags: repoTags.join(" "), reason: messageOf(error) });
+        continue;
+      }
       this.#seen.delete(id);
       freedBytes += size;
       logger.log("info", "image removed", { id, tags: repoTags.join(" "), bytes: size, atMs: clock.wallMs() });

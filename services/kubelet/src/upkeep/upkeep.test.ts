@@ -23,16 +23,17 @@ function reportWith(availableBytes: number): UsageReport {
   };
 }
 
-test("unused images are removed until enough space is free, except the sandbox image", async () => {
+test("unused images are removed until enough space is free, except the sandbox image and one that is stuck", async () => {
   const time = clock();
   const scope = createScope("test", { clock: time, onFailure: () => undefined });
   const image = (name: string): criv1.Image =>
     criv1.Image.decode(criv1.Image.encode({ id: name, repoTags: [`${name}:1`], size: 10 }));
-  const images = new Map(["pause", "used", "docker", "old", "new"].map((name) => [name, image(name)]));
+  const images = new Map(["pause", "used", "docker", "stuck", "old", "new"].map((name) => [name, image(name)]));
   const collector = new ImageCollector({
     runtime: {
       images: () => Promise.resolve([...images.values()]),
-      removeImage: (id) => Promise.resolve(void images.delete(id)),
+      removeImage: (id) =>
+        id === "stuck" ? Promise.reject(new Error("busy")) : Promise.resolve(void images.delete(id)),
       sandboxImage: () => Promise.resolve("pause:1"),
     },
     meter: { measure: () => Promise.resolve(reportWith(50)) },
@@ -44,11 +45,11 @@ test("unused images are removed until enough space is free, except the sandbox i
   });
   scope.run("collect", (own) => collector.follow(own));
   await time.advance(60_000);
-  expect([...images.keys()]).toEqual(["pause", "used", "docker", "old", "new"]);
+  expect([...images.keys()]).toEqual(["pause", "used", "docker", "stuck", "old", "new"]);
   expect(await collector.free()).toBe(false);
   await time.advance(600_000);
   expect(await collector.free()).toBe(true);
-  expect([...images.keys()]).toEqual(["pause", "used", "docker"]);
+  expect([...images.keys()]).toEqual(["pause", "used", "docker", "stuck"]);
   await scope.stop();
 });
 

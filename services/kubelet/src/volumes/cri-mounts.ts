@@ -16,10 +16,11 @@ import { criv1 } from "@keelson/wire";
 import type { ContainerMounts, ContainerMountsRequest } from "./contract.ts";
 import { makeDirectories } from "./directories.ts";
 import type { Mounts } from "./mounts.ts";
+import { type LabelledPlace, needsRelabel } from "./selinux.ts";
 
 type World = { readonly files: FileTree; readonly mounts: Mounts; readonly podPath: string };
 /** Where a volume is on this machine. */
-export type Place = { readonly path: string; readonly isBlock?: boolean | undefined };
+export type Place = LabelledPlace & { readonly isBlock?: boolean | undefined };
 type Part = { readonly container: string; readonly place: string; readonly plan: MountPlan };
 
 const propagations: Readonly<Record<Propagation, number>> = {
@@ -48,7 +49,9 @@ export async function mountsAndDevices(
         ? imageMountOf(request, plan)
         : await mountOf(world, { container: container.name, place: place.path, plan });
     if (typeof made === "string") return refuse(made);
-    mounts.push(made);
+    const volume = pod.spec?.volumes?.find(({ name }) => name === plan.volume);
+    const isRelabelled = place !== undefined && (await needsRelabel(volume, place, world.mounts));
+    mounts.push(isRelabelled ? { ...made, selinuxRelabel: true } : made);
   }
   const devices = [];
   for (const { name, devicePath } of container.volumeDevices ?? []) {
