@@ -28,7 +28,7 @@ export { imageNameProblem } from "./config/image-name.ts";
 export { securityProblem } from "./config/security-profiles.ts";
 export type { Allocatable } from "./config/resource-value.ts";
 export type { RegistryCredential } from "./config/registry-credentials.ts";
-export { registryCredentials } from "./config/registry-credentials.ts";
+export { matchesImage, matchingCredentials, registryCredentials, repositoryOf } from "./config/registry-credentials.ts";
 export type { ContainerConfigInput, SandboxConfigInput } from "./config/runtime-config.ts";
 export { containerConfig, sandboxConfig } from "./config/runtime-config.ts";
 export { serviceVariables } from "./config/service-variables.ts";

@@ -10,6 +10,8 @@ export type ProgramResult = {
 export type ProgramOptions = {
   /** What it reads from standard input; default: nothing. */
   readonly input?: string;
+  /** Variables beside those of this process. */
+  readonly env?: Readonly<Record<string, string>>;
   /** After this it is killed and the call rejects with AppError `program.timeout`. Default: 30 s. */
   readonly timeoutMs?: number;
 };

@@ -13,6 +13,11 @@ import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { type ResourceConfig, resourceConfigOf, resourceFlags } from "./cgroups/flags.ts";
 import { type ConfigFileResult, readKubeletConfiguration } from "./config-file.ts";
+import {
+  credentialProviderFlags,
+  type CredentialProviderPaths,
+  credentialProviderPathsOf,
+} from "./credential-providers/flags.ts";
 import { type LogShippingConfig, logShippingFlags, logShippingOf } from "./logs/flags.ts";
 import { shutdownFlags, shutdownPeriodsOf } from "./shutdown/flags.ts";
 
@@ -153,6 +158,7 @@ const spec = {
     help: "maximum number of log files per container, including the active one",
   },
   ...logShippingFlags,
+  ...credentialProviderFlags,
   ...resourceFlags,
   ...shutdownFlags,
   "root-dir": {
@@ -231,6 +237,7 @@ export type KubeletConfig = {
   readonly imageDisk: { readonly high: number; readonly low: number };
   readonly containerLogs: { readonly sizeBytesMax: number; readonly filesMax: number };
   readonly logShipping: LogShippingConfig;
+  readonly credentialProviders?: CredentialProviderPaths | undefined;
   readonly resources?: ResourceConfig;
   /** Empty: no graceful node shutdown. */
   readonly shutdownPeriods?: readonly ShutdownPeriod[];
@@ -288,6 +295,7 @@ export function parseKubeletConfig(
   for (const problem of values["allowed-unsafe-sysctls"].flatMap((pattern) => sysctlPatternProblem(pattern) ?? []))
     problems.push(`--allowed-unsafe-sysctls: ${problem}`);
   const logShipping = logShippingOf(values, problems);
+  const credentialProviders = credentialProviderPathsOf(values, problems);
   const resources = resourceConfigOf(values, problems);
   const shutdownPeriods = shutdownPeriodsOf(values, problems);
   const logSize = parseQuantity(values["container-log-max-size"]);
@@ -332,6 +340,7 @@ export function parseKubeletConfig(
       imageDisk: { high: values["image-gc-high-threshold"] / 100, low: values["image-gc-low-threshold"] / 100 },
       containerLogs: { sizeBytesMax: quantityValue(logSize), filesMax: values["container-log-max-files"] },
       logShipping,
+      credentialProviders,
       resources,
       shutdownPeriods,
       rootDir: values["root-dir"].replace(/(?<=.)\/+$/, ""),

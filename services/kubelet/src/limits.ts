@@ -153,3 +153,12 @@ export const hostProcessesEveryMs = 2_000;
 export const journalLinesMax = 10_000;
 /** How often the journal is read while a log is followed. */
 export const journalPollMs = 1_000;
+
+export const credentialProviders = {
+  /** A provider that takes longer is killed, as upstream. */
+  timeoutMs: 60_000,
+  /** Cached responses of one provider. Further ones are used and not kept. */
+  cacheEntriesMax: 10_000,
+  /** Characters of its error output that are logged. */
+  errorLengthMax: 1_000,
+} as const;

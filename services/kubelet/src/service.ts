@@ -1,6 +1,6 @@
 // The kubelet as a service: adopts what the runtime holds, registers the node, follows the pods bound to it.
 import { ipFamily, joinHostPort, resources, type Node, type Pod, type Sha256Hex } from "@keelson/api";
-import { assert, createPrng, productVersion, toHex } from "@keelson/base";
+import { assert, createPrng, type Prng, productVersion, toHex } from "@keelson/base";
 import type {
   Clock,
   Disk,
@@ -37,6 +37,8 @@ import { createReadOnlyHandler, healthHandler, serveKubeletApi } from "./api/api
 import { servePlainPort } from "./api/plain-ports.ts";
 import { ComponentPods } from "./components/component-pods.ts";
 import type { KubeletConfig } from "./config.ts";
+import { CredentialProviders } from "./credential-providers/credential-providers.ts";
+import { type ProviderConfig, readProviders } from "./credential-providers/provider-config.ts";
 import { describeFailure } from "./cri/rpc-errors.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
 import { RuntimeClient } from "./cri/runtime-client.ts";
@@ -109,6 +111,7 @@ class Kubelet implements KubeletService {
   readonly #reporter: NodeReporter;
   readonly #components: ComponentPods;
   #parts: NodeParts | undefined;
+  #providers: readonly ProviderConfig[] = [];
   #manager: PodManager | undefined;
   #shippers: readonly LogShipper[] = [];
   #api: HttpListener | undefined;
@@ -164,9 +167,10 @@ class Kubelet implements KubeletService {
     telemetry.metrics.onCollect(() => running.set(this.#manager?.size ?? 0));
   }
 
-  start(): Promise<void> {
+  async start(): Promise<void> {
+    const { credentialProviders: paths } = this.#config;
+    if (paths !== undefined) this.#providers = await readProviders(this.#world.files, paths);
     this.#world.scope.run("begin", () => this.#begin());
-    return Promise.resolve();
   }
 
   get extraStopMs(): number {
@@ -306,6 +310,7 @@ class Kubelet implements KubeletService {
       work: new Semaphore(podsAtWorkMax),
       metrics: this.#metrics,
       pulls: new Semaphore(parallelPullsMax),
+      credentialProviders: this.#credentialProviders(randomness),
       nodeName: this.#nodeName,
       hostIp: this.#hostIps[0] ?? "",
       hostIps: this.#hostIps,
@@ -319,6 +324,12 @@ class Kubelet implements KubeletService {
     };
     const pods = { executor, cache: this.#cache, runtimeName, hostIps: this.#hostIps, node: () => this.#node };
     return new PodManager(pods, this.#pods);
+  }
+
+  #credentialProviders(prng: Prng): CredentialProviders | undefined {
+    if (this.#providers.length === 0) return undefined;
+    const pods = (): readonly Pod[] => this.#manager?.pods() ?? [];
+    return new CredentialProviders({ ...this.#world, client: this.#client, prng, pods }, this.#providers);
   }
 
   #realNode(

@@ -87,13 +87,18 @@ export class HostPorts {
   async #portmap(command: "ADD" | "DEL", call: PortmapCall): Promise<void> {
     const { containerId, ifName, netns, portMappings, prevResult } = call;
     const binDir = await this.#binDir();
-    const variables = { COMMAND: command, CONTAINERID: containerId, IFNAME: ifName, NETNS: netns, PATH: binDir };
+    const env = {
+      CNI_COMMAND: command,
+      CNI_CONTAINERID: containerId,
+      CNI_IFNAME: ifName,
+      CNI_NETNS: netns,
+      CNI_PATH: binDir,
+    };
     const config = { cniVersion, name: cniNetworkName, ...portmapPlugin, runtimeConfig: { portMappings }, prevResult };
-    const { code, stdout, stderr } = await this.#world.programs.run(
-      "env",
-      [...Object.entries(variables).map(([name, value]) => `CNI_${name}=${value}`), `${binDir}/portmap`],
-      { input: JSON.stringify(config) },
-    );
+    const { code, stdout, stderr } = await this.#world.programs.run(`${binDir}/portmap`, [], {
+      env,
+      input: JSON.stringify(config),
+    });
     // A CNI plug-in reports its error on standard output.
     if (code !== 0)
       throw new AppError("program.refused", `portmap: ${`${stdout} ${stderr}`.replace(/\s+/g, " ").trim()}`);

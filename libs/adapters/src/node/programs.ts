@@ -10,9 +10,9 @@ const outputCharactersMax = 64 * 1024 * 1024;
 
 export function createNodePrograms(): Programs {
   return {
-    run: (command, args, { input = "", timeoutMs = timeoutDefaultMs } = {}) =>
+    run: (command, args, { input = "", env, timeoutMs = timeoutDefaultMs } = {}) =>
       new Promise((resolve, reject) => {
-        const child = spawn(command, args, { stdio: ["pipe", "pipe", "pipe"] });
+        const child = spawn(command, args, { stdio: ["pipe", "pipe", "pipe"], env: { ...process.env, ...env } });
         const output = { stdout: "", stderr: "" };
         for (const name of ["stdout", "stderr"] as const)
           child[name].setEncoding("utf8").on("data", (text: string) => {

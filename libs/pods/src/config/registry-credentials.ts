@@ -21,6 +21,41 @@ export function registryCredentials(image: string, secrets: readonly Secret[]): 
     .map(({ login }) => login);
 }
 
+/** An image's name without its tag or digest, as a credential provider gets it: `docker.io/library/nginx`. */
+export function repositoryOf(image: string): string {
+  return addressOf(image)
+    .replace(/^index\.(?=docker\.io\/)/, "")
+    .replace(/^docker\.io\/(?=[^/]+$)/, "$&library/");
+}
+
+/**
+ * Whether a credential provider's pattern covers a repository: as many DNS labels, each of which may have wildcards, the
+ * same port, and a path that is a prefix.
+ */
+export function matchesImage(pattern: string, repository: string): boolean {
+  const split = (address: string) => {
+    const [, host = "", port = "", path = ""] = /^([^/]*?)(:\d+)?(\/.*)?$/s.exec(address) ?? [];
+    return { labels: host.toLowerCase().split("."), port, path };
+  };
+  const [wanted, given] = [split(repository), split(pattern)];
+  if (wanted.port !== given.port || wanted.labels.length !== given.labels.length) return false;
+  return (
+    wanted.path.startsWith(given.path) && given.labels.every((label, i) => partFits(wanted.labels[i] ?? "", label))
+  );
+}
+
+/** Those of a provider's credentials, by pattern, that match the repository, in upstream's order: reverse alphabetical. */
+export function matchingCredentials(
+  repository: string,
+  byPattern: ReadonlyMap<string, RegistryCredential>,
+): readonly RegistryCredential[] {
+  return [...byPattern]
+    .map(([pattern, login]) => ({ address: plainAddress(pattern), login }))
+    .filter(({ address }) => matchesImage(address, repository))
+    .sort((a, b) => (a.address < b.address ? 1 : -1))
+    .map(({ login }) => login);
+}
+
 /** An image's `registry/path`; the default registry is Docker Hub. */
 function addressOf(image: string): string {
   const [first = "", ...rest] = image

@@ -12,6 +12,7 @@ import type {
 } from "@keelson/pods";
 import type { ApiClient, EventRecorder } from "@keelson/control";
 import type { PodCgroups } from "../cgroups/contract.ts";
+import type { CredentialProviders } from "../credential-providers/credential-providers.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import type { PodDevices } from "../devices/contract.ts";
 import type { KubeletMetrics } from "../metrics/kubelet-metrics.ts";
@@ -32,6 +33,7 @@ export type ExecutorWorld = {
   readonly events: EventRecorder;
   readonly scope: Scope;
   readonly pulls: Semaphore;
+  readonly credentialProviders?: CredentialProviders | undefined;
   /** Limits the pods whose actions run at one time. An action holds a permit. */
   readonly work: Semaphore;
   readonly volumes: PodVolumes;

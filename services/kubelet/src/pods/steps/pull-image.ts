@@ -26,6 +26,7 @@ export async function pullImage(
     fail("InvalidImageName", invalid);
     return host.wake();
   }
+  let failedProviders: readonly string[] = [];
   try {
     const present = policy === "Always" ? undefined : await world.runtime.imageRef(image);
     if (present !== undefined) {
@@ -41,9 +42,11 @@ export async function pullImage(
         const startedMs = world.clock.monoMs();
         const span = spanOf(world, host, "pull image", container);
         try {
+          const provided = await world.credentialProviders?.lookUp(image, host.pod);
+          failedProviders = provided?.failed ?? [];
           const logins = registryCredentials(image, await fetchPullSecrets(world, host.pod));
           return {
-            pulled: await pullWithCredentials(world.runtime, image, logins),
+            pulled: await pullWithCredentials(world.runtime, image, [...logins, ...(provided?.logins ?? [])]),
             tookMs: world.clock.monoMs() - startedMs,
           };
         } finally {
@@ -60,7 +63,8 @@ export async function pullImage(
     }
   } catch (error) {
     if (world.scope.stopped) return;
-    const message = describeFailure(error);
+    const causes = failedProviders.map((name) => `; the credential provider ${name} failed: see the kubelet's log`);
+    const message = describeFailure(error) + causes.join("");
     say("Warning", "Failed", `Failed to pull image "${image}": ${message}`);
     fail("ErrImagePull", message);
   }
