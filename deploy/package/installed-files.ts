@@ -1,6 +1,8 @@
 // What an installed copy consists of, for packages and images: the built JavaScript, the modules that it needs, and Node.
-import { existsSync, globSync, readFileSync, statSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { globSync, readFileSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { type Architecture, architectureHere } from "@keelson/images";
+import { checkout, cpuOf, isFor, type LockedModule, lockedModules, sourceOf } from "./architectures.ts";
 
 export type InstalledFile = {
   /** Relative to the installation directory. */
@@ -15,13 +17,11 @@ type Manifest = {
   readonly version: string;
   readonly license?: string;
   readonly bin?: Readonly<Record<string, string>>;
-  readonly dependencies?: Readonly<Record<string, string>>;
-  readonly optionalDependencies?: Readonly<Record<string, string>>;
 };
 
-export type InstalledModule = Pick<Manifest, "name" | "version" | "license">;
+export type InstalledModule = Pick<Manifest, "name" | "version" | "license"> & { readonly folder: string };
 
-export const checkout = resolve(import.meta.dirname, "../..");
+export { checkout };
 
 /** Where Node is in an installed copy. */
 export const installedNode = "bin/node";
@@ -34,20 +34,21 @@ const needed = /\.([cm]?js|json|node|proto)$|(^|\/)(licen[cs]e|copying|copyright
 const foreign = /musl|\.abi\d+\.|^node_modules\/(@types|undici-types)\//;
 
 /** Reads `dist/` as `npm pack` or deploy/package/main.ts built it. */
-export function installedFiles(): readonly InstalledFile[] {
+export function installedFiles(architecture: Architecture = architectureHere()): readonly InstalledFile[] {
   const own = globSync(["dist/**/*.{js,mjs,lines,json}", "dist/libs/dashboard/public/*.{html,css,svg,txt}"], {
     cwd: checkout,
   });
-  const modules = [...moduleFolders()].flatMap((folder) =>
-    globSync("**/*", { cwd: join(checkout, folder), exclude: (name) => name === "node_modules" }).map((path) =>
-      join(folder, path),
-    ),
-  );
+  const modules = [...moduleFolders(architecture)].flatMap((folder) => {
+    const from = sourceOf(folder);
+    return globSync("**/*", { cwd: from, exclude: (name) => name === "node_modules" })
+      .map((path) => ({ path: join(folder, path), source: join(from, path) }))
+      .filter(({ path }) => needed.test(path) && !foreign.test(path));
+  });
   return [
-    { path: installedNode, source: join(nodeFolder(), "bin/node"), isProgram: true },
-    ...["package.json", ...own, ...modules.filter((path) => needed.test(path) && !foreign.test(path))]
-      .sort()
-      .map((path) => ({ path, source: join(checkout, path), isProgram: false }))
+    { path: installedNode, source: join(nodeFolder(architecture), "bin/node"), isProgram: true },
+    ...[...["package.json", ...own].map((path) => ({ path, source: join(checkout, path) })), ...modules]
+      .sort((a, b) => (a.path < b.path ? -1 : 1))
+      .map((file) => ({ ...file, isProgram: false }))
       .filter(({ source }) => statSync(source).isFile()),
   ];
 }
@@ -67,28 +68,29 @@ export function installedCommands(): Readonly<Record<string, string>> {
   );
 }
 
-export function installedModules(): readonly InstalledModule[] {
-  return [...moduleFolders()].sort().map((folder) => readManifest(join(checkout, folder)));
+/** The modules of which at least one file is shipped. */
+export function installedModules(architecture: Architecture = architectureHere()): readonly InstalledModule[] {
+  return [...moduleFolders(architecture)]
+    .filter((folder) => !foreign.test(`${folder}/`))
+    .sort()
+    .map((folder) => ({ ...readManifest(sourceOf(folder)), folder }));
 }
 
-/** The Node.js that npm installed for this machine's architecture. */
-export function nodeFolder(): string {
-  const folder = join(checkout, "node_modules", `node-linux-${process.arch}`);
-  if (existsSync(folder)) return folder;
-  throw new Error(`${folder} is missing: run npm install, on Linux on x64 or arm64`);
+export function nodeFolder(architecture: Architecture = architectureHere()): string {
+  return sourceOf(`node_modules/node-linux-${cpuOf(architecture)}`);
 }
 
 /** The directories of all transitive runtime dependencies, relative to the checkout and resolved as Node.js does. */
-function moduleFolders(): ReadonlySet<string> {
+function moduleFolders(architecture: Architecture): ReadonlySet<string> {
   const found = new Set<string>();
   const visit = (folder: string): void => {
-    const { dependencies = {}, optionalDependencies = {} } = readManifest(join(checkout, folder));
+    const { dependencies = {}, optionalDependencies = {} } = lockedModules.get(folder) ?? {};
     for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
-      const module = findModule(folder, name);
-      // Optional dependencies for other platforms are not installed.
+      const [module, locked] = findModule(folder, name) ?? [];
       if (module === undefined && !Object.hasOwn(optionalDependencies, name))
-        throw new Error(`${name} is missing: run npm install`);
-      if (module === undefined || found.has(module) || name.startsWith("node-linux-")) continue;
+        throw new Error(`${name} is not in package-lock.json: run npm install`);
+      if (module === undefined || locked === undefined || !isFor(architecture, locked)) continue;
+      if (found.has(module) || name.startsWith("node-linux-")) continue;
       found.add(module);
       visit(module);
     }
@@ -97,10 +99,11 @@ function moduleFolders(): ReadonlySet<string> {
   return found;
 }
 
-function findModule(from: string, name: string): string | undefined {
+function findModule(from: string, name: string): readonly [folder: string, module: LockedModule] | undefined {
   for (let folder = from; ; folder = dirname(folder)) {
     const candidate = join(folder === "." ? "" : folder, "node_modules", name);
-    if (existsSync(join(checkout, candidate, "package.json"))) return candidate;
+    const locked = lockedModules.get(candidate);
+    if (locked !== undefined) return [candidate, locked];
     if (folder === "" || folder === ".") return undefined;
   }
 }

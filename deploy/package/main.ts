@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { copyFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { sourceRevision } from "@keelson/adapters/node";
+import { dashboardModulesFile } from "./sbom.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const output = join(root, "dist");
@@ -46,7 +47,11 @@ for (const file of globSync(["**/*.js", "**/*.d.ts"], { cwd: output })) {
 
 writeFileSync(join(output, "build.json"), JSON.stringify(await sourceRevision()));
 
-const dashboard = [join(root, "libs/dashboard/build/main.ts"), join(output, "libs/dashboard/public")];
+const dashboard = [
+  join(root, "libs/dashboard/build/main.ts"),
+  join(output, "libs/dashboard/public"),
+  join(root, dashboardModulesFile),
+];
 if (spawnSync(process.execPath, dashboard, { stdio: ["ignore", 2, 2] }).status !== 0)
   throw new Error("the dashboard could not be built");
 

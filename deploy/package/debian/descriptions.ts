@@ -1,5 +1,7 @@
 // The Debian package's metadata: control file, changelog and copyright.
 import { nodePrograms } from "@keelson/components";
+import type { Architecture } from "@keelson/images";
+import type { LibraryVersions } from "../binaries.ts";
 import { installedModules } from "../installed-files.ts";
 
 /** Debian's usual variables name the maintainer. */
@@ -9,9 +11,10 @@ export type ControlFields = {
   readonly version: string;
   readonly architecture: string;
   readonly kibibytes: number;
+  readonly libraries: LibraryVersions;
 };
 
-export function control({ version, architecture, kibibytes }: ControlFields): string {
+export function control({ version, architecture, kibibytes, libraries }: ControlFields): string {
   // util-linux is on every machine.
   const node = Object.values(nodePrograms).filter((name) => name !== "util-linux");
   return `Package: keelson
@@ -19,7 +22,7 @@ Version: ${version}
 Architecture: ${architecture}
 Maintainer: ${maintainer}
 Installed-Size: ${kibibytes}
-Depends: adduser, libc6 (>= 2.28), libgcc-s1, libstdc++6 (>= 10)
+Depends: adduser, libc6 (>= ${libraries.glibc}), libgcc-s1, libstdc++6 (>= ${libraries.gcc})
 Recommends: ${[...node, "nats-server"].sort().join(", ")}
 Suggests: etcd-client, kubernetes-client
 Section: admin
@@ -46,8 +49,8 @@ export function changelog(version: string, date: Date): string {
 `;
 }
 
-export function copyright(date: Date): string {
-  const modules = installedModules().map(
+export function copyright(date: Date, architecture: Architecture): string {
+  const modules = installedModules(architecture).map(
     ({ name, version, license = "see its folder" }) => `  ${name} ${version}: ${license}`,
   );
   return `Copyright (C) ${date.getUTCFullYear()} the developers of Keelson

@@ -14,11 +14,20 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { type Architecture, architectureHere } from "@keelson/images";
 import { packagedFolder, packagedUnit, packagedUnitText } from "@keelson/machine";
-import { installedCommands, installedFiles, installedHooks, installedNode, nodeFolder } from "../installed-files.ts";
+import { libraryVersions } from "../binaries.ts";
+import {
+  checkout,
+  installedCommands,
+  installedFiles,
+  installedHooks,
+  installedNode,
+  nodeFolder,
+} from "../installed-files.ts";
 import { changelog, control, copyright } from "./descriptions.ts";
 
-export type PackageVersion = { readonly version: string; readonly date: Date };
+export type PackageVersion = { readonly version: string; readonly date: Date; readonly architecture: Architecture };
 
 /** Files that are installed unchanged, and the maintainer scripts. */
 const ready = join(import.meta.dirname, "files");
@@ -30,11 +39,7 @@ const shells = {
 const manual = "usr/share/man/man1";
 const documents = "usr/share/doc/keelson";
 
-export function debianArchitecture(): string {
-  return process.arch === "x64" ? "amd64" : process.arch;
-}
-
-export function stagePackage(folder: string, { version, date }: PackageVersion): void {
+export function stagePackage(folder: string, { version, date, architecture }: PackageVersion): void {
   const paths: string[] = [];
   const place = (path: string, mode: number, put: (target: string) => void): void => {
     const target = join(folder, path);
@@ -51,15 +56,17 @@ export function stagePackage(folder: string, { version, date }: PackageVersion):
     place(path, mode, (target) => copyFileSync(source, target, constants.COPYFILE_FICLONE));
 
   const home = packagedFolder.slice(1);
-  for (const { path, source, isProgram } of installedFiles()) copy(join(home, path), source, isProgram ? 0o755 : 0o644);
+  const files = installedFiles(architecture);
+  for (const { path, source, isProgram } of files) copy(join(home, path), source, isProgram ? 0o755 : 0o644);
   const commands = installedCommands();
   for (const [name, script] of Object.entries(commands)) write(`usr/bin/${name}`, starter(script), 0o755);
 
   write(packagedUnit.slice(1), packagedUnitText);
   for (const path of globSync("{etc,usr}/**/*", { cwd: ready }).sort())
     if (statSync(join(ready, path)).isFile()) copy(path, join(ready, path));
-  const start = join(folder, home, installedNode);
-  const main = join(folder, home, commands["keelson"] ?? "");
+  const isRunnable = architecture === architectureHere();
+  const start = isRunnable ? join(folder, home, installedNode) : process.execPath;
+  const main = join(isRunnable ? join(folder, home) : checkout, commands["keelson"] ?? "");
   for (const [shell, path] of Object.entries(shells))
     write(path, execFileSync(start, [main, "completion", shell], { encoding: "utf8" }));
 
@@ -68,8 +75,8 @@ export function stagePackage(folder: string, { version, date }: PackageVersion):
   for (const name of Object.keys(commands))
     if (name !== "keelson") write(`${manual}/${name}.1.gz`, packed(".so man1/keelson.1\n"));
   write(`${documents}/changelog.gz`, packed(changelog(version, date)));
-  write(`${documents}/copyright`, copyright(date));
-  write(`${documents}/node-license.gz`, packed(readFileSync(join(nodeFolder(), "LICENSE"), "utf8")));
+  write(`${documents}/copyright`, copyright(date, architecture));
+  write(`${documents}/node-license.gz`, packed(readFileSync(join(nodeFolder(architecture), "LICENSE"), "utf8")));
 
   const installed = paths.sort();
   const kibibytes = installed.reduce((sum, path) => sum + Math.ceil(statSync(join(folder, path)).size / 1_024), 0);
@@ -82,7 +89,10 @@ export function stagePackage(folder: string, { version, date }: PackageVersion):
           .digest("hex")}  ${path}\n`,
     );
   const settings = installed.filter((path) => path.startsWith("etc/")).map((path) => `/${path}\n`);
-  write("DEBIAN/control", control({ version, architecture: debianArchitecture(), kibibytes }));
+  write(
+    "DEBIAN/control",
+    control({ version, architecture, kibibytes, libraries: libraryVersions(files, architecture) }),
+  );
   write("DEBIAN/md5sums", sums.join(""));
   write("DEBIAN/conffiles", settings.join(""));
   for (const script of ["postinst", "prerm", "postrm"]) copy(`DEBIAN/${script}`, join(ready, "dpkg", script), 0o755);

@@ -42,3 +42,4 @@ export { type LogStoreAccess, logStoreConfig, logStoreSpec } from "./nats/log-st
 export { readExtraArgs, type SplitArgs } from "./extra-args.ts";
 export { keepingRegistrySection } from "./containerd/registry-section.ts";
 export { pullProxyEnvironment } from "./containerd/pull-proxy.ts";
+export { glibcHere, glibcMin, glibcProblem } from "./host/glibc.ts";

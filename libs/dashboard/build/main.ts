@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { rolldown } from "rolldown";
 
 const web = join(import.meta.dirname, "../web");
-const [, , folder] = process.argv;
-if (folder === undefined) throw new Error("usage: main.ts FOLDER");
+const [, , folder, modulesFile] = process.argv;
+if (folder === undefined) throw new Error("usage: main.ts FOLDER [FILE-FOR-THE-LIST-OF-MODULES]");
 
 const bundle = await rolldown({
   input: { app: join(web, "main.tsx") },
@@ -50,6 +50,11 @@ const licences = [...packages]
     globSync(join(path, "LICENSE*")).map((file) => `${path.split("node_modules/").at(-1)}\n\n${read(file)}`),
   );
 files.set("licenses.txt", licences.join("\n\n"));
+if (modulesFile !== undefined)
+  writeFileSync(
+    modulesFile,
+    JSON.stringify([...packages].map((path) => path.slice(path.indexOf("node_modules/"))).sort()),
+  );
 
 // A server that starts meanwhile never reads half a build.
 const draft = `${folder}-${process.pid}`;

@@ -131,6 +131,7 @@ test.each<[Change, RegExp]>([
   ],
   [{ ...node({ criProblem: "ENOENT" }), settings: { criSocket: "/run/c.sock" } }, /^ERROR CRI.*\/run\/c.sock: ENOENT/],
   [{ memoryBytes: 2 ** 30 }, /^ERROR Mem/],
+  [{ glibc: "2.31" }, /^ERROR Glibc: the store needs glibc 2.34 or later, and this machine has 2.31/],
   [{ disk: { path: "/d", freeBytes: 2 ** 29 } }, /^ERROR DiskSpace: \/d has 512 MiB/],
   [{ disk: { path: "/d", freeBytes: 2 ** 31 } }, /^WARNING DiskSpace/],
   [{ swaps: "Filename\n/swapfile file 1 0 -2\n" }, /^WARNING Swap.*fstab/],

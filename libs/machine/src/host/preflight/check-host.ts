@@ -1,6 +1,6 @@
 // Checks the facts about a host against the settings it is to run with. Pure.
 import { ipFamily } from "@keelson/api";
-import { type Distribution, installAdvice } from "@keelson/components";
+import { type Distribution, glibcProblem, installAdvice } from "@keelson/components";
 import { isLoopback, machinePorts } from "../../ports.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { addressIn, isDualStack } from "../../settings/subnets.ts";
@@ -54,6 +54,8 @@ function* checkInstallation(facts: HostFacts, { name, role }: MachineSettings): 
     yield fatal("DirAvailable", `${existingStore} has data of an earlier cluster; remove it with: keelson reset`);
   if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name))
     yield fatal("Hostname", `${JSON.stringify(name)} is not a valid node name; set one with --node-name`);
+  const oldGlibc = role === "control-plane" ? glibcProblem(facts.glibc) : undefined;
+  if (oldGlibc !== undefined) yield fatal("Glibc", oldGlibc);
   if (role === "control-plane" && !facts.hasNatsServer)
     yield warning(
       "NatsServer",

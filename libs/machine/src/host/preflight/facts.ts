@@ -12,6 +12,8 @@ export type HostFacts = {
   readonly existingSettings: string | undefined;
   /** The path, if the directory has content. */
   readonly existingStore: string | undefined;
+  /** Absent with another C library. */
+  readonly glibc?: string | undefined;
   readonly memoryBytes: number;
   readonly disk: { readonly path: string; readonly freeBytes: number };
   /** /proc/swaps */

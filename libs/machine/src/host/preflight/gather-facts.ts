@@ -6,7 +6,7 @@ import { platform, release, totalmem } from "node:os";
 import { dirname } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { AppError } from "@keelson/base";
-import { hostDistribution, listIptables, missingNodePrograms } from "@keelson/components";
+import { glibcHere, hostDistribution, listIptables, missingNodePrograms } from "@keelson/components";
 import { findArping } from "@keelson/process";
 import { findProgram } from "@keelson/supervisor";
 import type { MachineFiles } from "../../files.ts";
@@ -35,6 +35,7 @@ export async function gatherFacts(files: MachineFiles, settings: MachineSettings
     lacksRoot: files.root === "/" && process.getuid?.() !== 0,
     existingSettings: existsSync(files.settings) ? files.settings : undefined,
     existingStore: entriesOf(store).length > 0 ? store : undefined,
+    glibc: glibcHere(),
     memoryBytes: totalmem(),
     disk: { path: files.layout.dataDir, freeBytes: freeBytesAt(files.layout.dataDir) },
     swaps: readText("/proc/swaps"),
