@@ -55,7 +55,7 @@ export class S3Client {
     });
   }
 
-  /** An object's bytes. A broken connection is resumed where it ended. */
+  /** An object's bytes. A broken connection is resumed where it ended, and attempts count from the last progress. */
   async *download(key: string, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array> {
     let offset = 0;
     for (let attempt = 1; ; attempt++) {
@@ -71,6 +71,7 @@ export class S3Client {
           throw this.#refusal(request, response, await documentOf(response));
         for await (const bytes of response as AsyncIterable<Uint8Array>) {
           offset += bytes.length;
+          attempt = 1;
           yield bytes;
         }
         return;
@@ -109,7 +110,7 @@ export class S3Client {
       service: "s3",
       method,
       url: url.href,
-      headers: { ...headers, "x-amz-content-sha256": digest.digest("hex") },
+      headers: { ...headers, ...checksumOf(body), "x-amz-content-sha256": digest.digest("hex") },
       datetime: new Date(Date.now() + this.#clockOffsetMs).toISOString().replace(/[-:]|\.\d+/g, ""),
     }).sign();
     return new Promise((resolve, reject) => {
@@ -150,10 +151,16 @@ export class S3Client {
       const remedy = "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the key's permissions on the bucket";
       return new AppError("backup.bucket-denied", `${text}; ${remedy}`, { retryable: isSkewed });
     }
-    const isTransient = status >= 500 || [200, 408, 429].includes(status) || code === "RequestTimeout";
+    const isTransient =
+      status >= 500 || [200, 408, 429].includes(status) || ["RequestTimeout", "BadDigest"].includes(code);
     const remedy = isTransient ? "check the service and its free space" : "check --s3-endpoint and --s3-region";
     return new AppError("backup.bucket-failed", `${text}; ${remedy}`, { retryable: isTransient || isSkewed });
   }
+}
+
+/** A bucket with Object Lock takes no object or part without one. MD5 is the checksum that every S3 service knows. */
+function checksumOf(body: Uint8Array | undefined): Readonly<Record<string, string>> {
+  return body === undefined ? {} : { "content-md5": createHash("md5").update(body).digest("base64") };
 }
 
 function isSuccess({ statusCode = 0 }: IncomingMessage): boolean {

@@ -1,11 +1,13 @@
 // Proves what a healthy S3 service does not show: paging, retries, a wrong clock, a broken download, and escaped XML.
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { text } from "node:stream/consumers";
+import { Readable } from "node:stream";
+import { buffer, text } from "node:stream/consumers";
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { s3AttemptsMax } from "./limits.ts";
+import { s3AttemptsMax, s3PartBytes } from "./limits.ts";
 import { s3Storage } from "./s3-storage.ts";
 import { element, textOf } from "./s3-xml.ts";
 import type { BackupStorage } from "./storage.ts";
@@ -51,13 +53,29 @@ test("a machine with a wrong clock signs with the service's time", async () => {
   expect(await storage.list()).toHaveLength(1);
 });
 
-test("a broken download is resumed", async () => {
-  const storage = await storageServedBy(({ headers: { range } }, response) => {
-    if (range === undefined)
-      response.writeHead(200, { "content-length": 6 }).write("abc", () => response.socket?.end());
-    else response.writeHead(206).end("abcdef".slice(Number(/\d+/.exec(range)?.[0])));
+test("a download is resumed for as long as it makes progress", async () => {
+  const contents = "x".repeat(s3AttemptsMax) + "yz";
+  const storage = await storageServedBy(({ headers: { range = "0" } }, response) => {
+    const rest = contents.slice(Number(/\d+/.exec(range)?.[0]));
+    response.writeHead(range === "0" ? 200 : 206, { "content-length": rest.length });
+    response.write(rest.slice(0, 1), () => response.socket?.end());
   });
-  expect(await text(storage.read("x"))).toBe("abcdef");
+  expect(await text(storage.read("x"))).toBe(contents);
+});
+
+test.each([1, s3PartBytes + 1])("a bucket with Object Lock takes an object of %i bytes", async (size) => {
+  let stored = 0;
+  const storage = await storageServedBy((request, response) => {
+    void buffer(request).then((body) => {
+      const hasChecksum = request.headers["content-md5"] === createHash("md5").update(body).digest("base64");
+      if (request.method === "PUT" && !hasChecksum)
+        return response.writeHead(400).end("<Error><Code>InvalidRequest</Code></Error>");
+      if (request.method === "PUT") stored += body.length;
+      return response.writeHead(200, { etag: "e" }).end("<UploadId>u</UploadId>");
+    });
+  });
+  await storage.write("x", Readable.from([Buffer.alloc(size)]), async () => {});
+  expect(stored).toBe(size);
 });
 
 test("any text survives XML", () => {
