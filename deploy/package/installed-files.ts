@@ -38,11 +38,13 @@ export function installedFiles(architecture: Architecture = architectureHere()):
   const own = globSync(["dist/**/*.{js,mjs,lines,json}", "dist/libs/dashboard/public/*.{html,css,svg,txt}"], {
     cwd: checkout,
   });
+  // bcrypt has the addons of all platforms in one module.
+  const otherPlatform = new RegExp(`/prebuilds/(?!linux-${cpuOf(architecture)}/)`);
   const modules = [...moduleFolders(architecture)].flatMap((folder) => {
     const from = sourceOf(folder);
     return globSync("**/*", { cwd: from, exclude: (name) => name === "node_modules" })
       .map((path) => ({ path: join(folder, path), source: join(from, path) }))
-      .filter(({ path }) => needed.test(path) && !foreign.test(path));
+      .filter(({ path }) => needed.test(path) && !foreign.test(path) && !otherPlatform.test(path));
   });
   return [
     { path: installedNode, source: join(nodeFolder(architecture), "bin/node"), isProgram: true },
