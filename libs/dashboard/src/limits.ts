@@ -38,6 +38,12 @@ export const timelineRecordsMax = 20_000;
 export const timelineRowsMax = 1_000;
 /** Related objects that are listed by name. */
 export const relativesMax = 200;
+/** Rows of one section of a summary, the length of one value in it, and the objects that are listed for it. */
+export const detailRowsMax = 300;
+export const detailTextLengthMax = 4_000;
+export const detailObjectsMax = 2_000;
+/** Pages that a view reads to fill a list of the latest changes or Events. A busy cluster's pages can be empty. */
+export const latestPagesMax = 10;
 /** Log lines that are loaded, and that a browser keeps. */
 export const logLinesMax = 5_000;
 /** A drain stops waiting for disruption budgets after this time. */

@@ -30,7 +30,9 @@ export function remove(user: User, target: Target): Action {
         })),
         notes: [
           ...(more > 0 ? [`${more} more objects are deleted too.`] : []),
-          ...(hasVolumes ? ["Undo cannot bring back the data of a deleted volume."] : []),
+          ...(hasVolumes
+            ? ["Undo brings back the data of a volume only if it is retained, or while its node still keeps it."]
+            : []),
           ...notes,
         ],
         conflicts: [],

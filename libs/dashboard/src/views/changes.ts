@@ -4,7 +4,7 @@ import { historyScope, type Target, targetOf } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { changesMax } from "../limits.ts";
 import { type At, type Operation, poll, type Scope } from "../operation.ts";
-import { resolveWhen } from "./clock.ts";
+import { commandKeyOf, resolveWhen } from "./clock.ts";
 
 /** The changes of one command, oldest first. */
 export type Entry = { readonly changes: readonly [Change, ...Change[]]; readonly mayUndo: boolean };
@@ -43,7 +43,7 @@ export const changes: Operation<FeedParameters, Feed> = (
 
 /** Takes changes newest first. */
 function commandsOf(all: readonly Change[]): readonly Entry["changes"][] {
-  const byCommand = Map.groupBy(all, ({ commandId, revision }) => commandId || -revision);
+  const byCommand = Map.groupBy(all, commandKeyOf);
   return [...byCommand.values()].map((group) => group.toReversed() as [Change, ...Change[]]);
 }
 

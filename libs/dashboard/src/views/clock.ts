@@ -1,6 +1,7 @@
 // What the time slider shows: how far the history goes back, the viewed moment, and people's changes.
 import type { Change } from "@keelson/history";
 import type { Api } from "../cluster/api.ts";
+import { latestItems } from "../cluster/latest-items.ts";
 import { type Operation, poll, type Scope } from "../operation.ts";
 
 export type Moment = { readonly revision: number; readonly atMs: number };
@@ -36,12 +37,17 @@ export function markOf({ revision, atMs = 0, who, object, did }: Change): Mark {
   return { revision, atMs, label: `${who}: ${object}, ${did}` };
 }
 
+/** Equal for the changes of one command. Its ID alone is a hash, which another user could match. */
+export function commandKeyOf({ user, commandId, revision }: Change): string {
+  return commandId === 0 ? String(revision) : `${commandId} ${user}`;
+}
+
 export const clock: Operation<Scope, Clock> = (context, { at, namespace }) => {
   const { api } = context.user;
   let [changes, since]: [readonly Change[], number | undefined] = [[], undefined];
   return poll(context, { at: undefined, intervalMs: 2_000 }, async () => {
     const { revision, atMs, oldest, latest } = await resolveWhen(api, at ?? "now");
-    const { items } = await api.history<{ items: Change[] }>("changes", {
+    const items = await latestItems<Change>(api, "changes", {
       namespace,
       since,
       until: latest,
@@ -53,7 +59,7 @@ export const clock: Operation<Scope, Clock> = (context, { at, namespace }) => {
       viewed: { revision, atMs: atMs || oldest.atMs },
       nowMs: Math.max(Date.now(), atMs ?? 0),
       marks: changes
-        .filter(({ commandId }, index) => commandId === 0 || commandId !== changes[index - 1]?.commandId)
+        .filter((change, index) => index === 0 || commandKeyOf(change) !== commandKeyOf(changes[index - 1] ?? change))
         .map(markOf),
     };
   });

@@ -7,13 +7,18 @@ import {
   fieldAt,
   listAt,
   objectAt,
+  pageItemsDefault,
   type PastEvent,
   textAt,
 } from "@keelson/history";
 import { ApiError, orElse } from "../cluster/api.ts";
+import { latestItems } from "../cluster/latest-items.ts";
 import { type State, stateOf } from "../cluster/health.ts";
-import { historyScope, type Target } from "../cluster/kinds.ts";
+import { atRevision, historyScope, pathOf, type Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
+import { describeObject, describers } from "../describe/describe.ts";
+import { type Detail, shortened } from "../describe/detail.ts";
+import { detailObjectsMax } from "../limits.ts";
 import { type At, type Operation, poll } from "../operation.ts";
 
 export type ObjectParameters = At & { readonly target: Target };
@@ -32,8 +37,8 @@ export type Summary = {
   readonly createdMs: number;
   /** Set if the object no longer exists. The summary is then of its last version. */
   readonly deletion: Change | undefined;
-  /** The scalar fields of its spec and status. */
-  readonly fields: readonly (readonly [string, string])[];
+  /** What `kubectl describe` says besides the rest of this summary. */
+  readonly details: readonly Detail[];
   readonly labels: readonly (readonly [string, string])[];
   readonly annotations: readonly (readonly [string, string])[];
   readonly conditions: readonly Condition[];
@@ -78,9 +83,15 @@ export const object: Operation<ObjectParameters, Summary> = (context, parameters
       state: deletion === undefined ? stateOf(target.resource, found) : { health: "done", label: "Deleted" },
       createdMs: Date.parse(textAt(found, "metadata", "creationTimestamp")),
       deletion,
-      fields: [...new Map(["status", "spec"].flatMap((part) => scalarsOf(objectAt(found, part))))],
+      details: describeObject(target.resource, {
+        object: found,
+        namespace: target.namespace,
+        related: await relatedTo(user, target, at),
+      }),
       labels: scalarsOf(objectAt(found, "metadata", "labels")),
-      annotations: scalarsOf(annotations).filter(([key]) => !key.endsWith("/last-applied-configuration")),
+      annotations: scalarsOf(annotations)
+        .filter(([key]) => !key.endsWith("/last-applied-configuration"))
+        .map(([key, value]) => [key, shortened(value)]),
       conditions: listAt(found, "status", "conditions").map(conditionFrom),
       containers: containersOf(found),
       replicas: Number(textAt(found, "spec", "replicas")),
@@ -88,6 +99,26 @@ export const object: Operation<ObjectParameters, Summary> = (context, parameters
       mayExec: isRunning && (await user.may("create", target, "exec")),
     };
   });
+
+const relatedFreshMs = 5_000;
+
+/** Undefined if the kind needs none, if the user may not list them, or if there are too many to sum up. */
+async function relatedTo(
+  user: User,
+  target: Target,
+  at: number | undefined,
+): Promise<readonly JsonObject[] | undefined> {
+  const { resource, query } = describers.get(target.resource)?.related?.(target) ?? {};
+  if (resource === undefined) return undefined;
+  const path = pathOf(await user.kind(resource), target.namespace);
+  const all = { ...query, limit: detailObjectsMax, ...atRevision(at) };
+  const list = await user.remember(JSON.stringify([path, all]), relatedFreshMs, () =>
+    orElse(user.api.get(path, all), undefined),
+  );
+  return list === undefined || textAt(list, "metadata", "continue") !== ""
+    ? undefined
+    : (listAt(list, "items") as JsonObject[]);
+}
 
 function scalarsOf(map: JsonObject): (readonly [string, string])[] {
   return Object.entries(map).flatMap(([key, value]) =>
@@ -158,8 +189,8 @@ export const causes: Operation<ObjectParameters, Explanation> = (context, { targ
 /** Newest first. An Event that repeats is listed once. */
 export const events: Operation<ObjectParameters, readonly PastEvent[]> = (context, { target, at }) =>
   poll(context, { at, intervalMs: 3_000 }, async () => {
-    const query = { ...historyScope(target), until: at };
-    const { items } = await orElse(context.user.api.history<{ items: PastEvent[] }>("events", query), { items: [] });
+    const query = { ...historyScope(target), until: at, limit: pageItemsDefault };
+    const items = await orElse(latestItems<PastEvent>(context.user.api, "events", query), []);
     return [...Map.groupBy(items, ({ reason, message }) => `${reason} ${message}`).values()].flatMap((same) =>
       same.slice(0, 1),
     );

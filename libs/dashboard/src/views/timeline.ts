@@ -3,6 +3,7 @@ import type { JsonObject } from "@keelson/api";
 import { type Change, type ChangeRecord, listAt, type PastEvent, resourceName, textAt } from "@keelson/history";
 import { hasStatus, orElse } from "../cluster/api.ts";
 import { atRevision, type KindInfo, pathOf, type Target } from "../cluster/kinds.ts";
+import { latestItems } from "../cluster/latest-items.ts";
 import type { User } from "../cluster/user.ts";
 import { timelineObjectsMax, timelineRecordsMax, timelineRowsMax } from "../limits.ts";
 import { type Operation, poll, type Scope } from "../operation.ts";
@@ -58,11 +59,11 @@ export const timeline: Operation<Parameters, Timeline> = async (context, { at, s
     };
     if (read <= timelineRecordsMax) await Promise.all(kinds.map(recordsOf));
     const [changes, events] = await Promise.all([
-      api.history<{ items: Change[] }>("changes", { ...range, limit: marksMax }),
-      api.history<{ items: PastEvent[] }>("events", { ...range, limit: marksMax }),
+      latestItems<Change>(api, "changes", { ...range, limit: marksMax }),
+      latestItems<PastEvent>(api, "events", { ...range, limit: marksMax }),
     ]);
-    for (const change of changes.items) lanes.addChange(change);
-    for (const event of events.items) lanes.addEvent(event);
+    for (const change of changes) lanes.addChange(change);
+    for (const event of events) lanes.addEvent(event);
     since = range.until;
     const ordered = lanes.inOrder(target);
     return {

@@ -5,7 +5,10 @@ import { preciseDuration } from "../format.ts";
 import { Link } from "../shell/place.tsx";
 import { ObjectLink, targetOf } from "./labels.tsx";
 
-export function authorOf({ user }: Change): string {
+const toolNames = { flux: "Flux", argocd: "Argo CD" } as const;
+
+export function authorOf({ user, gitOps }: Change): string {
+  if (gitOps !== undefined) return `${toolNames[gitOps.tool]} ${gitOps.application.name}`;
   return user.replace(/^system:(?:kube-)?/, "") || "the store";
 }
 
@@ -18,9 +21,20 @@ export function ChangeSentence({
 }): ReactNode {
   return (
     <span className="sentence">
-      <strong>{authorOf(change)}</strong> <ObjectLink target={targetOf(change.ref)} hasNamespace={hasNamespace} />:{" "}
-      {change.did}
+      <strong title={change.who}>{authorOf(change)}</strong> <AppliedRevision change={change} />{" "}
+      <ObjectLink target={targetOf(change.ref)} hasNamespace={hasNamespace} />: {change.did}
     </span>
+  );
+}
+
+/** The commit that a GitOps controller applied, or else the version of its chart or artifact. */
+export function AppliedRevision({ change: { gitOps, who } }: { readonly change: Change }): ReactNode {
+  const text =
+    (gitOps?.commit ?? gitOps?.parent?.commit)?.slice(0, 7) ?? gitOps?.revision?.replace(/(sha\d+:.{7}).*/, "$1");
+  return text === undefined ? null : (
+    <code className="commit" title={who}>
+      {text}
+    </code>
   );
 }
 

@@ -75,8 +75,8 @@ export function Age({ ms, suffix = "" }: { readonly ms: number | undefined; read
 export function Facts({ entries }: { readonly entries: readonly (readonly [string, ReactNode])[] }): ReactNode {
   return (
     <dl className="facts">
-      {entries.map(([name, value]) => (
-        <div key={name}>
+      {entries.map(([name, value], index) => (
+        <div key={index}>
           <dt>{name}</dt>
           <dd>{value}</dd>
         </div>
@@ -102,7 +102,7 @@ export function SimpleTable({
   readonly rows: readonly (readonly ReactNode[])[];
 }): ReactNode {
   return (
-    <table className="simple-table">
+    <table className="simple-table" data-wide={columns.length > 3}>
       <thead>
         <tr>
           {columns.map((column) => (
@@ -114,7 +114,9 @@ export function SimpleTable({
         {rows.map((cells, row) => (
           <tr key={row}>
             {cells.map((cell, column) => (
-              <td key={column}>{cell}</td>
+              <td key={column} data-label={columns[column]}>
+                {cell}
+              </td>
             ))}
           </tr>
         ))}

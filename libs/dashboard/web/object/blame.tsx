@@ -1,7 +1,7 @@
 // An object's YAML. Beside each line stands the change that last set it, and the value that it had before.
 import type { ReactNode } from "react";
 import type { Target } from "../../src/cluster/kinds.ts";
-import { authorOf, RevisionLink } from "../components/change.tsx";
+import { AppliedRevision, authorOf, RevisionLink } from "../components/change.tsx";
 import { Checkbox } from "../components/controls.tsx";
 import { Age } from "../components/labels.tsx";
 import { Loaded } from "../components/states.tsx";
@@ -35,6 +35,7 @@ export function Blame({ target }: { readonly target: Target }): ReactNode {
                         <>
                           <RevisionLink revision={change.revision} />
                           <span className="ellipsis grow">{authorOf(change)}</span>
+                          <AppliedRevision change={change} />
                           <Age ms={change.atMs} />
                         </>
                       )}

@@ -1,20 +1,20 @@
 // The first tab of an object: what it waits for, its containers, conditions, fields and Events.
 import type { ReactNode } from "react";
-import type { Wait } from "@keelson/history";
 import type { Target } from "../../src/cluster/kinds.ts";
 import type { Summary } from "../../src/views/object.ts";
-import { ChangeSentence, RevisionLink } from "../components/change.tsx";
 import { Age, Badge, Facts, Section, SimpleTable } from "../components/labels.tsx";
 import { Notice } from "../components/states.tsx";
 import { useOperation } from "../connection/use-operation.ts";
 import { capitalized } from "../format.ts";
 import { useScope } from "../shell/place.tsx";
+import { DetailSection } from "./details.tsx";
+import { Waits } from "./waits.tsx";
 
 export function SummaryTab({ target, summary }: { readonly target: Target; readonly summary: Summary }): ReactNode {
   const parameters = { at: useScope().at, target };
   const waits = useOperation("causes", parameters).result?.waits ?? [];
   const events = useOperation("events", parameters).result ?? [];
-  const { containers, conditions, fields, labels, annotations } = summary;
+  const { containers, conditions, details, labels, annotations } = summary;
   const isPod = target.resource === "pods";
   return (
     <>
@@ -37,23 +37,11 @@ export function SummaryTab({ target, summary }: { readonly target: Target; reado
           />
         </Section>
       )}
-      <div className="columns">
-        {fields.length > 0 && (
-          <Section title="Fields">
-            <Facts entries={fields} />
-          </Section>
-        )}
-        <div className="stack">
-          <Section title="Labels">
-            {labels.length === 0 ? <p className="muted">None</p> : <Facts entries={labels} />}
-          </Section>
-          {annotations.length > 0 && (
-            <Section title="Annotations">
-              <Facts entries={annotations} />
-            </Section>
-          )}
-        </div>
-      </div>
+      {details
+        .filter(({ type }) => type !== "facts")
+        .map((detail) => (
+          <DetailSection key={detail.title} detail={detail} />
+        ))}
       {conditions.length > 0 && (
         <Section title="Conditions">
           <SimpleTable
@@ -83,24 +71,21 @@ export function SummaryTab({ target, summary }: { readonly target: Target; reado
           />
         </Section>
       )}
+      <div className="masonry">
+        {details
+          .filter(({ type }) => type === "facts")
+          .map((detail) => (
+            <DetailSection key={detail.title} detail={detail} />
+          ))}
+        <Section title="Labels">
+          {labels.length === 0 ? <p className="muted">None</p> : <Facts entries={labels} />}
+        </Section>
+        {annotations.length > 0 && (
+          <Section title="Annotations">
+            <Facts entries={annotations} />
+          </Section>
+        )}
+      </div>
     </>
-  );
-}
-
-function Waits({ waits }: { readonly waits: readonly Wait[] }): ReactNode {
-  return (
-    <ul className="waits">
-      {waits.map(({ object, message, change, waits: inner }, index) => (
-        <li key={index}>
-          <strong>{object}</strong> {message}
-          {change && (
-            <p>
-              Caused by <ChangeSentence change={change} /> <RevisionLink revision={change.revision} />
-            </p>
-          )}
-          {inner.length > 0 && <Waits waits={inner} />}
-        </li>
-      ))}
-    </ul>
   );
 }

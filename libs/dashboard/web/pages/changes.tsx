@@ -1,12 +1,13 @@
 // The feed of changes: one entry for each command, which opens to its patch and its effects.
 import { type ReactNode, useState } from "react";
+import type { GitOpsOrigin } from "@keelson/history";
 import type { Target } from "../../src/cluster/kinds.ts";
 import type { ChangeDetail, Entry } from "../../src/views/changes.ts";
 import { UndoButton, useAction } from "../actions/action-provider.tsx";
-import { authorOf, ChangeSentence, Patch, RevisionLink, Waterfall } from "../components/change.tsx";
+import { ChangeSentence, Patch, RevisionLink, Waterfall } from "../components/change.tsx";
 import { Checkbox, Page, SearchField } from "../components/controls.tsx";
 import { Icon } from "../components/icon.tsx";
-import { Age, Facts } from "../components/labels.tsx";
+import { Age, Facts, ObjectLink, targetOf } from "../components/labels.tsx";
 import { Empty, Loaded } from "../components/states.tsx";
 import { useDebounced, useOperation } from "../connection/use-operation.ts";
 import { plural, timeOfDay } from "../format.ts";
@@ -152,6 +153,7 @@ function Detail({
       {(detail) => (
         <>
           {hasFacts && <ChangeFacts detail={detail} />}
+          {detail.change.gitOps && <OriginFacts origin={detail.change.gitOps} />}
           <Patch lines={detail.patch} />
           <Relations detail={detail} />
           <div className="tools start">
@@ -171,8 +173,22 @@ function ChangeFacts({ detail: { change } }: { readonly detail: ChangeDetail }):
   const entries = [
     ["Change", <ChangeSentence key="change" change={change} hasNamespace />],
     ["Time", change.atMs && timeOfDay(change.atMs, { isPrecise: true })],
-    ["Command", change.command ?? authorOf(change)],
+    ["Author", change.user],
+    ["Impersonated by", change.impersonator],
+    ["Command", change.command],
     ["Reason", change.because],
+  ] as const;
+  return <Facts entries={entries.filter(([, value]) => value)} />;
+}
+
+function OriginFacts({ origin }: { readonly origin: GitOpsOrigin }): ReactNode {
+  const { application, revision, commit, isReapplied, repository, path, startedBy, parent } = origin;
+  const entries = [
+    ["Application", <ObjectLink key="application" target={targetOf(application)} hasNamespace />],
+    [commit === undefined ? "Version" : "Commit", revision && `${revision}${isReapplied ? " (applied before)" : ""}`],
+    ["Source", [repository, path].filter(Boolean).join(" ")],
+    ["Synced by", startedBy],
+    ["Set by", parent && <OriginFacts key="parent" origin={parent} />],
   ] as const;
   return <Facts entries={entries.filter(([, value]) => value)} />;
 }
