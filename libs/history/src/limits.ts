@@ -38,6 +38,9 @@ export const gitOpsReadsMax = 64;
 /** Applications above the one that made a change, and those that are searched for one with a given name. */
 export const gitOpsDepthMax = 2;
 export const gitOpsApplicationsMax = 2_000;
+/** Objects of an inventory whose last change by the application `why` lists, and how far back it looks in each. */
+export const gitOpsInventoryMax = 50;
+export const gitOpsObjectChangesMax = 5;
 
 /** `blame` reads this many changes one by one, and bisects the older ones. */
 export const blameExactMax = 256;
