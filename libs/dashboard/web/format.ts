@@ -32,6 +32,15 @@ export function timeOfDay(ms: number, { isPrecise = false } = {}): string {
   return `${date === dates.format(Date.now()) ? "" : `${date} `}${(isPrecise ? milliseconds : seconds).format(ms)}`;
 }
 
+/** A time without a zone is meant as `timeOfDay` shows it, but the server would read it as UTC. */
+export function withLocalZone(when: string): string {
+  const [, date, time] = /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?:\d\d(?::[\d.]+)?)$/.exec(when) ?? [];
+  if (time === undefined) return when;
+  const minutes = -(date === undefined ? new Date() : new Date(`${date}T${time}`)).getTimezoneOffset();
+  const digits = (part: number): string => String(Math.floor(part)).padStart(2, "0");
+  return `${when}${minutes < 0 ? "-" : "+"}${digits(Math.abs(minutes) / 60)}:${digits(Math.abs(minutes) % 60)}`;
+}
+
 export function bytes(count: number): string {
   const power = Math.max(0, Math.min(4, Math.floor(Math.log2(count) / 10)));
   return `${Number((count / 1024 ** power).toPrecision(3))} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;

@@ -3,6 +3,7 @@ import { Command } from "cmdk";
 import { type ReactNode, use, useState } from "react";
 import { Dialog } from "../components/dialog.tsx";
 import { connection } from "../connection/connection.ts";
+import { withLocalZone } from "../format.ts";
 import { useDebounced, useOperation } from "../connection/use-operation.ts";
 import { pages, titleOf } from "./navigation.tsx";
 import { listPath, objectPath, SessionContext, useGoTo, useNamespace, useScope, useTravel } from "./place.tsx";
@@ -31,10 +32,10 @@ export function Palette({ onClose }: { readonly onClose: () => void }): ReactNod
   const moment = {
     label: `Go back to ${when}`,
     hint: "revision, time, time ago or tag",
-    choose: () => connection.call("revisionAt", { when }).then(travel),
+    choose: () => connection.call("revisionAt", { when: withLocalZone(when) }).then(travel),
   };
   const groups: Readonly<Record<string, readonly Choice[]>> = {
-    Time: /^(?:\d|@.)/.test(search) ? [moment] : [],
+    Time: /^(?:#?\d|@.)/.test(search) ? [moment] : [],
     Pages: matching(pages.map(({ path, title }) => ({ label: title, hint: "", choose: () => goTo(path) }))),
     Kinds: matching(
       kinds.map((kind) => ({
