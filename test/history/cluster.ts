@@ -6,6 +6,7 @@ import type { HttpHandler, HttpHeaders, HttpRequest, RpcRegistration } from "@ke
 import type { Service } from "@keelson/process";
 import { type HollowOptions, HollowRuntime, NodeServer } from "@keelson/service-hollow";
 import { createSimHttpServer, createSimRpcServer, SimNetwork } from "@keelson/sim";
+import { runCrdController } from "../../services/apiserver/src/extensions/definitions.ts";
 import { createHandler } from "../../services/apiserver/src/filters/handler.ts";
 import { runQuotaController } from "../../services/apiserver/src/quota/run-controller.ts";
 import { createTestServer, type TestServer } from "../../services/apiserver/src/testing/test-server.ts";
@@ -100,6 +101,7 @@ async function startCluster(context: ClusterContext, life: Life, setup: ClusterS
   };
   const parts = { entropy: process.entropy, scope };
   const api: TestServer = await createTestServer(process.clock, [], setup.webhooks?.(cluster), {}, parts);
+  scope.run("definitions", (own) => runCrdController(api.server, own));
   scope.run("quotas", (own) => runQuotaController(api.server, own));
   await createSimHttpServer({ network, process }).listen(
     { address: `${apiHost}:${apiserverPort}`, tls: undefined },

@@ -2,6 +2,7 @@
 import type { Change } from "../change.ts";
 import { textAt } from "../json.ts";
 import { isResource } from "../object-ref.ts";
+import { noteGitOps } from "./gitops-notes.ts";
 import { lossesOf } from "./losses.ts";
 import type { PlanOptions, UndoPlan, UndoStep } from "./plan.ts";
 import { type Planned, type Planner, uidIn } from "./planner.ts";
@@ -15,6 +16,7 @@ export async function finishPlan(
 ): Promise<UndoPlan> {
   await restoreClaims(planner);
   noteDifferences(planner);
+  await noteGitOps(planner, changes);
   const destroys = await lossesOf(planner);
   const { conflicts, notes } = planner;
   const plan = { reason, changes, steps: inOrder(planner.planned), conflicts, notes, destroys };

@@ -71,6 +71,7 @@ export type NoteType =
   | "left-to-controller"
   | "may-change-back"
   | "no-owner"
+  | "orphans"
   | "replaced"
   | "run-again";
 

@@ -24,7 +24,13 @@ export async function restoreDeleted(planner: Planner, deleted: readonly LoadedC
     await restoreOrLeave(planner, { ref, object, isNamed });
   };
   for (const { row, before } of deleted) if (before !== undefined) await restore(row.ref, before, { isNamed: true });
-  for (const { row } of deleted) {
+  for (const { row, after } of deleted) {
+    if (isResource(row.ref, "jobs.batch") && listAt(after, "metadata", "finalizers").includes("orphan"))
+      planner.note(
+        row.ref,
+        "orphans",
+        "cannot adopt the pods that its deletion orphaned: they go on beside its new ones",
+      );
     const scope = contentsOf(row.ref);
     if (scope === undefined) continue;
     const range = { after: row.revision, until: removalOf(reader, row)?.revision ?? reader.revision };

@@ -1,6 +1,6 @@
 // Tests that changes by Flux and Argo CD name their application and commit, and that no other change does. The
 // controllers are played by the writes that they make, in the order in which they make them.
-import type { Blame, Change, Explanation } from "@keelson/history";
+import type { Blame, Change, Explanation, UndoPlan } from "@keelson/history";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, describe, expect, it } from "vitest";
 import { define, definitionOf } from "../testing/definitions.ts";
@@ -105,6 +105,20 @@ describe("Flux", () => {
     expect(new Set(changes.map(({ gitOps }) => gitOps?.commit))).toEqual(new Set([first, second]));
     const { steps } = await askHistory<Explanation>(test, `explanations?${query}`);
     expect(steps.map(({ gitOps }) => gitOps?.commit)).toEqual([first, second]);
+  });
+
+  it("undo warns that it will be reverted, and names the commit to revert", async () => {
+    const notesOf = async (revision: number) =>
+      (await askHistory<UndoPlan>(test, `undoplans?revision=${revision}`)).notes;
+    await begin(second);
+    const revision = await edit(controller);
+    await finish(second);
+    const message = `Flux Kustomization flux-system/apps will revert this undo. Revert the commit ${second} in https://git.example.com/shop (./apps)`;
+    expect(await notesOf(revision)).toMatchObject([{ type: "gitops", message }]);
+    expect(await notesOf(await edit(ada))).toEqual([]);
+    expect(
+      await notesOf(await edit(user("deployer", { "user-agent": "argocd-application-controller/v3" }))),
+    ).toMatchObject([{ type: "gitops", message: expect.stringContaining("will probably revert") }]);
   });
 
   it("a correction of drift and a pruned object have their commit; deleting the Kustomization has none", async () => {

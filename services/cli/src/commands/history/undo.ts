@@ -13,7 +13,8 @@ import {
 } from "@keelson/history";
 import { confirm } from "../../history/confirm.ts";
 import type { Connection, Parameters } from "../../history/connection.ts";
-import { historyCommand, namespaceFlag, scopeOf, takeObject } from "../../history/history-command.ts";
+import { historyCommand, namespaceFlag, onlyObject, scopeOf } from "../../history/history-command.ts";
+import { requireKnown } from "../../history/known-names.ts";
 import type { Output } from "../../history/output.ts";
 import { printChanges, printPatch, qualified } from "../../history/render.ts";
 
@@ -40,22 +41,25 @@ for the namespace and its contents. It prints its plan and asks; without a termi
   },
   args: [1, 2],
   run: async ({ values, args, connection, output, context }) => {
-    const { object } = takeObject(args);
-    if (/^#?\d+$/.test(object) === (values.to !== undefined))
+    const object = onlyObject(args);
+    if (/^\d+$/.test(object) === (values.to !== undefined))
       throw new AppError(
         "cli.usage",
         "specify either a revision, or an object and --to: keelson undo deploy/web --to 10m",
       );
     const target =
       values.to === undefined
-        ? { revision: object.replace("#", "") }
+        ? { revision: object }
         : { ...scopeOf(connection, object, values), to: await connection.revisionOf(values.to) };
+    if (values.to !== undefined) await requireKnown(connection, target);
     const plan = await planOf(connection, target);
     const finish = (code: number, result: object = { isApplied: false }): number => {
       if (output.isJson) output.json({ ...plan, steps: plan.steps.map(withoutBodies), ...result });
       return code;
     };
     if (!output.isJson) printPlan(output, plan);
+    if (/^\d+$/.test(values.to ?? "") && plan.steps.some(({ action }) => action === "delete"))
+      output.hint(`${values.to} is a revision; for a time ago, add a unit, as in --to ${values.to}m`);
     if (plan.conflicts.length > 0 && !values.force) {
       output.hint(
         "nothing was changed because of the conflicts; --force overwrites later changes and skips what cannot be restored",
