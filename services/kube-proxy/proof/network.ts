@@ -80,9 +80,13 @@ export class Network {
     await network.programs("node").run("sysctl", ["-qw", "net.ipv4.ip_forward=1"]);
     for (const place of ["node", "client", "far", "pod1", "pod2"] as const)
       network.#agents.set(place, new Agent(at(place)));
-    for (const place of ["node", "far", "pod1", "pod2"] as const)
-      await network.#agent(place).order({ do: "listen", name: place, port: 8080, addresses: [addresses[place]] });
+    for (const place of ["node", "far", "pod1", "pod2"] as const) await network.listen(place, addresses[place], 8080);
     return network;
+  }
+
+  /** Starts a server that answers with the name of its place. */
+  async listen(place: Place, host: string, port: number): Promise<void> {
+    await this.#agent(place).order({ do: "listen", name: place, port, addresses: [host] });
   }
 
   /** Runs programs in that namespace. */

@@ -4,6 +4,7 @@ import { createNodePrograms } from "@keelson/adapters";
 import { forwardsOf } from "@keelson/netrules";
 import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { guardInput } from "../src/announcer/input-guard.ts";
 import { ConntrackCleaner } from "../src/conntrack-cleaner.ts";
 import type { Forwarder } from "../src/forwarder.ts";
 import { IptablesFilter, removeIptables } from "../src/iptables-filter.ts";
@@ -68,6 +69,30 @@ describe.skipIf(reason !== undefined)(`a service on nftables${reason === undefin
       expect(await forwarder.check(), damage.join(" ")).toBe(true);
       expect(await network.ask("pod2", `${clusterIp}:80`)).toMatch(/^pod1/);
     }
+  });
+
+  it("lets the node call a load balancer address that it holds, where its own sockets stay closed", async () => {
+    const [node, held] = [network.programs("node"), "172.31.0.100"];
+    const call = async (loadBalancerSourceRanges: readonly string[], timeoutMs = 3_000): Promise<string> => {
+      const balanced = service(
+        { type: "LoadBalancer", loadBalancerSourceRanges },
+        { loadBalancer: { ingress: [{ ip: held }] } },
+      );
+      const self = { name: "node", zone: undefined, addresses: [addresses.node] };
+      forwarder.replace("default/web", forwardsOf(balanced, [sliceOf(["pod1"])], self));
+      await forwarder.write();
+      return network.ask("node", `${held}:80`, { timeoutMs });
+    };
+    await node.run("ip", ["address", "add", `${held}/32`, "dev", "outside"]);
+    await network.listen("node", held, 2222);
+    expect(await network.ask("client", `${held}:2222`)).toMatch(/^node/);
+    await guardInput(node, [held]);
+    expect(await network.ask("client", `${held}:2222`)).toBe("ECONNREFUSED");
+    expect(await call([])).toMatch(/^pod1/);
+    expect(await call([`${addresses.node}/32`])).toMatch(/^pod1/);
+    expect(await call([`${addresses.client}/32`], 200)).not.toMatch(/^pod1/);
+    await guardInput(node, []);
+    await node.run("ip", ["address", "delete", `${held}/32`, "dev", "outside"]);
   });
 
   it("moves UDP clients that never pause to the endpoints that are there", async () => {

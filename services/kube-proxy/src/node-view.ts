@@ -27,8 +27,13 @@ export class NodeView {
   }
 
   /** The addresses in the Node's status; empty until it is registered. */
+  get addresses(): readonly string[] {
+    return addressesOf(this.#own);
+  }
+
+  /** The same as prefixes. */
   get cidrs(): readonly string[] {
-    return addressesOf(this.#own).map((address) => `${address}/${address.includes(":") ? 128 : 32}`);
+    return this.addresses.map((address) => `${address}/${address.includes(":") ? 128 : 32}`);
   }
 
   /** The node is being removed, so load balancers should stop using it. */

@@ -94,7 +94,7 @@ export class ServiceView {
     const open = this.#changed;
     this.#changed = new Set();
     const changes = new Map<string, readonly Forward[]>();
-    const node = { name: this.#nodeName, zone: this.#zone };
+    const node = { name: this.#nodeName, zone: this.#zone, addresses: this.node.addresses };
     for (const key of open) {
       const service = this.#services.get(key);
       const asked = service === undefined ? [] : forwardsOf(service, this.#slices.by("service", key), node);

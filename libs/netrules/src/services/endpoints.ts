@@ -5,7 +5,11 @@ import { readAddress, type Family } from "./addresses.ts";
 import type { Protocol } from "./protocol.ts";
 
 /** The node that rules are made for. */
-export type ThisNode = { readonly name: string; readonly zone: string | undefined };
+export type ThisNode = {
+  readonly name: string;
+  readonly zone: string | undefined;
+  readonly addresses?: readonly string[];
+};
 
 export type Endpoint = { readonly address: string; readonly port: number };
 

@@ -8,7 +8,7 @@ import {
   type ServicePort,
   specialRangeOf,
 } from "@keelson/api";
-import { addressesOf, prefixesOf, readAddress, type Family } from "./addresses.ts";
+import { addressesOf, coversAddress, prefixesOf, readAddress, type Family } from "./addresses.ts";
 import { chooseEndpoints, isPort, type Endpoint, type ThisNode } from "./endpoints.ts";
 import { protocolOf, type Protocol } from "./protocol.ts";
 
@@ -91,6 +91,11 @@ function forwardOf(service: Service, place: Place): Forward {
     : [];
   const ranges = loadBalancerSourceRangesOf(service);
   const allowed = prefixesOf(ranges, family);
+  // On the node that holds an address, the node's own connections to it come from that address.
+  const admitsNode =
+    allowed.length > 0 && addressesOf(node.addresses ?? [], family).some((own) => coversAddress(allowed, own, family));
+  const allowedAt = (ip: string): readonly string[] =>
+    admitsNode ? prefixesOf([...allowed, `${ip}/${family === 4 ? 32 : 128}`], family) : allowed;
   return {
     name,
     family,
@@ -98,7 +103,7 @@ function forwardOf(service: Service, place: Place): Forward {
     port: port.port,
     clusterIp,
     externalIps: [...new Set([...usableExternal(spec.externalIPs ?? [], family), ...balancerIps])],
-    sourceRanges: new Map(ranges.length === 0 ? [] : balancerIps.map((ip) => [ip, allowed])),
+    sourceRanges: new Map(ranges.length === 0 ? [] : balancerIps.map((ip) => [ip, allowedAt(ip)])),
     nodePort: (isLoadBalancer || spec.type === "NodePort") && isPort(port.nodePort) ? port.nodePort : undefined,
     affinitySeconds:
       spec.sessionAffinity === "ClientIP"

@@ -1,6 +1,7 @@
 // Closes the node's own sockets on the load balancer addresses that it holds. Otherwise whatever listens on every
 // address, such as sshd, would be reachable on an address that is meant for one Service. A Service's traffic is not
-// affected: its destination has been translated before it reaches the input hook.
+// affected: its destination has been translated before it reaches the input hook. Replies pass, since a
+// connection of the node itself to such an address also has it as its source.
 import { ipFamily } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Programs } from "@keelson/ports";
@@ -14,7 +15,7 @@ export async function guardInput(programs: Programs, addresses: readonly string[
     const match = `${family === 4 ? "ip" : "ip6"} daddr { ${own.join(", ")} }`;
     return own.length === 0 ? [] : [`    ${match} meta l4proto { tcp, udp, sctp } reject\n`];
   });
-  const chain = `  chain input {\n    type filter hook input priority -5;\n${rules.join("")}  }\n`;
+  const chain = `  chain input {\n    type filter hook input priority -5;\n    ct direction reply accept\n${rules.join("")}  }\n`;
   const input = `table ${table}\ndelete table ${table}\n${rules.length === 0 ? "" : `table ${table} {\n${chain}}\n`}`;
   const { code, stderr } = await programs.run("nft", ["-f", "-"], { input });
   if (code !== 0) throw new AppError("machine.command", `nft: ${stderr.trim()}`);
