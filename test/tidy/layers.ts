@@ -89,7 +89,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
     sameLayer: ["@keelson/adapters/whole-file"],
     libraries: [/^node:/, "yaml", "jose", "@peculiar/x509", "reflect-metadata"],
   },
-  "libs/backup": { layer: 4, libraries: [/^node:/, "aws4fetch"] },
+  "libs/backup": { layer: 4, sameLayer: ["@keelson/adapters/http1-pool"], libraries: [/^node:/, "aws4fetch"] },
   "libs/components": {
     layer: 4,
     sameLayer: ["@keelson/supervisor", "@keelson/pki", "@keelson/adapters/whole-file"],

@@ -1,9 +1,9 @@
 // Signed requests to one bucket of an S3-compatible service, with bounded retries and timeouts. It contacts the given
-// endpoint only: it follows no redirect and asks no metadata service for credentials.
+// endpoint only, or its proxy: it follows no redirect and asks no metadata service for credentials.
 import { createHash } from "node:crypto";
-import { type IncomingMessage, request as httpRequest } from "node:http";
-import { request as httpsRequest } from "node:https";
+import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Http1Pool } from "@keelson/adapters/http1-pool";
 import { AppError, messageOf } from "@keelson/base";
 import { AwsV4Signer } from "aws4fetch";
 import { ChunkReader } from "./chunks.ts";
@@ -36,12 +36,14 @@ export type S3Document = { readonly text: string; readonly etag: string | undefi
 export class S3Client {
   readonly #access: S3Access;
   readonly #bucket: string;
+  readonly #pool: Http1Pool;
   /** A signature is valid near the service's time only, which it tells when it refuses one. */
   #clockOffsetMs = 0;
 
   constructor(access: S3Access, bucket: string) {
     this.#access = access;
     this.#bucket = bucket;
+    this.#pool = new Http1Pool(new URL(access.endpoint), { ca: access.ca }, "environment");
   }
 
   /** Throws AppError `backup.bucket-unreachable`, `backup.bucket-denied`, `backup.bucket-failed` or `backup.not-found`. */
@@ -100,7 +102,7 @@ export class S3Client {
   }
 
   async #send({ method, key, query = {}, headers = {}, body, signal }: S3Request): Promise<IncomingMessage> {
-    const { endpoint, ca, ...credentials } = this.#access;
+    const { endpoint, ca: _, ...credentials } = this.#access;
     const path = [this.#bucket, ...(key?.split("/") ?? [])].map(encode).join("/");
     const search = Object.entries(query).map(([name, value]) => `${name}=${encode(value)}`);
     const url = new URL(`${endpoint}/${path}${search.length > 0 ? "?" : ""}${search.join("&")}`);
@@ -114,8 +116,9 @@ export class S3Client {
       datetime: new Date(Date.now() + this.#clockOffsetMs).toISOString().replace(/[-:]|\.\d+/g, ""),
     }).sign();
     return new Promise((resolve, reject) => {
-      const options = { method, headers: Object.fromEntries(signed.headers), ca, signal, timeout: s3IdleMs };
-      const call = (url.protocol === "https:" ? httpsRequest : httpRequest)(url, options, resolve);
+      const options = { method, headers: Object.fromEntries(signed.headers), signal, timeout: s3IdleMs };
+      const call = this.#pool.request({ ...options, path: url.pathname + url.search });
+      call.on("response", resolve);
       call.on("timeout", () => call.destroy(new Error(`no answer for ${s3IdleMs / 1000} s`)));
       call.on("error", reject);
       call.end(body);
@@ -124,7 +127,7 @@ export class S3Client {
 
   #unreachable(error: unknown): AppError {
     const { code = "" } = error as NodeJS.ErrnoException;
-    const isTls = /CERT|SIGNATURE|ISSUER/.test(code);
+    const isTls = /CERT|SIGNATURE|ISSUER|INVALID_(CA|PURPOSE)/.test(code);
     const remedy = isTls ? "name its CA with --s3-ca-file" : "check --s3-endpoint and the network";
     const text = `cannot reach ${this.#access.endpoint}: ${messageOf(error).trim() || code}; ${remedy}`;
     return new AppError("backup.bucket-unreachable", text, { cause: error, retryable: !isTls });

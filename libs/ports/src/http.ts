@@ -115,8 +115,20 @@ export interface HttpOrigin {
 export type ClientTls = { readonly [Name in keyof TlsMaterial]?: TlsMaterial[Name] | undefined } & {
   /** Skips verification of the server's certificate, as probes do. */
   readonly isUnverified?: boolean;
+  /** The name that the server's certificate must have. By default that of the Host header, or else of the address. */
+  readonly serverName?: string | undefined;
+};
+
+/** The proxy that `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` choose, or an `http`, `https` or `socks5` proxy. */
+export type ProxyChoice = "environment" | { readonly url: string };
+
+export type OriginOptions = {
+  /** Without one, connections are direct. */
+  readonly proxy?: ProxyChoice | undefined;
+  /** The server was written for Go's HTTP client, as a webhook is: redirects are followed, and gzip is decoded. */
+  readonly isThirdParty?: boolean;
 };
 
 export interface HttpClient {
-  origin(url: string, tls: ClientTls | undefined): HttpOrigin;
+  origin(url: string, tls: ClientTls | undefined, options?: OriginOptions): HttpOrigin;
 }

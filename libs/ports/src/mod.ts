@@ -34,6 +34,8 @@ export type {
   HttpResponse,
   HttpServer,
   HttpUpgrade,
+  OriginOptions,
+  ProxyChoice,
 } from "./http.ts";
 export type {
   HeaderEdit,

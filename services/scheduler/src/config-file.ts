@@ -25,7 +25,13 @@ export function loadConfigFile(path: string, readFile: ReadFile): ConfigFileResu
     if (!result.ok) return { ok: false, problems: result.problems.map(inFile) };
     const extenders = result.configuration.extenders.map(({ tls, ...rest }) => ({
       ...rest,
-      tls: { ca: pem(tls.ca), certificate: pem(tls.cert), key: pem(tls.key), isUnverified: tls.insecure },
+      tls: {
+        ca: pem(tls.ca),
+        certificate: pem(tls.cert),
+        key: pem(tls.key),
+        isUnverified: tls.insecure,
+        serverName: tls.serverName,
+      },
     }));
     return { ok: true, file: { ...result.configuration, extenders, warnings: result.warnings.map(inFile) } };
   } catch (error) {

@@ -23,7 +23,7 @@ export class Extender {
   constructor(options: ExtenderOptions, { httpClient, clock }: { httpClient: HttpClient; clock: Clock }) {
     const [, origin = "", path = ""] = /^(https?:\/\/[^/]+)(.*)$/.exec(options.urlPrefix) ?? [];
     this.options = options;
-    this.#origin = httpClient.origin(origin, options.tls);
+    this.#origin = httpClient.origin(origin, options.tls, { proxy: "environment", isThirdParty: true });
     this.#path = path;
     this.#clock = clock;
   }

@@ -23,6 +23,7 @@ import {
   type RpcStream,
   type TlsMaterial,
 } from "@keelson/ports";
+import { tlsOptions } from "../dial/client-options.ts";
 import { Inbox } from "../grpc/inbox.ts";
 import { timerMsMax } from "../grpc/limits.ts";
 import { asBuffer, asBytes } from "../grpc/raw-bytes.ts";
@@ -153,9 +154,8 @@ function drained<Request, Response>(call: ClientDuplexStream<Request, Response>)
 
 function channelCredentials(tls: Partial<TlsMaterial> | undefined): ChannelCredentials {
   if (tls === undefined) return credentials.createInsecure();
-  const pem = (text: string | undefined): Buffer | null => (text === undefined ? null : Buffer.from(text));
-  const verification = { rejectUnauthorized: tls.isUnverified !== true };
-  return credentials.createSsl(pem(tls.ca), pem(tls.key), pem(tls.certificate), verification);
+  const { secureContext, ...verification } = tlsOptions(tls);
+  return credentials.createFromSecureContext(secureContext, verification);
 }
 
 function toMetadata(options: RpcCallOptions): Metadata {

@@ -1,11 +1,12 @@
 // One client connection: dials, speaks HTTP/2, sends keepalive pings, and assigns streams to calls within the server's
 // limit. It is not reused: after a loss or GOAWAY its owner creates another. Used by rpc-client.ts for gRPC and by
 // http/http2-origin.ts for HTTP.
-import { connect, isIP, type Socket } from "node:net";
+import { connect, Socket } from "node:net";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { Deque } from "@keelson/base";
 import type { HeaderList, Stream, StreamReceiver } from "@keelson/http2";
 import type { ClientTls } from "@keelson/ports";
+import { connectProblem, tcpOptions, tlsOptionsFor } from "../dial/client-options.ts";
 import { ConnectionPump } from "./connection-pump.ts";
 import { clientKeepaliveMs, clientKeepaliveTimeoutMs, connectTimeoutMs } from "./limits.ts";
 
@@ -65,7 +66,7 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
     this.#socket = dial(target);
     this.#socket.setNoDelay(true);
     this.#deadline = setTimeout(() => this.#giveUp("timed out connecting"), connectTimeoutMs);
-    this.#socket.on("error", (error) => (this.#problem = error.message));
+    this.#socket.on("error", (error) => (this.#problem = connectProblem(error)));
     if (target.offersHttp1 === true) this.#socket.once("secureConnect", () => this.#requireHttp2());
     this.#pump = new ConnectionPump(this.#socket, "client", {
       onRequest: () => {},
@@ -204,16 +205,18 @@ function dial({ address, tls, serverName, offersHttp1 }: LinkTarget): Socket {
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
   const port = Number(address.slice(colon + 1));
-  if (tls === undefined) return connect({ host, port });
-  return connectTls({
-    host,
-    port,
-    ALPNProtocols: offersHttp1 === true ? ["h2", "http/1.1"] : ["h2"],
-    minVersion: "TLSv1.2",
-    ...(serverName !== undefined || isIP(host) === 0 ? { servername: serverName ?? host } : {}),
-    ...(tls.ca === undefined ? {} : { ca: tls.ca }),
-    ...(tls.isUnverified === true ? { rejectUnauthorized: false } : {}),
-    ...(tls.certificate === undefined ? {} : { cert: tls.certificate }),
-    ...(tls.key === undefined ? {} : { key: tls.key }),
-  });
+  if (tls === undefined) return connect({ host, port, ...tcpOptions });
+  try {
+    const ALPNProtocols = offersHttp1 === true ? ["h2", "http/1.1"] : ["h2"];
+    return connectTls({
+      host,
+      port,
+      ALPNProtocols,
+      ...tcpOptions,
+      ...tlsOptionsFor(serverName ?? tls.serverName ?? host, tls),
+    });
+  } catch (error) {
+    // Unusable credentials fail like any other attempt to connect, and may have been replaced before the next.
+    return new Socket().destroy(error as Error);
+  }
 }

@@ -1,77 +1,44 @@
-// The HttpClient port over Node's HTTP/1.1 client, with one keep-alive pool per origin, or over HTTP/2 for heavy users
-// of one server (http2-origin.ts). Redirects are never followed. A request that fails on a reused connection is not
-// retried here, since only the caller knows whether that is safe.
-import type { IncomingMessage, RequestOptions } from "node:http";
-import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
+// Requests to one server over Node's HTTP/1.1 client. As in Go, a request that meets a kept-alive connection which the
+// server has closed is sent again only if its method is safe; for any other, only the caller knows whether it may be.
+import type { ClientRequest, IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { AppError, messageOf } from "@keelson/base";
 import type {
   ClientTls,
-  HttpClient,
   HttpClientRequest,
   HttpClientResponse,
   HttpOrigin,
   HttpUpgrade,
+  ProxyChoice,
 } from "@keelson/ports";
+import { connectProblem } from "../dial/client-options.ts";
 import { acceptBareLineFeeds } from "./bare-line-feeds.ts";
 import { byteStreamOf } from "./byte-stream.ts";
-import { Http2Origin } from "./http2-origin.ts";
-import { clientIdleMs, clientSocketsMax, clientTimeoutMs, streamKeepAliveMs } from "./limits.ts";
-import { Agent as HttpAgent, request as httpRequest } from "./node-http.ts";
+import { Http1Pool } from "./http1-pool.ts";
+import { clientTimeoutMs, streamKeepAliveMs } from "./limits.ts";
 import { flattenHeaders } from "./request.ts";
 
-export type NodeHttpClientOptions = {
-  /** Use HTTP/2 with TLS servers that support it. Those connections stay open until `close`. */
-  readonly http2?: boolean;
-};
+const safeMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "TRACE"]);
 
-export function createNodeHttpClient({ http2 = false }: NodeHttpClientOptions = {}): HttpClient {
-  return {
-    origin: (address, tls) => {
-      const url = new URL(address);
-      const http1 = http1Origin(url, tls);
-      // Probes skip verification and send a single request, so they stay on HTTP/1.1.
-      const takesHttp2 = http2 && url.protocol === "https:" && tls?.isUnverified !== true;
-      return takesHttp2 ? new Http2Origin(url, tls, http1) : http1;
-    },
-  };
-}
+export type Http1Origin = HttpOrigin & { isDirect(): boolean };
 
-function http1Origin(url: URL, tls: ClientTls | undefined): HttpOrigin {
-  const secure = url.protocol === "https:";
-  const pool = { keepAlive: true, maxSockets: clientSocketsMax, maxFreeSockets: 16, timeout: clientIdleMs };
-  const agent = secure ? new HttpsAgent(pool) : new HttpAgent(pool);
-  const base: RequestOptions = {
-    host: url.hostname.replace(/^\[|\]$/g, ""),
-    port: url.port === "" ? (secure ? 443 : 80) : url.port,
-    agent,
-  };
-  // The pool is keyed by TLS credentials, so old connections are not used after these change.
-  const sendTo = (request: HttpClientRequest): Promise<HttpUpgrade> =>
-    secure ? send(httpsRequest, { ...base, ...tlsOptions(tls) }, request) : send(httpRequest, base, request);
+export function http1Origin(url: URL, tls: ClientTls | undefined, proxy: ProxyChoice | undefined): Http1Origin {
+  const pool = new Http1Pool(url, tls, proxy);
   return {
     request: async (request) => {
-      const answer = await sendTo(request);
+      const answer = await send(pool, request);
       if (!answer.switched) return answer.response;
       answer.stream.cut();
       throw new AppError("net.disconnected", "the server switched protocols without being asked", { retryable: true });
     },
-    upgrade: (request) => sendTo({ ...request, headers: { ...request.headers, connection: "Upgrade" } }),
-    close: () => agent.destroy(),
+    upgrade: (request) => send(pool, { ...request, headers: { ...request.headers, connection: "Upgrade" } }),
+    close: () => pool.close(),
+    isDirect: () => pool.isDirect,
   };
 }
 
-function tlsOptions(tls: ClientTls | undefined): Record<string, string | boolean> {
-  return {
-    ...(tls?.isUnverified === true ? { rejectUnauthorized: false } : {}),
-    ...(tls?.certificate === undefined ? {} : { cert: tls.certificate }),
-    ...(tls?.key === undefined ? {} : { key: tls.key }),
-    ...(tls?.ca === undefined ? {} : { ca: tls.ca }),
-  };
-}
-
-function send(start: typeof httpRequest, base: RequestOptions, request: HttpClientRequest): Promise<HttpUpgrade> {
+function send(pool: Http1Pool, request: HttpClientRequest): Promise<HttpUpgrade> {
   return new Promise((resolve, reject) => {
     const timeoutMs = request.timeoutMs ?? clientTimeoutMs;
     const repeated = Object.entries(request.repeated ?? {}).map(([name, values]): [string, string[]] => [
@@ -81,26 +48,37 @@ function send(start: typeof httpRequest, base: RequestOptions, request: HttpClie
     const headers: Record<string, string | string[]> = { ...request.headers, ...Object.fromEntries(repeated) };
     const { body, pieces } = request;
     if (body !== undefined) headers["content-length"] = String(body.length);
-    let outgoing: ReturnType<typeof start>;
+    const startedMs = performance.now();
+    let outgoing: ClientRequest;
     try {
-      outgoing = start({ ...base, method: request.method, path: request.target, headers });
+      outgoing = pool.request({ method: request.method, path: request.target, headers });
     } catch (error) {
       // A key that does not match its certificate, or an invalid path: nothing was sent.
       reject(new AppError("net.unreachable", messageOf(error), { retryable: true, cause: error }));
       return;
     }
+    // After a response or the timeout, an error is that of the body or of our own `destroy`.
+    let mayRepeat = safeMethods.has(request.method) && pieces === undefined;
     const deadline = setTimeout(() => {
+      mayRepeat = false;
       reject(new AppError("net.timeout", `no answer within ${timeoutMs} ms`, { retryable: true }));
       outgoing.destroy();
     }, timeoutMs);
     outgoing.on("error", (error: NodeJS.ErrnoException) => {
       clearTimeout(deadline);
+      const isStale = outgoing.reusedSocket && (error.code === "ECONNRESET" || error.code === "EPIPE");
+      // Each repetition uses up an idle connection, and a new one is not stale.
+      if (mayRepeat && isStale && pool.isOpen)
+        return resolve(
+          send(pool, { ...request, timeoutMs: Math.max(1, Math.ceil(startedMs + timeoutMs - performance.now())) }),
+        );
       const connected = outgoing.socket?.connecting === false && error.code !== "ECONNREFUSED";
       const code = connected ? "net.disconnected" : "net.unreachable";
-      reject(new AppError(code, messageOf(error), { retryable: true, cause: error }));
+      reject(new AppError(code, connectProblem(error), { retryable: true, cause: error }));
     });
     outgoing.on("response", (incoming) => {
       clearTimeout(deadline);
+      mayRepeat = false;
       incoming.socket.setTimeout(0); // the pool's idle timeout must not cut a quiet watch
       resolve({ switched: false, response: responseOf(incoming, outgoing) });
     });

@@ -19,6 +19,7 @@ export class Http2Origin implements HttpOrigin, RequestOwner {
   readonly #authority: string;
   readonly #address: string;
   readonly #tls: ClientTls | undefined;
+  readonly #serverName: string | undefined;
   /** For servers without HTTP/2, and for protocol upgrades. */
   readonly #http1: HttpOrigin;
   /** Those that take requests, and at most one that is being opened. */
@@ -27,7 +28,8 @@ export class Http2Origin implements HttpOrigin, RequestOwner {
   #waiting: Http2Request[] = [];
   #speaksHttp1 = false;
 
-  constructor(url: URL, tls: ClientTls | undefined, http1: HttpOrigin) {
+  constructor(url: URL, tls: ClientTls | undefined, http1: HttpOrigin, serverName = tls?.serverName) {
+    this.#serverName = serverName;
     this.#authority = url.host;
     this.#address = `${url.hostname}:${url.port === "" ? 443 : url.port}`;
     this.#tls = tls;
@@ -35,9 +37,8 @@ export class Http2Origin implements HttpOrigin, RequestOwner {
   }
 
   async request(request: HttpClientRequest): Promise<HttpClientResponse> {
-    // Streamed bodies and repeated headers, which only proxies need, use HTTP/1.1.
-    if (this.#speaksHttp1 || request.pieces !== undefined || request.repeated !== undefined)
-      return await this.#http1.request(request);
+    // Streamed bodies, which only proxies need, use HTTP/1.1.
+    if (this.#speaksHttp1 || request.pieces !== undefined) return await this.#http1.request(request);
     const answer = await new Promise<HttpClientResponse | "HTTP/1.1">((resolve, reject) => {
       this.#submit(new Http2Request(this, request, { authority: this.#authority, resolve, reject }));
     });
@@ -89,10 +90,10 @@ export class Http2Origin implements HttpOrigin, RequestOwner {
   }
 
   #connect(): Connection {
-    const { ca, certificate, key } = this.#tls ?? {};
+    const { ca, certificate, key, isUnverified = false } = this.#tls ?? {};
     const identity = { ca, certificate, key };
     const link = new ClientLink<Http2Request>(
-      { address: this.#address, tls: identity, serverName: undefined, offersHttp1: true },
+      { address: this.#address, tls: { ...identity, isUnverified }, serverName: this.#serverName, offersHttp1: true },
       {
         onReady: () => {
           this.#connections.push(connection);

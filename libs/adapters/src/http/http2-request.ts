@@ -180,7 +180,8 @@ const lasting: ReadonlySet<string> = new Set([
 /** Connection-specific HTTP/1.1 headers, and those that are sent as pseudo-headers. */
 const left: ReadonlySet<string> = new Set(["connection", "host", "keep-alive", "transfer-encoding", "upgrade"]);
 
-function requestHead({ method, target, headers = {}, body }: HttpClientRequest, authority: string): HeaderList {
+function requestHead(request: HttpClientRequest, authority: string): HeaderList {
+  const { method, target, headers = {}, repeated = {}, body } = request;
   const often: [string, string][] = [
     [":method", method],
     [":scheme", "https"],
@@ -189,6 +190,8 @@ function requestHead({ method, target, headers = {}, body }: HttpClientRequest, 
   const once: [string, string][] = [];
   for (const [name, value] of Object.entries(headers))
     if (!left.has(name)) (lasting.has(name) ? often : once).push([name, octetsOf(value)]);
+  for (const [name, values] of Object.entries(repeated))
+    if (!left.has(name)) for (const value of values) once.push([name, value]);
   if (body !== undefined) once.push(["content-length", String(body.length)]);
   return new HeaderList(often, once, octetsOf(target));
 }

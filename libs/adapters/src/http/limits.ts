@@ -5,6 +5,10 @@
 export const headerBytesMax = 16 * 1024;
 /** The same for the API server and the kubelet, as upstream. A label selector can be this long. */
 export const apiHeaderBytesMax = 1024 * 1024;
+/** A response's status line and headers together (bytes). Go allows 10 MiB, on which Node's parser spends seconds. */
+export const responseHeaderBytesMax = 1024 * 1024;
+/** Requests that a client makes for one URL while it follows redirects, as in Go. */
+export const redirectsMax = 10;
 /** Time to complete a TLS handshake. */
 export const handshakeTimeoutMs = 10_000;
 /** Time from the first byte of a request to the end of its headers. */

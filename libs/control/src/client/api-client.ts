@@ -39,7 +39,7 @@ export type ApiClientOptions = {
 export function createApiClient(options: ApiClientOptions): ApiClient {
   const { config } = options;
   const preferred = options.preferredServer ?? 0;
-  const servers = createServers({ ...options, urls: config.servers, tls: config, preferred });
+  const servers = createServers({ ...options, urls: config.servers, tls: config, proxy: config.proxy, preferred });
   const exchange: Exchange = {
     servers,
     clock: options.clock,

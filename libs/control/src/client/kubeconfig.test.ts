@@ -75,13 +75,18 @@ users: [{name: u, user: {token: t}}]`);
     const text = config(`clusters: [{name: one, cluster: {server: "https://h:1", proxy-url: "http://p"}}]
 users: [{name: u, user: {exec: {command: login}}}]
 `);
-    expect(() => parseKubeconfig(text, noFiles)).toThrow('cluster "one" uses unsupported settings: proxy-url');
-    const plain = text.replace(', proxy-url: "http://p"', ", insecure-skip-tls-verify: false");
-    expect(() => parseKubeconfig(plain, noFiles)).toThrow('user "u" uses unsupported settings: exec');
-    const careless = text.replace('proxy-url: "http://p"', "insecure-skip-tls-verify: true, tls-server-name: other");
+    expect(() => parseKubeconfig(text, noFiles)).toThrow('user "u" uses unsupported settings: exec');
+    const careless = text.replace('proxy-url: "http://p"', "insecure-skip-tls-verify: true");
     expect(() => parseKubeconfig(careless, noFiles)).toThrow(
-      'cluster "one" uses unsupported settings: insecure-skip-tls-verify, tls-server-name',
+      'cluster "one" uses unsupported settings: insecure-skip-tls-verify',
     );
+  });
+
+  it("takes the proxy and the name in the server's certificate", () => {
+    const text = config(`users: [{name: u}]
+clusters: [{name: one, cluster: {server: "https://h:1", proxy-url: "socks5://p:1080", tls-server-name: api}}]`);
+    expect(parseKubeconfig(text, noFiles)).toMatchObject({ proxy: { url: "socks5://p:1080" }, serverName: "api" });
+    expect(() => parseKubeconfig(text.replace("socks5", "ftp"), noFiles)).toThrow('the proxy-url of cluster "one"');
   });
 
   it("reads files by reference, and a token from its file rather than from here", () => {

@@ -2,6 +2,7 @@
 // context's cluster, to fail over to (see `otherAddresses`). Pure: files that the configuration points to come in
 // through `readFile`.
 import { AppError, decodeBase64Loose, messageOf, text as decodeText } from "@keelson/base";
+import type { ProxyChoice } from "@keelson/ports";
 import { parseYaml } from "@keelson/process/yaml";
 
 /**
@@ -16,6 +17,10 @@ export type ClientConfig = {
   readonly token: string | undefined;
   /** Namespace of the current context. */
   readonly namespace: string | undefined;
+  /** `tls-server-name`. */
+  readonly serverName?: string | undefined;
+  /** `proxy-url`. Without it, connections are direct. */
+  readonly proxy?: ProxyChoice | undefined;
 };
 
 /** Reads a file the kubeconfig names; relative paths are relative to the kubeconfig. */
@@ -35,7 +40,7 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
   if (cluster === undefined) throw invalid(`cluster "${clusterName}" is not defined`);
   const server = string(cluster["server"]);
   if (server === undefined) throw invalid(`cluster "${clusterName}" has no server`);
-  rejectUnsupported(cluster, `cluster "${clusterName}"`, ["insecure-skip-tls-verify", "tls-server-name", "proxy-url"]);
+  rejectUnsupported(cluster, `cluster "${clusterName}"`, ["insecure-skip-tls-verify"]);
   const ca = material(cluster, "certificate-authority", readFile);
   const servers = [...new Set([server, ...otherAddresses(cluster, { clusters, contexts })])];
   const userName = string(context["user"]);
@@ -62,7 +67,16 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
     key,
     token: tokenFile === undefined ? string(user["token"]) : readFile(tokenFile).trim(),
     namespace: string(context["namespace"]),
+    serverName: string(cluster["tls-server-name"]),
+    proxy: proxyOf(cluster, clusterName),
   };
+}
+
+function proxyOf(cluster: Fields, name: string): ProxyChoice | undefined {
+  const url = string(cluster["proxy-url"]);
+  if (url === undefined) return undefined;
+  if (/^(https?|socks5):\/\/[^/]/i.test(url)) return { url };
+  throw invalid(`the proxy-url of cluster "${name}" must start with http://, https:// or socks5://`);
 }
 
 /**

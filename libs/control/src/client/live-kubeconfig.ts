@@ -1,15 +1,17 @@
 // A kubeconfig whose credentials, inline or in referenced files, are reloaded while the process runs.
 import { AppError } from "@keelson/base";
-import type { Secrets } from "@keelson/ports";
+import type { ProxyChoice, Secrets } from "@keelson/ports";
 import { LiveFiles, type TlsWatchOptions, watchCertificates } from "@keelson/process";
 import { type ClientConfig, parseKubeconfig, type ReadFile } from "./kubeconfig.ts";
 
 type Credentials = Pick<ClientConfig, "ca" | "certificate" | "key" | "token">;
 
-/** Changes to the servers or the namespace take effect only after a restart. */
+/** Changes to the servers, their name and proxy, or the namespace take effect only after a restart. */
 export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConfig {
   readonly servers: readonly string[];
   readonly namespace: string | undefined;
+  readonly serverName: string | undefined;
+  readonly proxy: ProxyChoice | undefined;
 
   /** Throws AppError `kubeconfig.invalid` or `file.unreadable`. */
   constructor(path: string, readFile: ReadFile, secrets: Pick<Secrets, "isPair">) {
@@ -17,13 +19,15 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
     const read = memoizedOnFiles(readFile, (readNew) =>
       parseKubeconfig(readNew(path), (name) => readNew(name.startsWith("/") ? name : `${folder}${name}`)),
     );
-    const { servers, namespace } = read();
+    const { servers, namespace, serverName, proxy } = read();
     super(() => {
       const { ca, certificate, key, token } = read();
       return { ca, certificate, key, token };
     });
     this.servers = servers;
     this.namespace = namespace;
+    this.serverName = serverName;
+    this.proxy = proxy;
     this.onChange(() => {
       // A mismatched pair would fail every request, so keep the old pair until both files have been updated.
       if (this.certificate !== undefined && !secrets.isPair(this.certificate, this.key ?? ""))

@@ -8,8 +8,8 @@ export function meterHttpClient(client: HttpClient, metrics: Metrics, clock: Pic
   const total = metrics.counter("rest_client_requests_total", "Requests to the API server by code, host and method.");
   const latency = metrics.histogram("rest_client_request_duration_seconds", "Latency of those requests.", buckets);
   return {
-    origin: (url, tls) => {
-      const origin = client.origin(url, tls);
+    origin: (url, tls, options) => {
+      const origin = client.origin(url, tls, options);
       const host = url.replace(/^\w+:\/\//, "");
       return {
         upgrade: (request) => origin.upgrade(request),

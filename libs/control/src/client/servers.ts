@@ -1,6 +1,6 @@
 // Chooses the API server for the next request. The client sticks to one server while it responds, so that it reads its
 // own writes from one watch cache. An unreachable server is briefly tried last.
-import type { ClientTls, Clock, HttpClient, HttpClientResponse, HttpOrigin } from "@keelson/ports";
+import type { ClientTls, Clock, HttpClient, HttpClientResponse, HttpOrigin, ProxyChoice } from "@keelson/ports";
 import { serverCooldownMs } from "./limits.ts";
 
 export type Server = {
@@ -26,6 +26,7 @@ export type ServersOptions = {
   readonly clock: Clock;
   readonly urls: readonly string[];
   readonly tls: ClientTls | undefined;
+  readonly proxy?: ProxyChoice | undefined;
   /** Index of the initially preferred server, modulo the number of servers; spreads clients across them. */
   readonly preferred: number;
 };
@@ -33,7 +34,11 @@ export type ServersOptions = {
 export function createServers(options: ServersOptions): Servers {
   const servers = options.urls.map((address): Server => {
     const [, url = address, path = ""] = /^(https?:\/\/[^/]+)(\/.*)?$/.exec(address) ?? [];
-    return { url, path: path.replace(/\/+$/, ""), origin: options.http.origin(url, options.tls) };
+    return {
+      url,
+      path: path.replace(/\/+$/, ""),
+      origin: options.http.origin(url, options.tls, { proxy: options.proxy }),
+    };
   });
   const cooldownUntil = new Map<Server, number>();
   const open = new Map(servers.map((server) => [server, new Set<HttpClientResponse>()]));

@@ -178,7 +178,7 @@ export class Api {
 
   #connect(): HttpOrigin {
     const { origin, protocol } = this.server;
-    return this.#http.origin(origin, protocol === "https:" ? this.#config : undefined);
+    return this.#http.origin(origin, protocol === "https:" ? this.#config : undefined, { proxy: this.#config.proxy });
   }
 
   /** The server's URL has a path if it is behind a proxy. */

@@ -36,7 +36,8 @@ export function readUserKubeconfig(paths: readonly string[]): ClientConfig {
     clusters: same.map(({ name, fields }) => ({ name, cluster: fields })),
     users: entriesOf(files, "user").map(({ name, fields }) => ({ name, user: fields })),
   };
-  return parseKubeconfig(JSON.stringify(merged), readText);
+  const config = parseKubeconfig(JSON.stringify(merged), readText);
+  return { ...config, proxy: config.proxy ?? "environment" };
 }
 
 type Entry = { readonly name: unknown; readonly fields: Fields };

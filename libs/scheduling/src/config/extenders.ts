@@ -25,6 +25,7 @@ export type ExtenderConfig = {
     readonly cert: PemSource;
     readonly key: PemSource;
     readonly insecure: boolean;
+    readonly serverName?: string | undefined;
   };
 };
 
@@ -77,9 +78,7 @@ function readTls(tls: Fields): ExtenderConfig["tls"] {
     return bytes === undefined ? tls.reject(`${name}Data`, "must be base64") : { pem: text(bytes) };
   };
   const [ca, cert, key, insecure = false] = [source("ca"), source("cert"), source("key"), tls.bool("insecure")];
-  if (tls.text("serverName") !== undefined)
-    tls.reject("serverName", "is not supported: the certificate must be valid for the host of urlPrefix");
   if ((cert === undefined) !== (key === undefined)) tls.reject("keyFile", "a certificate and its key go together");
   if (insecure && ca !== undefined) tls.reject("insecure", "cannot be combined with a CA");
-  return { ca, cert, key, insecure };
+  return { ca, cert, key, insecure, serverName: tls.text("serverName") };
 }

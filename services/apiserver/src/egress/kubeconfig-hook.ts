@@ -29,8 +29,8 @@ export class KubeconfigHook {
     const [, origin, target = ""] = /^(https?:\/\/[^/?#]+)([^#]*)$/i.exec(this.#config.servers[0] ?? "") ?? [];
     if (origin === undefined)
       throw new AppError("kubeconfig.invalid", `${path}: the server address is not a valid URL`);
-    const { ca, certificate, key } = this.#config;
-    this.#origin = world.httpClient.origin(origin, { ca, certificate, key });
+    const { ca, certificate, key, serverName, proxy = "environment" } = this.#config;
+    this.#origin = world.httpClient.origin(origin, { ca, certificate, key, serverName }, { proxy, isThirdParty: true });
     this.#target = target === "" ? "/" : target;
   }
 

@@ -55,14 +55,19 @@ export class WebhookCaller {
     if (!endpoint.ok) return failed(endpoint.problem);
     const caPem = caOf(clientConfig.caBundle);
     if (caPem === undefined) return failed("unable to load root certificates: unable to parse bytes as PEM block");
-    const pooled = this.#originOf(endpoint.connectTo, caPem);
+    const isService = clientConfig.service !== undefined;
+    const pooled = this.#originOf(endpoint.connectTo, caPem, isService);
     if (pooled === undefined) return failed("invalid character in host name");
     const started = this.#clock.monoMs();
     try {
       const response = await pooled.origin.request({
         method: "POST",
         target: `${endpoint.target}${endpoint.target.includes("?") ? "&" : "?"}${seconds}`,
-        headers: { "content-type": "application/json", accept: "application/json, */*", host: endpoint.host },
+        headers: {
+          "content-type": "application/json",
+          accept: "application/json, */*",
+          ...(isService && { host: endpoint.host }),
+        },
         body: utf8(JSON.stringify(question)),
         timeoutMs,
       });
@@ -81,10 +86,13 @@ export class WebhookCaller {
     }
   }
 
-  /** Undefined for an invalid URL. */
-  #originOf(url: string, ca: string): ReturnType<OriginPool["take"]> | undefined {
+  /** Undefined for an invalid URL. A Service is inside the cluster, so it is never called through a proxy. */
+  #originOf(url: string, ca: string, isService: boolean): ReturnType<OriginPool["take"]> | undefined {
+    const options = { proxy: isService ? undefined : "environment", isThirdParty: true } as const;
     try {
-      return this.#origins.take(`${url} ${ca}`, () => this.#http.origin(url, ca === "" ? {} : { ca }));
+      return this.#origins.take(`${url} ${isService} ${ca}`, () =>
+        this.#http.origin(url, ca === "" ? {} : { ca }, options),
+      );
     } catch (error) {
       if (error instanceof TypeError) return undefined;
       throw error;

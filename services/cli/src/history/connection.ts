@@ -34,11 +34,11 @@ export class Connection {
   readonly #headers: Readonly<Record<string, string>>;
   readonly #onClose: ConnectionOptions["onClose"];
 
-  constructor({ servers, token, namespace, ...tls }: ClientConfig, options: ConnectionOptions) {
+  constructor({ servers, token, namespace, proxy, ...tls }: ClientConfig, options: ConnectionOptions) {
     const url = URL.parse(servers[0] ?? "");
     if (url === null) throw new AppError("kubeconfig.invalid", "kubeconfig: the server is not a URL");
     this.namespace = namespace ?? "default";
-    this.#origin = createNodeHttpClient().origin(url.origin, url.protocol === "https:" ? tls : undefined);
+    this.#origin = createNodeHttpClient().origin(url.origin, url.protocol === "https:" ? tls : undefined, { proxy });
     this.#prefix = url.pathname.replace(/\/$/, "");
     this.#onClose = options.onClose;
     this.#headers = {

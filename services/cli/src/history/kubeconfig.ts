@@ -42,7 +42,8 @@ export function loadKubeconfig(choice: KubeconfigChoice, env: Env): ClientConfig
     clusters: [{ name: "c", cluster }],
     users: [{ name: "u", user }],
   };
-  return parseKubeconfig(JSON.stringify(one), readTextFile);
+  const config = parseKubeconfig(JSON.stringify(one), readTextFile);
+  return { ...config, proxy: config.proxy ?? "environment" };
 }
 
 function pathsOf({ dataDir, kubeconfig }: KubeconfigChoice, env: Env): readonly string[] {

@@ -139,14 +139,18 @@ export class ClientIdentity {
     this.#world.logger.log("info", "obtained a new client certificate", { file: this.#pairs.path });
   }
 
-  async #writeKubeconfig({ servers, ca }: ClientConfig): Promise<void> {
+  async #writeKubeconfig({ servers, ca, serverName, proxy }: ClientConfig): Promise<void> {
     const { path } = this.#pairs;
     const caField = ca === undefined ? {} : { "certificate-authority-data": encodeBase64(utf8(ca)) };
+    const route = {
+      ...(serverName !== undefined && { "tls-server-name": serverName }),
+      ...(typeof proxy === "object" && { "proxy-url": proxy.url }),
+    };
     const name = (index: number): string => (index === 0 ? "default-cluster" : `default-cluster-${index + 1}`);
     const config = {
       apiVersion: "v1",
       kind: "Config",
-      clusters: servers.map((server, i) => ({ name: name(i), cluster: { ...caField, server } })),
+      clusters: servers.map((server, i) => ({ name: name(i), cluster: { ...caField, ...route, server } })),
       users: [{ name: "default-auth", user: { "client-certificate": path, "client-key": path } }],
       contexts: [
         {

@@ -49,7 +49,7 @@ export class IssuerKeys {
   async #get(url: string): Promise<Key> {
     const [, origin = "", target = ""] = /^(https:\/\/[^/?#]+)([^#]*)$/.exec(url) ?? [];
     if (origin === "") throw new AppError("hook.refused", `oidc: ${JSON.stringify(url)} is not an https URL`);
-    const client = this.#http.origin(origin, { ca: this.#issuer.ca });
+    const client = this.#http.origin(origin, { ca: this.#issuer.ca }, { proxy: "environment", isThirdParty: true });
     try {
       const response = await client.request({
         method: "GET",
