@@ -7,7 +7,7 @@ import { admissionPluginNames, pluginsInUse } from "./admission/admission.ts";
 import { defaultTolerationFlags, defaultTolerationsOf } from "./admission/flags.ts";
 import type { DefaultTolerations } from "./admission/pod-defaults.ts";
 import { type AggregationConfig, aggregationConfigOf, aggregationFlags } from "./aggregation/flags.ts";
-import { type ServiceRanges, parseServiceRanges } from "./allocation/ip-range.ts";
+import { kubernetesIp, type ServiceRanges, parseServiceRanges } from "./allocation/ip-range.ts";
 import { type AuditConfig, auditConfigOf, auditFlags } from "./audit/flags.ts";
 import type { AuthorizationMode } from "./auth/authorization-config.ts";
 import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
@@ -65,6 +65,11 @@ const spec = {
   "secure-port": { kind: "int", default: 6443, min: 0, max: 65_535, help: "HTTPS port" },
   "tls-cert-file": { kind: "string", default: undefined, help: "serving certificate" },
   "tls-private-key-file": { kind: "string", default: undefined, help: "private key of the serving certificate" },
+  "cert-dir": {
+    kind: "string",
+    default: undefined,
+    help: "without --tls-cert-file: directory with apiserver.crt and apiserver.key, which are self-signed if both are missing",
+  },
   "client-ca-file": { kind: "string", default: undefined, help: "CA that client certificates are verified against" },
   "token-auth-file": {
     kind: "string",
@@ -234,6 +239,8 @@ export type ApiserverConfig = {
   readonly advertiseAddress: string;
   readonly secondaryAdvertiseAddress?: string | undefined;
   readonly serving: TlsFiles;
+  /** Set if `serving` is in --cert-dir: the addresses and names of a certificate that is generated there. */
+  readonly selfSignedHosts?: readonly string[] | undefined;
   readonly tokenAuthFile: string | undefined;
   readonly anonymousAuth: boolean;
   readonly issuers: readonly string[];
@@ -291,8 +298,8 @@ export function parseApiserverConfig(
   if ((values["tls-cert-file"] === undefined) !== (values["tls-private-key-file"] === undefined)) {
     problems.push("--tls-cert-file and --tls-private-key-file must be specified together");
   }
-  if (values["tls-cert-file"] === undefined)
-    problems.push("--tls-cert-file and --tls-private-key-file must be specified");
+  if (values["tls-cert-file"] === undefined && !values["cert-dir"])
+    problems.push("--tls-cert-file and --tls-private-key-file must be specified, or --cert-dir");
   for (const mode of values["authorization-mode"]) {
     if (!modes.includes(mode))
       problems.push(`--authorization-mode: unknown mode ${JSON.stringify(mode)}; valid modes are ${modes.join(", ")}`);
@@ -354,10 +361,11 @@ function configOf(
     advertiseAddress: withPort(advertisedHost(values, ranges), port),
     secondaryAdvertiseAddress: secondary === undefined ? undefined : withPort(secondary, port),
     serving: {
-      certificate: values["tls-cert-file"],
-      key: values["tls-private-key-file"],
+      certificate: values["tls-cert-file"] ?? `${values["cert-dir"]}/apiserver.crt`,
+      key: values["tls-private-key-file"] ?? `${values["cert-dir"]}/apiserver.key`,
       ca: values["client-ca-file"],
     },
+    selfSignedHosts: values["tls-cert-file"] === undefined ? ownHosts(values, ranges) : undefined,
     fairness: fairnessConfigOf(values),
     encryption: {
       configFile: values["encryption-provider-config"],
@@ -403,6 +411,14 @@ function advertisedHost(values: Values, [primary]: ServiceRanges): string {
   const host = values["bind-address"];
   const loopback = primary.family === 4 ? "127.0.0.1" : "::1";
   return values["advertise-address"] ?? (host === "0.0.0.0" || host === "::" ? loopback : host);
+}
+
+function ownHosts(values: Values, ranges: ServiceRanges): readonly string[] {
+  const bound = [values["bind-address"], ...values["extra-bind-addresses"]].filter(
+    (host) => !/^(0\.0\.0\.0|::)$/.test(host),
+  );
+  const names = ["localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc"];
+  return [...new Set([advertisedHost(values, ranges), ...bound, "127.0.0.1", kubernetesIp(ranges), ...names])];
 }
 
 /** The endpoints of the Service `kubernetes` must be of its family. */

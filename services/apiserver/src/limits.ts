@@ -148,3 +148,5 @@ export const logPermissionMs = 5_000;
 /** How long `pods/log` waits for a kubelet, and for that of a node that is not ready. */
 export const kubeletLogMs = 30_000;
 export const unreadyKubeletLogMs = 3_000;
+/** Validity of the serving certificate that is generated in --cert-dir, as upstream. */
+export const selfSignedValidMs = 365 * 24 * 3_600_000;

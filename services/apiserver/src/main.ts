@@ -5,12 +5,14 @@ import { compressGzip, compressGzipPieces, createNodeHttpClient, createNodeHttpS
 import { createJwtKeys, verifyJwt, verifySignature } from "@keelson/adapters/tokens";
 import { openEventBus, openLogStores } from "@keelson/adapters/nats";
 import { createNodeNames, createNodeNetProbe, createNodeSecrets, describeBuild, runMain } from "@keelson/adapters/node";
+import { writeWhole } from "@keelson/adapters/whole-file";
 import { must } from "@keelson/base";
 import { createNamedClient } from "@keelson/feeds";
 import { watchCertificates } from "@keelson/process";
 import { parseTokenFile } from "./auth/authenticate.ts";
 import { apiserverHelp, parseApiserverConfig } from "./config.ts";
 import { liveTokenKeys } from "./live-token-keys.ts";
+import { ensureSelfSigned } from "./self-signed.ts";
 import { createApiserverService } from "./service.ts";
 import { kubeletTls, liveTls, tlsOf } from "./tls.ts";
 
@@ -20,6 +22,14 @@ await runMain({
   parse: parseApiserverConfig,
   create: async (world, config) => {
     const read = (path: string): string => world.readFile(path);
+    await ensureSelfSigned(
+      {
+        exists: (path) => world.disk.exists(path),
+        write: writeWhole,
+        create: async (order) => (await import("@keelson/adapters/self-signed")).createSelfSigned(order),
+      },
+      config,
+    );
     const serving = liveTls(config.serving, read);
     const storeClient = liveTls(config.store.tls, read);
     const kubeletClient = liveTls(config.kubeletTlsFiles, read);
