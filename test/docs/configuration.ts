@@ -9,8 +9,8 @@ const introduction = `# Configuration
 
 This page lists every flag with its default. \`npm run docs\` generates it from each program's \`--help\`.
 
-Flags use Go's syntax: \`--name value\`, \`--name=value\` or \`-name value\`. A boolean flag needs no value. For a list, separate the
-values with commas or repeat the flag. Durations look like \`500ms\`, \`1m30s\` or \`2h\`. A name in brackets, such as
+Flags use Go's syntax: \`--name value\`, \`--name=value\` or \`-name value\`. A boolean flag needs no value, and \`--no-name\` turns it
+off. For a list, separate the values with commas or repeat the flag. Durations look like \`500ms\`, \`1m30s\` or \`2h\`. A name in brackets, such as
 \`[$KEELSON_RUNTIME]\`, is an environment variable that applies when the flag is not set. With an unknown flag or an invalid value,
 the program exits and lists every problem.
 

@@ -70,3 +70,20 @@ test("help names every flag with its default", () => {
   for (const name of Object.keys(spec)) expect(help).toContain(`--${name}`);
   expect(help).toContain("(default 1m)");
 });
+
+test("--no-NAME turns off a boolean, and nothing else", () => {
+  const flags = {
+    open: { kind: "bool", default: true, help: "" },
+    "no-cache": { kind: "bool", default: false, help: "" },
+    cache: { kind: "bool", default: true, help: "" },
+    name: { kind: "string", default: "", help: "" },
+  } as const;
+  const parse = (...argv: string[]) => parseFlags(flags, { argv, env: { APP_OPEN: "true" }, envPrefix: "APP" });
+  expect(parse("--no-open", "web")).toMatchObject({ values: { open: false }, positional: ["web"] });
+  expect(parse("--no-open", "--open")).toMatchObject({ values: { open: true } });
+  expect(parse("--no-cache")).toMatchObject({ values: { "no-cache": true, cache: true } });
+  expect(parse("--no-open=false", "--no-name")).toEqual({
+    ok: false,
+    problems: ["--no-open takes no value", "unknown flag: --no-name"],
+  });
+});

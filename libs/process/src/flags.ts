@@ -1,6 +1,6 @@
 // The flag parser of every binary: a table of flags in, typed values or all problems out. It accepts Go's forms:
-// `--name value`, `--name=value`, `-name`, `--bool`, and durations such as `1m30s`. A flag may also come from the
-// environment as PREFIX_NAME. The command line takes precedence.
+// `--name value`, `--name=value`, `-name`, `--bool`, and durations such as `1m30s`; and `--no-bool`. A flag may also
+// come from the environment as PREFIX_NAME. The command line takes precedence.
 import { parseDuration } from "@keelson/base";
 
 type Common = { readonly help: string; readonly env?: string; readonly deprecated?: string };
@@ -131,7 +131,11 @@ function readArguments(
     const equals = body.indexOf("=");
     const name = equals < 0 ? body : body.slice(0, equals);
     const flag = Object.hasOwn(spec, name) ? spec[name] : undefined;
-    if (flag === undefined) {
+    const negated = name.replace(/^no-/, "");
+    if (flag === undefined && Object.hasOwn(spec, negated) && spec[negated]?.kind === "bool") {
+      if (equals < 0) raw.set(negated, "false");
+      else problems.push(`--${name} takes no value`);
+    } else if (flag === undefined) {
       problems.push(`unknown flag: --${name}`);
       // Its value, if it has one, is not a positional argument.
       if (equals < 0 && argv[i + 1]?.startsWith("-") === false) i++;
