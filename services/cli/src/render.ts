@@ -52,7 +52,7 @@ export function storeReport(report: ClusterReport, tookMs: number, last: string)
       : ` --cacert ${report.store.ca} --cert ${report.store.cert} --key ${report.store.key}`;
   return `The store is ready (${(tookMs / 1000).toFixed(1)} s, ${report.members.length} members).
 
-  ETCDCTL_API=3 etcdctl --endpoints ${endpoints}${tls} endpoint status -w table
+  etcdctl --endpoints ${endpoints}${tls} endpoint status -w table
 
 ${last}
 `;

@@ -1,7 +1,10 @@
-// Proves that a flag on etcdctl's command line replaces its environment variable, and that a snapshot gets a single
-// endpoint.
-import { expect, it } from "vitest";
-import { endpointsFor, withoutFlags } from "./tools.ts";
+// Proves that a flag on etcdctl's command line replaces its environment variable, that a snapshot gets a single
+// endpoint, and that only an old etcdctl gets ETCDCTL_API.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { endpointsFor, withApiVersion3, withoutFlags } from "./tools.ts";
 
 it("leaves out the variables of flags that were given", () => {
   const env = { PATH: "/bin", ETCDCTL_ENDPOINTS: "a", ETCDCTL_CACERT: "b", ETCDCTL_INSECURE_SKIP_TLS_VERIFY: "true" };
@@ -22,4 +25,15 @@ it("takes a backup from one member that is ready", () => {
   } as unknown as Parameters<typeof endpointsFor>[1];
   expect(endpointsFor(["get", "k"], report)).toEqual(["a", "b"]);
   expect(endpointsFor(["snapshot", "save", "file"], report)).toEqual(["b"]);
+});
+
+it("sets ETCDCTL_API only for an etcdctl that needs it", () => {
+  const PATH = mkdtempSync(join(tmpdir(), "keelson-etcdctl-"));
+  onTestFinished(() => rmSync(PATH, { recursive: true }));
+  const install = (script: string): void =>
+    writeFileSync(join(PATH, "etcdctl"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  install("exit 0");
+  expect(withApiVersion3({ PATH, ETCDCTL_API: "3" })).toEqual({ PATH });
+  install('test "$ETCDCTL_API" = 3');
+  expect(withApiVersion3({ PATH, ETCDCTL_API: "2" })).toEqual({ PATH, ETCDCTL_API: "3" });
 });

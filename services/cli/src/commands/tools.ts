@@ -1,5 +1,5 @@
 // `keelson kubectl …` and `keelson etcdctl …`: the real tools from PATH with this cluster's credentials filled in.
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
 import { askControl, type ClusterReport, layoutOf, usualDataDir } from "@keelson/supervisor";
@@ -30,10 +30,19 @@ export const etcdctlCommand: Command = {
     const { store } = report;
     const tls =
       store.ca === undefined ? {} : { ETCDCTL_CACERT: store.ca, ETCDCTL_CERT: store.cert, ETCDCTL_KEY: store.key };
-    const env = { ...context.env, ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: endpointsFor(rest, report).join(","), ...tls };
+    const env = { ...withApiVersion3(context.env), ETCDCTL_ENDPOINTS: endpointsFor(rest, report).join(","), ...tls };
     return execute("etcdctl", rest, withoutFlags(env, rest));
   },
 };
+
+/** etcdctl before 3.4 needs ETCDCTL_API, and has no command `version` without it. From 3.6 on, it warns about the variable. */
+export function withApiVersion3(
+  env: Readonly<Record<string, string | undefined>>,
+): Readonly<Record<string, string | undefined>> {
+  const { ETCDCTL_API: _, ...rest } = env;
+  const isDefault = spawnSync("etcdctl", ["version"], { env: rest, stdio: "ignore" }).status === 0;
+  return isDefault ? rest : { ...rest, ETCDCTL_API: "3" };
+}
 
 /** All members, or one ready member for a snapshot, since etcdctl accepts only one endpoint for that. */
 export function endpointsFor(
