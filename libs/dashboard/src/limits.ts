@@ -50,3 +50,5 @@ export const logLinesMax = 5_000;
 export const drainTimeoutMs = 120_000;
 /** The reason that a user gives for an action. */
 export const reasonLengthMax = 200;
+/** A response of the identity provider (bytes). */
+export const providerResponseBytesMax = 1024 * 1024;

@@ -3,8 +3,8 @@
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import type { JsonObject } from "@keelson/api";
 import { concatBytes, text, utf8 } from "@keelson/base";
-import { textAt } from "@keelson/history";
-import { requestTimeoutMs } from "../limits.ts";
+import { listAt, textAt } from "@keelson/history";
+import { providerResponseBytesMax, requestTimeoutMs } from "../limits.ts";
 import type { Tokens } from "../protocol.ts";
 
 export type OidcOptions = {
@@ -26,12 +26,13 @@ export class OidcClient {
   }
 
   async authorizationUrl(state: string, challenge: string): Promise<string> {
-    const url = await this.#endpoint("authorization_endpoint");
+    const provider = await this.#discover();
+    const url = endpointOf(provider, "authorization_endpoint");
     const parameters = {
       response_type: "code",
       client_id: this.#options.clientId,
       redirect_uri: this.#redirectUri,
-      scope: [...new Set(["openid", ...this.#options.scopes])].join(" "),
+      ...scopeParameters(provider, this.#options.scopes),
       state,
       code_challenge: challenge,
       code_challenge_method: "S256",
@@ -54,52 +55,107 @@ export class OidcClient {
     return { token: tokens.token, refreshToken: tokens.refreshToken ?? refreshToken };
   }
 
+  /** A provider may hold each client to one of the methods that it lists, so a rejected client tries the next. */
   async #tokens(grant: Readonly<Record<string, string>>): Promise<Tokens> {
-    const { clientId, clientSecret } = this.#options;
-    const basic = Buffer.from(`${encodeURIComponent(clientId)}:${encodeURIComponent(clientSecret ?? "")}`).toString(
-      "base64",
-    );
-    const answer = await this.#request(await this.#endpoint("token_endpoint"), {
-      headers: {
-        "content-type": "application/x-www-form-urlencoded",
-        ...(clientSecret !== undefined && { authorization: `Basic ${basic}` }),
-      },
-      body: utf8(new URLSearchParams({ ...grant, client_id: clientId }).toString()),
-    });
-    const token = textAt(answer, "id_token");
+    const provider = await this.#discover();
+    let answer: Answer | undefined;
+    for (const { headers, fields } of clientCredentials(provider, this.#options)) {
+      answer = await this.#request(endpointOf(provider, "token_endpoint"), {
+        headers: { ...headers, "content-type": "application/x-www-form-urlencoded" },
+        body: utf8(new URLSearchParams({ ...grant, ...fields }).toString()),
+      });
+      if (answer.status !== 401 && textAt(answer.body, "error") !== "invalid_client") break;
+    }
+    if (answer === undefined)
+      throw new Error("the identity provider accepts neither client_secret_basic nor client_secret_post");
+    const tokens = successOf(answer);
+    const token = textAt(tokens, "id_token");
     if (token === "") throw new Error("the identity provider sent no ID token");
-    return { token, refreshToken: textAt(answer, "refresh_token") || undefined };
+    return { token, refreshToken: textAt(tokens, "refresh_token") || undefined };
   }
 
-  async #endpoint(name: string): Promise<URL> {
+  async #discover(): Promise<JsonObject> {
     const { issuer } = this.#options;
-    const document = await this.#request(new URL(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`));
-    const url = URL.parse(textAt(document, name));
-    if (textAt(document, "issuer") !== issuer) throw new Error(`the identity provider's issuer is not ${issuer}`);
-    if (url?.protocol !== "https:") throw new Error(`the identity provider's ${name} is not an https URL`);
-    return url;
+    const url = new URL(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
+    const provider = successOf(await this.#request(url));
+    if (textAt(provider, "issuer") !== issuer) throw new Error(`the identity provider's issuer is not ${issuer}`);
+    return provider;
   }
 
   async #request(
     url: URL,
     post?: { readonly headers: Record<string, string>; readonly body: Uint8Array },
-  ): Promise<JsonObject> {
-    const origin = createNodeHttpClient().origin(url.origin, { ca: this.#options.ca });
+  ): Promise<Answer> {
+    // A POST holds secrets, so it follows no redirect.
+    const options = { proxy: "environment", isThirdParty: post === undefined } as const;
+    const origin = createNodeHttpClient().origin(url.origin, { ca: this.#options.ca }, options);
     try {
-      const target = url.pathname + url.search;
       const response = await origin.request({
         method: post ? "POST" : "GET",
-        target,
+        target: url.pathname + url.search,
         timeoutMs: requestTimeoutMs,
         ...post,
+        headers: { accept: "application/json", ...post?.headers },
       });
-      const body = text(concatBytes(await Array.fromAsync(response.body)));
-      const answer = body.trimStart().startsWith("{") ? (JSON.parse(body) as JsonObject) : {};
-      if (response.status === 200) return answer;
-      const problem = textAt(answer, "error_description") || textAt(answer, "error") || `status ${response.status}`;
-      throw new Error(`the identity provider answered: ${problem}`);
+      const pieces: Uint8Array[] = [];
+      let bytes = 0;
+      for await (const piece of response.body) {
+        bytes += piece.length;
+        if (bytes > providerResponseBytesMax) throw new Error("the identity provider's response is too large");
+        pieces.push(piece);
+      }
+      const body = text(concatBytes(pieces));
+      return {
+        status: response.status,
+        body: body.trimStart().startsWith("{") ? (JSON.parse(body) as JsonObject) : {},
+      };
     } finally {
       origin.close();
     }
   }
+}
+
+type Answer = { readonly status: number; readonly body: JsonObject };
+
+function successOf({ status, body }: Answer): JsonObject {
+  if (status === 200) return body;
+  const problem = textAt(body, "error_description") || textAt(body, "error") || `status ${status}`;
+  throw new Error(`the identity provider answered: ${problem}`);
+}
+
+function endpointOf(provider: JsonObject, name: string): URL {
+  const url = URL.parse(textAt(provider, name));
+  if (url?.protocol !== "https:") throw new Error(`the identity provider's ${name} is not an https URL`);
+  return url;
+}
+
+/** Whether the discovery document's list has the value; a list that is missing has every value. */
+function supports(provider: JsonObject, list: string, value: string): boolean {
+  const values = listAt(provider, list);
+  return values.length === 0 || values.includes(value);
+}
+
+/** Google rejects the scope `offline_access`, and issues a refresh token for these parameters instead. */
+function scopeParameters(provider: JsonObject, scopes: readonly string[]): Readonly<Record<string, string>> {
+  const asked = new Set(["openid", ...scopes]);
+  const isDropped = !supports(provider, "scopes_supported", "offline_access") && asked.delete("offline_access");
+  return { scope: [...asked].join(" "), ...(isDropped && { access_type: "offline", prompt: "consent" }) };
+}
+
+type ClientCredentials = Readonly<Record<"headers" | "fields", Readonly<Record<string, string>>>>;
+
+/** The ways to authenticate the client. Each names it once: Okta rejects a client_id beside the header. */
+function clientCredentials(
+  provider: JsonObject,
+  { clientId, clientSecret }: OidcOptions,
+): readonly ClientCredentials[] {
+  if (clientSecret === undefined) return [{ headers: {}, fields: { client_id: clientId } }];
+  const basic = btoa(`${encodeURIComponent(clientId)}:${encodeURIComponent(clientSecret)}`);
+  const methods = {
+    client_secret_basic: { headers: { authorization: `Basic ${basic}` }, fields: {} },
+    client_secret_post: { headers: {}, fields: { client_id: clientId, client_secret: clientSecret } },
+  };
+  return Object.entries(methods).flatMap(([name, credentials]) =>
+    supports(provider, "token_endpoint_auth_methods_supported", name) ? [credentials] : [],
+  );
 }
