@@ -89,6 +89,9 @@ describe("namespaces", () => {
     await world.api.create(resources.pods, podObject("kept", {}, "b"));
     await world.clock.advance(3000);
     await world.api.delete(resources.namespaces, "a");
+    // As upstream, a client has five seconds to delete the contents itself.
+    await world.clock.advance(4_900);
+    expect((await world.api.get(resources.pods, "a/p")).ok).toBe(true);
     await world.clock.advance(10_000);
     const stuck = await world.api.get(resources.namespaces, "a");
     expect(stuck).toMatchObject({

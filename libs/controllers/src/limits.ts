@@ -44,3 +44,7 @@ export const forceDetachMs = 6 * 60_000;
 /** How long a write without a response may still be applied, and the attach-detach controller's pause after one. */
 export const lostWriteMs = 30_000;
 export const lostWritePauseMs = 1_000;
+/** From a namespace's deletionTimestamp to the deletion of its contents: upstream's 5 s, and the fraction that the timestamp drops. */
+export const namespaceGraceMs = 6_000;
+/** If that time is further ahead, a clock is wrong, and the contents are deleted at once. */
+export const namespaceWaitMaxMs = 60_000;

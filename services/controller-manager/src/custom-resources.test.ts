@@ -60,7 +60,7 @@ it("pods of a deleted custom resource go, and a namespace waits for its custom r
   const held = { name: "w", namespace: "a", finalizers: ["example.com/hold"] };
   await api.create(widgets, { apiVersion: "example.com/v1", kind: "Widget", metadata: held });
   await api.delete(resources.namespaces, "a");
-  await clock.advance(5_000);
+  await clock.advance(10_000);
   expect(await api.get(resources.namespaces, "a")).toMatchObject({
     object: {
       status: { conditions: [{ message: expect.stringContaining("widgets.example.com. has 1 resource") }, {}] },

@@ -4,6 +4,7 @@ import {
   formatTime,
   idlePlan,
   keyOf,
+  parseTime,
   resourceId,
   resources,
   type Action,
@@ -17,7 +18,7 @@ import {
   type PlanContext,
   type ResourceType,
 } from "@keelson/api";
-import { burstReplicas } from "../limits.ts";
+import { burstReplicas, namespaceGraceMs, namespaceWaitMaxMs } from "../limits.ts";
 import { sameJson } from "../shared/names.ts";
 import { isTerminating } from "../shared/pods.ts";
 import { withStatus } from "../shared/status.ts";
@@ -36,6 +37,10 @@ export type NamespaceOptions = {
 export function planNamespace(options: NamespaceOptions, view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const namespace = view.get(type, key);
   if (namespace === undefined || !isTerminating(namespace)) return idlePlan();
+  // `kubectl delete -f` of a manifest that begins with its Namespace goes on to delete the contents, and must find them.
+  const beginsMs = (parseTime(namespace.metadata.deletionTimestamp) ?? 0) + namespaceGraceMs;
+  if (context.nowMs < beginsMs && beginsMs - context.nowMs <= namespaceWaitMaxMs)
+    return { ...idlePlan("waits for clients that are deleting its contents"), wakeAtMs: beginsMs };
   // The deletions inside it queue the key too, but they are not why the rest is deleted.
   const causeRevision = Number(namespace.metadata.resourceVersion) || 0;
   return { ...planDeletion(options, view, namespace, context), causeRevision };
