@@ -4,6 +4,7 @@ import { type FailureStatus, forbidden, type JsonObject, type KubeObject } from 
 import { child, items, textAt, withField } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore, unchanged } from "./admission.ts";
+import { mountableSecretsProblem } from "./mountable-secrets.ts";
 
 export const tokenMountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
 /** Lifetime of projected tokens; the same value as upstream. */
@@ -20,6 +21,22 @@ export function serviceAccount(lookup: Lookup, suffix: () => string): AdmissionP
       const account = await lookup.get(`/registry/serviceaccounts/${request.namespace}/${name}`);
       if (account === undefined) return { ok: false, status: missing(request, name) };
       return { ok: true, value: withField(request.object, "spec", withAccount(spec, account, name, suffix)) };
+    },
+    // After all mutations, since a webhook may add a Secret or change the account.
+    validate: async (request) => {
+      const { kind, operation, subresource, object } = request;
+      const isNew = operation === "CREATE" && isCore(request, "pods");
+      const addsContainers =
+        operation === "UPDATE" && kind.definition === "core.v1.Pod" && subresource === "ephemeralcontainers";
+      if (!isNew && !addsContainers) return undefined;
+      const spec = child(object, "spec");
+      const name = textAt(spec, "serviceAccountName");
+      const account =
+        name === "" ? undefined : await lookup.get(`/registry/serviceaccounts/${request.namespace}/${name}`);
+      if (account === undefined) return undefined;
+      const checked = isNew ? spec : { ephemeralContainers: items(spec, "ephemeralContainers") };
+      const problem = mountableSecretsProblem(checked, account);
+      return problem === undefined ? undefined : forbidden(kind, request.name, problem);
     },
   };
 }
