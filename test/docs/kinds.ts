@@ -1,6 +1,6 @@
 // Generates the section of docs/compatibility.md about kinds that are stored but have no effect, from the table behind the
 // API server's warnings.
-import { builtinKinds, effectOf, fieldsWithoutEffect, formatApiVersion } from "@keelson/api";
+import { builtinKinds, effectOf, fieldsWithoutEffect, formatApiVersion, metadataWithoutEffect } from "@keelson/api";
 
 const heading = "## Kinds without an effect";
 
@@ -36,6 +36,14 @@ is dropped.
 | Fields | What is missing |
 |---|---|
 ${fieldRows().join("\n")}
+
+### Labels and annotations without an effect
+
+These get a warning too. Upstream's components act on them, and Keelson's do not.
+
+| Kind | Label or annotation | What is missing |
+|---|---|---|
+${metadataWithoutEffect.map(({ definition, key, missing }) => `| ${definition.split(".").at(-1)} | \`${key}\` | ${missing} |`).join("\n")}
 `;
 }
 

@@ -54,6 +54,7 @@ export { compareVersions, createKindTable } from "./kinds/kind-table.ts";
 export { builtinKinds } from "./kinds/builtin-kinds.ts";
 export type { Effect } from "./kinds/effects.ts";
 export { fieldEffectWarnings, fieldsWithoutEffect } from "./kinds/field-effects.ts";
+export { metadataEffectWarnings, metadataWithoutEffect } from "./kinds/metadata-effects.ts";
 export { effectOf, effectWarning } from "./kinds/effects.ts";
 
 // schema: field tables of the built-in definitions

@@ -26,6 +26,7 @@ import {
 import { filterYielding, yieldingPlan } from "../shared/yielding.ts";
 
 const headlessLabel = "service.kubernetes.io/headless";
+const overCapacityAnnotation = "endpoints.kubernetes.io/over-capacity";
 const leaderAnnotation = "control-plane.alpha.kubernetes.io/leader";
 
 export const endpointsController: ControllerSpec = {
@@ -60,7 +61,9 @@ function* planEndpoints(view: ObjectView, key: string): Yielding<Plan> {
   }
   if (Object.keys(service.spec?.selector ?? {}).length === 0 || service.spec?.type === "ExternalName")
     return idlePlan();
-  const subsets = yield* subsetsOf(service, yield* backendsOf(view, service));
+  const { subsets, isFull } = yield* subsetsOf(service, yield* backendsOf(view, service));
+  const { [overCapacityAnnotation]: wasFull, ...others } = present?.metadata.annotations ?? {};
+  const annotations = isFull ? { ...others, [overCapacityAnnotation]: "truncated" } : others;
   const labels = {
     ...service.metadata.labels,
     "endpoints.kubernetes.io/managed-by": "endpoint-controller",
@@ -72,11 +75,13 @@ function* planEndpoints(view: ObjectView, key: string): Yielding<Plan> {
     metadata: {
       ...(present?.metadata ?? { namespace: service.metadata.namespace, name: service.metadata.name }),
       labels,
+      ...((isFull || wasFull !== undefined) && { annotations }),
     },
     ...(subsets.length === 0 ? {} : { subsets }),
   };
   if (
     present !== undefined &&
+    isFull === (wasFull !== undefined) &&
     sameJson(present.subsets ?? [], subsets) &&
     sameJson(present.metadata.labels ?? {}, labels)
   )
@@ -88,7 +93,10 @@ function* planEndpoints(view: ObjectView, key: string): Yielding<Plan> {
   };
 }
 
-function* subsetsOf(service: Service, backends: readonly Backend[]): Yielding<readonly EndpointSubset[]> {
+function* subsetsOf(
+  service: Service,
+  backends: readonly Backend[],
+): Yielding<{ readonly subsets: readonly EndpointSubset[]; readonly isFull: boolean }> {
   const groups = new Map<
     string,
     { ports: readonly BackendPort[]; ready: EndpointAddress[]; notReady: EndpointAddress[] }
@@ -108,13 +116,14 @@ function* subsetsOf(service: Service, backends: readonly Backend[]): Yielding<re
     groups.set(id, group);
     (backend.ready ? group.ready : group.notReady).push(addressOf(backend, ipOf(backend) ?? ""));
   }
-  return [...groups.values()].map(({ ports, ready, notReady }) => ({
+  const subsets = [...groups.values()].map(({ ports, ready, notReady }) => ({
     ...(ready.length === 0 ? {} : { addresses: ready }),
     ...(notReady.length === 0 ? {} : { notReadyAddresses: notReady }),
     ...(ports.length === 0
       ? {}
       : { ports: ports.map(({ name, ...port }) => (name === "" ? port : { name, ...port })) }),
   }));
+  return { subsets, isFull };
 }
 
 function addressOf({ pod, hostname }: Backend, ip: string): EndpointAddress {

@@ -51,7 +51,9 @@ test("every pod is in one slice, and a change rewrites only the slices that it c
 
 test("Endpoints are cut off at their limit, and ready addresses come first", () => {
   const few = pods.map((_, index) => pod(index, index % 10 === 0 ? "True" : "False"));
-  const [subset] = written<Endpoints>(planOf(endpointsController, few))[0]?.subsets ?? [];
+  const [endpoints] = written<Endpoints>(planOf(endpointsController, few));
+  expect(endpoints?.metadata.annotations).toEqual({ "endpoints.kubernetes.io/over-capacity": "truncated" });
+  const [subset] = endpoints?.subsets ?? [];
   expect(subset?.addresses).toHaveLength(pods.length / 10);
   expect(subset?.notReadyAddresses).toHaveLength(endpointsMax - pods.length / 10);
 });

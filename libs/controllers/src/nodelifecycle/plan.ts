@@ -75,9 +75,9 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
  * and the remaining nodes could not take the pods. Upstream's threshold: 55% of at most 50 nodes, and more than two.
  */
 function outageExtent(view: ObjectView, key: ObjectKey): OutageExtent {
-  const nodes = view.list(type);
+  const nodes = view.list(type).filter(({ metadata }) => metadata.labels?.[excludeDisruptionLabel] === undefined);
   const isDown = (one: Node): boolean => keyOf(one) === key || !isNodeReady(one);
-  if (nodes.every(isDown)) return "all";
+  if (nodes.length > 0 && nodes.every(isDown)) return "all";
   if (nodes.length > smallClusterNodes) return "few";
   const down = nodes.filter(isDown).length;
   return down > 2 && down / nodes.length >= 0.55 ? "most" : "few";
@@ -85,6 +85,8 @@ function outageExtent(view: ObjectView, key: ObjectKey): OutageExtent {
 
 type OutageExtent = "few" | "most" | "all";
 const smallClusterNodes = 50;
+/** A node with this label does not count when an outage is measured. */
+const excludeDisruptionLabel = "node.kubernetes.io/exclude-disruption";
 
 type StatusFacts = {
   readonly context: PlanContext;

@@ -156,3 +156,40 @@ it("plug-ins are switched off and on by their names", async () => {
     "conflict with its namespace whitelist",
   );
 });
+
+it("a service account that enforces mountable Secrets allows only those that it lists", async () => {
+  const metadata = { name: "strict", annotations: { "kubernetes.io/enforce-mountable-secrets": "true" } };
+  await post(`${core}/serviceaccounts`, { metadata, secrets: [{ name: "own" }], imagePullSecrets: [{ name: "own" }] });
+  const usesOf = (name: string) => {
+    const variable = { name: "V", valueFrom: { secretKeyRef: { name, key: "k" } } };
+    return {
+      volume: { volumes: [{ name: "v", secret: { secretName: name } }] },
+      env: { containers: [{ name: "c", image: "i", env: [variable] }] },
+      init: { initContainers: [{ name: "d", image: "i", envFrom: [{ secretRef: { name } }] }] },
+      pull: { imagePullSecrets: [{ name }] },
+    };
+  };
+  for (const [name, spec] of Object.entries(usesOf("other"))) {
+    const answer = await pod(name, { serviceAccountName: "strict", ...spec });
+    expect(messageOf(answer)).toMatch(/="other" is not allowed because service account strict does not reference/);
+    expect((await pod(`default-${name}`, spec)).code).toBe(201);
+  }
+  for (const [name, spec] of Object.entries(usesOf("own")))
+    expect((await pod(name, { serviceAccountName: "strict", ...spec })).code).toBe(201);
+  const running = (await test.send({ path: `${core}/pods/env` })).json();
+  const body = {
+    ...running,
+    spec: { ...(running["spec"] as object), ephemeralContainers: usesOf("other").init.initContainers },
+  };
+  const debugged = await test.send({ method: "PUT", path: `${core}/pods/env/ephemeralcontainers`, body });
+  expect(messageOf(debugged)).toMatch(/ephemeral container d with envFrom/);
+});
+
+it("a label or annotation without an effect is named in a warning", async () => {
+  const warningOf = async (name: string, selector: string): Promise<unknown> => {
+    const annotations = { "scheduler.alpha.kubernetes.io/node-selector": selector };
+    return (await post("/api/v1/namespaces", { metadata: { name, annotations } })).headers["warning"];
+  };
+  expect(await warningOf("a", "team=a")).toContain("[scheduler.alpha.kubernetes.io/node-selector]: has no effect");
+  expect(await warningOf("b", "")).toBeUndefined();
+});

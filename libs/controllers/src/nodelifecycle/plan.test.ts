@@ -1,0 +1,29 @@
+// Tests which nodes count when the controller decides whether an outage is too large for evictions.
+import type { Node } from "@keelson/api";
+import { expect, test } from "vitest";
+import { contextAt, noon, tableView } from "../../test/table-view.ts";
+import { nodeLifecycleController } from "./controller.ts";
+
+const controller = nodeLifecycleController({ monitorGraceMs: 40_000, startupGraceMs: 60_000 });
+
+const node = (name: string, ready: string, labels = {}): Node => ({
+  apiVersion: "v1",
+  kind: "Node",
+  metadata: { name, labels },
+  status: { conditions: [{ type: "Ready", status: ready }] },
+});
+
+function evictsFromFirst(...nodes: readonly Node[]): boolean {
+  const plan = controller.plan(
+    tableView(nodes, { indexes: controller.indexes }),
+    "down",
+    contextAt(noon, { monoMs: 0 }),
+  );
+  return JSON.stringify(plan.steps).includes("NoExecute");
+}
+
+test("a node with the label exclude-disruption does not count as a survivor", () => {
+  const excluded = { "node.kubernetes.io/exclude-disruption": "" };
+  expect(evictsFromFirst(node("down", "False"), node("up", "True"))).toBe(true);
+  expect(evictsFromFirst(node("down", "False"), node("up", "True", excluded))).toBe(false);
+});
