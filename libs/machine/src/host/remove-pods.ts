@@ -20,15 +20,15 @@ export async function removePods(files: MachineFiles, say: (text: string) => voi
     settings === undefined
       ? files.root === "/" && existsSync(files.layout.data("containerd"))
       : forwardsPodTraffic(settings);
-  const criSocket = hadPods ? settings?.criSocket : undefined;
+  // Before the agent has started anything, pods on this host are those of another kubelet.
+  const ranKubelet = hadPods && existsSync(files.layout.processesFile);
+  const criSocket = ranKubelet ? settings?.criSocket : undefined;
   const refusal = criSocket === undefined ? undefined : await removePodsOfRuntime(criSocket);
   if (refusal !== undefined)
     say(`pods stay in the runtime at ${criSocket} (${refusal}); remove them with: crictl rmp -af`);
   const records = readRuntimeRecords(files);
   await removeContainers(files);
   if (!hadPods) return;
-  // Without pods of its own, the cgroups would be those of another kubelet.
-  const ranKubelet = existsSync(join(files.kubelet, "pods")) || existsSync(files.layout.processesFile);
   if (isHostItself(files) && ranKubelet) await removePodCgroups(settings?.extraArgs?.["kubelet"]?.["cgroup-root"]);
   await removeSandboxRemains(records);
   for (const failure of await removePodNetwork(records.ids)) say(`some network rules may be left: ${failure}`);
