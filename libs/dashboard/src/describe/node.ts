@@ -50,7 +50,8 @@ function resourcesOf(object: JsonObject, pods: readonly ResourceAmounts[] | unde
     ["memory", [sum("memoryRequestBytes"), sum("memoryLimitBytes")]],
     ["pods", [pods?.length ?? 0]],
   ]);
-  const rows = Object.keys(objectAt(object, "status", "capacity")).map((name) => {
+  const present = Object.entries(objectAt(object, "status", "capacity")).filter(([, amount]) => amount !== "0");
+  const rows = present.map(([name]) => {
     const format = name === "cpu" ? cores : /^(?:memory|ephemeral-storage|hugepages-)/.test(name) ? size : String;
     const [capacity = 0, allocatable = 0] = ["capacity", "allocatable"].map((part) =>
       (name === "cpu" ? quantityMilliValue : quantityValue)(quantityOf(textAt(object, "status", part, name))),

@@ -102,7 +102,7 @@ export function SimpleTable({
   readonly rows: readonly (readonly ReactNode[])[];
 }): ReactNode {
   return (
-    <table className="simple-table" data-wide={columns.length > 3}>
+    <table className="simple-table" data-wide={columns.length > 2}>
       <thead>
         <tr>
           {columns.map((column) => (

@@ -37,11 +37,6 @@ export function SummaryTab({ target, summary }: { readonly target: Target; reado
           />
         </Section>
       )}
-      {details
-        .filter(({ type }) => type !== "facts")
-        .map((detail) => (
-          <DetailSection key={detail.title} detail={detail} />
-        ))}
       {conditions.length > 0 && (
         <Section title="Conditions">
           <SimpleTable
@@ -56,6 +51,11 @@ export function SummaryTab({ target, summary }: { readonly target: Target; reado
           />
         </Section>
       )}
+      {details
+        .filter(({ type }) => type !== "facts")
+        .map((detail) => (
+          <DetailSection key={detail.title} detail={detail} />
+        ))}
       {events.length > 0 && (
         <Section title="Events">
           <SimpleTable

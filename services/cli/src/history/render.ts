@@ -2,6 +2,7 @@
 import {
   applicationName,
   type Change,
+  describeOrigin,
   type GitOpsOrigin,
   type ObjectRef,
   patchLines,
@@ -23,6 +24,11 @@ export function qualified({ object, ref }: { readonly object: string; readonly r
   return ref.namespace === "" ? object : `${object} -n ${ref.namespace}`;
 }
 
+/** For a column. `show` has the service account of a GitOps controller, which would make the column twice as wide. */
+export function authorOf({ who, gitOps }: Change): string {
+  return gitOps === undefined ? who : describeOrigin(gitOps);
+}
+
 export type TableOptions = {
   readonly hasMs?: boolean;
   readonly isContinued?: boolean;
@@ -36,7 +42,7 @@ export function printChanges(output: Output, changes: readonly Change[], options
   const rows = changes.map((change): Span[] => [
     ["yellow", String(change.revision)],
     ["dim", formatTime(change.atMs, options)],
-    [change.user.startsWith("system:") ? "dim" : "bold", change.who],
+    [change.user.startsWith("system:") && change.gitOps === undefined ? "dim" : "bold", authorOf(change)],
     ...(hasNamespace ? [change.ref.namespace] : []),
     ["cyan", change.object],
     change.did,

@@ -9,7 +9,7 @@ import {
   onlyObject,
 } from "../../history/history-command.ts";
 import type { Span } from "../../history/output.ts";
-import { formatTime } from "../../history/render.ts";
+import { authorOf, formatTime } from "../../history/render.ts";
 
 export const blameCommand = historyCommand({
   name: "blame",
@@ -54,7 +54,7 @@ function originOf({ isApproximate }: BlameLine, change: Change | undefined): rea
   if (change === undefined) return [["dim", "^"], ["dim", "(before the history)"], ""];
   return [
     ["yellow", `${isApproximate ? "~" : ""}${change.revision}`],
-    [change.type === "create" ? "dim" : "bold", change.who],
+    [change.type === "create" ? "dim" : "bold", authorOf(change)],
     ["dim", formatTime(change.atMs)],
   ];
 }
