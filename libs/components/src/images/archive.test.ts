@@ -57,7 +57,7 @@ const streamOf = (bytes: Buffer): Readable => Readable.from([bytes.subarray(0, 1
 const plain = tarOf(docker(["app:1"]));
 const skippableFrame = Buffer.from("502a4d1801000000ff", "hex");
 
-it.each([
+it.each<readonly [string, Buffer]>([
   ["nothing", plain],
   ["gzip", gzipSync(plain)],
   ["zstd", zstdCompressSync(plain)],

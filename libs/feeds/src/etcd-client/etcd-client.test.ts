@@ -63,6 +63,20 @@ describe("endpoints", () => {
     expect(await ended).toMatchObject({ code });
   });
 
+  it("that have no space are each tried once", async () => {
+    const full = (): never => {
+      throw new RpcError(rpcStatus.resourceExhausted, "etcdserver: mvcc: database space exceeded");
+    };
+    const some = clientOver(full, () => ({ header, succeeded: true, responses: [] }));
+    await some.client.update("k", utf8("v"), 3);
+    const all = clientOver(full, full);
+    await expect(all.client.update("k", utf8("v"), 3)).rejects.toMatchObject({ code: "store.no-space" });
+    expect([some.asked, all.asked]).toEqual([
+      ["member:0", "member:1"],
+      ["member:0", "member:1"],
+    ]);
+  });
+
   it("follow the store's voting members, and never lose the configured one", async () => {
     const member = (index: number, isLearner = false) => ({ clientURLs: [`https://member:${index}`], isLearner });
     let members = [member(1, true), member(2)];
