@@ -1,7 +1,7 @@
 // Tests that a command line is accepted as kubectl takes it and as Keelson prints it, and that -o yaml is safe to print.
 import { parseFlags } from "@keelson/process";
 import { expect, test } from "vitest";
-import { splitLeadingFlags, withOutputFormat } from "./arguments.ts";
+import { splitLeadingFlags, withOutputFormat, withWholeTimes } from "./arguments.ts";
 import { closest } from "./closest.ts";
 import { asYaml } from "./yaml-output.ts";
 
@@ -11,7 +11,7 @@ const flags = { namespace: text, selector: text, since: text, patch: bool, "all-
 
 function parse(...argv: readonly string[]): unknown {
   const formatted = withOutputFormat(flags, argv);
-  const parsed = parseFlags(flags, formatted);
+  const parsed = parseFlags(flags, { argv: withWholeTimes(formatted.argv) });
   return parsed.ok ? { ...parsed.values, args: parsed.positional, isYaml: formatted.isYaml } : parsed.problems;
 }
 

@@ -16,8 +16,7 @@ const shortFlags: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Gives every known flag the form `--name` or `--name=value`: `-n shop`, `-nshop`, `-Ap` and `-namespace shop`. */
-export function withLongFlags(flags: FlagSpec, argv: readonly string[]): readonly string[] {
-  const words = withWholeTimes(argv);
+export function withLongFlags(flags: FlagSpec, words: readonly string[]): readonly string[] {
   const result: string[] = [];
   for (let at = 0; at < words.length; at++) {
     const word = words[at] as string;
@@ -83,7 +82,7 @@ export function withOutputFormat(flags: FlagSpec, argv: readonly string[]): Form
     throw new AppError("cli.usage", `-o must be json, yaml or wide, not ${JSON.stringify(format)}`);
   const others = own.filter((word) => !isFormat(word)).map((word) => (word === "--json" ? jsonFlag : word));
   const json = format === "json" || format === "yaml" ? [jsonFlag] : [];
-  return { argv: [...json, ...others, ...words.slice(end)], isYaml: format === "yaml" };
+  return { argv: [...others, ...json, ...words.slice(end)], isYaml: format === "yaml" };
 }
 
 /** Undefined also if the command's `--output` means something else, such as a file. */

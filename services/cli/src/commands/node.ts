@@ -61,6 +61,7 @@ const shell: Command = {
   summary: "open a shell on a node, or run a command there",
   help: `keelson node shell [--data-dir DIR] NAME [COMMAND…]: open a shell or run a command with the node's network, mounts and host name.\n\n${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
+  isTool: (rest) => rest.filter((word) => !word.startsWith("-")).length > 1,
   run: async (argv, context) => {
     const isFlag = argv[0]?.startsWith("--data-dir") === true;
     const end = isFlag ? (argv[0]?.includes("=") === true ? 1 : 2) : 0;

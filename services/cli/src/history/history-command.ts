@@ -1,7 +1,7 @@
 // What the history commands share: their common flags, how they find the cluster, and how they name an object.
 import { AppError } from "@keelson/base";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
-import { withLongFlags } from "../arguments.ts";
+import { withLongFlags, withWholeTimes } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { Connection, isNotFound, type Parameters } from "./connection.ts";
 import { requireKnown } from "./known-names.ts";
@@ -75,7 +75,7 @@ export function historyCommand<const Spec extends FlagSpec>(command: HistoryComm
     flags,
     help: `keelson ${name} ${usage}\n\n${command.description}\n\n${flagsHelp(flags)}`,
     run: async (argv, context) => {
-      const parsed = parseFlags(flags, { argv: withLongFlags(flags, argv) });
+      const parsed = parseFlags(flags, { argv: withLongFlags(flags, withWholeTimes(argv)) });
       const [least, most] = command.args;
       if (!parsed.ok || parsed.positional.length < least || parsed.positional.length > most)
         throw new AppError(
