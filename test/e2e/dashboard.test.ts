@@ -372,7 +372,7 @@ describe.skipIf(whyNoMachine() !== undefined || chromiumPath() === undefined)(
       await sees("Done, as revision");
       await visit("/");
       await page
-        .locator(".problem", { hasText: "Node node-1 is cordoned" })
+        .locator(".problem", { hasText: /cannot be scheduled.*Caused by.*node-1: cordoned it/s })
         .getByRole("button", { name: "Undo" })
         .click();
       await confirm("Undo");

@@ -117,7 +117,7 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
       await kubectl("--as=grace", "--as-group=system:masters", "create", "quota", "small", "--hard=pods=3");
       await kubectl("scale", "deploy/web", "--replicas=4");
       expect(await explained("deploy/web", "exceeded quota")).toMatch(
-        /resourcequota\/small does not allow them\n.*grace \(kubectl\)/,
+        /resourcequota\/small does not allow them\n(?:.*\n)?.*grace \(kubectl\)/,
       );
       await kubectl("delete", "quota", "small");
       await apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: shop},

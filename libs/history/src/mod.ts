@@ -56,5 +56,6 @@ export { executeUndo } from "./undo/execute.ts";
 export type { Conflict, Loss, Note, NoteType, Remark, UndoPlan, UndoStep } from "./undo/plan.ts";
 export { planUndoCommand } from "./undo/undo-command.ts";
 export { planUndoTo } from "./undo/undo-to.ts";
-export type { Wait } from "./waits/wait.ts";
+export type { Evidence, HealthyMoment, Suspect, Verdict } from "./diagnosis/verdict.ts";
+export type { Wait, WaitReason } from "./waits/wait.ts";
 export { isTagName, parseMoment, resolveWhen } from "./when.ts";

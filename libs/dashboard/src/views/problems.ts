@@ -1,6 +1,6 @@
 // What is wrong: unhealthy objects, grouped by the change that caused them.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Change, conditionOf, type Explanation, textAt, type Wait } from "@keelson/history";
+import { type Change, conditionOf, type Explanation, textAt, type Wait, type WaitReason } from "@keelson/history";
 import { hasStatus, orElse } from "../cluster/api.ts";
 import type { Health } from "../cluster/health.ts";
 import { historyScope, type Target } from "../cluster/kinds.ts";
@@ -12,12 +12,12 @@ import { mayUndo } from "./changes.ts";
 import { timeOf } from "./clock.ts";
 import { findSuspects, type Suspect } from "./suspects.ts";
 
-export type Problem = {
-  /** The object at the end of the chain of causes, and what is wrong with it. */
-  readonly object: string;
-  readonly message: string;
+export type Problem = Pick<
+  Wait,
+  "object" | "reason" | "message" | "summary" | "detail" | "change" | "evidence" | "suspects"
+> & {
   readonly sinceMs: number;
-  readonly change: Change | undefined;
+  /** Whether the user may undo the cause, or else the first suspect. */
   readonly mayUndo: boolean;
   readonly affected: readonly { readonly target: Target; readonly pods: number }[];
 };
@@ -43,6 +43,7 @@ const checked = [
   "pods",
   "persistentvolumeclaims",
   "namespaces",
+  "services",
 ];
 
 /** The first result waits this long for complete lists. */
@@ -72,7 +73,7 @@ export const problems: Operation<Scope, Overview> = async (context, { at, namesp
     return {
       problems: merged(explained.flat()),
       unexplained: Math.max(0, suspects.length - problemsExplainedMax),
-      tallies: [...tables].filter(([id]) => !forbidden.includes(id)).map(tallyOf),
+      tallies: [...tables].filter(([id]) => id !== "services" && !forbidden.includes(id)).map(tallyOf),
       forbidden,
       isLoading: tables.values().some(({ remaining, error }) => remaining !== 0 && error === undefined),
     };
@@ -98,38 +99,42 @@ async function explain(
 ): Promise<readonly Problem[]> {
   const query = { ...historyScope(target), until: at };
   const explanation = await orElse(user.api.history<Explanation>("explanations", query), undefined);
-  const roots = (explanation?.waits ?? []).flatMap((wait) => rootsOf(wait, undefined));
+  const roots = (explanation?.waits ?? []).flatMap((wait) => rootsOf(wait));
   // A workload without unhealthy pods is only starting, unless something keeps it from creating them.
-  const real = roots.filter(
-    ({ object, message }) => pods > 0 || !(object.startsWith("pod/") || isProgress.test(message)),
-  );
-  const sinceMs = real.length === 0 ? 0 : await startOf(user, sample, at);
+  const real = roots.filter(({ ref, reason }) => pods > 0 || !(ref.resource === "pods" || progress.has(reason)));
   return Promise.all(
-    real.map(async ({ object, message, change }) => ({
-      object,
-      message: message.replace(/ \(and \d+ more like it\)$/, ""),
-      sinceMs: Math.max(sinceMs, change?.atMs ?? 0),
-      change,
-      // Undoing a creation would delete the object, and a node's failure is nobody's command.
-      mayUndo:
-        change !== undefined && change.type !== "create" && !isByComponent(change) && (await mayUndo(user, change)),
-      affected: [{ target, pods }],
-    })),
+    real.map(async ({ object, reason, summary, detail, change, evidence, suspects, sinceMs }) => {
+      const first = change ?? suspects[0]?.change;
+      return {
+        object,
+        reason,
+        message: detail === "" ? summary : `${summary}: ${detail}`,
+        summary,
+        detail,
+        change,
+        evidence,
+        suspects,
+        sinceMs: sinceMs ?? Math.max(await startOf(user, sample, at), first?.atMs ?? 0),
+        mayUndo: first !== undefined && isUndoable(first, target) && (await mayUndo(user, first)),
+        affected: [{ target, pods }],
+      };
+    }),
   );
 }
 
-const isProgress = /^(?:is not rolled out|has \d+ of \d+ pods ready|has not finished)/;
+const progress: ReadonlySet<WaitReason> = new Set(["RollingOut", "PodsNotReady", "JobRunning"]);
 
-function isByComponent({ user }: Change): boolean {
-  return /^system:(?!serviceaccount:)/.test(user);
+/** Undoing the creation of the object that has the problem would delete it, and a component's write is nobody's command. */
+function isUndoable({ type, ref, user }: Change, target: Target): boolean {
+  const isOwnCreation = type === "create" && (ref.name === target.name || ref.resource === "persistentvolumeclaims");
+  return !isOwnCreation && !/^system:(?!serviceaccount:)/.test(user);
 }
 
-/** The ends of a tree of waits, each with the nearest change on its way. */
-function rootsOf(wait: Wait, above: Change | undefined): readonly Wait[] {
-  // That a component created the object says nothing about why it fails.
-  const isRoutine = wait.change?.type === "create" && isByComponent(wait.change);
-  const change = (isRoutine ? undefined : wait.change) ?? above;
-  return wait.waits.length === 0 ? [{ ...wait, change }] : wait.waits.flatMap((inner) => rootsOf(inner, change));
+/** The ends of a tree of waits, and above ends that are nobody's doing, the nearest wait that is. */
+function rootsOf(wait: Wait): readonly Wait[] {
+  const isAttributed = ({ change, suspects }: Wait): boolean => change !== undefined || suspects.length > 0;
+  const below = wait.waits.flatMap(rootsOf);
+  return below.length === 0 || (isAttributed(wait) && !below.some(isAttributed)) ? [wait, ...below] : below;
 }
 
 async function startOf(user: User, target: Target, at: number | undefined): Promise<number> {
@@ -144,7 +149,8 @@ async function startOf(user: User, target: Target, at: number | undefined): Prom
 function merged(all: readonly Problem[]): readonly Problem[] {
   const byCause = Map.groupBy(
     all,
-    ({ change, object, affected }) => change?.revision ?? `${affected[0]?.target.namespace} ${object}`,
+    ({ change, suspects, reason, object, affected }) =>
+      change?.revision ?? `${reason} ${suspects[0]?.change.revision ?? `${affected[0]?.target.namespace} ${object}`}`,
   );
   return [...byCause.values()]
     .map((same) => ({

@@ -14,7 +14,7 @@ export type Suspect = {
 };
 
 export type Survey = {
-  readonly tables: ReadonlyMap<string, Pick<Table, "rows" | "cell">>;
+  readonly tables: ReadonlyMap<string, Pick<Table, "rows" | "cell"> & Partial<Pick<Table, "remaining">>>;
   readonly kinds: readonly KindInfo[];
   readonly namespace: string;
   readonly nowMs: number;
@@ -51,7 +51,26 @@ export function findSuspects({ tables, kinds, namespace, nowMs }: Survey): reado
     }
   }
   const rank = ({ target, pods }: Suspect): number => (target.resource === "nodes" ? Number.MAX_SAFE_INTEGER : pods);
-  return [...found.values()].sort((a, b) => rank(b) - rank(a));
+  return [...found.values(), ...servicesWithoutPods(tables, nowMs)].sort((a, b) => rank(b) - rank(a));
+}
+
+function servicesWithoutPods(tables: Survey["tables"], nowMs: number): readonly Suspect[] {
+  const [services, pods] = [tables.get("services"), tables.get("pods")];
+  if (services === undefined || pods?.remaining !== 0) return [];
+  // The pods of one workload have the same labels, which keeps these sets small.
+  const labelsByNamespace = new Map<string, Set<string>>();
+  for (const { namespace, labels, health, deletionMs } of pods.rows.values())
+    if (health !== "done" && deletionMs === undefined)
+      labelsByNamespace.set(namespace, (labelsByNamespace.get(namespace) ?? new Set()).add(labels));
+  return [...services.rows.values()].flatMap((row) => {
+    const selector = services.cell(row, "Selector");
+    if (!selector.includes("=") || nowMs - row.createdMs < patienceMs) return [];
+    const wanted = selector.split(",").map((label) => ` ${label} `);
+    const all = labelsByNamespace.get(row.namespace) ?? new Set();
+    if (all.values().some((labels) => wanted.every((label) => ` ${labels} `.includes(label)))) return [];
+    const target = { resource: "services", namespace: row.namespace, name: row.name };
+    return { target, pods: 0, sample: target, signature: `${row.uid} ${selector}` };
+  });
 }
 
 /** A Deployment names its ReplicaSets after itself and the hash that their pods have as a label. */

@@ -101,6 +101,35 @@ it("the failing pods of one Deployment are one suspect, and a pod that is only s
   ]);
 });
 
+it("a Service is a suspect if no running pod of its namespace has all labels of its selector", () => {
+  const table = (all: readonly Row[]) => ({
+    rows: new Map(all.map((one) => [one.name, one])),
+    cell: ({ cells }: Row) => cells[0] ?? "",
+    remaining: 0,
+  });
+  const selectors = {
+    served: "app=web",
+    both: "app=web,track=green",
+    prefix: "app=we",
+    ended: "app=job",
+    manual: "<none>",
+  };
+  const services = Object.entries(selectors).map(([name, selector]) =>
+    row(name, { cells: [selector], health: "none" }),
+  );
+  const pods = [
+    row("web", { labels: "app=web track=blue" }),
+    row("job", { labels: "app=job", health: "done" }),
+    row("other", { labels: "app=web track=green", namespace: "other" }),
+  ];
+  const tables = new Map([
+    ["services", table(services)],
+    ["pods", table(pods)],
+  ]);
+  const names = findSuspects({ tables, kinds, namespace: "", nowMs: 100_000 }).map(({ target }) => target.name);
+  expect(names).toEqual(["both", "prefix", "ended"]);
+});
+
 it("a timeline keeps a deleted pod below its owner, with one segment for each state", () => {
   const lanes = new Lanes(kinds);
   const moment = (revision: number) => ({ revision, atMs: revision });

@@ -1,19 +1,19 @@
 // What a stuck object waits for.
 import type { ReactNode } from "react";
 import type { Wait } from "@keelson/history";
-import { ChangeSentence, RevisionLink } from "../components/change.tsx";
+import { attributionsOf, AttributionText } from "../components/verdict.tsx";
 
 export function Waits({ waits }: { readonly waits: readonly Wait[] }): ReactNode {
   return (
     <ul className="waits">
-      {waits.map(({ object, message, change, waits: inner }, index) => (
+      {waits.map(({ object, message, waits: inner, ...verdict }, index) => (
         <li key={index}>
           <strong>{object}</strong> {message}
-          {change && (
-            <p>
-              Caused by <ChangeSentence change={change} /> <RevisionLink revision={change.revision} />
+          {attributionsOf(verdict).map((attribution) => (
+            <p key={attribution.change.revision}>
+              <AttributionText attribution={attribution} />
             </p>
-          )}
+          ))}
           {inner.length > 0 && <Waits waits={inner} />}
         </li>
       ))}

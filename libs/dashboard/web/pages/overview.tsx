@@ -2,11 +2,11 @@
 import type { ReactNode } from "react";
 import type { Overview, Problem, Tally } from "../../src/views/problems.ts";
 import { UndoButton } from "../actions/action-provider.tsx";
-import { ChangeSentence, RevisionLink } from "../components/change.tsx";
 import { Page } from "../components/controls.tsx";
 import { Icon } from "../components/icon.tsx";
 import { Age, HealthIcon, healthNames, ObjectLink } from "../components/labels.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";
+import { attributionsOf, AttributionText } from "../components/verdict.tsx";
 import { useOperation } from "../connection/use-operation.ts";
 import { capitalized, number, plural } from "../format.ts";
 import { titleOf } from "../shell/navigation.tsx";
@@ -14,8 +14,13 @@ import { Link, listPath, useKind, useScope, useTravel } from "../shell/place.tsx
 import { ChangeFeed } from "./changes.tsx";
 
 const affectedShown = 6;
-/** If all went well for longer than this after a change, something else may be to blame. */
-const causeWindowMs = 600_000;
+const suspectsShown = 3;
+/** Their summaries name a container, and need no subject. */
+const aboutContainers: ReadonlySet<Problem["reason"]> = new Set([
+  "ContainerExited",
+  "OutOfMemory",
+  "ContainerNotReady",
+]);
 const alwaysCounted = ["nodes", "deployments.apps", "pods"];
 
 export function OverviewPage(): ReactNode {
@@ -107,14 +112,10 @@ function TallyCard({ tally: { resource, counts } }: { readonly tally: Tally }): 
   );
 }
 
-function ProblemCard({
-  problem: { object, message, sinceMs, change, mayUndo, affected },
-}: {
-  readonly problem: Problem;
-}): ReactNode {
+function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
+  const { object, reason, summary, detail, sinceMs, mayUndo, affected } = problem;
   const travel = useTravel();
   const pods = affected.reduce((sum, one) => sum + one.pods, 0);
-  const [headline = "", ...detail] = message.split(": ");
   const subject =
     object.startsWith("pod/") && pods > 1
       ? `Each of ${number(pods)} pods`
@@ -125,8 +126,8 @@ function ProblemCard({
     <li className="card problem">
       <HealthIcon health="failed" />
       <div className="stack tight">
-        <h3>{/^container /.test(headline) ? capitalized(headline) : `${subject} ${headline}`}</h3>
-        {detail.length > 0 && <p className="muted clamped">{detail.join(": ")}</p>}
+        <h3>{aboutContainers.has(reason) ? capitalized(summary) : `${subject} ${summary}`}</h3>
+        {detail !== "" && <p className="muted clamped">{detail}</p>}
         <p className="chips">
           {affected.slice(0, affectedShown).map(({ target }) => (
             <ObjectLink key={JSON.stringify(target)} target={target} hasNamespace />
@@ -138,21 +139,21 @@ function ProblemCard({
       <span className="muted numeric">
         for <Age ms={sinceMs} />
       </span>
-      {change && (
-        <div className="cause">
-          <span className="muted">
-            {sinceMs - (change.atMs ?? 0) < causeWindowMs ? "Caused by" : "Last related change"}
-          </span>
-          <span className="grow">
-            <ChangeSentence change={change} /> {change.because && <q>{change.because}</q>}{" "}
-            <RevisionLink revision={change.revision} />
-          </span>
-          <button type="button" onClick={() => travel(change.revision - 1)}>
-            <Icon name="clock" /> View before
-          </button>
-          {mayUndo && <UndoButton revision={change.revision} isPrimary />}
-        </div>
-      )}
+      {attributionsOf(problem)
+        .slice(0, suspectsShown)
+        .map((attribution, index) => (
+          <div key={attribution.change.revision} className="cause">
+            <AttributionText attribution={attribution} />
+            {index === 0 && (
+              <button type="button" onClick={() => travel(attribution.change.revision - 1)}>
+                <Icon name="clock" /> View before
+              </button>
+            )}
+            {index === 0 && mayUndo && (
+              <UndoButton revision={attribution.change.revision} isPrimary={problem.change !== undefined} />
+            )}
+          </div>
+        ))}
     </li>
   );
 }

@@ -1,6 +1,6 @@
 // `keelson events`: searches the Events of the whole history, including those that have expired.
 import { fieldAt, textAt } from "../json.ts";
-import { builtinRef, isResource, type ObjectRef } from "../object-ref.ts";
+import { isResource } from "../object-ref.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { fillPage, type Page } from "./page.ts";
@@ -61,17 +61,3 @@ function eventOf({ row, after }: LoadedChange): PastEvent {
     count: Number(textAt(after, "series", "count") || textAt(after, "count") || 1),
   };
 }
-
-/** The message of the latest unexpired warning about an object; empty if there is none. */
-export async function latestWarning(reader: Reader, ref: ObjectRef, uid: string): Promise<string> {
-  const events = await reader.list(builtinRef("events", ref.namespace || "default", `${ref.name}.`), eventsMax);
-  const warnings = events
-    .map(({ object }) => object)
-    .filter((event) => textAt(event, "type") === "Warning" && textAt(event, "involvedObject", "uid") === uid)
-    .toSorted(
-      (a, b) => Number(textAt(a, "metadata", "resourceVersion")) - Number(textAt(b, "metadata", "resourceVersion")),
-    );
-  return textAt(warnings.at(-1), "message");
-}
-
-const eventsMax = 100;

@@ -4,6 +4,7 @@ import type { JsonObject } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { type Change, changeOf } from "../change.ts";
 import { findFields, formatPath } from "../diff/path.ts";
+import { lastAppliedBy } from "../gitops/last-applied.ts";
 import { isTerminating } from "../json.ts";
 import { ownChangesMax } from "../limits.ts";
 import { displayName, type ObjectRef } from "../object-ref.ts";
@@ -44,10 +45,11 @@ export async function why(reader: Reader, ref: ObjectRef, field: string): Promis
     [...new Set([creation, focus])].map(async (one) => (one ? chainOf(reader, one.row) : [])),
   );
   const { effects, isTruncated } = focus ? await effectsOf(reader, focus.row) : { effects: [], isTruncated: false };
+  const applied = await lastAppliedBy(reader, { ref, object });
   return {
     object: displayName(ref),
     fields: [],
-    steps: foldRepeats(merged([...own, ...chains.flat(), ...effects])),
+    steps: foldRepeats(merged([...own, ...chains.flat(), ...effects, ...applied])),
     isTruncated,
     waits: rows[0]?.type === "delete" ? [] : await waitsOf(reader, { ref, object }),
   };

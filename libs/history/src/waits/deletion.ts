@@ -1,11 +1,12 @@
 // Why an object whose deletion was requested is still there.
 import { isStored } from "@keelson/api";
+import { referencesOf } from "../diagnosis/references.ts";
+import { causedBy } from "../diagnosis/verdict.ts";
 import { listAt, textAt } from "../json.ts";
 import { relatedObjectsMax, waitsPerObjectMax } from "../limits.ts";
 import { builtinRef, displayName, isResource, keyOfRef, refOfKind } from "../object-ref.ts";
 import { isRoutine } from "../queries/scope.ts";
 import type { Found } from "../reader.ts";
-import { referencesOf } from "./pod.ts";
 import { problemsOf } from "./related.ts";
 import { descendTo, type Wait, wait, type WaitContext, type WaitRule, whoDeleted, whoSet } from "./wait.ts";
 
@@ -15,12 +16,11 @@ export const deletionWaits: WaitRule = async (context, found) => {
   const finalizers = listAt(object, "metadata", "finalizers").map((finalizer) => textAt(finalizer));
   const waits = [...(await blockersOf(context, found))];
   if (finalizers.length > 0 && waits.length === 0) {
-    const change = await whoSet(reader, found, ["metadata", "finalizers"]);
-    waits.push(
-      wait(ref, `has the finalizer ${finalizers.join(", ")}, which its controller has not removed`, { change }),
-    );
+    const summary = `has the finalizer ${finalizers.join(", ")}, which its controller has not removed`;
+    waits.push(wait(ref, "Finalizer", { summary, ...(await whoSet(reader, ref, ["metadata", "finalizers"])) }));
   }
-  return [wait(ref, "is being deleted", { change: await whoDeleted(reader, ref), waits })];
+  const verdict = causedBy(await whoDeleted(reader, ref), { kind: "field", text: "it requested the deletion" });
+  return [wait(ref, "Terminating", { summary: "is being deleted", ...verdict, waits })];
 };
 
 async function blockersOf(context: WaitContext, found: Found): Promise<readonly Wait[]> {
@@ -32,24 +32,27 @@ async function blockersOf(context: WaitContext, found: Found): Promise<readonly 
   }
   if (isResource(ref, "pods")) {
     const waits = await descendTo(context, builtinRef("nodes", "", textAt(object, "spec", "nodeName")));
-    return waits.filter(({ message }) => message.startsWith("is not ready"));
+    return waits.filter(({ reason }) => reason === "NodeNotReady");
   }
   if (!isResource(ref, "persistentvolumeclaims")) return [];
   const pods = await reader.list(builtinRef("pods", ref.namespace, ""), relatedObjectsMax);
   return pods
-    .filter((pod) => referencesOf(pod).some((reference) => keyOfRef(reference.ref) === keyOfRef(ref)))
+    .filter((pod) => referencesOf(pod.object).some((reference) => keyOfRef(reference.ref) === keyOfRef(ref)))
     .slice(0, waitsPerObjectMax)
-    .map((pod) => wait(pod.ref, `still uses ${displayName(ref)}`));
+    .map((pod) => wait(pod.ref, "InUse", { summary: `still uses ${displayName(ref)}` }));
 }
 
 /** What a Namespace itself says, when none of its readable contents is stuck. */
 async function namespaceWaits({ reader }: WaitContext, found: Found): Promise<readonly Wait[]> {
   const problems = listAt(found.object, "status", "conditions").filter((one) => textAt(one, "status") === "True");
-  if (problems.length > 0) return problems.map((one) => wait(found.ref, `reports: ${textAt(one, "message")}`));
+  if (problems.length > 0)
+    return problems.map((one) =>
+      wait(found.ref, "ConditionUnmet", { summary: "reports", detail: textAt(one, "message") }),
+    );
   const finalizers = listAt(found.object, "spec", "finalizers").map((finalizer) => textAt(finalizer));
   if (finalizers.every((finalizer) => finalizer === "kubernetes")) return [];
-  const change = await whoSet(reader, found, ["spec", "finalizers"]);
-  return [wait(found.ref, `has the finalizer ${finalizers.join(", ")} in its spec`, { change })];
+  const summary = `has the finalizer ${finalizers.join(", ")} in its spec`;
+  return [wait(found.ref, "Finalizer", { summary, ...(await whoSet(reader, found.ref, ["spec", "finalizers"])) })];
 }
 
 /** The first few objects of each resource that are left in a namespace. */

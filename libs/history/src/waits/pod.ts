@@ -1,160 +1,96 @@
-// Why a pod is not scheduled, does not start or is not ready.
-import type { JsonObject, JsonValue } from "@keelson/api";
-import { childrenOf, type Path, valueAt } from "../diff/path.ts";
+// Why a pod is not scheduled or does not start. `container.ts` explains one that has started.
+import { jsonEqual } from "@keelson/api";
+import { timelineOf } from "../diagnosis/last-healthy.ts";
+import { referencesMax } from "../diagnosis/limits.ts";
+import { satisfies, startNeedsOf, whyMissing } from "../diagnosis/references.ts";
+import { whyUnschedulable } from "../diagnosis/scheduling.ts";
+import { findCause } from "../diagnosis/trial.ts";
+import type { Verdict } from "../diagnosis/verdict.ts";
+import { type Subject, subjectOf, templateDependency } from "../diagnosis/workload.ts";
 import { conditionOf, fieldAt, listAt, textAt } from "../json.ts";
-import { relatedObjectsMax } from "../limits.ts";
-import { builtinRef, type ObjectRef } from "../object-ref.ts";
-import { uidOf } from "../owners.ts";
-import { latestWarning } from "../queries/events.ts";
+import { waitsPerObjectMax } from "../limits.ts";
+import { builtinRef, isResource, keyOfRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
-import { taintWaits } from "./node.ts";
+import { containerWait } from "./container.ts";
 import { isPodHealthy, problemsOf } from "./related.ts";
-import { descendTo, ifMissing, type Wait, wait, type WaitContext, type WaitRule, whoSet } from "./wait.ts";
+import { descendTo, ifMissing, type Wait, wait, type WaitContext, type WaitRule } from "./wait.ts";
 
 export const podWaits: WaitRule = async (context, found) => {
   const { ref, object } = found;
   if (isPodHealthy(object)) return [];
-  const node = textAt(object, "spec", "nodeName");
-  if (node === "") return [await schedulingWait(context, found)];
-  const nodeRef = builtinRef("nodes", "", node);
-  const nodeObject = await context.reader.get(nodeRef);
-  if (nodeObject !== undefined && textAt(conditionOf(nodeObject, "Ready"), "status") !== "True")
-    return [wait(ref, "is on a node that is not ready", { waits: await descendTo(context, nodeRef) })];
-  if (textAt(object, "status", "reason") !== "")
-    return [wait(ref, `has failed: ${textAt(object, "status", "reason")}: ${textAt(object, "status", "message")}`)];
-  return [await containerWait(context, found)];
+  const subject = await subjectOf(context.reader, found);
+  const nodeRef = builtinRef("nodes", "", textAt(object, "spec", "nodeName"));
+  if (nodeRef.name === "") return [await schedulingWait(context, found, subject)];
+  const node = await context.present.get(nodeRef);
+  if (node !== undefined && textAt(conditionOf(node, "Ready"), "status") !== "True") {
+    const waits = await descendTo(context, nodeRef);
+    return [wait(ref, "OnUnreadyNode", { summary: "is on a node that is not ready", waits })];
+  }
+  return [await containerWait(context, { found, subject, unmetNeeds: () => unmetNeeds(context, subject) })];
 };
 
-async function schedulingWait(context: WaitContext, found: Found): Promise<Wait> {
-  const { reader } = context;
-  const { ref, object } = found;
-  const blamed = async (message: string, path: Path): Promise<Wait> =>
-    wait(ref, message, { change: await whoSet(reader, found, path) });
+async function schedulingWait(context: WaitContext, { ref, object }: Found, subject: Subject): Promise<Wait> {
   const gates = listAt(object, "spec", "schedulingGates").map((gate) => textAt(gate, "name"));
-  if (gates.length > 0)
-    return blamed(`is held by the scheduling gate ${gates.join(", ")}`, ["spec", "schedulingGates"]);
-  const answer = textAt(conditionOf(object, "PodScheduled"), "message");
-  if (answer === "")
-    return blamed(`waits for the scheduler ${textAt(object, "spec", "schedulerName")}`, ["spec", "schedulerName"]);
-  const message = `cannot be scheduled: ${answer}`;
-  const claims = await referenceWaits(context, found, "persistentvolumeclaims");
-  if (/persistentvolume|persistent volume/i.test(answer) && claims.length > 0)
-    return wait(ref, message, { waits: claims });
-  const field = constraints.find(([words]) => words.test(answer))?.[1](object);
-  if (field !== undefined) return blamed(message, field);
-  const nodes = await reader.list(builtinRef("nodes", "", ""), relatedObjectsMax);
-  const waits = await problemsOf({ reader, descend: (node) => taintWaits(context, node) }, nodes);
-  return wait(ref, message, { waits });
-}
-
-/** The scheduler's words for a constraint, and the field of the pod that sets it. */
-const constraints: readonly (readonly [RegExp, (pod: JsonObject) => Path])[] = [
-  [/Insufficient /, (pod) => [...requestingContainer(pod), "resources"]],
-  [/node affinity\/selector/, (pod) => ["spec", fieldAt(pod, "spec", "nodeSelector") ? "nodeSelector" : "affinity"]],
-  [/affinity rules/, () => ["spec", "affinity"]],
-  [/topology spread/, () => ["spec", "topologySpreadConstraints"]],
-];
-
-/** The first container that requests anything. */
-function requestingContainer(pod: JsonObject): Path {
-  const containers = listAt(pod, "spec", "containers");
-  const requesting = containers.find((container) => fieldAt(container, "resources", "requests") !== undefined);
-  return ["spec", "containers", { key: "name", value: textAt(requesting ?? containers[0], "name") }];
-}
-
-async function containerWait(context: WaitContext, found: Found): Promise<Wait> {
-  const { reader } = context;
-  const { ref, object } = found;
-  const container = firstUnready(object);
-  const warning = (): Promise<string> => latestWarning(reader, ref, uidOf(object));
-  if (
-    container === undefined ||
-    /^(?:ContainerCreating|PodInitializing|CreateContainerConfigError)$/.test(container.reason)
-  ) {
-    const detail = container?.message || textAt(conditionOf(object, "Ready"), "message");
-    const waits = await referenceWaits(context, found);
-    return wait(ref, `has not started${colon(container?.message || (await warning()) || detail)}`, { waits });
+  if (gates.length > 0) {
+    const summary = `is held by the scheduling gate ${gates.join(", ")}`;
+    return wait(ref, "SchedulingGated", { summary, ...(await whoSetInTemplate(context, subject, "schedulingGates")) });
   }
-  const { name, path, reason, message, status } = container;
-  const blamed = async (text: string, ...field: readonly string[]): Promise<Wait> =>
-    wait(ref, text, { change: await whoSet(reader, found, [...path, ...field]) });
-  if (/Image/.test(reason))
-    return blamed(
-      `cannot pull the image ${textAt(valueAt(object, path), "image")} (${reason})${colon(innermost(message))}`,
-      "image",
-    );
-  const exit =
-    fieldAt(status, "state", "terminated") ?? (reason === "" ? undefined : fieldAt(status, "lastState", "terminated"));
-  if (textAt(exit, "reason") === "OOMKilled") return blamed(`container ${name} ran out of memory`, "resources");
-  if (exit !== undefined)
-    return blamed(
-      `container ${name} exited with code ${textAt(exit, "exitCode")}${reason === "" ? "" : ` (${reason})`}`,
-    );
-  return blamed(
-    `container ${name} is not ready${colon(reason === "" ? await warning() : `${reason}${colon(message)}`)}`,
-  );
-}
-
-/** containerd's error without the kubelet's and its own wrapping. */
-function innermost(message: string): string {
-  return message.replace(/^[^]*failed to resolve reference "[^"]*": /, "");
-}
-
-function colon(detail: string): string {
-  return detail === "" ? "" : `: ${detail}`;
-}
-
-type Unready = Record<"name" | "reason" | "message", string> & { readonly path: Path; readonly status: JsonValue };
-
-function firstUnready(pod: JsonObject): Unready | undefined {
-  for (const [list, statuses] of [
-    ["initContainers", "initContainerStatuses"],
-    ["containers", "containerStatuses"],
-  ] as const) {
-    const status = listAt(pod, "status", statuses).find(
-      (one) => fieldAt(one, "ready") !== true && textAt(one, "state", "terminated", "exitCode") !== "0",
-    );
-    if (status === undefined) continue;
-    const [name, waiting] = [textAt(status, "name"), fieldAt(status, "state", "waiting")];
-    const path = ["spec", list, { key: "name", value: name }];
-    return { name, path, status, reason: textAt(waiting, "reason"), message: textAt(waiting, "message") };
-  }
-  return undefined;
-}
-
-/** Fields of a pod that name another object, with that object's resource. */
-const referenceFields: ReadonlyMap<string, string> = new Map([
-  ["persistentVolumeClaim", "persistentvolumeclaims"],
-  ["configMap", "configmaps"],
-  ["configMapRef", "configmaps"],
-  ["configMapKeyRef", "configmaps"],
-  ["secret", "secrets"],
-  ["secretRef", "secrets"],
-  ["secretKeyRef", "secrets"],
-]);
-
-export type Reference = { readonly ref: ObjectRef; readonly path: Path };
-
-/** The claims, ConfigMaps and Secrets that a pod cannot start without. */
-export function referencesOf({ ref, object }: Found): readonly Reference[] {
-  const visit = (value: JsonValue | undefined, path: Path): Reference[] =>
-    childrenOf(value).flatMap(([step, inner]) => {
-      const resource = typeof step === "string" ? referenceFields.get(step) : undefined;
-      if (resource === undefined) return visit(inner, [...path, step]);
-      const name = textAt(inner, "claimName") || textAt(inner, "secretName") || textAt(inner, "name");
-      return fieldAt(inner, "optional") === true
-        ? []
-        : { ref: builtinRef(resource, ref.namespace, name), path: [...path, step] };
+  const condition = conditionOf(object, "PodScheduled");
+  const detail = textAt(condition, "message");
+  const isAboutClaims = detail === "" || /persistentvolume|persistent volume/i.test(detail);
+  const claims = isAboutClaims ? await unmetNeeds(context, subject, "persistentvolumeclaims") : [];
+  if (detail === "") {
+    const scheduler = textAt(object, "spec", "schedulerName");
+    const isOwn = scheduler === "default-scheduler" || claims.length > 0;
+    const verdict = isOwn ? {} : await whoSetInTemplate(context, subject, "schedulerName");
+    return wait(ref, "AwaitingScheduler", {
+      summary: `waits for the scheduler ${scheduler}`,
+      ...verdict,
+      waits: claims,
     });
-  return visit(fieldAt(object, "spec"), ["spec"]);
+  }
+  const sinceMs = Date.parse(textAt(condition, "lastTransitionTime")) || undefined;
+  const parts = { summary: "cannot be scheduled", detail, sinceMs };
+  if (claims.length > 0) return wait(ref, "Unschedulable", { ...parts, waits: claims });
+  const verdict = await context.diagnose(() => whyUnschedulable(context, subject, detail));
+  const nodes = verdict.change === undefined ? await context.present.list("nodes", "") : [];
+  const unready = nodes.filter((node) => textAt(conditionOf(node.object, "Ready"), "status") !== "True");
+  return wait(ref, "Unschedulable", { ...parts, ...verdict, waits: await problemsOf(context, unready) });
 }
 
-async function referenceWaits(context: WaitContext, pod: Found, resource?: string): Promise<readonly Wait[]> {
-  const waits = new Map<string, Wait>();
-  for (const { ref, path } of referencesOf(pod)) {
-    if (resource !== undefined && ref.resource !== resource) continue;
-    const problems = [...(await ifMissing(context.reader, ref, pod, path)), ...(await descendTo(context, ref))];
-    for (const problem of problems) waits.set(problem.object, problem);
+/** For a problem that is the value of a field of the pod's spec. */
+function whoSetInTemplate(context: WaitContext, subject: Subject, field: string): Promise<Verdict> {
+  const lead = { weight: 8, reason: "template", text: `it set ${field}` } as const;
+  return context.diagnose(async () => {
+    const { started } = await timelineOf(context.reader, subject);
+    const weigh = (edit: { readonly field: string }) => (edit.field === field ? lead : undefined);
+    return findCause(context, {
+      healthy: started,
+      dependencies: [templateDependency(subject, { healthy: started?.pod, weigh })],
+      passes: async (state) =>
+        !jsonEqual(fieldAt(state.podOf(subject), "spec", field), fieldAt(subject.pod, "spec", field)),
+      kind: "field",
+      outcome: `the pod does not have this ${field}`,
+    });
+  });
+}
+
+/** The objects and keys that the pod needs and that are missing, and its claims that are stuck. */
+async function unmetNeeds(context: WaitContext, subject: Subject, resource?: string): Promise<readonly Wait[]> {
+  const needs = startNeedsOf(subject.pod).filter(({ ref }) => resource === undefined || isResource(ref, resource));
+  const waits: Wait[] = [];
+  for (const need of new Map(needs.map((one) => [`${keyOfRef(one.ref)} ${one.key}`, one]))
+    .values()
+    .take(referencesMax)) {
+    const { ref, key } = need;
+    if (waits.length >= waitsPerObjectMax) break;
+    const diagnosis = (): Promise<Verdict> => whyMissing(context, subject, need);
+    const object = await context.present.get(ref);
+    if (key === "") {
+      waits.push(...(await ifMissing(context, ref, diagnosis)));
+      if (isResource(ref, "persistentvolumeclaims")) waits.push(...(await descendTo(context, ref)));
+    } else if (object !== undefined && !satisfies(object, key))
+      waits.push(wait(ref, "KeyNotFound", { summary: `has no key ${key}`, ...(await context.diagnose(diagnosis)) }));
   }
-  return [...waits.values()];
+  return waits;
 }

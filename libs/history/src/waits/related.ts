@@ -1,14 +1,13 @@
 // Finds the objects that belong to another, and reports the distinct problems among them.
 import type { JsonObject } from "@keelson/api";
-import { conditionOf, fieldAt, isTerminating, listAt, textAt } from "../json.ts";
+import { keptNameLength } from "../diagnosis/last-healthy.ts";
+import { containerStatusesOf } from "../diagnosis/pod-life.ts";
+import { conditionOf, fieldAt, isTerminating, textAt } from "../json.ts";
 import { relatedObjectsMax, waitsPerObjectMax } from "../limits.ts";
 import { builtinRef } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";
 import type { Found, Reader } from "../reader.ts";
 import type { Wait, WaitContext } from "./wait.ts";
-
-/** A generated name keeps this much of its owner's name. */
-const keptNameLength = 58;
 
 /** Built-in controllers name an object after its owner, which saves reading the rest of the namespace. */
 export async function ownedBy(
@@ -30,24 +29,26 @@ export function isPodHealthy(pod: JsonObject): boolean {
 
 /** One pod stands for all that are in the same state. */
 export async function podProblems({ descend }: WaitContext, pods: readonly Found[]): Promise<readonly Wait[]> {
-  const groups = Map.groupBy(
-    pods.filter(({ object }) => !isPodHealthy(object)),
-    ({ object }) => stateOf(object),
-  );
+  const unhealthy = pods.filter(({ object }) => !isPodHealthy(object));
+  // Whoever deleted a failing pod did not make it fail.
+  const staying = unhealthy.filter(({ object }) => !isTerminating(object));
+  const groups = Map.groupBy(staying.length > 0 ? staying : unhealthy, ({ object }) => stateOf(object));
   const waits: Wait[] = [];
   for (const [first, ...others] of groups.values().take(waitsPerObjectMax)) {
     const more = others.length === 0 ? "" : ` (and ${others.length} more like it)`;
     for (const one of first === undefined ? [] : await descend(first))
-      waits.push({ ...one, message: one.message + more });
+      waits.push({ ...one, message: one.message + more, similar: others.length });
   }
   return waits;
 }
 
 function stateOf(pod: JsonObject): string {
-  const containers = [...listAt(pod, "status", "initContainerStatuses"), ...listAt(pod, "status", "containerStatuses")];
-  const reasons = containers.map((container) =>
-    textAt(fieldAt(container, "state", "waiting"), "reason").replace("ErrImagePull", "ImagePullBackOff"),
-  );
+  const reasons = containerStatusesOf(pod).map((container) => {
+    const exit = fieldAt(container, "state", "terminated") ?? fieldAt(container, "lastState", "terminated");
+    // Pods in a crash loop are alike, wherever in the loop each of them is.
+    if (exit !== undefined) return `${textAt(exit, "reason")} ${textAt(exit, "exitCode")}`;
+    return textAt(container, "state", "waiting", "reason").replace("ErrImagePull", "ImagePullBackOff");
+  });
   const scheduled = textAt(conditionOf(pod, "PodScheduled"), "message");
   return [isTerminating(pod), textAt(pod, "status", "phase"), scheduled, ...reasons].join("\n");
 }

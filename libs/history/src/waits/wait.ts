@@ -1,69 +1,99 @@
-// What a stuck object waits for, and the helpers with which rules find the change that is responsible.
-import { jsonEqual } from "@keelson/api";
-import { type Change, changeOf } from "../change.ts";
-import { type Path, valueAt } from "../diff/path.ts";
-import { waitDepthMax } from "../limits.ts";
-import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
-import { ownerOf } from "../owners.ts";
+// What a stuck object waits for, and the helpers that the rules share.
+import { type Change, changeOf, plainRef } from "../change.ts";
+import type { Scene } from "../diagnosis/trial.ts";
+import { causedBy, noVerdict, type Verdict } from "../diagnosis/verdict.ts";
+import { formatPath, type Path } from "../diff/path.ts";
+import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { findOrigins } from "../queries/blame.ts";
-import { chainOf } from "../queries/causes.ts";
 import type { Found, Reader } from "../reader.ts";
 
-export type Wait = {
+export type WaitReason =
+  // Workloads
+  | "Paused"
+  | "Suspended"
+  | "RollingOut"
+  | "PodsNotReady"
+  | "JobRunning"
+  | "JobFailed"
+  | "CannotCreatePods"
+  // Admission
+  | "QuotaExceeded"
+  | "PodSecurityViolated"
+  | "PolicyDenied"
+  | "WebhookDenied"
+  | "WebhookFailed"
+  // Pods
+  | "SchedulingGated"
+  | "AwaitingScheduler"
+  | "Unschedulable"
+  | "OnUnreadyNode"
+  | "NotStarted"
+  | "ImagePullFailed"
+  | "ContainerExited"
+  | "OutOfMemory"
+  | "ContainerNotReady"
+  | "PodFailed"
+  // Nodes, Services and claims
+  | "NodeNotReady"
+  | "Cordoned"
+  | "SelectsNoPod"
+  | "NoReadyPod"
+  | "PortNotServed"
+  | "TrafficDenied"
+  | "ClaimUnbound"
+  // Any object
+  | "NotFound"
+  | "KeyNotFound"
+  | "Deleted"
+  | "Terminating"
+  | "Finalizer"
+  | "InUse"
+  | "ConditionUnmet"
+  | "DependencyStuck";
+
+export type Wait = Verdict & {
   readonly object: string;
+  readonly ref: ObjectRef;
+  readonly reason: WaitReason;
+  /** `summary`, `detail` and `similar` as one text. */
   readonly message: string;
-  /** The change that brought this about, if it is known. */
-  readonly change: Change | undefined;
+  /** What is wrong, as it would follow the object's name. */
+  readonly summary: string;
+  /** The words of the component that reported it; empty if there are none. */
+  readonly detail: string;
+  /** Further pods with the same problem. */
+  readonly similar: number;
+  /** When it began, in Unix milliseconds, if that is known. */
+  readonly sinceMs: number | undefined;
   /** What this problem depends on in turn. */
   readonly waits: readonly Wait[];
 };
 
-export type WaitContext = {
-  readonly reader: Reader;
+export type WaitContext = Scene & {
   /** The problems of a related object. */
   readonly descend: (found: Found) => Promise<readonly Wait[]>;
+  /** Runs a diagnosis, unless the answer has had its share of them. */
+  readonly diagnose: (run: () => Promise<Verdict>) => Promise<Verdict>;
 };
 
 /** Returns nothing for an object that is not stuck. */
 export type WaitRule = (context: WaitContext, found: Found) => Promise<readonly Wait[]>;
 
-export function wait(ref: ObjectRef, message: string, more: Partial<Pick<Wait, "change" | "waits">> = {}): Wait {
-  return { object: displayName(ref), message, change: more.change, waits: more.waits ?? [] };
+type WaitParts = Partial<Verdict & Pick<Wait, "detail" | "sinceMs" | "waits">> & Pick<Wait, "summary">;
+
+export function wait(ref: ObjectRef, reason: WaitReason, parts: WaitParts): Wait {
+  const { summary, detail = "" } = parts;
+  const message = detail === "" ? summary : `${summary}: ${detail}`;
+  const defaults = { ...noVerdict, detail, similar: 0, sinceMs: parts.change?.atMs, waits: [] };
+  return { object: displayName(ref), ref: plainRef(ref), reason, message, ...defaults, ...parts };
 }
 
-/** The last change of a field. If an owner's template has the same value, the change of that template instead. */
-export async function whoSet(reader: Reader, found: Found, path: Path): Promise<Change | undefined> {
-  let source = { found, path };
-  for (let depth = 0; depth < waitDepthMax; depth++) {
-    const ref = ownerOf(reader.kinds, source.found.ref, source.found.object);
-    const object = ref && (await reader.get(ref));
-    if (ref === undefined || object === undefined) break;
-    const above = [...templateOf(source.found.ref, ref), ...source.path];
-    if (!jsonEqual(valueAt(object, above), valueAt(found.object, path))) break;
-    source = { found: { ref, object }, path: above };
-  }
-  const [origin] = await findOrigins(reader, source.found.ref, [{ path: source.path }]);
-  if (origin === undefined) return undefined;
-  // The owner may have changed again since its controller copied the value.
-  const isCopy = origin.change.row.isByComponent && origin.change.row.type === "create";
-  return isCopy ? (await chainOf(reader, origin.change.row))[0] : changeOf(reader, origin.change);
-}
-
-/** Where in `owner` the template for `owned` is. */
-function templateOf(owned: ObjectRef, owner: ObjectRef): Path {
-  if (isResource(owner, "cronjobs.batch")) return ["spec", "jobTemplate"];
-  return isResource(owned, "pods") ? ["spec", "template"] : [];
-}
-
-/**
- * Reports an object that `referrer` needs and that does not exist, with its deletion, or else with the change that named
- * it at `path`. Empty if it exists or the caller may not read it.
- */
-export async function ifMissing(reader: Reader, ref: ObjectRef, referrer: Found, path: Path): Promise<readonly Wait[]> {
-  if (ref.name === "" || !(await reader.mayRead(ref)) || (await reader.get(ref)) !== undefined) return [];
-  const deletion = await whoDeleted(reader, ref);
-  if (deletion !== undefined) return [wait(ref, "was deleted", { change: deletion })];
-  return [wait(ref, "does not exist", { change: await whoSet(reader, referrer, path) })];
+/** For a problem that is the value of one of the object's own fields. A controller that copied it is not the cause. */
+export async function whoSet(reader: Reader, ref: ObjectRef, path: Path): Promise<Verdict> {
+  const [origin] = await findOrigins(reader, ref, [{ path }]);
+  if (origin === undefined || (origin.change.row.isByComponent && origin.change.row.type === "create"))
+    return noVerdict;
+  return causedBy(await changeOf(reader, origin.change), { kind: "field", text: `it set ${formatPath(path)}` });
 }
 
 /** The request that deleted the object, or marked it for deletion. */
@@ -75,8 +105,29 @@ export async function whoDeleted(reader: Reader, ref: ObjectRef): Promise<Change
   return change && changeOf(reader, change);
 }
 
+/** Reports an object that is needed and does not exist. Empty if it exists, or if the caller may not read it. */
+export async function ifMissing(
+  context: WaitContext,
+  ref: ObjectRef,
+  diagnosis: () => Promise<Verdict>,
+): Promise<readonly Wait[]> {
+  const { reader, present } = context;
+  if (ref.name === "" || !(await reader.mayGet(ref)) || (await present.get(ref)) !== undefined) return [];
+  const verdict = await context.diagnose(diagnosis);
+  return (await whoDeleted(reader, ref)) === undefined
+    ? [wait(ref, "NotFound", { summary: "does not exist", ...verdict })]
+    : [wait(ref, "Deleted", { summary: "was deleted", ...verdict })];
+}
+
 /** The problems of a related object; empty if it does not exist or the caller may not read it. */
-export async function descendTo({ reader, descend }: WaitContext, ref: ObjectRef): Promise<readonly Wait[]> {
-  const object = await reader.get(ref);
+export async function descendTo({ present, descend }: WaitContext, ref: ObjectRef): Promise<readonly Wait[]> {
+  const object = await present.get(ref);
   return object === undefined ? [] : descend({ ref, object });
+}
+
+/** The causes in a tree of waits, and then its suspects. */
+export function changesIn(waits: readonly Wait[]): readonly Change[] {
+  const all = (some: readonly Wait[]): Wait[] => some.flatMap((one) => [...all(one.waits), one]);
+  const causes = all(waits).flatMap(({ change }) => change ?? []);
+  return [...causes, ...all(waits).flatMap(({ suspects }) => suspects.map(({ change }) => change))];
 }

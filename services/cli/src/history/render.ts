@@ -7,7 +7,6 @@ import {
   type ObjectRef,
   patchLines,
   type Versions,
-  type Wait,
 } from "@keelson/history";
 import type { Output, Span } from "./output.ts";
 
@@ -94,30 +93,4 @@ export function printPatch(
   output.line(["bold", `+++ ${patch.after === undefined ? "/dev/null" : qualified(patch)}`]);
   for (const { mark, text } of lines)
     output.line(mark === " " ? ` ${text}` : [mark === "+" ? "green" : "red", mark + text]);
-}
-
-/** Each problem is indented below the one that it causes. */
-export function printWaits(output: Output, waits: readonly Wait[], indent = ""): void {
-  for (const { object, message, change, waits: below } of waits) {
-    const inner = indent === "" ? "" : `${indent.slice(2)}   `;
-    output.line(
-      indent === "" ? "" : `${indent.slice(2)}└─ `,
-      ["cyan", object],
-      " ",
-      below.length === 0 ? ["red", message] : message,
-    );
-    if (change !== undefined) {
-      const where = `revision ${change.revision}, ${formatTime(change.atMs)}`;
-      output.line(
-        `${inner}└─ `,
-        ["bold", change.who],
-        " on ",
-        ["cyan", change.object],
-        `: ${change.did} (`,
-        ["yellow", where],
-        ")",
-      );
-    }
-    printWaits(output, below, `  ${inner}`);
-  }
 }

@@ -2,7 +2,8 @@
 import { AppError } from "@keelson/base";
 import type { Explanation } from "@keelson/history";
 import { fileFlag, historyCommand, namespaceFlag, scopeOf, takeObject } from "../../history/history-command.ts";
-import { printChanges, printWaits } from "../../history/render.ts";
+import { printChanges } from "../../history/render.ts";
+import { printWaits } from "../../history/render-waits.ts";
 import { allFlag, showRevision } from "./show.ts";
 
 export const whyCommand = historyCommand({

@@ -1,0 +1,32 @@
+// How the cause of a problem is shown, or its suspects.
+import type { ReactNode } from "react";
+import type { Change, Verdict } from "@keelson/history";
+import { ChangeSentence, RevisionLink } from "./change.tsx";
+
+export type Attribution = { readonly label: string; readonly change: Change; readonly text: string };
+
+/** The cause, or else the suspects in their order. */
+export function attributionsOf({ change, evidence, suspects }: Omit<Verdict, "lastHealthy">): readonly Attribution[] {
+  if (change !== undefined) return [{ label: "Caused by", change, text: evidence?.text ?? "" }];
+  return suspects.map((suspect, index) => ({
+    ...suspect,
+    label: suspects.length === 1 ? "Suspect" : `Suspect ${index + 1}`,
+  }));
+}
+
+export function AttributionText({
+  attribution: { label, change, text },
+}: {
+  readonly attribution: Attribution;
+}): ReactNode {
+  return (
+    <span className="attribution grow">
+      <span className="muted">{label}</span>
+      <span>
+        <ChangeSentence change={change} /> {change.because && <q>{change.because}</q>}{" "}
+        <RevisionLink revision={change.revision} />
+        <small className="muted">{text}</small>
+      </span>
+    </span>
+  );
+}

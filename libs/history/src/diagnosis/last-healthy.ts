@@ -1,0 +1,110 @@
+// Finds a workload's last healthy pod, among its current and its deleted ones, and the beginning of its failure.
+import type { JsonObject } from "@keelson/api";
+import { isTerminating, textAt } from "../json.ts";
+import { relatedObjectsMax } from "../limits.ts";
+import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { uidOf } from "../owners.ts";
+import type { Found, Reader } from "../reader.ts";
+import type { Row } from "../revision-index.ts";
+import { dependencyRowsMax, pastPodsMax, podNamesMax, podRowsMax, settledMs, stableMs } from "./limits.ts";
+import { type Failure, isReady, lifeOf, type PodLife, tellingRows } from "./pod-life.ts";
+import type { HealthyMoment } from "./verdict.ts";
+import { belongsTo, type Subject } from "./workload.ts";
+
+export type Timeline = {
+  /** The last pod that stayed ready for longer than the failing one. */
+  readonly healthy: PodLife | undefined;
+  /** The last pod that worked for a while, even if it failed later. */
+  readonly worked: PodLife | undefined;
+  /** The last pod that became ready at all: nothing kept it from being created, scheduled and started. */
+  readonly started: PodLife | undefined;
+  /** The first failure of a running container since the healthy pod. */
+  readonly onset: Failure | undefined;
+  readonly hasReadyPod: boolean;
+};
+
+/** A generated name keeps this much of its owner's name. */
+export const keptNameLength = 58;
+const currentPodsOfEachState = 3;
+
+export async function timelineOf(reader: Reader, subject: Subject): Promise<Timeline> {
+  const { workload } = subject;
+  const prefix = builtinRef("pods", workload.namespace, workload.name.slice(0, keptNameLength));
+  const nowMs = reader.index.backward(reader.revision).next().value?.timeMs ?? 0;
+  const current = (await reader.list(prefix, relatedObjectsMax)).filter((pod) => belongsTo(pod, workload));
+  const read = async (rows: readonly Row[], object?: JsonObject): Promise<PodLife> =>
+    lifeOf(await reader.load(tellingRows(rows)), object, nowMs);
+  const lives = await Promise.all(
+    sampleOf(current, subject).map(({ ref, object }) => read(namesakesOf(reader, keyOfRef(ref))[0] ?? [], object)),
+  );
+  const own = lives.find(({ pod }) => uidOf(pod) === uidOf(subject.pod));
+  const neededMs = Math.min(stableMs, Math.max(settledMs, own?.readyMs ?? 0));
+  const isHealthy = ({ readyMs = 0, failure }: PodLife): boolean =>
+    readyMs >= (failure === undefined ? neededMs : stableMs);
+  for (const rows of await deletedPods(reader, prefix)) {
+    const [first] = rows;
+    if (first === undefined || lives.some((life) => isHealthy(life) && life.createdRevision > first.revision)) break;
+    const life = await read(rows);
+    if (belongsTo({ ref: first.ref, object: life.pod }, workload)) lives.push(life);
+  }
+  lives.sort((a, b) => b.createdRevision - a.createdRevision);
+  const healthy = lives.find(isHealthy);
+  const worked = lives.find(({ readyMs, failure }) => readyMs !== undefined && (readyMs >= settledMs || !failure));
+  const since = (healthy ?? worked)?.createdRevision ?? 0;
+  const failures = lives.flatMap(({ failure }) => (failure !== undefined && failure.revision > since ? failure : []));
+  return {
+    healthy,
+    worked,
+    started: lives.find(({ readyMs }) => readyMs !== undefined),
+    onset: [own?.failure ?? [], failures].flat().toSorted((a, b) => a.revision - b.revision)[0],
+    hasReadyPod: current.some(({ object }) => isReady(object)),
+  };
+}
+
+export function momentOf(life: PodLife | undefined): HealthyMoment | undefined {
+  if (life === undefined) return undefined;
+  const atMs = Date.parse(textAt(life.pod, "metadata", "creationTimestamp")) || 0;
+  return { pod: `pod/${textAt(life.pod, "metadata", "name")}`, revision: life.createdRevision, atMs };
+}
+
+/** The subject, the newest of the pods that work, and the oldest of those that do not. */
+function sampleOf(pods: readonly Found[], { pod }: Subject): readonly Found[] {
+  const createdMs = ({ object }: Found): number => Date.parse(textAt(object, "metadata", "creationTimestamp"));
+  const oldestFirst = pods.toSorted((a, b) => createdMs(a) - createdMs(b));
+  const works = ({ object }: Found): boolean =>
+    isReady(object) || isTerminating(object) || textAt(object, "status", "phase") === "Succeeded";
+  return [
+    ...new Set([
+      ...pods.filter(({ object }) => uidOf(object) === uidOf(pod)),
+      ...oldestFirst.filter(works).slice(-currentPodsOfEachState),
+      ...oldestFirst.filter((one) => !works(one)).slice(0, currentPodsOfEachState),
+    ]),
+  ];
+}
+
+/** The rows of the pods that were created last and are gone, the newest pod first. */
+async function deletedPods(reader: Reader, prefix: ObjectRef): Promise<readonly (readonly Row[])[]> {
+  if (!(await reader.mayRead({ ...prefix, name: "" }))) return [];
+  // A controller adds at most a hash and a suffix to its own name.
+  const isGenerated = ({ ref }: Row): boolean =>
+    /^(?:-?[a-z0-9]+)?(?:-[a-z0-9]+)?$/.test(ref.name.slice(prefix.name.length));
+  const names = reader.index.lastChangesOf(prefix).take(dependencyRowsMax).filter(isGenerated).toArray();
+  // In a view of the past, the pods that matter ended before it, or first after it.
+  const distance = ({ revision }: Row): number => Math.abs(reader.revision - revision);
+  return names
+    .sort((a, b) => distance(a) - distance(b))
+    .slice(0, podNamesMax)
+    .flatMap(({ key }) => namesakesOf(reader, key).filter((rows) => rows.at(-1)?.type === "delete"))
+    .sort((a, b) => (b[0]?.id ?? 0) - (a[0]?.id ?? 0))
+    .slice(0, pastPodsMax);
+}
+
+/** The rows of each pod that had this name, the newest pod first and its rows oldest first. */
+function namesakesOf(reader: Reader, key: string): readonly (readonly Row[])[] {
+  const pods: Row[][] = [[]];
+  for (const row of reader.changesOf(key).take(podRowsMax)) {
+    pods.at(-1)?.push(row);
+    if (row.type === "create") pods.push([]);
+  }
+  return pods.map((rows) => rows.reverse());
+}

@@ -1,0 +1,31 @@
+// Limits on the work of one diagnosis, and the durations by which it judges a pod.
+
+/** Problems of one answer for which a cause is looked for. Further ones are reported without. */
+export const diagnosesMax = 12;
+export const suspectsMax = 5;
+
+/** For one dependency: rows of the index that are examined, and the latest changes by users and by components that are read. */
+export const dependencyRowsMax = 50_000;
+export const userChangesMax = 100;
+export const componentChangesMax = 20;
+/** The latest commands that are taken back on trial. */
+export const trialCommandsMax = 40;
+/** Objects of one kind in a trial. With more, a decision is not made again. */
+export const trialObjectsMax = 2_000;
+
+/** ConfigMaps and Secrets of one pod, Services that it may call, and other workloads that compete with it. */
+export const referencesMax = 40;
+export const upstreamsMax = 8;
+export const neighborsMax = 40;
+/** Characters of a pod's settings that are searched for the names of Services. */
+export const settingsLengthMax = 256 * 1024;
+
+/** Names of earlier pods that are examined, changes of each, and the pods whose changes are read. */
+export const podNamesMax = 256;
+export const podRowsMax = 5_000;
+export const pastPodsMax = 16;
+
+/** A pod has worked once it was ready for this long. */
+export const settledMs = 10_000;
+/** A failure after this long is a new one. It is the time after which a kubelet resets its restart backoff. */
+export const stableMs = 10 * 60_000;

@@ -1,0 +1,146 @@
+// What a running container depends on, and how well an edit of each of those things fits the way in which it fails.
+import { compareQuantity, type JsonObject, type JsonValue, parseQuantity } from "@keelson/api";
+import { fieldAt, listAt, textAt } from "../json.ts";
+import { builtinRef, displayName, isResource, keyOfRef } from "../object-ref.ts";
+import { isRestart, labelsOfNamespace } from "./admission.ts";
+import { type Edit, isCreation, isDeletion, touches } from "./edits.ts";
+import { referencesMax } from "./limits.ts";
+import { namespaceOf } from "./network.ts";
+import { type Reference, referencesOf } from "./references.ts";
+import type { Dependency, Lead } from "./steps.ts";
+import { rootCertificates, type Upstream } from "./upstreams.ts";
+import { isCalled } from "./webhooks.ts";
+import type { WhatIf } from "./what-if.ts";
+import type { PodEdit } from "./workload.ts";
+
+export type RunFailure = {
+  /** Empty if the whole pod failed. */
+  readonly container: string;
+  readonly kind: "exited" | "out-of-memory" | "unready" | "killed-by-probe" | "evicted";
+  /** The container's termination message, or the output of its probe. */
+  readonly error: string;
+};
+
+/** Fields that are not listed weigh 1: they hardly change what a container does. */
+const fieldWeights: ReadonlyMap<string, number> = new Map(
+  Object.entries({
+    image: 7,
+    command: 8,
+    args: 8,
+    env: 6,
+    envFrom: 6,
+    volumes: 6,
+    volumeMounts: 6,
+    workingDir: 6,
+    securityContext: 6,
+    lifecycle: 5,
+    containers: 7,
+    initContainers: 7,
+    serviceAccountName: 6,
+    automountServiceAccountToken: 6,
+    dnsPolicy: 6,
+    dnsConfig: 6,
+    hostAliases: 6,
+    hostNetwork: 6,
+    resources: 2,
+    ports: 2,
+  }),
+);
+
+const fittingFields: Readonly<Record<RunFailure["kind"], readonly string[]>> = {
+  exited: [],
+  "out-of-memory": [],
+  unready: ["readinessProbe", "startupProbe", "readinessGates"],
+  "killed-by-probe": ["livenessProbe", "startupProbe"],
+  evicted: ["resources", "volumes", "activeDeadlineSeconds"],
+};
+
+export function weighTemplate(edit: PodEdit, { container, kind }: RunFailure): Lead | undefined {
+  if (isRestart(edit)) return undefined;
+  const { field, path } = edit;
+  const lead = { reason: "template", text: `it changed the pod's ${field}` } as const;
+  const isOwn = container === "" || edit.container === "" || edit.container === container;
+  if (isOwn && kind === "out-of-memory" && lowersMemoryLimit(edit)) {
+    const text = "it lowered the memory limit that the container exceeds";
+    return { ...lead, weight: 10, text, evidence: { kind: "error", text } };
+  }
+  // Where a probe looks matters more than how often.
+  const isTiming = /Seconds$|Threshold$/.test(textAt(path.at(-1) as JsonValue)) && field.endsWith("Probe");
+  if (isOwn && fittingFields[kind].includes(field)) return { ...lead, weight: isTiming && kind === "unready" ? 3 : 10 };
+  const isAddedVariable = field === "env" && path.length === 5 && edit.before === undefined;
+  const weight = isAddedVariable ? 3 : (fieldWeights.get(field) ?? 1);
+  return { ...lead, weight: isOwn ? weight : Math.max(1, weight / 3) };
+}
+
+function lowersMemoryLimit({ path, before, after }: Edit): boolean {
+  if (path.at(-2) !== "limits" || path.at(-1) !== "memory") return false;
+  const [old, now] = [before, after].map((value) => parseQuantity(textAt(value)));
+  return now !== undefined && (old === undefined || compareQuantity(now, old) < 0);
+}
+
+/** The keys of ConfigMaps and Secrets that the pod reads. */
+export function configurationDependencies(pod: JsonObject, { container }: RunFailure): readonly Dependency[] {
+  const used = referencesOf(pod).filter(
+    ({ ref }) => !isResource(ref, "persistentvolumeclaims") && ref.name !== rootCertificates,
+  );
+  const byObject = [...Map.groupBy(used, ({ ref }) => keyOfRef(ref)).values()].slice(0, referencesMax);
+  return byObject.flatMap((references) => {
+    const ref = references[0]?.ref;
+    return ref === undefined ? [] : { ref, weigh: (edit: Edit) => weighSetting(edit, references, container) };
+  });
+}
+
+function weighSetting(edit: Edit, references: readonly Reference[], container: string): Lead | undefined {
+  if (!touches(edit, "data", "binaryData")) return undefined;
+  const key = textAt(edit.path[1] as JsonValue);
+  const uses = references.filter(({ keys }) => key === "" || keys.length === 0 || keys.includes(key));
+  const [first] = uses;
+  if (first === undefined) return undefined;
+  const isOwn = uses.some((use) => container === "" || use.container === "" || use.container === container);
+  const isAdded = edit.before === undefined && uses.every(({ keys }) => keys.length === 0);
+  const weight = isCreation(edit) ? 2 : isDeletion(edit) || edit.after === undefined ? 8 : isAdded ? 3 : 6;
+  return {
+    weight: isOwn ? weight : weight / 3,
+    reason: "configuration",
+    text: `the pod reads ${key === "" ? "" : `${key} of `}${displayName(first.ref)}`,
+    isReadAtStart: uses.every((use) => use.container !== ""),
+  };
+}
+
+export function serviceDependency({ ref, isNamed }: Upstream): Dependency {
+  const text = isNamed ? `the pod's settings name ${displayName(ref)}` : `the pod may call ${displayName(ref)}`;
+  return {
+    ref,
+    weigh: (edit) => {
+      if (edit.before === undefined || !touches(edit, "spec.ports", "spec.externalName", "spec.clusterIP"))
+        return undefined;
+      return { weight: isNamed ? 9 : 3, reason: "service", text };
+    },
+  };
+}
+
+/** A pod may call a Service that its settings do not name. */
+export function deletedServices(namespace: string): Dependency {
+  const lead = { weight: 3, reason: "service", text: "the pod may call this Service" } as const;
+  return { ref: builtinRef("services", namespace, ""), weigh: (edit) => (isDeletion(edit) ? lead : undefined) };
+}
+
+/** Mutating webhooks and policies change a pod behind its template's back. */
+export async function mutatorDependencies(present: WhatIf, pod: JsonObject): Promise<readonly Dependency[]> {
+  const namespaceLabels = await labelsOfNamespace(present, namespaceOf(pod));
+  const lead = { weight: 4, reason: "policy", text: "it can alter new pods", isReadAtStart: true } as const;
+  const mutates = (configuration: JsonObject | undefined): boolean =>
+    listAt(configuration, "webhooks").some((webhook) => isCalled(webhook, pod, namespaceLabels)) ||
+    listAt(configuration, "spec", "matchConstraints", "resourceRules").some((rule) =>
+      isCalled({ rules: [rule] }, pod, {}),
+    );
+  return ["mutatingwebhookconfigurations", "mutatingadmissionpolicies"].map((resource) => ({
+    ref: builtinRef(`${resource}.admissionregistration.k8s.io`, "", ""),
+    weigh: (edit, { before, after }) => {
+      const isCertificate = edit.path.at(-1) === "caBundle" && fieldAt(edit.before) !== undefined;
+      return touches(edit, "webhooks", "spec") && !isCertificate && (mutates(before) || mutates(after))
+        ? lead
+        : undefined;
+    },
+  }));
+}

@@ -1,0 +1,95 @@
+// The trials for a Service that leads nowhere. Pods come and go, so its selector is tried on the workloads' templates.
+import { hasLabels, type JsonObject, type JsonValue, type Labels } from "@keelson/api";
+import { controllerReference, fieldAt, isTerminating, listAt, objectAt, textAt } from "../json.ts";
+import { builtinRef, type ObjectRef } from "../object-ref.ts";
+import type { Found } from "../reader.ts";
+import { isCreation, isDeletion, touches } from "./edits.ts";
+import { containersOf } from "./references.ts";
+import type { Dependency, Lead } from "./steps.ts";
+import { findCause, type Scene, type Test } from "./trial.ts";
+import type { Verdict } from "./verdict.ts";
+import { replicasOf, type WhatIf } from "./what-if.ts";
+import { inTemplate, templatePathOf } from "./workload.ts";
+
+const backendResources = ["deployments.apps", "statefulsets.apps", "daemonsets.apps", "pods"];
+
+export function selects(service: JsonObject | undefined, pod: JsonObject): boolean {
+  const selector = objectAt(service, "spec", "selector") as Labels;
+  return Object.keys(selector).length > 0 && hasLabels(objectAt(pod, "metadata", "labels") as Labels, selector);
+}
+
+/** The workloads that want pods which the Service selects, and the selected pods that no controller would replace. */
+export async function backendsOf(state: WhatIf, ref: ObjectRef): Promise<readonly Found[]> {
+  const service = await state.get(ref);
+  const lists = await Promise.all(backendResources.map((resource) => state.list(resource, ref.namespace)));
+  return lists.flat().filter((found) => {
+    const isOwnedPod = found.ref.resource === "pods" && controllerReference(found.object) !== undefined;
+    const isWanted = !isOwnedPod && !isTerminating(found.object) && replicasOf(found.object) > 0;
+    return isWanted && selects(service, templateOf(found));
+  });
+}
+
+function templateOf({ ref, object }: Found): JsonObject {
+  return objectAt(object, ...(templatePathOf(ref) ?? []));
+}
+
+/** The Service's selector and ports, and the labels, ports, replicas and existence of the namespace's workloads. */
+export function backendDependencies(ref: ObjectRef): readonly Dependency[] {
+  const own: Lead = { weight: 6, reason: "service", text: "it changed where the Service leads" };
+  const other: Lead = { weight: 4, reason: "template", text: "it changed the pods behind the Service" };
+  return [
+    {
+      ref,
+      weigh: (edit) => {
+        if (isCreation(edit)) return { ...own, text: "it created the Service", isOrigin: true };
+        return touches(edit, "spec.selector", "spec.ports") ? own : undefined;
+      },
+    },
+    ...backendResources.map((resource): Dependency => {
+      const all = builtinRef(resource, ref.namespace, "");
+      return {
+        ref: all,
+        weigh: (edit, { before, after }) => {
+          if (resource === "pods" && controllerReference(before ?? after) !== undefined) return undefined;
+          if (isDeletion(edit) || (touches(edit, "spec.replicas") && edit.after === 0)) return other;
+          // Later edits are taken back first, and must lead to the value that an earlier one set.
+          if (edit.path.length > 0 && touches(edit, "spec.replicas") && edit.before === 0)
+            return { ...other, weight: 1 };
+          const path = inTemplate(all, edit)?.path ?? [];
+          return path[1] === "labels" || path[3] === "ports" ? other : undefined;
+        },
+      };
+    }),
+  ];
+}
+
+export function whySelectsNothing(scene: Scene, ref: ObjectRef): Promise<Verdict> {
+  const passes: Test = async (state) => (await backendsOf(state, ref)).length > 0;
+  return tryService(scene, ref, { passes, outcome: "the selector matches a workload" });
+}
+
+export function whyPortLeadsNowhere(scene: Scene, ref: ObjectRef, port: JsonValue): Promise<Verdict> {
+  const passes: Test = async (state) => {
+    const ports = listAt(await state.get(ref), "spec", "ports");
+    const then = ports.find((one) => textAt(one, "port") === textAt(port, "port"));
+    return then === undefined || (await backendsOf(state, ref)).some((one) => hasTargetPort(templateOf(one), then));
+  };
+  return tryService(scene, ref, { passes, outcome: "the Service sends to a port of its pods" });
+}
+
+export function hasTargetPort(pod: JsonObject, port: JsonValue): boolean {
+  const target = fieldAt(port, "targetPort") ?? fieldAt(port, "port");
+  return containersOf(pod)
+    .flatMap((container) => listAt(container, "ports"))
+    .some((one) => fieldAt(one, typeof target === "string" ? "name" : "containerPort") === target);
+}
+
+function tryService(scene: Scene, ref: ObjectRef, test: { passes: Test; outcome: string }): Promise<Verdict> {
+  return findCause(scene, {
+    healthy: undefined,
+    dependencies: backendDependencies(ref),
+    passes: async (state) => (await state.get(ref)) === undefined || test.passes(state),
+    kind: "selector",
+    outcome: test.outcome,
+  });
+}

@@ -1,0 +1,157 @@
+// Finds the cause of a problem that a pure decision reproduces, by making that decision again without recent changes.
+//
+// 1. Commands are taken back, newest first, until the problem is gone. The last one tipped the cluster over.
+// 2. If taking back one later command alone removes the problem, then the first has been repaired since, and the later
+//    one takes its place.
+// 3. If it takes an earlier change since the last healthy moment too, neither is the cause: both are suspects.
+import { type Change, changeOf } from "../change.ts";
+import { chainOf } from "../queries/causes.ts";
+import type { Reader } from "../reader.ts";
+import { isCreation, isDeletion } from "./edits.ts";
+import { momentOf } from "./last-healthy.ts";
+import { suspectsMax, trialCommandsMax } from "./limits.ts";
+import type { PodLife } from "./pod-life.ts";
+import { type Dependency, type Lead, type Step, stepsOf } from "./steps.ts";
+import { causedBy, type EvidenceKind, noVerdict, type Suspect, type Verdict } from "./verdict.ts";
+import type { WhatIf } from "./what-if.ts";
+
+export type Scene = { readonly reader: Reader; readonly present: WhatIf };
+
+/** Whether the problem is absent in that state of the cluster. */
+export type Test = (state: WhatIf) => Promise<boolean>;
+
+export type Trial = {
+  readonly dependencies: readonly Dependency[];
+  /** The last pod that did not have this problem. */
+  readonly healthy: PodLife | undefined;
+  /** Undefined if the decision cannot be made again. */
+  readonly passes: Test | undefined;
+  readonly kind: EvidenceKind;
+  /** Completes "without this change, …". */
+  readonly outcome: string;
+};
+
+/** The steps of one run of a command, newest first. */
+export type Command = readonly [Step, ...Step[]];
+
+export async function findCause(scene: Scene, trial: Trial): Promise<Verdict> {
+  const { reader } = scene;
+  const { healthy, passes, kind, outcome } = trial;
+  const isRecent = (command: Command): boolean => command.some((step) => isSince(step, healthy));
+  const commands = commandsOf(await stepsOf(reader, trial.dependencies));
+  const suspect = async (ranked: readonly (readonly [Step, Pick<Lead, "reason" | "text">])[]): Promise<Verdict> => ({
+    ...noVerdict,
+    suspects: await suspectsOf(reader, ranked),
+    lastHealthy: momentOf(healthy),
+  });
+  const byWeight = (some: readonly Command[]): (readonly [Step, Lead])[] =>
+    some
+      .map(weightiestOf)
+      .filter(({ lead }) => lead.weight > 1)
+      .sort((a, b) => b.lead.weight - a.lead.weight)
+      .map((step) => [step, step.lead]);
+  if (passes === undefined || !(await reproduces(scene, passes))) return suspect(byWeight(commands.filter(isRecent)));
+  const tipping = await tippingOf(scene, commands, passes);
+  const rivals = commands.filter((one) => one !== tipping && isRecent(one) && one.some(({ lead }) => lead.isOpaque));
+  // The creation of a workload that has worked since explains nothing.
+  if (tipping === undefined || (!isRecent(tipping) && weightiestOf(tipping).lead.isOrigin === true))
+    return suspect(byWeight(rivals));
+  const step = weightiestOf(tipping);
+  // Scaling is routine. It is not to blame for a limit that someone set, however long ago.
+  const isScale = step.lead.reason === "scale";
+  const others = await accomplicesOf(scene, { commands, tipping, passes }, (one) => isScale || isRecent(one));
+  if (isRecent(tipping) && others.length === 0 && rivals.length === 0) {
+    const cause = causedBy(await requestOf(reader, step), { kind, text: `without this change, ${outcome}` });
+    return { ...cause, lastHealthy: momentOf(healthy) };
+  }
+  const needed = isScale ? [...others.filter(isRecent), tipping, ...others] : [tipping, ...others];
+  const text = `without this change, ${outcome}`;
+  const ranked = [...new Set(needed)].map(weightiestOf).map((one) => {
+    const lead = others.length > 0 ? { reason: "contributes" as const, text } : one.lead;
+    return [one, lead] as const;
+  });
+  const [stronger, weaker] = [true, false].map((isStronger) =>
+    byWeight(rivals).filter(([, { weight }]) => weight > step.lead.weight === isStronger),
+  );
+  return suspect([...(stronger ?? []), ...ranked, ...(weaker ?? [])]);
+}
+
+/** Whether the test shows the problem in the present, with everything that it needs at hand. */
+export async function reproduces({ present }: Scene, passes: Test): Promise<boolean> {
+  const state = present.without([]);
+  return !(await passes(state)) && !state.isPartial;
+}
+
+/** The command since which the test fails; undefined if it also fails without all of them. */
+export async function tippingOf(
+  { present }: Scene,
+  commands: readonly Command[],
+  passes: Test,
+): Promise<Command | undefined> {
+  for (const [index, command] of commands.slice(0, trialCommandsMax).entries()) {
+    if (!(await passesWithout(present, commands.slice(0, index + 1), passes))) continue;
+    for (const later of commands.slice(0, index)) if (await passesWithout(present, [later], passes)) return later;
+    return command;
+  }
+  return undefined;
+}
+
+/** The earlier commands without which `tipping` would have done no harm. */
+async function accomplicesOf(
+  { present }: Scene,
+  { commands, tipping, passes }: { commands: readonly Command[]; tipping: Command; passes: Test },
+  counts: (command: Command) => boolean,
+): Promise<readonly Command[]> {
+  const position = commands.indexOf(tipping);
+  const keys = new Set(tipping.map(({ change }) => change.row.key));
+  // Whatever was edited, and whatever has a problem, had to be created first.
+  const isPrerequisite = ({ change, edits, lead }: Step): boolean =>
+    edits.some(isCreation) && (lead.isOrigin === true || keys.has(change.row.key));
+  const accomplices: Command[] = [];
+  for (const earlier of commands
+    .slice(position + 1)
+    .filter(counts)
+    .slice(0, trialCommandsMax)) {
+    if (earlier.some(isPrerequisite)) continue;
+    if (await passesWithout(present, [...commands.slice(0, position), earlier], passes)) accomplices.push(earlier);
+  }
+  return accomplices;
+}
+
+async function passesWithout(present: WhatIf, commands: readonly Command[], passes: Test): Promise<boolean> {
+  return passes(present.without(commands.flat()));
+}
+
+export function isSince({ change, lead }: Step, healthy: PodLife | undefined): boolean {
+  return lead.isUntried === true || change.row.revision > (healthy?.createdRevision ?? 0);
+}
+
+/** Newest first. */
+export function commandsOf(steps: readonly Step[]): readonly Command[] {
+  const groups = Map.groupBy(steps, ({ change: { row } }) => (row.command === 0 ? -row.id : row.command));
+  return [...groups.values()].flatMap(([first, ...rest]): Command[] => (first === undefined ? [] : [[first, ...rest]]));
+}
+
+/** The step that stands for a command. */
+export function weightiestOf(command: Command): Step {
+  return command.reduce((best, step) => (step.lead.weight > best.lead.weight ? step : best));
+}
+
+export async function suspectsOf(
+  reader: Reader,
+  ranked: readonly (readonly [Step, Pick<Lead, "reason" | "text">])[],
+): Promise<readonly Suspect[]> {
+  const unique = ranked.filter(([step], index) => ranked.findIndex(([other]) => other === step) === index);
+  return Promise.all(
+    unique
+      .slice(0, suspectsMax)
+      .map(async ([step, { reason, text }]) => ({ change: await requestOf(reader, step), reason, text })),
+  );
+}
+
+/** The step's change. For an object that was collected with its owner or namespace, the deletion of that. */
+export async function requestOf(reader: Reader, { change, edits }: Step): Promise<Change> {
+  const [first] = change.row.isByComponent && edits.some(isDeletion) ? await chainOf(reader, change.row) : [];
+  const isRequest = first?.type === "delete" || first?.fields.includes("metadata.deletionTimestamp") === true;
+  return first !== undefined && isRequest ? first : changeOf(reader, change);
+}

@@ -1,0 +1,71 @@
+// The Services that a pod may call: those that its settings or its error name, and then the others of its namespace.
+import type { JsonObject } from "@keelson/api";
+import { listAt, objectAt, textAt } from "../json.ts";
+import { builtinRef, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { referencesMax, settingsLengthMax, upstreamsMax } from "./limits.ts";
+import { namespaceOf } from "./network.ts";
+import { containersOf, referencesOf } from "./references.ts";
+import { selects } from "./services.ts";
+import type { Scene } from "./trial.ts";
+
+export type Upstream = {
+  readonly ref: ObjectRef;
+  /** Undefined if it was deleted. */
+  readonly service: JsonObject | undefined;
+  readonly isNamed: boolean;
+  /** One of the pods that it selects. */
+  readonly backend: JsonObject | undefined;
+};
+
+export async function upstreamsOf(scene: Scene, pod: JsonObject, error: string): Promise<readonly Upstream[]> {
+  const { reader, present } = scene;
+  const namespace = namespaceOf(pod);
+  const local = new Map((await present.list("services", namespace)).map(({ ref }) => [keyOfRef(ref), ref]));
+  const named = new Map<string, ObjectRef>();
+  for (const host of hostsIn(`${error}\n${await settingsOf(scene, pod)}`)) {
+    const [name = "", other = namespace, suffix = "svc"] = host.split(".");
+    const ref = builtinRef("services", other, name);
+    const key = keyOfRef(ref);
+    if (suffix !== "svc" || named.size === upstreamsMax) continue;
+    // Most words are not Services, so only those are read that exist here, have a history, or are spelled like one.
+    const isKnown = local.has(key) || host.includes(".svc") || reader.changesOf(key).next().done !== true;
+    if (isKnown && (await reader.mayGet(ref))) named.set(key, ref);
+  }
+  const upstreams: Upstream[] = [];
+  for (const [key, ref] of new Map([...named, ...local]).entries().take(2 * upstreamsMax)) {
+    const service = await present.get(ref);
+    if (upstreams.length === upstreamsMax || (ref.namespace === namespace && selects(service, pod))) continue;
+    const backend = (await present.list("pods", ref.namespace)).find(({ object }) => selects(service, object));
+    upstreams.push({ ref, service, isNamed: named.has(key), backend: backend?.object });
+  }
+  return upstreams;
+}
+
+/** The words that could be host names. */
+export function hostsIn(text: string): ReadonlySet<string> {
+  return new Set(
+    text
+      .slice(0, settingsLengthMax)
+      .toLowerCase()
+      .match(/[a-z][a-z0-9.-]*/g),
+  );
+}
+
+/** The pod's commands and environment, and its ConfigMaps. The values of Secrets are never searched. */
+async function settingsOf({ present }: Scene, pod: JsonObject): Promise<string> {
+  const texts = containersOf(pod).flatMap((container) => [
+    ...listAt(container, "command"),
+    ...listAt(container, "args"),
+    ...listAt(container, "env").map((variable) => textAt(variable, "value")),
+    ...["readinessProbe", "livenessProbe"].flatMap((probe) => listAt(container, probe, "exec", "command")),
+  ]);
+  for (const { ref, keys } of referencesOf(pod).slice(0, referencesMax)) {
+    if (!isResource(ref, "configmaps") || ref.name === rootCertificates) continue;
+    const data = objectAt(await present.get(ref), "data");
+    texts.push(...(keys.length > 0 ? keys : Object.keys(data)).map((key) => textAt(data, key)));
+  }
+  return texts.map((text) => textAt(text)).join("\n");
+}
+
+/** The ConfigMap that every pod mounts. */
+export const rootCertificates = "kube-root-ca.crt";

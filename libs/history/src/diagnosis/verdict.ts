@@ -1,0 +1,44 @@
+// What `why` concludes about one problem: a cause with its evidence, or else suspects.
+import type { Change } from "../change.ts";
+
+/**
+ * `field`: the change set the field that is the problem. `error`: it set the field that the error names. The others: that
+ * decision, made again without the change, has another result.
+ */
+export type EvidenceKind = "field" | "error" | "reference" | "scheduler" | "admission" | "selector";
+
+export type Evidence = { readonly kind: EvidenceKind; readonly text: string };
+
+/** What a suspect changed. `contributes`: the problem needs both this change and another one. */
+export type SuspectReason =
+  | "contributes"
+  | "template"
+  | "scale"
+  | "configuration"
+  | "permission"
+  | "network"
+  | "service"
+  | "node"
+  | "policy"
+  | "storage"
+  | "neighbor";
+
+export type Suspect = { readonly change: Change; readonly reason: SuspectReason; readonly text: string };
+
+/** The creation of the last pod that worked. `revision` is 0 if that is older than the history. */
+export type HealthyMoment = { readonly pod: string; readonly revision: number; readonly atMs: number };
+
+export type Verdict = {
+  /** The cause. It is set only together with `evidence`. */
+  readonly change: Change | undefined;
+  readonly evidence: Evidence | undefined;
+  /** The likeliest first. Empty if there is a cause. */
+  readonly suspects: readonly Suspect[];
+  readonly lastHealthy: HealthyMoment | undefined;
+};
+
+export const noVerdict: Verdict = { change: undefined, evidence: undefined, suspects: [], lastHealthy: undefined };
+
+export function causedBy(change: Change | undefined, evidence: Evidence): Verdict {
+  return change === undefined ? noVerdict : { ...noVerdict, change, evidence };
+}

@@ -1,0 +1,131 @@
+// The cluster as it would be without some changes: the present objects, with those changes' edits taken back.
+import type { JsonObject } from "@keelson/api";
+import { fieldAt, textAt } from "../json.ts";
+import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { uidOf } from "../owners.ts";
+import type { Found, Reader } from "../reader.ts";
+import { isCreation, takeBack } from "./edits.ts";
+import { trialObjectsMax } from "./limits.ts";
+import type { Step } from "./steps.ts";
+import { belongsTo, inTemplate, type Subject, templatePathOf } from "./workload.ts";
+
+/** What was read of the present, once for each request. */
+type Reads = {
+  readonly objects: Map<string, Promise<JsonObject | undefined>>;
+  readonly lists: Map<string, Promise<readonly Found[]>>;
+};
+
+export class WhatIf {
+  readonly #reader: Reader;
+  readonly #reads: Reads;
+  /** Newest first. */
+  readonly #undone: readonly Step[];
+  #isPartial = false;
+
+  constructor(reader: Reader, reads: Reads = { objects: new Map(), lists: new Map() }, undone: readonly Step[] = []) {
+    this.#reader = reader;
+    this.#reads = reads;
+    this.#undone = undone;
+  }
+
+  /** The present without these changes. */
+  without(steps: readonly Step[]): WhatIf {
+    const newestFirst = steps.toSorted((a, b) => b.change.row.id - a.change.row.id);
+    return new WhatIf(this.#reader, this.#reads, newestFirst);
+  }
+
+  /** True once this view was asked for something that the caller may not read, or for a list that is too long. */
+  get isPartial(): boolean {
+    return this.#isPartial;
+  }
+
+  /** A Secret has its keys, and its values only if the caller may see them. */
+  async get(ref: ObjectRef): Promise<JsonObject | undefined> {
+    if (ref.name === "") return undefined;
+    if (!(await this.#reader.mayGet(ref))) this.#isPartial = true;
+    return this.#earlier(ref, await this.#present(ref));
+  }
+
+  /** All objects of a resource in a namespace, or in all of them. */
+  async list(resource: string, namespace: string): Promise<readonly Found[]> {
+    const all = builtinRef(resource, namespace, "");
+    const prefix = keyOfRef(all);
+    const reading = this.#reads.lists.get(prefix) ?? this.#reader.list(all, trialObjectsMax);
+    this.#reads.lists.set(prefix, reading);
+    const listed = await reading;
+    if (listed.length === trialObjectsMax || !(await this.#reader.mayRead(all))) this.#isPartial = true;
+    const changed = this.#undone.map(({ change }) => change.row).filter(({ key }) => key.startsWith(prefix));
+    if (changed.length === 0) return listed;
+    const byKey = new Map(listed.map((found) => [keyOfRef(found.ref), found]));
+    for (const [key, ref] of new Map(changed.map((row) => [row.key, row.ref]))) {
+      const object = this.#earlier(ref, byKey.get(key)?.object);
+      if (object === undefined) byKey.delete(key);
+      else byKey.set(key, { ref, object });
+    }
+    return [...byKey.values()];
+  }
+
+  /** The pod as its workload would have made it; undefined if the workload would not exist. */
+  podOf({ pod, workload }: Subject): JsonObject | undefined {
+    let result: JsonObject | undefined = pod;
+    for (const whole of this.#editsOf(workload)) {
+      if (isCreation(whole)) return undefined;
+      const edit = inTemplate(workload, whole);
+      if (edit !== undefined) result = takeBack(result, edit);
+    }
+    return result;
+  }
+
+  /** The pods that hold resources, apart from the subject. They follow their workloads' templates and replicas. */
+  async podsBeside(subject: Subject, namespace: string): Promise<readonly JsonObject[]> {
+    let pods = (await this.list("pods", namespace)).filter(
+      ({ object }) => uidOf(object) !== uidOf(subject.pod) && !isFinished(object),
+    );
+    const changed = new Map(this.#undone.map(({ change: { row } }) => [row.key, row.ref]));
+    for (const [key, workload] of changed) {
+      if ((templatePathOf(workload) ?? []).length === 0) continue;
+      const own = new Set(pods.filter((pod) => belongsTo(pod, workload)));
+      const [now, then] = [replicasOf(await this.#present(workload)), replicasOf(await this.get(workload))];
+      const wanted = Math.max(own.size, key === keyOfRef(subject.workload) ? now - 1 : now);
+      const kept = [...own]
+        .sort((a, b) => Number(isBound(b.object)) - Number(isBound(a.object)))
+        .slice(0, Math.max(0, wanted - Math.max(0, now - then)))
+        .flatMap(({ ref, object: pod }) => {
+          const object = this.podOf({ pod, workload });
+          return object === undefined ? [] : { ref, object };
+        });
+      pods = [...pods.filter((pod) => !own.has(pod)), ...kept];
+    }
+    return pods.map(({ object }) => object);
+  }
+
+  #present(ref: ObjectRef): Promise<JsonObject | undefined> {
+    const read = async (): Promise<JsonObject | undefined> =>
+      (await this.#reader.present(ref, { before: undefined, after: await this.#reader.get(ref) })).after;
+    const reading = this.#reads.objects.get(keyOfRef(ref)) ?? read();
+    this.#reads.objects.set(keyOfRef(ref), reading);
+    return reading;
+  }
+
+  #earlier(ref: ObjectRef, present: JsonObject | undefined): JsonObject | undefined {
+    return this.#editsOf(ref).reduce(takeBack, present);
+  }
+
+  #editsOf(ref: ObjectRef): Step["edits"] {
+    const key = keyOfRef(ref);
+    return this.#undone.flatMap(({ change, edits }) => (change.row.key === key ? edits : []));
+  }
+}
+
+/** One for a kind without replicas. */
+export function replicasOf(workload: JsonObject | undefined): number {
+  return Number(fieldAt(workload, "spec", "replicas") ?? 1);
+}
+
+export function isFinished(pod: JsonObject): boolean {
+  return ["Succeeded", "Failed"].includes(textAt(pod, "status", "phase"));
+}
+
+function isBound(pod: JsonObject): boolean {
+  return textAt(pod, "spec", "nodeName") !== "";
+}
