@@ -1,7 +1,7 @@
 // A small cluster in one process and in virtual time, for the judges of the history: the real API server over a store in
 // memory, the controller manager, the scheduler, and kubelets with simulated runtimes. A seed determines everything.
 import type { JsonObject } from "@keelson/api";
-import { type Prng, toHex } from "@keelson/base";
+import { type Prng, text, toHex } from "@keelson/base";
 import type { HttpHandler, HttpHeaders, HttpRequest, RpcRegistration } from "@keelson/ports";
 import type { Service } from "@keelson/process";
 import { type HollowOptions, HollowRuntime, NodeServer } from "@keelson/service-hollow";
@@ -51,6 +51,7 @@ export type Cluster = {
 };
 
 const scriptMaxMs = 3_600_000;
+const requestBytesMax = 1 << 20;
 const apiHost = "api";
 
 /** Long leases, so that an idle cluster costs little. */
@@ -153,17 +154,27 @@ async function serveRuntime(
   );
 }
 
-/** The test server knows users by their certificates, and simulated components send tokens. */
+/**
+ * The test server knows users by their certificates, and simulated components send tokens. Events of the type Normal are
+ * acknowledged and dropped: they are half of all writes, and no judge reads them.
+ */
 function withTokens(handler: HttpHandler): HttpHandler {
   const users = tokens();
-  return (request, response) => {
+  return async (request, response) => {
     const { authorization = "", ...headers } = request.headers;
     const user = users.get(authorization.replace("Bearer ", ""));
     const clientCertificate = user && { commonName: user.name, organizations: user.groups };
     const { method, path, query, remoteAddress } = request;
+    const bytes = method === "GET" ? new Uint8Array() : await request.body(requestBytesMax);
+    if (path.endsWith("/events") && text(bytes).includes('"type":"Normal"')) {
+      response.head(201, { "content-type": "application/json" });
+      return response.end(bytes);
+    }
     const body: Pick<HttpRequest, "body" | "pieces"> = {
-      body: (...limits) => request.body(...limits),
-      pieces: (...limits) => request.pieces(...limits),
+      body: async () => bytes,
+      async *pieces() {
+        yield bytes;
+      },
     };
     return handler({ method, path, query, remoteAddress, headers, clientCertificate, ...body }, response);
   };

@@ -1,0 +1,190 @@
+// One incident: a healthy application, harmless changes, one harmful change, more harmless changes, and then `why`.
+import { localPath } from "@keelson/api";
+import { createPrng, must } from "@keelson/base";
+import { conditionOf, type Explanation, fieldAt, isTerminating, listAt, textAt, type Wait } from "@keelson/history";
+import { historyRoot } from "../../../services/apiserver/src/testing/history-client.ts";
+import { type Cluster, withCluster } from "../cluster.ts";
+import { features, installDependencies, installServer, type Shape } from "./application.ts";
+import { type Harm, harms } from "./harms.ts";
+import { noises, nudges } from "./noise.ts";
+import { namespace, Operator, storedObject, storedObjects } from "./operator.ts";
+import { type Outcome, outcomeOf } from "./outcome.ts";
+import { type Outages, surroundingsOf } from "./surroundings.ts";
+
+export type Incident = Shape & {
+  /** A name in `harms.ts`, or one of `accidents`. */
+  readonly harm: string;
+  /** Names in `noise.ts`. */
+  readonly before: readonly string[];
+  readonly after: readonly string[];
+};
+
+const harmsByName: ReadonlyMap<string, Harm> = new Map(Object.values(harms).flatMap((area) => Object.entries(area)));
+
+/** Failures that nobody caused. */
+const accidents: Readonly<Record<string, (cluster: Cluster, outages: Outages) => void>> = {
+  "registry-outage": (_, outages) => void (outages.registry = true),
+  "provider-outage": (_, outages) => void (outages.paymentProvider = true),
+  "nodes-lost": (cluster) => ["n1", "n2"].forEach((node) => cluster.powerOff(node)),
+};
+
+export const harmNames: readonly string[] = [...harmsByName.keys(), ...Object.keys(accidents)];
+
+/** Consecutive seeds go through all harms. */
+export function generateIncident(seed: number): Incident {
+  const prng = createPrng(`incident-${seed}`);
+  const harm = must(harmNames[seed % harmNames.length], "there are harms");
+  const { needs, shape, repairedBy = [] } = harmsByName.get(harm) ?? {};
+  const own = features.filter((feature) => feature === needs || prng.chance(0.15));
+  const drawn: Shape = {
+    workload: prng.chance(0.75) ? "Deployment" : "StatefulSet",
+    features: own,
+    hasReadinessProbe: prng.chance(0.7),
+    exitsOnError: prng.chance(0.5),
+    explainsExit: prng.chance(0.3),
+    ...shape,
+  };
+  const draw = (names: readonly string[]): string[] =>
+    Array.from({ length: 1 + prng.below(3) }, () =>
+      prng.pick(prng.chance(0.25) ? names.filter((name) => name in nudges) : names),
+    );
+  const possible = Object.keys(noises).filter((name) => {
+    const feature = featuresOfNoises[name];
+    return feature === undefined || drawn.features.includes(feature);
+  });
+  return { ...drawn, harm, before: draw(possible), after: draw(possible.filter((name) => !repairedBy.includes(name))) };
+}
+
+const featuresOfNoises: Readonly<Record<string, Shape["features"][number]>> = {
+  "more-quota": "quota",
+  "wider-range": "limit-range",
+  "more-peers": "network-policy",
+  "easy-validation": "policy",
+  "webhook-timeout": "webhook",
+};
+
+const people = ["ada", "bob", "carol", "dave", "erin", "frank", "grace", "heidi", "ivan", "judy", "ken", "lena"];
+
+export type IncidentResult = {
+  readonly outcome: Outcome;
+  readonly culprit: string | undefined;
+  readonly waits: readonly Wait[];
+};
+
+/** Throws if the story does not go as planned: if the harmless changes do harm, or the harmful one does not. */
+export function runIncident(seed: number, incident: Incident): Promise<IncidentResult> {
+  const outages = { registry: false, paymentProvider: false };
+  const setup = { seed: `incident-${seed}`, nodes: 2, ...surroundingsOf(incident, outages) };
+  return withCluster(setup, (cluster) => new Story(cluster, incident).tell(outages));
+}
+
+class Story {
+  readonly #cluster: Cluster;
+  readonly #incident: Incident;
+  readonly #harm: Harm | undefined;
+  /** Each person acts once, so that a name stands for one command. */
+  readonly #people: string[];
+
+  constructor(cluster: Cluster, incident: Incident) {
+    this.#cluster = cluster;
+    this.#incident = incident;
+    this.#harm = harmsByName.get(incident.harm);
+    const first = cluster.prng.below(people.length);
+    this.#people = [...people.slice(first), ...people.slice(0, first)];
+  }
+
+  async tell(outages: Outages): Promise<IncidentResult> {
+    const [cluster, incident] = [this.#cluster, this.#incident];
+    await installDependencies(this.#operator("admin"), incident, localPath.provisioner);
+    await cluster.settle(1_000);
+    await installServer(this.#operator("admin"), incident);
+    await this.#expectHealthy("the installation");
+    await cluster.sleep(12_000);
+    for (const name of incident.before) {
+      await this.#makeNoise(name);
+      await this.#expectHealthy(name);
+    }
+    const culprit = this.#harm && this.#people.pop();
+    await this.#harm?.apply(this.#operator(culprit));
+    accidents[incident.harm]?.(cluster, outages);
+    await this.#pause();
+    for (const name of incident.after) await this.#makeNoise(name);
+    await this.#awaitFailure();
+    const object = this.#harm?.isOfService === true ? "service" : incident.workload;
+    const answer = await cluster.send({
+      path: `${historyRoot}/explanations?namespace=${namespace}&object=${object}/web`,
+    });
+    if (answer.code !== 200) throw new Error(`why failed: ${textAt(answer.body, "message")}`);
+    const { waits } = answer.body as unknown as Explanation;
+    return { outcome: outcomeOf(waits, culprit), culprit, waits };
+  }
+
+  #operator(user = this.#people.pop()): Operator {
+    return new Operator(this.#cluster, must(user, "there are enough people"), this.#incident.workload);
+  }
+
+  #pause(): Promise<void> {
+    return this.#cluster.sleep(1_000 + this.#cluster.prng.below(8_000));
+  }
+
+  async #makeNoise(name: string): Promise<void> {
+    const { of, apply } = must(noises[name], `${name} is a harmless change`);
+    if (of === undefined || storedObject(this.#cluster, ...of) !== undefined)
+      await apply(this.#operator(), this.#cluster.prng);
+    await this.#pause();
+  }
+
+  async #expectHealthy(after: string): Promise<void> {
+    if (!(await this.#becomes(() => this.#hasAllPods() && this.#isServed(), 60_000)))
+      throw new Error(`the application is not healthy after ${after}`);
+  }
+
+  /** Many changes do harm only when the next pod starts. Then somebody innocent sets the failure off. */
+  async #awaitFailure(): Promise<void> {
+    const isFailing = (): boolean => (this.#harm?.isOfService === true ? !this.#isServed() : this.#isStuck());
+    const growth = this.#harm?.needsGrowth === true;
+    const first = growth ? "scale" : this.#cluster.prng.pick(["pod-deleted", "restart"]);
+    for (const nudge of [first, growth ? "scale" : "restart", "scale", undefined]) {
+      if (await this.#becomes(isFailing, this.#incident.harm === "nodes-lost" ? 90_000 : 8_000)) {
+        await this.#cluster.sleep(8_000);
+        if (await this.#becomes(isFailing, 8_000)) return;
+      }
+      if (nudge !== undefined) await this.#makeNoise(nudge);
+    }
+    throw new Error("the harmful change did no harm");
+  }
+
+  async #becomes(condition: () => boolean, limitMs: number): Promise<boolean> {
+    for (let waitedMs = 0; waitedMs < limitMs && !condition(); waitedMs += 500) await this.#cluster.sleep(500);
+    return condition();
+  }
+
+  #hasAllPods(): boolean {
+    const workload = storedObject(this.#cluster, this.#incident.workload, "web");
+    const wanted = fieldAt(workload, "spec", "replicas");
+    const counts = ["replicas", "readyReplicas", "updatedReplicas"].map((count) => fieldAt(workload, "status", count));
+    const isObserved =
+      fieldAt(workload, "status", "observedGeneration") === fieldAt(workload, "metadata", "generation");
+    return isObserved && counts.every((count) => count === wanted);
+  }
+
+  /** A pod is missing or not ready. A rollout whose pods all happen to be ready between two crashes does not count. */
+  #isStuck(): boolean {
+    const pods = storedObjects(this.#cluster, "Pod").filter(
+      (pod) => textAt(pod, "metadata", "labels", "app") === "web",
+    );
+    const isBetweenCrashes = pods.some(
+      (pod) =>
+        textAt(conditionOf(pod, "Ready"), "status") === "True" &&
+        listAt(pod, "status", "containerStatuses").some((one) => fieldAt(one, "restartCount") !== 0),
+    );
+    return (
+      !this.#hasAllPods() && !isBetweenCrashes && (this.#incident.harm === "nodes-lost" || !pods.some(isTerminating))
+    );
+  }
+
+  #isServed(): boolean {
+    const subsets = listAt(storedObject(this.#cluster, "Endpoints", "web"), "subsets");
+    return subsets.some((subset) => listAt(subset, "addresses").length > 0 && listAt(subset, "ports").length > 0);
+  }
+}

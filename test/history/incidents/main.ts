@@ -1,0 +1,38 @@
+// Runs incidents with a known culprit: `node test/history/incidents/main.ts --seed N --seeds K`. Exit code 1 if somebody
+// innocent is named, if a story does not go as planned, or if too few culprits are named or ranked first.
+// `--options '{"isVerbose":true}'` prints the answers that miss the culprit.
+import { messageOf } from "@keelson/base";
+import { runModelSeeds } from "../../sim/model-main.ts";
+import { generateIncident, harmNames, type Incident, runIncident } from "./incident.ts";
+import { describeWaits } from "./outcome.ts";
+
+const foundShareMin = 0.9;
+const tally = { culprits: 0, found: 0 };
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
+
+await runModelSeeds<Incident & { readonly isVerbose?: boolean }>({
+  generate: generateIncident,
+  run: async (seed, incident) => {
+    const result = await runIncident(seed, incident).catch((error: unknown) => messageOf(error));
+    if (typeof result === "string") return { violation: result, counts: new Map([["not as planned", 1]]) };
+    const { outcome, culprit, waits } = result;
+    const isFound = outcome === "named" || outcome === "ranked first";
+    tally.culprits += culprit === undefined ? 0 : 1;
+    tally.found += isFound ? 1 : 0;
+    const isWrong = outcome === "innocent named";
+    if (isWrong || (incident.isVerbose === true && !isFound && culprit !== undefined))
+      say(
+        `${outcome}, ${incident.harm} by ${culprit ?? "nobody"} (${incident.before.join()}; ${incident.after.join()})\n${describeWaits(waits)}`,
+      );
+    return {
+      violation: isWrong ? `somebody innocent is named for ${incident.harm}` : undefined,
+      counts: new Map([[outcome, 1]]),
+    };
+  },
+});
+
+// A share means something only over all kinds of harm.
+if (tally.culprits >= harmNames.length) {
+  say(`${tally.found} of ${tally.culprits} culprits are named or ranked first`);
+  if (tally.found < foundShareMin * tally.culprits) process.exitCode = 1;
+}
