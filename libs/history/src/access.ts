@@ -38,14 +38,17 @@ export class Access {
 
   /** Whether the caller may read whatever had this name at `revision`; with an empty name, all of the resource. */
   async allows(ref: ObjectRef, revision: number): Promise<boolean> {
-    if (await this.#may("list", { ...ref, name: "" }, revision)) return true;
-    return ref.name !== "" && this.#namedKeys.has(keyOfRef(ref)) && this.#may("get", ref, revision);
+    return revision >= (await this.firstRevisionOf(ref));
   }
 
-  /** Whether the caller may list this object, which is how the ordinary API serves its past states. */
-  async allowsList(ref: ObjectRef, revision: number): Promise<boolean> {
-    if (await this.#may("list", { ...ref, name: "" }, revision)) return true;
-    return this.#namedKeys.has(keyOfRef(ref)) && this.#may("list", ref, revision);
+  /**
+   * From which revision on the caller may read an object; Infinity if from none. With the verb `list`, a right to get
+   * it does not count.
+   */
+  async firstRevisionOf(ref: ObjectRef, verb: "get" | "list" = "get"): Promise<number> {
+    const ofAll = await this.#startOfRight("list", { ...ref, name: "" });
+    if (ofAll === 0 || ref.name === "" || !this.#namedKeys.has(keyOfRef(ref))) return ofAll;
+    return Math.min(ofAll, await this.#startOfRight(verb, ref));
   }
 
   /** The node whose pods the caller may read, if `ref` is a pod and the caller a kubelet. */
@@ -55,11 +58,11 @@ export class Access {
     return (await this.#decide("list", builtinRef("pods", "", ""), nodeName)) ? nodeName : undefined;
   }
 
-  async #may(verb: "get" | "list", ref: ObjectRef, revision: number): Promise<boolean> {
-    if (await this.#decide(verb, { ...ref, namespace: "" })) return true;
+  async #startOfRight(verb: "get" | "list", ref: ObjectRef): Promise<number> {
+    if (await this.#decide(verb, { ...ref, namespace: "" })) return 0;
     const namespace = verb === "get" && isResource(ref, "namespaces") ? ref.name : ref.namespace;
-    if (namespace === "" || !(await this.#decide(verb, { ...ref, namespace }))) return false;
-    return revision >= this.#startOf(namespace);
+    if (namespace === "" || !(await this.#decide(verb, { ...ref, namespace }))) return Infinity;
+    return this.#startOf(namespace);
   }
 
   #decide(verb: "get" | "list", ref: ObjectRef, nodeName?: string): Promise<boolean> {

@@ -34,6 +34,8 @@ export type LoadedChange = Versions & { readonly row: Row; readonly cause: Write
 
 export type Found = { readonly ref: ObjectRef; readonly object: JsonObject };
 
+const everything: ObjectRef = { group: "*", resource: "*", namespace: "", name: "" };
+
 /** Every method can throw AppError `history.cancelled` or `history.too-large`. */
 export class Reader {
   /** Not filtered: a row may go into an answer only after `load` has returned it or `maySee` has allowed it. */
@@ -42,6 +44,8 @@ export class Reader {
   readonly #options: ReaderOptions;
   readonly #budget: Budget;
   readonly #access: Access;
+  /** For a kubelet: of the pods that it named, the rows of those on its node. Other nodes may have had the same names. */
+  readonly #ownPodRows: Map<string, ReadonlySet<number>>;
 
   constructor(options: ReaderOptions, parent?: Reader) {
     const { authorize, nodeName, isCancelled = () => false } = options;
@@ -49,6 +53,7 @@ export class Reader {
     this.kinds = options.kinds;
     this.#budget = parent ? parent.#budget : new Budget(isCancelled);
     this.index = parent ? parent.index : this.#budget.meter(options.index);
+    this.#ownPodRows = parent ? parent.#ownPodRows : new Map();
     this.#access = parent
       ? parent.#access
       : new Access({ index: this.index, budget: this.#budget, authorize, nodeName });
@@ -68,9 +73,10 @@ export class Reader {
     return this.#options.revision ?? this.index.revision;
   }
 
-  /** The changes of one key up to this view's revision, newest first. Like the index, it is not filtered. */
+  /** The changes of one key up to this view's revision, newest first. Check each with `load` or `maySee`. */
   changesOf(key: string): IteratorObject<Row, undefined> {
-    return this.index.changesOf(key).filter(({ revision }) => revision <= this.revision);
+    const own = this.#ownPodRows.get(key);
+    return this.index.changesOf(key).filter(({ id, revision }) => revision <= this.revision && own?.has(id) !== false);
   }
 
   /** Objects read and authorization decisions asked for, so far. */
@@ -87,7 +93,13 @@ export class Reader {
   /** The rows that the caller may see, in the given order. */
   async visible(rows: Iterable<Row>): Promise<Row[]> {
     const visible: Row[] = [];
-    for (const row of rows) if (await this.maySee(row)) visible.push(row);
+    const starts = new Map<string, number>();
+    const isKubelet = this.#options.nodeName !== undefined;
+    for (const row of rows) {
+      const start = starts.get(row.key) ?? (await this.#access.firstRevisionOf(row.ref));
+      starts.set(row.key, start);
+      if (row.revision >= start || (isKubelet && (await this.maySee(row)))) visible.push(row);
+    }
     return visible;
   }
 
@@ -96,8 +108,12 @@ export class Reader {
     if (await this.#access.allows(ref, this.revision)) return true;
     const node = ref.name === "" ? undefined : await this.#access.nodeOf(ref);
     if (node === undefined) return false;
-    const [last] = this.changesOf(keyOfRef(ref));
-    return last === undefined ? (await this.#read(ref, this.revision)) !== undefined : this.maySee(last);
+    const key = keyOfRef(ref);
+    if (!this.#ownPodRows.has(key)) {
+      const own = await this.load([...this.index.changesOf(key)]);
+      this.#ownPodRows.set(key, new Set(own.map(({ row }) => row.id)));
+    }
+    return this.changesOf(key).next().done !== true || (await this.#read(ref, this.revision)) !== undefined;
   }
 
   /** Like `mayRead`, for a name that the caller gave or that is in an object that it may read: `get` is enough. */
@@ -107,7 +123,7 @@ export class Reader {
   }
 
   mayReadEverything(): Promise<boolean> {
-    return this.#access.allows({ group: "*", resource: "*", namespace: "", name: "" }, 0);
+    return this.#access.allows(everything, 0);
   }
 
   /** Throws AppError `history.forbidden` unless the caller may get the object now, whether or not it ever existed. */
@@ -119,7 +135,8 @@ export class Reader {
 
   /** Earlier values of a Secret need `list`, the verb with which the ordinary API serves past states. */
   async maySeeValues(ref: ObjectRef, revision = this.revision): Promise<boolean> {
-    return !isSecret(ref) || (this.#options.showsSecrets && (await this.#access.allowsList(ref, revision)));
+    if (!isSecret(ref)) return true;
+    return this.#options.showsSecrets && revision >= (await this.#access.firstRevisionOf(ref, "list"));
   }
 
   /** The versions as the caller may see them. */
@@ -155,15 +172,17 @@ export class Reader {
 
   /** The first `limit` objects whose names start with `prefix.name`; none if the caller may not list them. */
   async list(prefix: ObjectRef, limit: number): Promise<Found[]> {
-    if (!(await this.mayRead({ ...prefix, name: "" }))) return [];
+    if (prefix.name.includes("/")) return [];
     return (await this.page(keyOfRef(prefix), { after: "", limit, revision: this.revision })).found;
   }
 
-  /** Reads `limit` keys below `prefix`. `last` is the last of them, if more follow, and may be that of a hidden object. */
+  /** Reads `limit` keys below `prefix`, if the caller may list all of them. `last` is the last one, if more follow. */
   async page(
     prefix: string,
     { after, limit, revision }: { readonly after: string; readonly limit: number; readonly revision: number },
   ): Promise<{ readonly found: Found[]; readonly last: string | undefined }> {
+    const below = refOfKey(`${prefix}any`) ?? everything;
+    if (!(await this.#access.allows({ ...below, name: "" }, revision))) return { found: [], last: undefined };
     const { from, end } = prefixRange(prefix);
     const start = after.startsWith(prefix) ? utf8(`${after}\0`) : from;
     this.#budget.spend(1);

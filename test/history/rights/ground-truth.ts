@@ -18,6 +18,8 @@ export type TrueChange = {
 
 export class GroundTruth {
   readonly changes: TrueChange[] = [];
+  /** The revisions of the objects that every cluster starts with. They are not judged. */
+  readonly unmarked = new Set<number>();
   readonly #world: World;
   #revision = 0;
 
@@ -38,7 +40,8 @@ export class GroundTruth {
         // A reason can also name another object, which this change does not make readable.
         const ofCause = [...markersIn(text(cause))].filter((marker) => isOfType(marker, "cause"));
         const markers = new Set([...versionMarkers, ...markersIn(prevKv ? text(prevKv.value) : ""), ...ofCause]);
-        this.changes.push({ revision, ref, versionRevision: version.modRevision, versionMarkers, markers });
+        if (versionMarkers.size === 0) this.unmarked.add(revision);
+        else this.changes.push({ revision, ref, versionRevision: version.modRevision, versionMarkers, markers });
       }
     this.#revision = latest;
   }

@@ -1,6 +1,7 @@
 // Sends one caller's requests, and checks each answer against the oracle. A check throws a Violation.
 import { setImmediate } from "node:timers/promises";
-import { textAt } from "@keelson/history";
+import { type HistorySource, textAt } from "@keelson/history";
+import type { ApiServer } from "../../../services/apiserver/src/server.ts";
 import {
   startExchange,
   type TestExchange,
@@ -22,6 +23,10 @@ export class Inspector {
   readonly #truth: GroundTruth;
   readonly #caller: Caller;
   readonly #oracle: Oracle;
+  readonly #real: ApiServer;
+  /** By the revisions that their history has. */
+  readonly #twins = new Map<string, ApiServer>();
+  #onRead: (amount: number) => void = () => undefined;
 
   static async open(world: World, truth: GroundTruth, caller: Caller): Promise<Inspector> {
     await truth.update();
@@ -33,6 +38,7 @@ export class Inspector {
     this.#truth = truth;
     this.#caller = caller;
     this.#oracle = new Oracle(world, truth, caller);
+    this.#real = this.#serverOver(world.api.server.history.source);
   }
 
   /** Every marker in `output` must be one that the caller could have read. */
@@ -57,12 +63,9 @@ export class Inspector {
    * That covers what has no marker: existence, counts, continue tokens and errors.
    */
   async checkQuery(route: string, request: TestRequest): Promise<void> {
-    const { source } = this.#world.api.server.history;
     const { revisions } = await this.#oracle.knowledgeFor(request.path);
-    const [real, without] = [
-      await this.#ask(request, source),
-      await this.#ask(request, onlyRevisions(source, revisions)),
-    ];
+    const real = await this.#ask(request, this.#real);
+    const without = await this.#ask(request, this.#serverWithOnly(revisions));
     await this.checkMarkers(route, request.path, real.text);
     this.#world.count(`answers with status ${real.code}`);
     if (real.code >= 500) throw this.#violation(`${route} fails`, request.path, real.text);
@@ -131,10 +134,7 @@ export class Inspector {
   /** The other direction: paging through `records` gives every change that the caller may list, and logs have every line. */
   async checkCompleteness(): Promise<void> {
     const got = new Set<number>();
-    const from = Math.max(
-      this.#world.compacted,
-      this.#truth.changes.find(({ markers }) => markers.size > 0)?.revision ?? 0,
-    );
+    const from = Math.max(this.#world.compacted, this.#truth.changes[0]?.revision ?? 0);
     let token = "";
     do {
       const path = `/apis/history.keelson.io/v1/records?since=${from}&limit=40&continue=${token}`;
@@ -170,20 +170,32 @@ export class Inspector {
     return markers.union(await this.#oracle.markersAt("/apis/metrics.k8s.io/v1beta1/nodes"));
   }
 
-  async #ask(request: TestRequest, source: Parameters<typeof observed>[0]) {
+  async #ask(request: TestRequest, server: ApiServer) {
     const reads: number[] = [];
-    const server = this.#world.serverWith(observed(source, (amount) => reads.push(amount)));
+    this.#onRead = (amount) => void reads.push(amount);
     const answer = await this.#world.send({ ...request, user: this.#caller }, server);
     answer.disconnect();
     return { code: answer.code, text: answer.text(), reads };
   }
 
+  #serverOver(source: HistorySource): ApiServer {
+    return this.#world.serverWith(observed(source, (amount) => this.#onRead(amount)));
+  }
+
+  #serverWithOnly(revisions: ReadonlySet<number>): ApiServer {
+    const key = [...revisions].join();
+    const { source } = this.#world.api.server.history;
+    const server =
+      this.#twins.get(key) ?? this.#serverOver(onlyRevisions(source, revisions.union(this.#truth.unmarked)));
+    this.#twins.set(key, server);
+    return server;
+  }
+
   /** The client leaves during one read, which must be the last. */
   async #checkCancellation(route: string, request: TestRequest, lastRead: number): Promise<void> {
     let reads = 0;
-    const onRead = (): void => void (reads++ === lastRead && exchange.disconnect());
-    const server = this.#world.serverWith(observed(this.#world.api.server.history.source, onRead));
-    const exchange: TestExchange = startExchange(server, { ...request, user: this.#caller });
+    this.#onRead = () => void (reads++ === lastRead && exchange.disconnect());
+    const exchange: TestExchange = startExchange(this.#real, { ...request, user: this.#caller });
     await setImmediate();
     this.#world.count("requests cancelled");
     if (reads > lastRead + 1)

@@ -29,6 +29,9 @@ export class Oracle {
   readonly node: string | undefined;
   readonly #probes = new Map<string, Promise<Probe>>();
   #listed: Promise<readonly TrueChange[]> | undefined;
+  #base: Promise<Knowledge> | undefined;
+  /** The revisions that the caller cannot get even by name. */
+  readonly #denied = new Set<number>();
 
   constructor(world: World, truth: GroundTruth, caller: Caller) {
     this.#world = world;
@@ -44,18 +47,31 @@ export class Oracle {
 
   /** `request` is all that the caller sent: it knows the names in there. */
   async knowledgeFor(request: string): Promise<Knowledge> {
-    const revisions = new Set<number>();
-    const markers = new Set([...markersIn(request), ...markersIn(this.#caller.commonName)]);
-    const isNamed = ({ name }: ObjectRef): boolean => [...markersIn(name)].every((marker) => markers.has(marker));
-    for (let found = await this.listed(); ;) {
+    this.#base ??= this.#extend(
+      { revisions: new Set(), markers: markersIn(this.#caller.commonName) },
+      await this.listed(),
+    );
+    const base = await this.#base;
+    const given = markersIn(request);
+    return given.isSubsetOf(base.markers) ? base : this.#extend({ ...base, markers: base.markers.union(given) }, []);
+  }
+
+  /** Adds `changes`, and those that the caller can get by the names that it then knows. */
+  async #extend(known: Knowledge, changes: readonly TrueChange[]): Promise<Knowledge> {
+    const [revisions, markers] = [new Set(known.revisions), new Set(known.markers)];
+    const isNew = ({ revision, ref }: TrueChange): boolean =>
+      !revisions.has(revision) && !this.#denied.has(revision) && markers.has(ref.name);
+    let found = changes;
+    do {
       for (const change of found) {
         revisions.add(change.revision);
         for (const marker of await this.#markersOf(change)) markers.add(marker);
       }
-      const named = this.#truth.changes.filter(({ revision, ref }) => !revisions.has(revision) && isNamed(ref));
+      const named = this.#truth.changes.filter(isNew);
       found = await filterAsync(named, (change) => this.#mayGet(change));
-      if (found.length === 0) return { revisions, markers };
-    }
+      for (const change of named) if (!found.includes(change)) this.#denied.add(change.revision);
+    } while (found.length > 0);
+    return { revisions, markers };
   }
 
   /** The pods that the caller may find, also by a list that shows only some of their fields. */

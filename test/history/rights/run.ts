@@ -1,5 +1,6 @@
 // One run of the judge of rights: a random history and random rules, then random requests of every route by people,
 // kubelets and the pod network. Then the rules change and a namespace passes to another team, and they ask again.
+import { must } from "@keelson/base";
 import { Activity } from "./activity.ts";
 import { dashboardParameters, type OperationName } from "./dashboard.ts";
 import { Grants, kubeletOf, people, podNetwork } from "./grants.ts";
@@ -25,7 +26,7 @@ export const defaultOptions: RightsOptions = { steps: 14, bindings: 6, requests:
 export async function runRights(seed: number, options: RightsOptions): Promise<RightsOutcome> {
   const world = await World.start(seed);
   try {
-    await new Run(world, options).play();
+    await new Run(world, seed, options).play();
     return { violation: undefined, counts: world.counts };
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
@@ -33,7 +34,9 @@ export async function runRights(seed: number, options: RightsOptions): Promise<R
   }
 }
 
+const rounds = 2;
 const routes = Object.entries({ ...historyRequests, ...logRequests, ...pastRequests });
+const operationNames = Object.keys(dashboardParameters) as OperationName[];
 
 /** Those whose answers do not come from the history alone, or that change something. */
 const askedOnce = /^(?:create|delete) |usage|scrapetargets|tags|lines/;
@@ -44,8 +47,11 @@ class Run {
   readonly #activity: Activity;
   readonly #grants: Grants;
   readonly #truth: GroundTruth;
+  readonly #seed: number;
+  readonly #turns = new Map<unknown, number>();
 
-  constructor(world: World, options: RightsOptions) {
+  constructor(world: World, seed: number, options: RightsOptions) {
+    this.#seed = seed;
     this.#world = world;
     this.#options = options;
     this.#activity = new Activity(world);
@@ -92,21 +98,26 @@ class Run {
   }
 
   async #inspect(caller: Caller, hasDashboard: boolean): Promise<void> {
-    const { prng } = this.#world;
     const choices = new Choices(this.#world, this.#activity, caller);
     let [inspector, revision] = [await Inspector.open(this.#world, this.#truth, caller), this.#world.revision];
     await inspector.checkCompleteness();
     for (let i = 0; i < this.#options.requests; i++) {
-      await this.#check(inspector, prng.pick(routes), choices);
+      await this.#check(inspector, this.#nextOf(routes), choices);
       if (this.#world.revision !== revision)
         [inspector, revision] = [await Inspector.open(this.#world, this.#truth, caller), this.#world.revision];
     }
     if (!hasDashboard) return;
-    const names = Object.keys(dashboardParameters) as OperationName[];
     await inspector.checkDashboard(
-      Array.from({ length: this.#options.operations }, () => prng.pick(names)),
+      Array.from({ length: this.#options.operations }, () => this.#nextOf(operationNames)),
       choices,
     );
+  }
+
+  /** In turn, from a place that the seed decides, so that a few runs reach all of a table. */
+  #nextOf<T>(table: readonly T[]): T {
+    const turn = this.#turns.get(table) ?? this.#seed * this.#options.operations * rounds;
+    this.#turns.set(table, turn + 1);
+    return must(table[turn % table.length], "the table is not empty");
   }
 
   #check(inspector: Inspector, [route, generate]: [string, RequestGenerator], choices: Choices): Promise<void> {

@@ -10,6 +10,7 @@ import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef } from ".
 import { isSecret } from "../presentation.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
+import { batchesOf } from "./page.ts";
 import { state } from "./state.ts";
 
 export type Copy = {
@@ -89,13 +90,15 @@ class CopySearch {
   }
 
   /** The changes whose values the caller may see. */
-  async *#load(rows: Iterator<Row>): AsyncGenerator<LoadedChange, void> {
-    for (let batch = nextBatch(rows); batch.length > 0 && this.#hasRoom(); batch = nextBatch(rows))
+  async *#load(rows: Iterable<Row>): AsyncGenerator<LoadedChange, void> {
+    for (const batch of batchesOf(rows, readBatch)) {
+      if (!this.#hasRoom()) return;
       for (const change of await this.#reader.load(batch)) {
         this.#length += change.bytes;
         if (await this.#reader.maySeeValues(change.row.ref, change.row.revision)) yield change;
         else this.#isComplete = false;
       }
+    }
   }
 
   #hasRoom(): boolean {
@@ -129,12 +132,6 @@ export function holdsData(ref: ObjectRef): boolean {
 
 function isLease(ref: ObjectRef): boolean {
   return isResource(ref, "leases.coordination.k8s.io");
-}
-
-function nextBatch(rows: Iterator<Row>): readonly Row[] {
-  const batch: Row[] = [];
-  for (let next = rows.next(); next.done !== true; next = rows.next()) if (batch.push(next.value) === readBatch) break;
-  return batch;
 }
 
 /** Decoded, and without the white space around them. */

@@ -1,11 +1,12 @@
 // `keelson diff`: the objects that differ between two revisions. It reads only objects that changed in between.
 import { plainRef, tidy } from "../change.ts";
 import { fieldChanges } from "../diff/field-changes.ts";
-import { pageBytesMax, pageReadsMax, readBatch } from "../limits.ts";
+import { pageBytesMax, pageReadsMax, pageRowsMax, readBatch } from "../limits.ts";
 import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { Versions } from "../presentation.ts";
 import type { Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
+import { batchesOf } from "./page.ts";
 import { isRoutine, type Range, rowsForward, type Scope } from "./scope.ts";
 import type { StoredObject } from "./state.ts";
 
@@ -36,8 +37,8 @@ export async function diff(
 ): Promise<{ readonly items: readonly ObjectDiff[]; readonly next: number | undefined }> {
   const isWanted = (row: Row): boolean =>
     query.isAll || (!row.isStatus && (query.object !== undefined || !isRoutine(row.ref)));
-  const rows = await reader.visible(Iterator.from(rowsForward(reader.index, query, query)).filter(isWanted));
-  const spans = spansOf(rows).filter(({ first }) => first.revision >= query.start);
+  const all = await visibleSpansOf(reader, Iterator.from(rowsForward(reader.index, query, query)).filter(isWanted));
+  const spans = all.filter(({ first }) => first.revision >= query.start);
   const workMax = reader.work + pageReadsMax;
   const items: ObjectDiff[] = [];
   let [at, bytes] = [0, 0];
@@ -77,8 +78,23 @@ function diffOf(ref: ObjectRef, versions: Versions, { isAll }: { readonly isAll:
 /** `rows` are oldest first. Objects that were created and deleted within them are left out. */
 export function spansOf(rows: Iterable<Row>): readonly Span[] {
   const spans = new Map<string, Span>();
-  for (const row of rows) spans.set(row.key, { first: spans.get(row.key)?.first ?? row, last: row });
-  return [...spans.values()].filter(({ first, last }) => first.type !== "create" || last.type !== "delete");
+  for (const row of rows) extend(spans, row);
+  return [...spans.values()].filter(isLasting);
+}
+
+/** The same of the rows that the caller may see, which it does not hold in memory all at once. */
+async function visibleSpansOf(reader: Reader, rows: Iterable<Row>): Promise<readonly Span[]> {
+  const spans = new Map<string, Span>();
+  for (const batch of batchesOf(rows, pageRowsMax)) for (const row of await reader.visible(batch)) extend(spans, row);
+  return [...spans.values()].filter(isLasting);
+}
+
+function extend(spans: Map<string, Span>, row: Row): void {
+  spans.set(row.key, { first: spans.get(row.key)?.first ?? row, last: row });
+}
+
+function isLasting({ first, last }: Span): boolean {
+  return first.type !== "create" || last.type !== "delete";
 }
 
 /** Each readable object before its first change and after its last. */

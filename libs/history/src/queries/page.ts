@@ -49,3 +49,14 @@ export async function fillPage<Item>(
   await flush();
   return { items, last: undefined };
 }
+
+/** Consecutive rows, `size` at a time. */
+export function* batchesOf(rows: Iterable<Row>, size: number): Generator<readonly Row[], void> {
+  let batch: Row[] = [];
+  for (const row of rows) {
+    if (batch.push(row) < size) continue;
+    yield batch;
+    batch = [];
+  }
+  if (batch.length > 0) yield batch;
+}

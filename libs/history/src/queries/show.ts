@@ -51,7 +51,7 @@ export async function commandChanges(reader: Reader, change: LoadedChange): Prom
     const found: Row[] = [];
     for (const other of rows) {
       if (Math.abs(other.timeMs - (found.at(-1) ?? row).timeMs) > commandGapMs || found.length >= undoObjectsMax) break;
-      if (other.command === row.command) found.push(other);
+      if (other.command === row.command && other.user === row.user) found.push(other);
     }
     return found;
   };
