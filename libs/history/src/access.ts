@@ -5,7 +5,7 @@
 // - A kubelet's right covers the versions of pods that were bound to its node.
 import type { Budget } from "./budget.ts";
 import { builtinRef, isResource, keyOfRef, type ObjectRef, resourceName } from "./object-ref.ts";
-import type { IndexView } from "./revision-index.ts";
+import type { IndexView, Row } from "./revision-index.ts";
 
 /**
  * An empty name asks about all objects of the resource, and an empty namespace about all namespaces. For a Namespace,
@@ -25,6 +25,7 @@ export class Access {
   readonly #options: AccessOptions;
   readonly #decisions = new Map<string, Promise<boolean>>();
   readonly #namedKeys = new Set<string>();
+  readonly #listStarts = new Map<string, number>();
   readonly #namespaceStarts = new Map<string, number>();
 
   constructor(options: AccessOptions) {
@@ -47,8 +48,18 @@ export class Access {
    */
   async firstRevisionOf(ref: ObjectRef, verb: "get" | "list" = "get"): Promise<number> {
     const ofAll = await this.#startOfRight("list", { ...ref, name: "" });
+    this.#listStarts.set(collectionOf(ref), ofAll);
     if (ofAll === 0 || ref.name === "" || !this.#namedKeys.has(keyOfRef(ref))) return ofAll;
     return Math.min(ofAll, await this.#startOfRight(verb, ref));
+  }
+
+  /** Whether the caller may see a row, if earlier decisions settle it. It saves a scan from awaiting each row. */
+  decided({ ref, key, revision }: Row): boolean | undefined {
+    const start = this.#listStarts.get(collectionOf(ref));
+    if (start === undefined) return undefined;
+    if (revision >= start) return true;
+    const hasOtherRight = this.#namedKeys.has(key) || (this.#options.nodeName !== undefined && isResource(ref, "pods"));
+    return hasOtherRight ? undefined : false;
   }
 
   /** The node whose pods the caller may read, if `ref` is a pod and the caller a kubelet. */
@@ -84,4 +95,8 @@ export class Access {
     this.#namespaceStarts.set(namespace, start);
     return start;
   }
+}
+
+function collectionOf({ group, resource, namespace }: ObjectRef): string {
+  return `${group}/${resource}/${namespace}`;
 }

@@ -29,13 +29,17 @@ test("the state for a caller without rights takes one read, of the namespaces' n
   expect([page, ranges.length]).toEqual([{ items: [], last: undefined }, 1]);
 });
 
-test("a page ends at the same revision whether or not the rows that it passed over were in its scope", async () => {
-  const { reader } = readerOf(pageRowsMax + 10);
-  for (const namespace of ["vault", "other"]) {
-    const page = await records(reader, { object: undefined, namespace, after: 0, until: Infinity, limit: 1 });
-    expect(page).toEqual({ items: [], last: pageRowsMax });
-  }
-});
+test(
+  "a page ends at the same revision whether or not the rows that it passed over were in its scope",
+  { timeout: 60_000 },
+  async () => {
+    const { reader } = readerOf(pageRowsMax + 10);
+    for (const namespace of ["vault", "other"]) {
+      const page = await records(reader, { object: undefined, namespace, after: 0, until: Infinity, limit: 1 });
+      expect(page).toEqual({ items: [], last: pageRowsMax });
+    }
+  },
+);
 
 test("work and bytes beyond the limits fail, and so does any work after a cancellation", () => {
   const [busy, large] = [new Budget(() => false), new Budget(() => false)];

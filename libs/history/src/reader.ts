@@ -90,16 +90,15 @@ export class Reader {
     return (await this.#access.nodeOf(row.ref)) !== undefined && (await this.load([row])).length > 0;
   }
 
+  /** The answer of `maySee` if it is known already, for loops over many rows. */
+  decided(row: Row): boolean | undefined {
+    return this.#access.decided(row);
+  }
+
   /** The rows that the caller may see, in the given order. */
   async visible(rows: Iterable<Row>): Promise<Row[]> {
     const visible: Row[] = [];
-    const starts = new Map<string, number>();
-    const isKubelet = this.#options.nodeName !== undefined;
-    for (const row of rows) {
-      const start = starts.get(row.key) ?? (await this.#access.firstRevisionOf(row.ref));
-      starts.set(row.key, start);
-      if (row.revision >= start || (isKubelet && (await this.maySee(row)))) visible.push(row);
-    }
+    for (const row of rows) if (this.decided(row) ?? (await this.maySee(row))) visible.push(row);
     return visible;
   }
 

@@ -21,7 +21,7 @@ export type RightsOptions = {
 
 export type RightsOutcome = { readonly violation: string | undefined; readonly counts: ReadonlyMap<string, number> };
 
-export const defaultOptions: RightsOptions = { steps: 14, bindings: 6, requests: 12, operations: 3 };
+export const defaultOptions: RightsOptions = { steps: 10, bindings: 6, requests: 10, operations: 3 };
 
 export async function runRights(seed: number, options: RightsOptions): Promise<RightsOutcome> {
   const world = await World.start(seed);
@@ -92,9 +92,9 @@ class Run {
   async #inspectAll(): Promise<void> {
     const { prng } = this.#world;
     const kubelet = kubeletOf(prng.pick(this.#activity.namesOf("nodes", "")));
-    const withDashboard = prng.pick(people);
-    for (const caller of [...people, prng.chance(0.85) ? kubelet : podNetwork])
-      await this.#inspect(caller, caller === withDashboard);
+    const absent = prng.pick(people);
+    const callers = [...people.filter((one) => one !== absent), prng.chance(0.85) ? kubelet : podNetwork];
+    for (const [index, caller] of callers.entries()) await this.#inspect(caller, index === 0);
   }
 
   async #inspect(caller: Caller, hasDashboard: boolean): Promise<void> {

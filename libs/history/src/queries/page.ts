@@ -36,7 +36,7 @@ export async function fillPage<Item>(
   let [last, examined] = [0, 0];
   for (const row of rows) {
     // A hidden row does not make a full page continue, which would reveal that it exists.
-    const isVisible = isWanted(row) && (await reader.maySee(row));
+    const isVisible = isWanted(row) && (reader.decided(row) ?? (await reader.maySee(row)));
     const isExhausted = ++examined > pageRowsMax || reader.work >= pageReadsMax;
     const isBatchFull = isVisible && batch.length >= Math.min(readBatch, limit - items.length);
     if (last !== 0 && row.revision !== last && (isBatchFull || isExhausted)) {
