@@ -80,9 +80,27 @@ export async function findOrigins(
   ref: ObjectRef,
   fields: readonly Field[],
 ): Promise<readonly (Origin | undefined)[]> {
-  const hasStatus = fields.some(({ path }) => path[0] === "status");
-  const rows = rowsOfLastObject(reader, ref).filter((row) => row.type !== "delete" && (hasStatus || !row.isStatus));
+  const rows = rowsOfLastObject(reader, ref).filter((row) => row.type !== "delete");
   const origins = new Map<Field, Origin>();
+  for (const [isInStatusUpdates, some] of Map.groupBy(fields, mayChangeWithStatus))
+    await search(
+      reader,
+      { rows: rows.filter(({ isStatus }) => isInStatusUpdates || !isStatus), fields: some },
+      origins,
+    );
+  return fields.map((field) => origins.get(field));
+}
+
+/** A controller can also set labels and annotations through the status subresource. */
+function mayChangeWithStatus({ path: [first, second] }: Field): boolean {
+  return first === "status" || (first === "metadata" && (second === "annotations" || second === "labels"));
+}
+
+async function search(
+  reader: Reader,
+  { rows, fields }: Omit<Bisection, "now">,
+  origins: Map<Field, Origin>,
+): Promise<void> {
   let open = fields;
   let at = 0;
   for (; at < Math.min(rows.length, blameExactMax) && open.length > 0; at += readBatch) {
@@ -94,7 +112,6 @@ export async function findOrigins(
   }
   const [newest] = open.length === 0 ? [] : await reader.load(rows.slice(at, at + 1));
   if (newest !== undefined) await bisect(reader, { rows: rows.slice(at), now: newest.after, fields: open }, origins);
-  return fields.map((field) => origins.get(field));
 }
 
 type Bisection = {

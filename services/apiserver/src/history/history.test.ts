@@ -178,6 +178,14 @@ it("why traces a pod that cannot start to the deletion of its ConfigMap", async 
   ]);
 });
 
+it("blame finds an annotation that a controller set through the status", async () => {
+  await create("/api/v1/nodes", "n");
+  const patch = { metadata: { annotations: { a: "1" } } };
+  const revision = await write("PATCH", "/api/v1/nodes/n/status", patch, named("system:kube-controller-manager"));
+  const { lines } = await askHistory<Blame>(test, "blames?object=node/n");
+  expect(lines.find(({ path }) => path === "metadata.annotations.a")?.revision).toBe(revision);
+});
+
 it("no client can make its change look erased, or like a status update", async () => {
   await create(maps("default"), "m", { data: { color: "red" } });
   const annotations = { "history.keelson.io/forgotten": "true" };

@@ -2,7 +2,7 @@
 import { AppError } from "@keelson/base";
 import type { Copies } from "@keelson/history";
 import { confirm } from "../../history/confirm.ts";
-import { historyCommand, namespaceFlag, scopeOf, takeObject } from "../../history/history-command.ts";
+import { historyCommand, namespaceFlag, onlyObject, scopeOf } from "../../history/history-command.ts";
 import { printable } from "../../history/output.ts";
 
 export const forgetCommand = historyCommand({
@@ -15,7 +15,7 @@ nothing, and lists where the earlier values of its environment variables are.`,
   flags: { ...namespaceFlag, yes: { kind: "bool", default: false, help: "do not ask (-y)" } },
   args: [1, 2],
   run: async ({ values, args, connection, output, context }) => {
-    const { object } = takeObject(args);
+    const object = onlyObject(args);
     if (!values.yes && !(await confirm(context, `Erase the earlier values of ${printable(object)} for good?`)))
       throw new AppError("cli.usage", "nothing was erased; --yes erases without asking");
     const erased = await connection.call<{ object: string; exists: boolean } & Partial<Copies>>(
