@@ -24,7 +24,7 @@ export function machinesTable({ machines, store }: ClusterStatus): string {
   const warnings = machines.flatMap(({ name, warnings: texts }) => texts.map((text) => `warning: ${name}: ${text}`));
   const head = ["NAME", "ROLE", "ADDRESS", "VERSION", "NODE", "STORE", "PROCESSES"];
   const problems = machines.flatMap(({ name, report, problems: own = [] }) =>
-    problemLines(own, `${name}${report === "current" ? "" : " (last report)"}: `),
+    problemLines(own, `${name}${report === "silent" ? " (last report)" : ""}: `),
   );
   return [table([head, ...rows]), "", ...[quorumLine(store), ...warnings].map(printable), ...problems].join("\n");
 }
