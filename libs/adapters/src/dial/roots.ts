@@ -18,7 +18,7 @@ const bundleFiles = [
 const bundleDirectories = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
 const certificateBlock =
-  /^\uFEFF?-----BEGIN CERTIFICATE-----[ \t\r]*\n([\w+/=\s]*\n)-----END CERTIFICATE-----[ \t\r]*$/gm;
+  /^\uFEFF?-----BEGIN CERTIFICATE-----[ \t\r]*\n([A-Za-z\d+/=\s]*\n)-----END CERTIFICATE-----[ \t\r]*$/gm;
 
 /** Each certificate once. Other text, other blocks and damaged certificates are skipped. */
 export function readCertificates(pem: string): readonly X509Certificate[] {
