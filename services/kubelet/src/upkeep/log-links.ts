@@ -47,17 +47,21 @@ function wantedLinks({ logRoot, pods }: LogLinksOptions): ReadonlyMap<string, st
   return links;
 }
 
-/** Leaves alone whatever is not a link into this kubelet's logs. */
+/** Leaves alone whatever is not a link into this kubelet's logs. Throws the first failure after trying every link. */
 async function reconcile({ files, logRoot }: LogLinksOptions, wanted: ReadonlyMap<string, string>): Promise<void> {
   // A node whose files are under another root directory has its links there too.
   const directory = `${/^(.*)\/var\/log\/pods$/.exec(logRoot)?.[1] ?? ""}/var/log/containers`;
   await makeDirectories(files, directory, 0o755);
   const missing = new Map(wanted);
-  for (const name of await files.list(directory)) {
+  const failures: unknown[] = [];
+  const goOn = (error: unknown): void => void failures.push(error);
+  const check = async (name: string): Promise<void> => {
     const path = `${directory}/${name}`;
     const target = (await files.look(path))?.kind === "link" ? await files.readLink(path) : "";
     if (target.startsWith(`${logRoot}/`) && target !== wanted.get(name)) await files.remove(path);
     else missing.delete(name);
-  }
-  for (const [name, target] of missing) await files.link(`${directory}/${name}`, target);
+  };
+  for (const name of await files.list(directory)) await check(name).catch(goOn);
+  for (const [name, target] of missing) await files.link(`${directory}/${name}`, target).catch(goOn);
+  if (failures.length > 0) throw failures[0];
 }

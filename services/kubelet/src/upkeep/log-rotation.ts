@@ -36,7 +36,7 @@ export async function rotateLogs(options: LogRotationOptions, scope: Scope): Pro
 }
 
 async function rotate(
-  { clock, files, filesMax, runtime, sizeBytesMax }: LogRotationOptions,
+  { clock, files, filesMax, logger, runtime, sizeBytesMax }: LogRotationOptions,
   { id, path }: { readonly id: string; readonly path: string },
 ): Promise<void> {
   const size = (await files.look(path))?.sizeBytes ?? 0;
@@ -45,7 +45,11 @@ async function rotate(
   const rotatedFiles = (await files.list(folder)).filter((other) => other.startsWith(`${name}.`)).sort();
   // The limit includes the active file and the one being rotated.
   for (const old of rotatedFiles.slice(0, Math.max(0, rotatedFiles.length - (filesMax - 2))))
-    await files.remove(`${folder}/${old}`);
+    await files
+      .remove(`${folder}/${old}`)
+      .catch((error: unknown) =>
+        logger.log("warn", "failed to remove a rotated log", { path: `${folder}/${old}`, reason: messageOf(error) }),
+      );
   // Readers order the files by name, also after the clock has been set back.
   const rotated = `${path}.${stamp(Math.max(clock.wallMs(), stampMs(rotatedFiles.at(-1)) + 1_000))}`;
   await files.rename(path, rotated);
