@@ -26,6 +26,7 @@ export class Access {
   readonly #decisions = new Map<string, Promise<boolean>>();
   readonly #namedKeys = new Set<string>();
   readonly #listStarts = new Map<string, number>();
+  readonly #namedStarts = new Map<string, number>();
   readonly #namespaceStarts = new Map<string, number>();
 
   constructor(options: AccessOptions) {
@@ -50,15 +51,19 @@ export class Access {
     const ofAll = await this.#startOfRight("list", { ...ref, name: "" });
     this.#listStarts.set(collectionOf(ref), ofAll);
     if (ofAll === 0 || ref.name === "" || !this.#namedKeys.has(keyOfRef(ref))) return ofAll;
-    return Math.min(ofAll, await this.#startOfRight(verb, ref));
+    const start = Math.min(ofAll, await this.#startOfRight(verb, ref));
+    if (verb === "get") this.#namedStarts.set(keyOfRef(ref), start);
+    return start;
   }
 
   /** Whether the caller may see a row, if earlier decisions settle it. It saves a scan from awaiting each row. */
   decided({ ref, key, revision }: Row): boolean | undefined {
-    const start = this.#listStarts.get(collectionOf(ref));
+    const namedStart = this.#namedStarts.get(key);
+    const start = namedStart ?? this.#listStarts.get(collectionOf(ref));
     if (start === undefined) return undefined;
     if (revision >= start) return true;
-    const hasOtherRight = this.#namedKeys.has(key) || (this.#options.nodeName !== undefined && isResource(ref, "pods"));
+    const isOwnPodPossible = this.#options.nodeName !== undefined && isResource(ref, "pods");
+    const hasOtherRight = isOwnPodPossible || (namedStart === undefined && this.#namedKeys.has(key));
     return hasOtherRight ? undefined : false;
   }
 

@@ -73,10 +73,14 @@ export class Reader {
     return this.#options.revision ?? this.index.revision;
   }
 
-  /** The changes of one key up to this view's revision, newest first. Check each with `load` or `maySee`. */
+  /**
+   * The changes of one key up to this view's revision, newest first. Those that the caller may not see are left out only
+   * once `mayRead` or `mayGet` has been asked about the object.
+   */
   changesOf(key: string): IteratorObject<Row, undefined> {
     const own = this.#ownPodRows.get(key);
-    return this.index.changesOf(key).filter(({ id, revision }) => revision <= this.revision && own?.has(id) !== false);
+    const isHidden = (row: Row): boolean => (own === undefined ? this.decided(row) === false : !own.has(row.id));
+    return this.index.changesOf(key).filter((row) => row.revision <= this.revision && !isHidden(row));
   }
 
   /** Objects read and authorization decisions asked for, so far. */

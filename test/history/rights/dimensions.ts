@@ -3,6 +3,7 @@ import { historyParameters, historyRoutes } from "../../../services/apiserver/sr
 import { lineParameters } from "../../../services/apiserver/src/logs/read-lines.ts";
 import { logRoutes } from "../../../services/apiserver/src/logs/serve-logs.ts";
 import { operations } from "../../../libs/dashboard/src/operations.ts";
+import { telling } from "./inspector.ts";
 import { pastRequests } from "./requests.ts";
 
 /** From the routers' own tables. */
@@ -37,6 +38,8 @@ export const allDimensions: readonly string[] = [
     .map((route) => `${route}: answers with data`),
   ...[...historyParameters].map((name) => `history parameter ${name}`),
   ...[...lineParameters].map((name) => `list lines parameter ${name}`),
+  ...telling.map((field) => `answers with ${field}`),
+  ...["operator", "flux", "helm"].map((program) => `writes by ${program}`),
   ...["compactions", "answers with status 410", "earlier namespaces read with a cluster-wide right"],
   ...["User", "Group"].flatMap((kind) =>
     ["one namespace", "all namespaces"].map((where) => `bindings of a ${kind} in ${where}`),

@@ -69,10 +69,7 @@ export class Grants {
     const { prng } = this.#world;
     const verbs = prng.pick(verbSets);
     const target = this.#activity.anyTarget(undefined, namespace || undefined);
-    const pod = this.#activity.anyTarget(
-      resources.find(({ resource }) => resource === "pods"),
-      namespace || undefined,
-    );
+    const pod = this.#activity.anyTarget("pods", namespace || undefined);
     const own = { apiGroups: [target.resource.group], resources: [target.resource.resource] };
     const log = { apiGroups: [""], resources: ["pods/log"] };
     const rules = {

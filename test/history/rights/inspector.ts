@@ -15,6 +15,17 @@ import type { Choices } from "./requests.ts";
 import { observed, onlyRevisions } from "./sources.ts";
 import type { Caller, World } from "./world.ts";
 
+/** Parts of answers that take an elaborate history to produce. */
+export const telling = [
+  '"gitOps"',
+  '"impersonator"',
+  '"inferred"',
+  '"claimed"',
+  '"suspects":[{',
+  '"lastHealthy"',
+  '"destroys":[{',
+];
+
 export class Violation extends Error {}
 
 /** Valid until the next write. */
@@ -68,6 +79,7 @@ export class Inspector {
     const without = await this.#ask(request, this.#serverWithOnly(revisions));
     await this.checkMarkers(route, request.path, real.text);
     this.#world.count(`answers with status ${real.code}`);
+    for (const field of telling) if (real.text.includes(field)) this.#world.count(`answers with ${field}`);
     if (real.code >= 500) throw this.#violation(`${route} fails`, request.path, real.text);
     if (real.text !== without.text)
       throw this.#violation(`${route} depends on hidden changes`, request.path, differenceOf(real.text, without.text));
@@ -131,8 +143,11 @@ export class Inspector {
     }
   }
 
-  /** The other direction: paging through `records` gives every change that the caller may list, and logs have every line. */
-  async checkCompleteness(): Promise<void> {
+  /**
+   * The other direction: paging through `records` gives every change that the caller may list, and logs have every line.
+   * Returns the revisions of those changes.
+   */
+  async checkCompleteness(): Promise<ReadonlySet<number>> {
     const got = new Set<number>();
     const from = Math.max(this.#world.compacted, this.#truth.changes[0]?.revision ?? 0);
     let token = "";
@@ -157,17 +172,18 @@ export class Inspector {
         throw this.#violation("lines withholds a line", path, line);
       this.#world.count("log lines that were due and delivered");
     }
+    return got;
   }
 
   /** What logs and usage may show. A log names its pod and its node. */
   async #tracedMarkers(known: ReadonlySet<string>): Promise<ReadonlySet<string>> {
-    const markers = new Set<string>();
+    const shown: string[] = [];
     for (const trace of this.#world.traces) {
-      const mayFind = known.has(trace.pod) || (await this.#oracle.mayListPodsOf(trace));
-      if (mayFind && (await this.#oracle.mayReadLogOf(trace))) markers.add(trace.line).add(trace.pod).add(trace.node);
-      if (await this.#oracle.mayReadUsageOf(trace)) markers.add(trace.pod);
+      const mayFind = markersIn(trace.pod).isSubsetOf(known) || (await this.#oracle.mayListPodsOf(trace));
+      if (mayFind && (await this.#oracle.mayReadLogOf(trace))) shown.push(trace.line, trace.pod, trace.node);
+      if (await this.#oracle.mayReadUsageOf(trace)) shown.push(trace.pod);
     }
-    return markers.union(await this.#oracle.markersAt("/apis/metrics.k8s.io/v1beta1/nodes"));
+    return markersIn(shown.join()).union(await this.#oracle.markersAt("/apis/metrics.k8s.io/v1beta1/nodes"));
   }
 
   async #ask(request: TestRequest, server: ApiServer) {

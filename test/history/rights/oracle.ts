@@ -60,7 +60,7 @@ export class Oracle {
   async #extend(known: Knowledge, changes: readonly TrueChange[]): Promise<Knowledge> {
     const [revisions, markers] = [new Set(known.revisions), new Set(known.markers)];
     const isNew = ({ revision, ref }: TrueChange): boolean =>
-      !revisions.has(revision) && !this.#denied.has(revision) && markers.has(ref.name);
+      !revisions.has(revision) && !this.#denied.has(revision) && markersIn(ref.name).isSubsetOf(markers);
     let found = changes;
     do {
       for (const change of found) {

@@ -3,7 +3,7 @@ import type { Prng } from "@keelson/base";
 import { logTimeOf } from "@keelson/logs";
 import type { TestRequest } from "../../../services/apiserver/src/testing/test-server.ts";
 import type { Activity, Target } from "./activity.ts";
-import { idOf, pathOf, resourceNamed } from "./resources.ts";
+import { idOf, pathOf } from "./resources.ts";
 import type { Caller, World } from "./world.ts";
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -16,8 +16,11 @@ export class Choices {
   readonly caller: Caller;
   readonly world: World;
   readonly activity: Activity;
+  readonly #readable: ReadonlySet<number>;
 
-  constructor(world: World, activity: Activity, caller: Caller) {
+  /** `readable` has the revisions that the caller may list. */
+  constructor(world: World, activity: Activity, caller: Caller, readable: ReadonlySet<number>) {
+    this.#readable = readable;
     this.prng = world.prng;
     this.world = world;
     this.activity = activity;
@@ -29,9 +32,14 @@ export class Choices {
   }
 
   target(resource?: string): Target {
-    const written = this.activity.written.filter((one) => resource === undefined || one.resource.resource === resource);
-    if (written.length > 0 && this.prng.chance(0.9)) return this.prng.pick(written);
-    return this.activity.anyTarget(resource === undefined ? undefined : resourceNamed(resource));
+    const written = this.#someWrites().filter((one) => resource === undefined || one.resource.resource === resource);
+    return written.length > 0 && this.prng.chance(0.9) ? this.prng.pick(written) : this.activity.anyTarget(resource);
+  }
+
+  /** Half of the time only those that the caller may read: their answers lead on to other objects. */
+  #someWrites(): Activity["written"] {
+    const readable = this.activity.written.filter(({ revision }) => this.#readable.has(revision));
+    return readable.length > 0 && this.prng.chance(0.5) ? readable : this.activity.written;
   }
 
   namespace(): string {
@@ -39,7 +47,7 @@ export class Choices {
   }
 
   revision(): number {
-    return this.prng.pick(this.activity.written).revision + (this.prng.chance(0.2) ? -1 : 0);
+    return this.prng.pick(this.#someWrites()).revision + (this.prng.chance(0.2) ? -1 : 0);
   }
 
   object(resource?: string): Query {

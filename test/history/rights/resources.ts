@@ -7,6 +7,8 @@ export type Resource = {
   readonly resource: string;
   readonly kind: string;
   readonly isNamespaced: boolean;
+  /** A change can replace all of its body. */
+  readonly isMutable?: boolean;
   /** Everything but the metadata. */
   readonly body: (parts: BodyParts) => object;
 };
@@ -15,14 +17,21 @@ export type BodyParts = {
   readonly prng: Prng;
   readonly markers: Markers;
   readonly namespace: string;
-  /** A name of this resource in the namespace, of an object that may or may not exist. */
-  readonly nameOf: (resource: string) => string;
+  readonly anyNamespace: string;
+  /** A name of this resource, by default in the same namespace, of an object that may or may not exist. */
+  readonly nameOf: (resource: string, namespace?: string) => string;
 };
 
 const labels = { app: "web" };
 
-function podSpec({ markers, nameOf }: BodyParts): object {
-  const env = [{ name: "VALUE", value: markers.next("value") }];
+export const fluxGroup = "kustomize.toolkit.fluxcd.io";
+
+function podSpec({ markers, anyNamespace, nameOf }: BodyParts): object {
+  const host = `${nameOf("services", anyNamespace)}.${anyNamespace}.svc`;
+  const env = [
+    { name: "VALUE", value: markers.next("value") },
+    { name: "HOST", value: host },
+  ];
   const envFrom = [{ configMapRef: { name: nameOf("configmaps") } }, { secretRef: { name: nameOf("secrets") } }];
   const volumes = [{ name: "data", persistentVolumeClaim: { claimName: nameOf("persistentvolumeclaims") } }];
   return { containers: [{ name: "app", image: markers.next("value"), env, envFrom }], volumes };
@@ -41,15 +50,19 @@ function clusterScoped(id: string, kind: string, body: Resource["body"]): Resour
   return { ...namespaced(id, kind, body), isNamespaced: false };
 }
 
+function mutable(resource: Resource): Resource {
+  return { ...resource, isMutable: true };
+}
+
 const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "" };
 
 export const resources: readonly Resource[] = [
-  namespaced("configmaps", "ConfigMap", ({ markers }) => ({ data: { key: markers.next("value") } })),
-  namespaced("secrets", "Secret", ({ markers }) => ({ data: { key: btoa(markers.next("secret")) } })),
+  mutable(namespaced("configmaps", "ConfigMap", ({ markers }) => ({ data: { key: markers.next("value") } }))),
+  mutable(namespaced("secrets", "Secret", ({ markers }) => ({ data: { key: btoa(markers.next("secret")) } }))),
   namespaced("pods", "Pod", (parts) => ({
     spec: { ...podSpec(parts), ...(parts.prng.chance(0.8) && { nodeName: parts.nameOf("nodes") }) },
   })),
-  namespaced("deployments.apps", "Deployment", workload),
+  mutable(namespaced("deployments.apps", "Deployment", workload)),
   namespaced("replicasets.apps", "ReplicaSet", workload),
   namespaced("services", "Service", () => ({ spec: { clusterIP: "None", selector: labels } })),
   namespaced("persistentvolumeclaims", "PersistentVolumeClaim", ({ nameOf }) => ({
@@ -61,7 +74,10 @@ export const resources: readonly Resource[] = [
     type: "Warning",
     message: markers.next("value"),
   })),
-  namespaced("widgets.example.com", "Widget", ({ markers }) => ({ spec: { color: markers.next("value") } })),
+  mutable(namespaced("widgets.example.com", "Widget", ({ markers }) => ({ spec: { color: markers.next("value") } }))),
+  namespaced(`kustomizations.${fluxGroup}`, "Kustomization", ({ markers }) => ({
+    spec: { path: markers.next("value") },
+  })),
   clusterScoped("nodes", "Node", ({ markers }) => ({
     spec: { taints: [{ key: markers.next("value"), effect: "NoSchedule" }] },
     status: {

@@ -7,7 +7,7 @@ import { Grants, kubeletOf, people, podNetwork } from "./grants.ts";
 import { GroundTruth } from "./ground-truth.ts";
 import { Inspector, Violation } from "./inspector.ts";
 import { Choices, historyRequests, logRequests, pastRequests, type RequestGenerator } from "./requests.ts";
-import { resourceNamed } from "./resources.ts";
+import { Stories } from "./stories.ts";
 import { type Caller, World } from "./world.ts";
 
 export type RightsOptions = {
@@ -21,7 +21,7 @@ export type RightsOptions = {
 
 export type RightsOutcome = { readonly violation: string | undefined; readonly counts: ReadonlyMap<string, number> };
 
-export const defaultOptions: RightsOptions = { steps: 10, bindings: 6, requests: 10, operations: 3 };
+export const defaultOptions: RightsOptions = { steps: 8, bindings: 6, requests: 10, operations: 3 };
 
 export async function runRights(seed: number, options: RightsOptions): Promise<RightsOutcome> {
   const world = await World.start(seed);
@@ -45,6 +45,7 @@ class Run {
   readonly #world: World;
   readonly #options: RightsOptions;
   readonly #activity: Activity;
+  readonly #stories: Stories;
   readonly #grants: Grants;
   readonly #truth: GroundTruth;
   readonly #seed: number;
@@ -55,6 +56,7 @@ class Run {
     this.#world = world;
     this.#options = options;
     this.#activity = new Activity(world);
+    this.#stories = new Stories(world, this.#activity);
     this.#grants = new Grants(world, this.#activity);
     this.#truth = new GroundTruth(world);
   }
@@ -62,14 +64,14 @@ class Run {
   async play(): Promise<void> {
     const { prng } = this.#world;
     const { bindings } = this.#options;
-    await this.#activity.start();
+    await this.#stories.start();
     await this.#act();
     for (let i = 0; i < bindings; i++) await this.#grants.add();
     await this.#inspectAll();
     await this.#changeRulesUnderStreams(prng.pick(people));
     if (prng.chance(0.7)) {
       const namespace = prng.pick(this.#activity.namespaces);
-      await this.#activity.replaceNamespace(namespace);
+      await this.#stories.replaceNamespace(namespace);
       for (let i = 0; i < bindings / 2; i++) await this.#grants.add(namespace);
     }
     await this.#act();
@@ -78,7 +80,7 @@ class Run {
   }
 
   async #act(): Promise<void> {
-    for (let i = 0; i < this.#options.steps; i++) await this.#activity.step();
+    for (let i = 0; i < this.#options.steps; i++) await this.#stories.step();
   }
 
   async #compact(): Promise<void> {
@@ -98,9 +100,8 @@ class Run {
   }
 
   async #inspect(caller: Caller, hasDashboard: boolean): Promise<void> {
-    const choices = new Choices(this.#world, this.#activity, caller);
     let [inspector, revision] = [await Inspector.open(this.#world, this.#truth, caller), this.#world.revision];
-    await inspector.checkCompleteness();
+    const choices = new Choices(this.#world, this.#activity, caller, await inspector.checkCompleteness());
     for (let i = 0; i < this.#options.requests; i++) {
       await this.#check(inspector, this.#nextOf(routes), choices);
       if (this.#world.revision !== revision)
@@ -143,7 +144,7 @@ class Run {
     await clock.advance(6_000);
     const sent = streams.map((stream) => stream.text().length);
     for (const resource of ["pods", "secrets"])
-      await this.#activity.touch(this.#activity.anyTarget(resourceNamed(resource), namespace));
+      await this.#stories.touch(this.#activity.anyTarget(resource, namespace));
     await clock.advance(2_000);
     const inspector = await Inspector.open(this.#world, this.#truth, user);
     for (const [index, stream] of streams.entries()) {
