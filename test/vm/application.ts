@@ -30,7 +30,7 @@ export async function deployApplication(cluster: Cluster): Promise<void> {
   };
   const volumes = [{ name: "pre-stop", hostPath: { path: preStopFolder, type: "DirectoryOrCreate" } }];
   const client = { name: "client", image, ports: [{ containerPort: 80, hostPort }] };
-  const backend = { service: { name: "web", port: { number: 80 } } };
+  const backend = { service: { name: "web", port: { number: 8000 } } };
   await cluster.apply(
     deployment("web", 2, { nodeSelector, containers: [web], volumes }),
     deployment("client", 1, { nodeSelector, containers: [client] }),

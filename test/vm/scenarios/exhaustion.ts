@@ -7,7 +7,8 @@ import type { Lab, Scenario } from "../scenario.ts";
 
 /** By the guest's clock. Far below the 10 s in which a leader must renew its Lease. */
 const answerSecondsMax = 3;
-const bombSeconds = 20;
+/** Longer than those 10 s. */
+const bombSeconds = 12;
 const podsMax = 110;
 
 export const fullDisk: Scenario = {
@@ -43,9 +44,12 @@ export const fullDisk: Scenario = {
 export const memoryBomb: Scenario = {
   name: "memory-bomb",
   summary: "the API answers while a pod without limits takes all memory",
-  // tail keeps a line without end in memory.
   run: (lab) =>
-    withstand(lab, { script: "tail /dev/zero & tail /dev/zero & wait", counter: "memory.events", event: "oom_kill" }),
+    withstand(lab, {
+      script: "for n in 1 2 3 4; do dd if=/dev/zero of=/dev/null bs=1500M & done; wait",
+      counter: "memory.events",
+      event: "oom_kill",
+    }),
 };
 
 export const forkBomb: Scenario = {
