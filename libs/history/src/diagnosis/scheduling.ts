@@ -59,7 +59,11 @@ export async function whyUnschedulable(scene: Scene, subject: Subject, answer: s
         namespaces: [],
         services: [],
       };
-      const verdicts = explainScheduling(objects as ClusterObjects, await withDefaults(state, pod), defaultProfile);
+      const verdicts = explainScheduling(
+        objects as object as ClusterObjects,
+        await withDefaults(state, pod),
+        defaultProfile,
+      );
       return verdicts.some(({ rejections }) => rejections.length === 0);
     },
     kind: "scheduler",
