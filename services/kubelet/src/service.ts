@@ -1,24 +1,7 @@
 // The kubelet as a service: adopts what the runtime holds, registers the node, follows the pods bound to it.
-import { ipFamily, joinHostPort, resources, type Node, type Pod, type Sha256Hex } from "@keelson/api";
+import { ipFamily, joinHostPort, resources, type Node, type Pod } from "@keelson/api";
 import { assert, createPrng, type Prng, productVersion, toHex } from "@keelson/base";
-import type {
-  Clock,
-  Disk,
-  Entropy,
-  FileTree,
-  HttpClient,
-  HttpListener,
-  HttpListenOptions,
-  HttpServer,
-  NetProbe,
-  NewPodKey,
-  OwnedScope,
-  Programs,
-  RpcChannel,
-  RpcClient,
-  RpcServer,
-  Telemetry,
-} from "@keelson/ports";
+import type { HttpListener, RpcChannel } from "@keelson/ports";
 import type { CgroupDriver } from "@keelson/pods";
 import {
   createApiClient,
@@ -26,7 +9,6 @@ import {
   createInformers,
   meterHttpClient,
   type ApiClient,
-  type ClientConfig,
   type Informer,
   type Informers,
 } from "@keelson/control";
@@ -57,32 +39,9 @@ import { shutdownLimitMs, stopPodsIfHostStops } from "./shutdown/node-shutdown.t
 import { followStaticPods } from "./static/static-pods.ts";
 import { readTerminationMessage } from "./volumes/termination-message.ts";
 import { UsedObjects } from "./volumes/objects.ts";
+import type { KubeletWorld } from "./world.ts";
 
-export type KubeletWorld = {
-  readonly clock: Clock;
-  readonly entropy: Entropy;
-  readonly scope: OwnedScope;
-  readonly telemetry: Telemetry;
-  readonly httpClient: HttpClient;
-  /** API server addresses and this process's credentials. */
-  readonly api: ClientConfig;
-  readonly httpServer: HttpServer;
-  /** TLS material of the kubelet API; undefined disables the API. */
-  readonly serving: HttpListenOptions["tls"];
-  readonly disk: Disk;
-  readonly rpcClient: RpcClient;
-  /** Serves the sockets of device plug-ins. Simulated nodes need none. */
-  readonly rpcServer?: RpcServer;
-  readonly netProbe: NetProbe;
-  /** The file system that holds pod volumes. */
-  readonly files: FileTree;
-  readonly programs: Programs;
-  /** Generates the keys of pod certificates. Simulated nodes need none. */
-  readonly newPodKey?: NewPodKey;
-  /** Names CSI volumes. Simulated nodes need none. */
-  readonly sha256?: Sha256Hex;
-  readonly machine: Machine;
-};
+export type { KubeletWorld };
 
 /** Exposes the informers for inspection from outside. */
 export type KubeletService = Service & { readonly informers: Informers };

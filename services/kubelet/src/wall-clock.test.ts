@@ -60,7 +60,12 @@ test("the sandbox and container with the highest attempt are the newest, whateve
   const client = new RuntimeClient({ unary } as unknown as RpcChannel, () => Promise.resolve(""));
   const runtime = (await client.pods()).get("u") as RuntimePod;
   expect(runtime.containers.map(({ attempt }) => attempt)).toEqual([1, 0]);
-  const { actions } = planPod({ pod: { spec: { containers: [main] } }, runtime, memory: newMemory(0), nowMs: 0 });
+  const { actions } = planPod({
+    pod: { metadata: {}, spec: { containers: [main] } },
+    runtime,
+    memory: newMemory(0),
+    nowMs: 0,
+  });
   expect(actions.at(-1)).toEqual({ kind: "run-sandbox", attempt: 2 });
 });
 

@@ -60,7 +60,7 @@ const newCgroup = {
 
 /** As the API server stores them. A pod's UID is its name, as in the recordings. */
 const pods = manifests.map(({ metadata, spec }): Pod => {
-  const { priorityClassName, runtimeClassName } = spec as NonNullable<Pod["spec"]>;
+  const { priorityClassName, runtimeClassName } = spec as Partial<NonNullable<Pod["spec"]>>;
   const admitted = {
     ...(priorityClassName !== undefined && { priority: 2_000_001_000 }),
     ...(runtimeClassName !== undefined && { overhead: runtimeClass.overhead.podFixed }),

@@ -1,0 +1,46 @@
+// What the kubelet needs from its process: ports, credentials and facts about the host.
+import type { Sha256Hex } from "@keelson/api";
+import type {
+  Clock,
+  Disk,
+  Entropy,
+  FileTree,
+  HttpClient,
+  HttpListenOptions,
+  HttpServer,
+  NetProbe,
+  NewPodKey,
+  OwnedScope,
+  Programs,
+  RpcClient,
+  RpcServer,
+  Telemetry,
+} from "@keelson/ports";
+import type { ClientConfig } from "@keelson/control";
+import type { Machine } from "@keelson/pods";
+
+export type KubeletWorld = {
+  readonly clock: Clock;
+  readonly entropy: Entropy;
+  readonly scope: OwnedScope;
+  readonly telemetry: Telemetry;
+  readonly httpClient: HttpClient;
+  /** API server addresses and this process's credentials. */
+  readonly api: ClientConfig;
+  readonly httpServer: HttpServer;
+  /** TLS material of the kubelet API; undefined disables the API. */
+  readonly serving: HttpListenOptions["tls"];
+  readonly disk: Disk;
+  readonly rpcClient: RpcClient;
+  /** Serves the sockets of device plug-ins. Simulated nodes need none. */
+  readonly rpcServer?: RpcServer;
+  readonly netProbe: NetProbe;
+  /** The file system that holds pod volumes. */
+  readonly files: FileTree;
+  readonly programs: Programs;
+  /** Generates the keys of pod certificates. Simulated nodes need none. */
+  readonly newPodKey?: NewPodKey;
+  /** Names CSI volumes. Simulated nodes need none. */
+  readonly sha256?: Sha256Hex;
+  readonly machine: Machine;
+};
