@@ -124,7 +124,9 @@ async function explain(
 
 const progress: ReadonlySet<WaitReason> = new Set(["RollingOut", "PodsNotReady", "JobRunning"]);
 
-/** Undoing the creation of the object that has the problem would delete it, and a component's write is nobody's command. */
+/**
+ * Undoing the creation of the object that has the problem would delete it, and a component's write is nobody's command.
+ */
 function isUndoable({ type, ref, user }: Change, target: Target): boolean {
   const isOwnCreation = type === "create" && (ref.name === target.name || ref.resource === "persistentvolumeclaims");
   return !isOwnCreation && !/^system:(?!serviceaccount:)/.test(user);

@@ -1,4 +1,5 @@
-// The trials for a pod that admission rejects: quotas, LimitRanges, Pod Security and policies decide again.
+// The counterfactual tests for a pod that admission rejects: quotas, LimitRanges, Pod Security and policies decide
+// again.
 import {
   addAmounts,
   charge,
@@ -29,16 +30,16 @@ import { listAt, objectAt, textAt, withField } from "../json.ts";
 import { builtinRef, displayName, type ObjectRef, refOfKind } from "../object-ref.ts";
 import { touches } from "./edits.ts";
 import { timelineOf } from "./last-healthy.ts";
+import { limitRangesOf } from "./limit-ranges.ts";
 import { neighborDependencies } from "./neighbors.ts";
-import { limitRangesOf } from "./scheduling.ts";
 import type { Dependency } from "./steps.ts";
-import { findCause, type Scene } from "./trial.ts";
+import { findCause, type DiagnosisContext } from "./counterfactual.ts";
 import type { Verdict } from "./verdict.ts";
 import type { WhatIf } from "./what-if.ts";
 import { type PodEdit, type Subject, templateDependency } from "./workload.ts";
 
 /** One admission plug-in, as it applies to one pod. */
-export type Gate = {
+export type AdmissionCheck = {
   readonly dependencies: readonly Dependency[];
   /** Undefined if its decision cannot be made again. */
   readonly admits: ((state: WhatIf, pod: JsonObject) => Promise<boolean>) | undefined;
@@ -48,15 +49,19 @@ export type Gate = {
   readonly isOpaque?: boolean;
 };
 
-export async function whyRejected(scene: Scene, subject: Subject, gate: Gate): Promise<Verdict> {
-  const { started } = await timelineOf(scene.reader, subject);
-  const { admits, countsPods = false, isOpaque = false } = gate;
+export async function whyRejected(
+  context: DiagnosisContext,
+  subject: Subject,
+  check: AdmissionCheck,
+): Promise<Verdict> {
+  const { started } = await timelineOf(context.reader, subject);
+  const { admits, countsPods = false, isOpaque = false } = check;
   const lead = { weight: 4, reason: "template", text: "it changed the pod that is rejected", isOpaque } as const;
   const weigh = (edit: PodEdit) => (isRestart(edit) ? undefined : lead);
-  return findCause(scene, {
+  return findCause(context, {
     healthy: started,
     dependencies: [
-      ...gate.dependencies,
+      ...check.dependencies,
       templateDependency(subject, { healthy: started?.pod, hasScale: countsPods, weigh }),
     ],
     passes:
@@ -96,7 +101,11 @@ const podResource = { group: "", version: "v1", resource: "pods" };
 const podKind = { group: "", version: "v1", kind: "Pod" };
 export const podCreation: Target = { ...podResource, subresource: "", namespaced: true, name: "", operation: "CREATE" };
 
-export async function quotaGate({ present }: Scene, subject: Subject, ref: ObjectRef): Promise<Gate> {
+export async function quotaCheck(
+  { present }: DiagnosisContext,
+  subject: Subject,
+  ref: ObjectRef,
+): Promise<AdmissionCheck> {
   const neighbors = neighborDependencies(subject, await present.list("pods", ref.namespace));
   return {
     dependencies: [policyDependency(ref, "spec"), limitRangesOf(ref.namespace), ...neighbors],
@@ -116,7 +125,7 @@ export async function quotaGate({ present }: Scene, subject: Subject, ref: Objec
   };
 }
 
-export function limitRangeGate(namespace: string): Gate {
+export function limitRangeCheck(namespace: string): AdmissionCheck {
   return {
     dependencies: [limitRangesOf(namespace)],
     admits: async (state, template) => {
@@ -138,7 +147,7 @@ async function defaulted(state: WhatIf, template: JsonObject): Promise<{ pod: Js
   return { pod: withDefaultResources(pod, ranges) as JsonObject, ranges };
 }
 
-export function podSecurityGate(namespace: string): Gate {
+export function podSecurityCheck(namespace: string): AdmissionCheck {
   return {
     dependencies: [namespaceLabelsDependency(namespace)],
     admits: async (state, pod) => {
@@ -148,15 +157,15 @@ export function podSecurityGate(namespace: string): Gate {
   };
 }
 
-export async function policyGate(
-  scene: Scene,
+export async function policyCheck(
+  context: DiagnosisContext,
   namespace: string,
   refs: Record<"policy" | "binding", ObjectRef>,
-): Promise<Gate> {
+): Promise<AdmissionCheck> {
   const read = async (state: WhatIf) => {
     const policy = (await state.get(refs.policy)) as ValidatingAdmissionPolicy | undefined;
     const binding = (await state.get(refs.binding)) as ValidatingAdmissionPolicyBinding | undefined;
-    const paramKind = scene.reader.kinds.all.find(({ kind }) => kind === policy?.spec?.paramKind?.kind);
+    const paramKind = context.reader.kinds.all.find(({ kind }) => kind === policy?.spec?.paramKind?.kind);
     const { name = "", namespace: paramNamespace = namespace } = binding?.spec?.paramRef ?? {};
     return {
       policy,
@@ -164,7 +173,7 @@ export async function policyGate(
       params: paramKind && name !== "" ? refOfKind(paramKind, paramNamespace, name) : undefined,
     };
   };
-  const now = await read(scene.present);
+  const now = await read(context.present);
   const dependencies = [
     policyDependency(refs.policy, "spec"),
     policyDependency(refs.binding, "spec"),

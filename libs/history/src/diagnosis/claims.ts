@@ -1,4 +1,5 @@
-// The trial for a claim that is not bound: who removed or changed what it asks for, or made it ask for that.
+// The counterfactual test for a claim that is not bound: who removed or changed what it asks for, or made it ask for
+// that.
 import { jsonEqual } from "@keelson/api";
 import { fieldAt, listAt, textAt } from "../json.ts";
 import { builtinRef, displayName, type ObjectRef } from "../object-ref.ts";
@@ -6,13 +7,13 @@ import type { Found } from "../reader.ts";
 import { isCreation, isDeletion, touches } from "./edits.ts";
 import { existenceOf } from "./references.ts";
 import type { Dependency } from "./steps.ts";
-import { findCause, type Scene } from "./trial.ts";
+import { findCause, type DiagnosisContext } from "./counterfactual.ts";
 import type { Verdict } from "./verdict.ts";
 
 /** `missing` is its StorageClass or its volume. */
-export async function whyClaimLacks(scene: Scene, claim: Found, missing: ObjectRef): Promise<Verdict> {
-  const origin = await originOf(scene, claim);
-  return findCause(scene, {
+export async function whyClaimLacks(context: DiagnosisContext, claim: Found, missing: ObjectRef): Promise<Verdict> {
+  const origin = await originOf(context, claim);
+  return findCause(context, {
     healthy: undefined,
     dependencies: [existenceOf(missing), creationOf(origin)],
     passes: async (state) => (await state.get(origin)) === undefined || (await state.get(missing)) !== undefined,
@@ -22,7 +23,7 @@ export async function whyClaimLacks(scene: Scene, claim: Found, missing: ObjectR
 }
 
 /** What a provisioner does is not in the cluster's state, so there are only suspects. */
-export async function whyClaimIsUnbound(scene: Scene, claim: Found): Promise<Verdict> {
+export async function whyClaimIsUnbound(context: DiagnosisContext, claim: Found): Promise<Verdict> {
   const className = textAt(claim.object, "spec", "storageClassName");
   const classes: Dependency = {
     ref: builtinRef("storageclasses.storage.k8s.io", "", ""),
@@ -47,14 +48,14 @@ export async function whyClaimIsUnbound(scene: Scene, claim: Found): Promise<Ver
       return wasCandidate && isDeletion(edit) ? lead : undefined;
     },
   };
-  const dependencies = [classes, volumes, creationOf(await originOf(scene, claim))];
-  return findCause(scene, { healthy: undefined, dependencies, passes: undefined, kind: "reference", outcome: "" });
+  const dependencies = [classes, volumes, creationOf(await originOf(context, claim))];
+  return findCause(context, { healthy: undefined, dependencies, passes: undefined, kind: "reference", outcome: "" });
 }
 
 const defaultClass = "storageclass.kubernetes.io/is-default-class";
 
 /** The StatefulSet that the claim is named after, or else the claim. */
-async function originOf({ present }: Scene, { ref }: Found): Promise<ObjectRef> {
+async function originOf({ present }: DiagnosisContext, { ref }: Found): Promise<ObjectRef> {
   const stem = ref.name.replace(/-\d+$/, "");
   const set = (await present.list("statefulsets.apps", ref.namespace)).find((one) =>
     listAt(one.object, "spec", "volumeClaimTemplates").some(

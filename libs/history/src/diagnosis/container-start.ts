@@ -1,5 +1,5 @@
-// The trials for a container that the kubelet cannot start. Its error names a field of the pod, so whoever set that is the
-// cause, unless another change could have made the same value wrong.
+// The counterfactual tests for a container that the kubelet cannot start. Its error names a field of the pod, so
+// whoever set that is the cause, unless another change could have made the same value wrong.
 import { jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
 import { fieldAt, listAt, textAt } from "../json.ts";
 import { builtinRef } from "../object-ref.ts";
@@ -7,13 +7,14 @@ import { isCreation, touches } from "./edits.ts";
 import { timelineOf } from "./last-healthy.ts";
 import { accountOf, containersOf } from "./references.ts";
 import type { Dependency, Lead } from "./steps.ts";
-import { findCause, type Scene } from "./trial.ts";
+import { findCause, type DiagnosisContext } from "./counterfactual.ts";
 import type { Verdict } from "./verdict.ts";
+import { mutatorDependencies } from "./webhooks.ts";
 import { type Subject, templateDependency } from "./workload.ts";
 
 export type StartFailure = { readonly container: string; readonly error: string };
 
-type Accused = {
+type NamedField = {
   /** The field that the error names, and its value in a version of the pod. */
   readonly field: string;
   readonly valueIn: (pod: JsonObject) => JsonValue | undefined;
@@ -29,7 +30,11 @@ type Accused = {
 const refused = /\b40[13]\b|unauthorized|forbidden|denied|authorization failed|authentication required/i;
 const rejectedName = /: not found|manifest unknown|no match for platform|InvalidImageName|ErrImageNeverPull/;
 
-export function whyImageFails(scene: Scene, subject: Subject, { container, error }: StartFailure): Promise<Verdict> {
+export function whyImageFails(
+  context: DiagnosisContext,
+  subject: Subject,
+  { container, error }: StartFailure,
+): Promise<Verdict> {
   const isRefused = refused.test(error);
   const secrets = listAt(subject.pod, "spec", "imagePullSecrets").map((secret) => textAt(secret, "name"));
   const lead: Lead = {
@@ -48,7 +53,7 @@ export function whyImageFails(scene: Scene, subject: Subject, { container, error
   // A registry that does not answer says nothing about the tag.
   const isAboutRegistry = !isRefused && !rejectedName.test(error);
   const imageIn = (pod: JsonObject): string => textAt(containerIn(pod, container), "image");
-  return tryField(scene, subject, container, {
+  return tryField(context, subject, container, {
     field: "image",
     valueIn: (pod) => (isAboutRegistry ? (/^[^/]*[.:][^/]*\//.exec(imageIn(pod))?.[0] ?? "") : imageIn(pod)),
     isPartOfField: isAboutRegistry,
@@ -62,12 +67,16 @@ export function whyImageFails(scene: Scene, subject: Subject, { container, error
 const credentialFields = { imagePullSecrets: 9, serviceAccountName: 5 };
 
 /** Any other error of the kubelet or the runtime before the container's program ran. */
-export function whyStartFails(scene: Scene, subject: Subject, { container, error }: StartFailure): Promise<Verdict> {
+export function whyStartFails(
+  context: DiagnosisContext,
+  subject: Subject,
+  { container, error }: StartFailure,
+): Promise<Verdict> {
   if (error.includes("runAsNonRoot")) {
     const userIn = (holder: JsonValue | undefined): JsonValue[] =>
       ["runAsNonRoot", "runAsUser"].map((field) => fieldAt(holder, "securityContext", field) ?? null);
     const valueIn = (pod: JsonObject): JsonValue => [...userIn(pod["spec"]), ...userIn(containerIn(pod, container))];
-    return tryField(scene, subject, container, {
+    return tryField(context, subject, container, {
       field: "securityContext",
       valueIn,
       rivals: { image: 5 },
@@ -80,7 +89,7 @@ export function whyStartFails(scene: Scene, subject: Subject, { container, error
   };
   const isProgram = programIn(subject.pod) !== "" && error.includes(`"${programIn(subject.pod)}"`);
   const others = { volumes: 6, volumeMounts: 6, securityContext: 5, workingDir: 5, runtimeClassName: 5, resources: 3 };
-  return tryField(scene, subject, container, {
+  return tryField(context, subject, container, {
     field: "command",
     valueIn: programIn,
     rivals: isProgram ? { image: 5, volumeMounts: 3 } : { ...others, image: 5, ports: 2, env: 1 },
@@ -88,24 +97,29 @@ export function whyStartFails(scene: Scene, subject: Subject, { container, error
   });
 }
 
-async function tryField(scene: Scene, subject: Subject, container: string, accused: Accused): Promise<Verdict> {
-  const { started } = await timelineOf(scene.reader, subject);
-  const { field, valueIn, rivals, more = [], isProvable, isPartOfField = false } = accused;
+async function tryField(
+  context: DiagnosisContext,
+  subject: Subject,
+  container: string,
+  named: NamedField,
+): Promise<Verdict> {
+  const { started } = await timelineOf(context.reader, subject);
+  const { field, valueIn, rivals, more = [], isProvable, isPartOfField = false } = named;
   const template = templateDependency(subject, {
     healthy: started?.pod,
     weigh: (edit) => {
       if (container !== "" && edit.container !== "" && edit.container !== container) return undefined;
       const lead = { reason: "template", text: `it changed the pod's ${edit.field}` } as const;
-      const isAccused = edit.field === field || (field === "command" && edit.field === "args");
-      if (isAccused || /^(?:initC|c)ontainers$/.test(edit.field))
+      const isNamed = edit.field === field || (field === "command" && edit.field === "args");
+      if (isNamed || /^(?:initC|c)ontainers$/.test(edit.field))
         return { ...lead, weight: isProvable ? 8 : 4, isOpaque: isPartOfField };
       const weight = Object.hasOwn(rivals, edit.field) ? rivals[edit.field] : undefined;
       return weight === undefined ? undefined : { ...lead, weight, isOpaque: true };
     },
   });
-  return findCause(scene, {
+  return findCause(context, {
     healthy: started,
-    dependencies: [template, ...more],
+    dependencies: [template, ...more, ...(await mutatorDependencies(context.present, subject.pod))],
     passes: isProvable
       ? async (state) => {
           const pod = state.podOf(subject);

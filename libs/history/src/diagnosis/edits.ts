@@ -60,7 +60,9 @@ export function takeBack(object: JsonObject | undefined, edit: Edit): JsonObject
   return result as JsonObject;
 }
 
-/** Removes the field if `value` is undefined. A list item that is gone is not brought back to hold one of its fields. */
+/**
+ * Removes the field if `value` is undefined. A list item that is gone is not brought back to hold one of its fields.
+ */
 function withValue(root: Value, [step, ...rest]: Path, value: Value): Value {
   if (step === undefined) return value;
   if (root === undefined && value === undefined) return undefined;

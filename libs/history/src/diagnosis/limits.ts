@@ -4,14 +4,17 @@
 export const diagnosesMax = 12;
 export const suspectsMax = 5;
 
-/** For one dependency: rows of the index that are examined, and the latest changes by users and by components that are read. */
+/**
+ * For one dependency: rows of the index that are examined, and the latest changes by users and by components that are
+ * read.
+ */
 export const dependencyRowsMax = 50_000;
 export const userChangesMax = 100;
 export const componentChangesMax = 20;
-/** The latest commands that are taken back on trial. */
-export const trialCommandsMax = 40;
-/** Objects of one kind in a trial. With more, a decision is not made again. */
-export const trialObjectsMax = 2_000;
+/** The latest commands that are taken back to see what difference they made. */
+export const undoneCommandsMax = 40;
+/** Objects of one kind that a decision may need. With more, a decision is not made again. */
+export const listedObjectsMax = 2_000;
 
 /** ConfigMaps and Secrets of one pod, Services that it may call, and other workloads that compete with it. */
 export const referencesMax = 40;

@@ -1,4 +1,4 @@
-// The objects that a pod names, and the trial for one that is missing.
+// The objects that a pod names, and the counterfactual test for one that is missing.
 import type { JsonObject, JsonValue } from "@keelson/api";
 import { childrenOf, type PathStep } from "../diff/path.ts";
 import { fieldAt, isTerminating, listAt, textAt } from "../json.ts";
@@ -6,7 +6,7 @@ import { builtinRef, displayName, keyOfRef, type ObjectRef } from "../object-ref
 import { isCreation, isDeletion, touches } from "./edits.ts";
 import { timelineOf } from "./last-healthy.ts";
 import type { Dependency } from "./steps.ts";
-import { findCause, type Scene } from "./trial.ts";
+import { findCause, type DiagnosisContext } from "./counterfactual.ts";
 import type { Verdict } from "./verdict.ts";
 import { type Subject, templateDependency } from "./workload.ts";
 
@@ -82,12 +82,12 @@ export function satisfies(object: JsonObject | undefined, key: string): boolean 
 }
 
 /** Who removed the object or its key, or made the pod need it. */
-export async function whyMissing(scene: Scene, subject: Subject, { ref, key }: Need): Promise<Verdict> {
-  const { started } = await timelineOf(scene.reader, subject);
+export async function whyMissing(context: DiagnosisContext, subject: Subject, { ref, key }: Need): Promise<Verdict> {
+  const { started } = await timelineOf(context.reader, subject);
   const isSame = (other: Need): boolean => keyOfRef(other.ref) === keyOfRef(ref) && other.key === key;
   const what = key === "" ? displayName(ref) : `the key ${key} of ${displayName(ref)}`;
   const lead = { weight: 5, reason: "template", text: "it changed what the pod needs" } as const;
-  return findCause(scene, {
+  return findCause(context, {
     healthy: started,
     dependencies: [
       existenceOf(ref),

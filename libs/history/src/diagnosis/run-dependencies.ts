@@ -1,16 +1,13 @@
 // What a running container depends on, and how well an edit of each of those things fits the way in which it fails.
 import { compareQuantity, type JsonObject, type JsonValue, parseQuantity } from "@keelson/api";
-import { fieldAt, listAt, textAt } from "../json.ts";
+import { textAt } from "../json.ts";
 import { builtinRef, displayName, isResource, keyOfRef } from "../object-ref.ts";
-import { isRestart, labelsOfNamespace } from "./admission.ts";
+import { isRestart } from "./admission.ts";
 import { type Edit, isCreation, isDeletion, touches } from "./edits.ts";
 import { referencesMax } from "./limits.ts";
-import { namespaceOf } from "./network.ts";
 import { type Reference, referencesOf } from "./references.ts";
 import type { Dependency, Lead } from "./steps.ts";
 import { rootCertificates, type Upstream } from "./upstreams.ts";
-import { isCalled } from "./webhooks.ts";
-import type { WhatIf } from "./what-if.ts";
 import type { PodEdit } from "./workload.ts";
 
 export type RunFailure = {
@@ -107,7 +104,7 @@ function weighSetting(edit: Edit, references: readonly Reference[], container: s
   };
 }
 
-export function serviceDependency({ ref, isNamed }: Upstream): Dependency {
+export function serviceDependency({ ref, isNamed }: Pick<Upstream, "ref" | "isNamed">): Dependency {
   const text = isNamed ? `the pod's settings name ${displayName(ref)}` : `the pod may call ${displayName(ref)}`;
   return {
     ref,
@@ -123,24 +120,4 @@ export function serviceDependency({ ref, isNamed }: Upstream): Dependency {
 export function deletedServices(namespace: string): Dependency {
   const lead = { weight: 3, reason: "service", text: "the pod may call this Service" } as const;
   return { ref: builtinRef("services", namespace, ""), weigh: (edit) => (isDeletion(edit) ? lead : undefined) };
-}
-
-/** Mutating webhooks and policies change a pod behind its template's back. */
-export async function mutatorDependencies(present: WhatIf, pod: JsonObject): Promise<readonly Dependency[]> {
-  const namespaceLabels = await labelsOfNamespace(present, namespaceOf(pod));
-  const lead = { weight: 4, reason: "policy", text: "it can alter new pods", isReadAtStart: true } as const;
-  const mutates = (configuration: JsonObject | undefined): boolean =>
-    listAt(configuration, "webhooks").some((webhook) => isCalled(webhook, pod, namespaceLabels)) ||
-    listAt(configuration, "spec", "matchConstraints", "resourceRules").some((rule) =>
-      isCalled({ rules: [rule] }, pod, {}),
-    );
-  return ["mutatingwebhookconfigurations", "mutatingadmissionpolicies"].map((resource) => ({
-    ref: builtinRef(`${resource}.admissionregistration.k8s.io`, "", ""),
-    weigh: (edit, { before, after }) => {
-      const isCertificate = edit.path.at(-1) === "caBundle" && fieldAt(edit.before) !== undefined;
-      return touches(edit, "webhooks", "spec") && !isCertificate && (mutates(before) || mutates(after))
-        ? lead
-        : undefined;
-    },
-  }));
 }

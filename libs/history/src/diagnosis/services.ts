@@ -1,4 +1,5 @@
-// The trials for a Service that leads nowhere. Pods come and go, so its selector is tried on the workloads' templates.
+// The counterfactual tests for a Service that leads nowhere. Pods come and go, so its selector is tried on the
+// workloads' templates.
 import { hasLabels, type JsonObject, type JsonValue, type Labels } from "@keelson/api";
 import { controllerReference, fieldAt, isTerminating, listAt, objectAt, textAt } from "../json.ts";
 import { builtinRef, type ObjectRef } from "../object-ref.ts";
@@ -6,7 +7,7 @@ import type { Found } from "../reader.ts";
 import { isCreation, isDeletion, touches } from "./edits.ts";
 import { containersOf } from "./references.ts";
 import type { Dependency, Lead } from "./steps.ts";
-import { findCause, type Scene, type Test } from "./trial.ts";
+import { findCause, type DiagnosisContext, type Test } from "./counterfactual.ts";
 import type { Verdict } from "./verdict.ts";
 import { replicasOf, type WhatIf } from "./what-if.ts";
 import { inTemplate, templatePathOf } from "./workload.ts";
@@ -63,18 +64,18 @@ export function backendDependencies(ref: ObjectRef): readonly Dependency[] {
   ];
 }
 
-export function whySelectsNothing(scene: Scene, ref: ObjectRef): Promise<Verdict> {
+export function whySelectsNothing(context: DiagnosisContext, ref: ObjectRef): Promise<Verdict> {
   const passes: Test = async (state) => (await backendsOf(state, ref)).length > 0;
-  return tryService(scene, ref, { passes, outcome: "the selector matches a workload" });
+  return tryService(context, ref, { passes, outcome: "the selector matches a workload" });
 }
 
-export function whyPortLeadsNowhere(scene: Scene, ref: ObjectRef, port: JsonValue): Promise<Verdict> {
+export function whyPortLeadsNowhere(context: DiagnosisContext, ref: ObjectRef, port: JsonValue): Promise<Verdict> {
   const passes: Test = async (state) => {
     const ports = listAt(await state.get(ref), "spec", "ports");
     const then = ports.find((one) => textAt(one, "port") === textAt(port, "port"));
     return then === undefined || (await backendsOf(state, ref)).some((one) => hasTargetPort(templateOf(one), then));
   };
-  return tryService(scene, ref, { passes, outcome: "the Service sends to a port of its pods" });
+  return tryService(context, ref, { passes, outcome: "the Service sends to a port of its pods" });
 }
 
 export function hasTargetPort(pod: JsonObject, port: JsonValue): boolean {
@@ -84,8 +85,12 @@ export function hasTargetPort(pod: JsonObject, port: JsonValue): boolean {
     .some((one) => fieldAt(one, typeof target === "string" ? "name" : "containerPort") === target);
 }
 
-function tryService(scene: Scene, ref: ObjectRef, test: { passes: Test; outcome: string }): Promise<Verdict> {
-  return findCause(scene, {
+function tryService(
+  context: DiagnosisContext,
+  ref: ObjectRef,
+  test: { passes: Test; outcome: string },
+): Promise<Verdict> {
+  return findCause(context, {
     healthy: undefined,
     dependencies: backendDependencies(ref),
     passes: async (state) => (await state.get(ref)) === undefined || test.passes(state),

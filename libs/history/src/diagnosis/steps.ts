@@ -14,12 +14,17 @@ export type Lead = {
   readonly weight: number;
   readonly reason: SuspectReason;
   readonly text: string;
-  /** The trial cannot judge this edit, so no other change is named as the cause while it is a suspect. */
+  /** The test cannot judge this edit, so no other change is named as the cause while it is a suspect. */
   readonly isOpaque?: boolean;
   /** It affects only containers that start later. */
   readonly isReadAtStart?: boolean;
   /** It created the object that has the problem, which every problem needs. */
   readonly isOrigin?: boolean;
+  /**
+   * It records something that happened, such as the loss of a node. It takes part in the test, and nobody is named for
+   * it.
+   */
+  readonly isAccident?: boolean;
   /** It is newer than the last healthy pod's template, whenever that pod started. */
   readonly isUntried?: boolean;
   /** Makes it the cause, if there is no other serious suspect. */

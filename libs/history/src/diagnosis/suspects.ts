@@ -2,29 +2,38 @@
 // program makes of its settings is unknown. A change ranks by how well it fits the symptom, and by when it was made.
 import { jsonEqual, type JsonObject } from "@keelson/api";
 import { formatPath, valueAt } from "../diff/path.ts";
-import { fieldAt, listAt, textAt } from "../json.ts";
-import { displayName } from "../object-ref.ts";
+import { listAt, textAt } from "../json.ts";
+import { builtinRef, displayName } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
 import { namespaceLabelsDependency } from "./admission.ts";
 import { type Edit, isCreation } from "./edits.ts";
+import { isNamedIn } from "./error-words.ts";
 import { momentOf, type Timeline } from "./last-healthy.ts";
-import { settingsLengthMax, suspectsMax } from "./limits.ts";
+import { defaultedResourcesOf, limitRangesOf } from "./limit-ranges.ts";
+import { suspectsMax } from "./limits.ts";
 import { dnsServer, mayConnect, namespaceOf, networkPoliciesOf } from "./network.ts";
 import { permissionDependencies } from "./permissions.ts";
 import { accountOf } from "./references.ts";
 import {
   configurationDependencies,
   deletedServices,
-  mutatorDependencies,
   type RunFailure,
   serviceDependency,
   weighTemplate,
 } from "./run-dependencies.ts";
-import { defaultedResourcesOf, limitRangesOf } from "./scheduling.ts";
 import { type Dependency, type Lead, type Step, stepsOf } from "./steps.ts";
-import { commandsOf, isSince, reproduces, requestOf, type Scene, type Test, tippingOf } from "./trial.ts";
+import {
+  commandsOf,
+  isSince,
+  reproduces,
+  requestOf,
+  type DiagnosisContext,
+  type Test,
+  tippingOf,
+} from "./counterfactual.ts";
 import { type Upstream, upstreamsOf } from "./upstreams.ts";
 import { causedBy, noVerdict, type Suspect, type Verdict } from "./verdict.ts";
+import { mutatorDependencies } from "./webhooks.ts";
 import { type Subject, templateDependency, templatePathOf } from "./workload.ts";
 
 export type RunCase = {
@@ -58,18 +67,18 @@ type Ranked = Pick<Lead, "reason" | "text" | "evidence"> & {
   readonly change: () => Promise<Suspect["change"]>;
 };
 
-export async function rankSuspects(scene: Scene, runCase: RunCase): Promise<Verdict> {
+export async function rankSuspects(context: DiagnosisContext, runCase: RunCase): Promise<Verdict> {
   const { subject, failure, timeline } = runCase;
-  const upstreams = await upstreamsOf(scene, subject.pod, failure.error);
-  const steps = await stepsOf(scene.reader, await dependenciesOf(scene, runCase, upstreams));
-  const cuts = await cutConnections(scene, subject, { upstreams, steps });
+  const upstreams = await upstreamsOf(context, subject.pod, failure.error);
+  const steps = await stepsOf(context.reader, await dependenciesOf(context, runCase, upstreams));
+  const cuts = await cutConnections(context, subject, { upstreams, steps });
   const scored: Ranked[] = [];
   for (const command of commandsOf(steps)) {
     const parts: Ranked[] = [];
     for (const step of command) {
       const lead = cuts.get(step) ?? step.lead;
-      const score = isSince(step, timeline.healthy) ? await scoreOf(scene, { ...step, lead }, { runCase, steps }) : 0;
-      parts.push({ ...lead, score, revision: step.change.row.revision, change: () => requestOf(scene.reader, step) });
+      const score = isSince(step, timeline.healthy) ? await scoreOf(context, { ...step, lead }, { runCase, steps }) : 0;
+      parts.push({ ...lead, score, revision: step.change.row.revision, change: () => requestOf(context.reader, step) });
     }
     scored.push(parts.reduce((best, part) => (part.score > best.score ? part : best)));
   }
@@ -89,7 +98,7 @@ export async function rankSuspects(scene: Scene, runCase: RunCase): Promise<Verd
 }
 
 async function dependenciesOf(
-  { present }: Scene,
+  { present }: DiagnosisContext,
   { subject, failure, timeline }: RunCase,
   upstreams: readonly Upstream[],
 ): Promise<readonly Dependency[]> {
@@ -106,9 +115,13 @@ async function dependenciesOf(
     },
   });
   return [
-    templateDependency(subject, { healthy: timeline.healthy?.pod, weigh: (edit) => weighTemplate(edit, failure) }),
+    templateDependency(subject, {
+      healthy: (timeline.worked ?? timeline.healthy)?.pod,
+      weigh: (edit) => weighTemplate(edit, failure),
+    }),
     ...configurationDependencies(pod, failure),
     ...upstreams.map(serviceDependency),
+    serviceDependency({ ref: builtinRef("services", "kube-system", "kube-dns"), isNamed: false }),
     deletedServices(namespace),
     ...namespaces.flatMap((one) => [networkPoliciesOf(one, pods), weighed(1, namespaceLabelsDependency(one))]),
     ...(await permissionDependencies(present, accountOf(pod))),
@@ -119,7 +132,7 @@ async function dependenciesOf(
 
 /** The changes since which NetworkPolicies keep the pod from DNS or from a Service. */
 async function cutConnections(
-  scene: Scene,
+  context: DiagnosisContext,
   subject: Subject,
   { upstreams, steps }: { readonly upstreams: readonly Upstream[]; readonly steps: readonly Step[] },
 ): Promise<ReadonlyMap<Step, Lead>> {
@@ -139,16 +152,16 @@ async function cutConnections(
   ])
     for (const port of ports.slice(0, suspectsMax)) {
       const passes: Test = (state) => mayConnect(state, { from: state.podOf(subject) ?? subject.pod, to, port });
-      if (!(await reproduces(scene, passes))) continue;
+      if (!(await reproduces(context, passes))) continue;
       const text = `since then, NetworkPolicies keep the pod from ${name}`;
-      for (const step of (await tippingOf(scene, commands, passes)) ?? [])
+      for (const step of (await tippingOf(context, commands, passes)) ?? [])
         if (weight > (cuts.get(step)?.weight ?? 0)) cuts.set(step, { ...step.lead, weight, reason: "network", text });
     }
   return cuts;
 }
 
 async function scoreOf(
-  { present }: Scene,
+  { present }: DiagnosisContext,
   step: Step,
   { runCase, steps }: { readonly runCase: RunCase; readonly steps: readonly Step[] },
 ): Promise<number> {
@@ -188,36 +201,10 @@ function replaces(later: Edit, earlier: Edit): boolean {
   return earlier.path.length > 0 && isSingleValue && formatPath(later.path) === formatPath(earlier.path);
 }
 
-/** Whether the program's error has the name of a changed setting, or a word that the change brought in or took out. */
-function isNamedIn(error: string, { change, edits, lead }: Step): boolean {
-  if (lead.reason === "permission") return /forbidden|unauthorized|\b40[13]\b/i.test(error);
-  const said = wordsOf(error);
-  return edits.some(({ path, before, after }) => {
-    const variable = path.at(path.indexOf("env") + 1);
-    const name = path[0] === "data" ? path[1] : path.includes("env") ? fieldAt(variable as JsonObject, "value") : "";
-    if (said.has(textAt(name as string).toLowerCase())) return true;
-    // Matching the values of a Secret would tell a caller who can write the error what they were.
-    if (path.length === 0 || isSecret(change.row.ref)) return false;
-    const [old, now] = [wordsOf(textsOf(before)), wordsOf(textsOf(after))];
-    return [...old, ...now].some((word) => old.has(word) !== now.has(word) && said.has(word));
-  });
-}
-
-function textsOf(value: Edit["after"]): string {
-  if (typeof value !== "object" || value === null) return textAt(value);
-  return Object.values(value).map(textsOf).join(" ");
-}
-
-function wordsOf(text: string): ReadonlySet<string> {
-  return new Set(
-    text
-      .slice(0, settingsLengthMax)
-      .toLowerCase()
-      .match(/\w[\w.-]+\w/g),
-  );
-}
-
-/** A Service that the pod may call has a problem of its own. Whether the pod needs it is unknown, so its cause is a suspect. */
+/**
+ * A Service that the pod may call has a problem of its own. Whether the pod needs it is unknown, so its cause is a
+ * suspect.
+ */
 async function rankBehind(upstream: Upstream, { timeline, suspectsBehind }: RunCase): Promise<readonly Ranked[]> {
   const { ref, isNamed } = upstream;
   const text = `${displayName(ref)}, which the pod ${isNamed ? "names in its settings" : "may call"}, does not work`;

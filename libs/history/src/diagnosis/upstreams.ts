@@ -6,7 +6,7 @@ import { referencesMax, settingsLengthMax, upstreamsMax } from "./limits.ts";
 import { namespaceOf } from "./network.ts";
 import { containersOf, referencesOf } from "./references.ts";
 import { selects } from "./services.ts";
-import type { Scene } from "./trial.ts";
+import type { DiagnosisContext } from "./counterfactual.ts";
 
 export type Upstream = {
   readonly ref: ObjectRef;
@@ -17,12 +17,16 @@ export type Upstream = {
   readonly backend: JsonObject | undefined;
 };
 
-export async function upstreamsOf(scene: Scene, pod: JsonObject, error: string): Promise<readonly Upstream[]> {
-  const { reader, present } = scene;
+export async function upstreamsOf(
+  context: DiagnosisContext,
+  pod: JsonObject,
+  error: string,
+): Promise<readonly Upstream[]> {
+  const { reader, present } = context;
   const namespace = namespaceOf(pod);
   const local = new Map((await present.list("services", namespace)).map(({ ref }) => [keyOfRef(ref), ref]));
   const named = new Map<string, ObjectRef>();
-  for (const host of hostsIn(`${error}\n${await settingsOf(scene, pod)}`)) {
+  for (const host of hostsIn(`${error}\n${await settingsOf(context, pod)}`)) {
     const [name = "", other = namespace, suffix = "svc"] = host.split(".");
     const ref = builtinRef("services", other, name);
     const key = keyOfRef(ref);
@@ -52,7 +56,7 @@ export function hostsIn(text: string): ReadonlySet<string> {
 }
 
 /** The pod's commands and environment, and its ConfigMaps. The values of Secrets are never searched. */
-async function settingsOf({ present }: Scene, pod: JsonObject): Promise<string> {
+async function settingsOf({ present }: DiagnosisContext, pod: JsonObject): Promise<string> {
   const texts = containersOf(pod).flatMap((container) => [
     ...listAt(container, "command"),
     ...listAt(container, "args"),

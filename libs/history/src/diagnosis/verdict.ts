@@ -2,8 +2,8 @@
 import type { Change } from "../change.ts";
 
 /**
- * `field`: the change set the field that is the problem. `error`: it set the field that the error names. The others: that
- * decision, made again without the change, has another result.
+ * `field`: the change set the field that is the problem. `error`: it set the field that the error names. The others:
+ * that decision, made again without the change, has another result.
  */
 export type EvidenceKind = "field" | "error" | "reference" | "scheduler" | "admission" | "selector";
 

@@ -1,11 +1,18 @@
-// The trial for a pod that a webhook rejects, or cannot be asked about. What a webhook would answer is unknown, so the
-// trial decides only whether it is called, and whether anything is there to answer.
+// The counterfactual test for a pod that a webhook rejects, or cannot be asked about. What a webhook would answer is
+// unknown, so the test decides only whether it is called, and whether anything is there to answer.
 import { isSelected, ruleMatches } from "@keelson/admission";
 import { jsonEqual, type JsonObject, type JsonValue, type KubeObject, type ValidatingWebhook } from "@keelson/api";
 import { fieldAt, listAt, textAt } from "../json.ts";
 import { builtinRef, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
-import { type Gate, labelsOfNamespace, namespaceLabelsDependency, podCreation, policyDependency } from "./admission.ts";
+import {
+  type AdmissionCheck,
+  labelsOfNamespace,
+  namespaceLabelsDependency,
+  podCreation,
+  policyDependency,
+} from "./admission.ts";
+import { touches } from "./edits.ts";
 import { backendDependencies, backendsOf } from "./services.ts";
 import type { Dependency } from "./steps.ts";
 import type { WhatIf } from "./what-if.ts";
@@ -39,14 +46,17 @@ function serviceOf(webhook: JsonValue): ObjectRef | undefined {
     : builtinRef("services", textAt(service, "namespace"), textAt(service, "name"));
 }
 
-/** `no-backend`: no workload is behind its Service. `failed`: the call failed for a reason that the cluster does not show. */
+/**
+ * `no-backend`: no workload is behind its Service. `failed`: the call failed for a reason that the cluster does not
+ * show.
+ */
 export type WebhookFailure = "denied" | "no-backend" | "failed";
 
-export async function webhookGate(
+export async function webhookCheck(
   present: WhatIf,
   webhook: Webhook,
   { namespace, failure }: { readonly namespace: string; readonly failure: WebhookFailure },
-): Promise<Gate> {
+): Promise<AdmissionCheck> {
   const { configuration, definition, service } = webhook;
   const server =
     service && (failure === "no-backend" ? backendDependencies(service) : await serverOf(present, service));
@@ -69,7 +79,7 @@ export async function webhookGate(
   };
 }
 
-export function isCalled(
+function isCalled(
   definition: JsonValue,
   pod: JsonObject,
   namespaceLabels: Readonly<Record<string, string>> | undefined,
@@ -86,5 +96,31 @@ async function serverOf(present: WhatIf, service: ObjectRef): Promise<readonly D
   return refs.map((ref) => ({
     ref,
     weigh: ({ path }) => (path[0] === "spec" && path[1] !== "replicas" && path[2] !== "metadata" ? lead : undefined),
+  }));
+}
+
+/** Mutating webhooks and policies change a pod behind its template's back. */
+export async function mutatorDependencies(present: WhatIf, pod: JsonObject): Promise<readonly Dependency[]> {
+  const namespaceLabels = await labelsOfNamespace(present, textAt(pod, "metadata", "namespace"));
+  const lead = {
+    weight: 4,
+    reason: "policy",
+    text: "it can alter new pods",
+    isReadAtStart: true,
+    isOpaque: true,
+  } as const;
+  const mutates = (configuration: JsonObject | undefined): boolean =>
+    listAt(configuration, "webhooks").some((webhook) => isCalled(webhook, pod, namespaceLabels)) ||
+    listAt(configuration, "spec", "matchConstraints", "resourceRules").some((rule) =>
+      isCalled({ rules: [rule] }, pod, {}),
+    );
+  return ["mutatingwebhookconfigurations", "mutatingadmissionpolicies"].map((resource) => ({
+    ref: builtinRef(`${resource}.admissionregistration.k8s.io`, "", ""),
+    weigh: (edit, { before, after }) => {
+      const isCertificate = edit.path.at(-1) === "caBundle";
+      return touches(edit, "webhooks", "spec") && !isCertificate && (mutates(before) || mutates(after))
+        ? lead
+        : undefined;
+    },
   }));
 }

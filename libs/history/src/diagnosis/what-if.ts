@@ -5,7 +5,7 @@ import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found, Reader } from "../reader.ts";
 import { isCreation, takeBack } from "./edits.ts";
-import { trialObjectsMax } from "./limits.ts";
+import { listedObjectsMax } from "./limits.ts";
 import type { Step } from "./steps.ts";
 import { belongsTo, inTemplate, type Subject, templatePathOf } from "./workload.ts";
 
@@ -50,10 +50,10 @@ export class WhatIf {
   async list(resource: string, namespace: string): Promise<readonly Found[]> {
     const all = builtinRef(resource, namespace, "");
     const prefix = keyOfRef(all);
-    const reading = this.#reads.lists.get(prefix) ?? this.#reader.list(all, trialObjectsMax);
+    const reading = this.#reads.lists.get(prefix) ?? this.#reader.list(all, listedObjectsMax);
     this.#reads.lists.set(prefix, reading);
     const listed = await reading;
-    if (listed.length === trialObjectsMax || !(await this.#reader.mayRead(all))) this.#isPartial = true;
+    if (listed.length === listedObjectsMax || !(await this.#reader.mayRead(all))) this.#isPartial = true;
     const changed = this.#undone.map(({ change }) => change.row).filter(({ key }) => key.startsWith(prefix));
     if (changed.length === 0) return listed;
     const byKey = new Map(listed.map((found) => [keyOfRef(found.ref), found]));

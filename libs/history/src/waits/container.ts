@@ -133,7 +133,9 @@ function innermost(message: string): string {
   return message.replace(/^[^]*failed to resolve reference "[^"]*": /, "");
 }
 
-/** The status of the first container that is not ready. One that has ended well counts only if it should keep running. */
+/**
+ * The status of the first container that is not ready. One that has ended well counts only if it should keep running.
+ */
 function firstUnready(pod: JsonObject): JsonValue | undefined {
   const mustRun = (status: JsonValue): boolean =>
     textAt(pod, "spec", "restartPolicy") === "Always" && listAt(pod, "status", "containerStatuses").includes(status);

@@ -1,5 +1,6 @@
 // Why an object whose deletion was requested is still there.
 import { isStored } from "@keelson/api";
+import { whyFinalizerStays } from "../diagnosis/finalizers.ts";
 import { referencesOf } from "../diagnosis/references.ts";
 import { causedBy } from "../diagnosis/verdict.ts";
 import { listAt, textAt } from "../json.ts";
@@ -17,7 +18,8 @@ export const deletionWaits: WaitRule = async (context, found) => {
   const waits = [...(await blockersOf(context, found))];
   if (finalizers.length > 0 && waits.length === 0) {
     const summary = `has the finalizer ${finalizers.join(", ")}, which its controller has not removed`;
-    waits.push(wait(ref, "Finalizer", { summary, ...(await whoSet(reader, ref, ["metadata", "finalizers"])) }));
+    const { controllers, verdict } = await whyFinalizerStays(context, ref, finalizers[0] ?? "");
+    waits.push(wait(ref, "Finalizer", { summary, ...verdict, waits: await problemsOf(context, controllers) }));
   }
   const verdict = causedBy(await whoDeleted(reader, ref), { kind: "field", text: "it requested the deletion" });
   return [wait(ref, "Terminating", { summary: "is being deleted", ...verdict, waits })];

@@ -4,7 +4,7 @@ import { timelineOf } from "../diagnosis/last-healthy.ts";
 import { referencesMax } from "../diagnosis/limits.ts";
 import { satisfies, startNeedsOf, whyMissing } from "../diagnosis/references.ts";
 import { whyUnschedulable } from "../diagnosis/scheduling.ts";
-import { findCause } from "../diagnosis/trial.ts";
+import { findCause } from "../diagnosis/counterfactual.ts";
 import type { Verdict } from "../diagnosis/verdict.ts";
 import { type Subject, subjectOf, templateDependency } from "../diagnosis/workload.ts";
 import { conditionOf, fieldAt, listAt, textAt } from "../json.ts";

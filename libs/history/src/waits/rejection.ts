@@ -1,17 +1,17 @@
 // Why a controller cannot create a pod. Admission's message, which is upstream's, says which plug-in rejected it.
 import {
-  type Gate,
-  limitRangeGate,
-  podSecurityGate,
-  policyGate,
-  quotaGate,
+  type AdmissionCheck,
+  limitRangeCheck,
+  podSecurityCheck,
+  policyCheck,
+  quotaCheck,
   whyRejected,
 } from "../diagnosis/admission.ts";
+import { limitRangesOf } from "../diagnosis/limit-ranges.ts";
 import { admissionNeedsOf, whyMissing } from "../diagnosis/references.ts";
-import { limitRangesOf } from "../diagnosis/scheduling.ts";
 import { backendsOf } from "../diagnosis/services.ts";
 import type { Verdict } from "../diagnosis/verdict.ts";
-import { findWebhook, webhookGate } from "../diagnosis/webhooks.ts";
+import { findWebhook, webhookCheck } from "../diagnosis/webhooks.ts";
 import { type Subject, subjectOf } from "../diagnosis/workload.ts";
 import { builtinRef, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
@@ -24,17 +24,17 @@ export async function rejectionWait(context: WaitContext, owner: Found, detail: 
   if (waits.length > 0) return wait(owner.ref, "CannotCreatePods", { ...parts, waits });
   const { namespace } = owner.ref;
   const isRange = /usage per (?:Container|Pod)|limit to request ratio/.test(detail);
-  const gate = isRange ? limitRangeGate(namespace) : { dependencies: [limitRangesOf(namespace)], admits: undefined };
-  const verdict = await context.diagnose(() => whyRejected(context, subject, gate));
+  const check = isRange ? limitRangeCheck(namespace) : { dependencies: [limitRangesOf(namespace)], admits: undefined };
+  const verdict = await context.diagnose(() => whyRejected(context, subject, check));
   return wait(owner.ref, "CannotCreatePods", { ...parts, ...verdict });
 }
 
 /** The object that rejects the pod, or that is missing. Empty if the message names none that the caller may read. */
 async function rejecterWaits(context: WaitContext, subject: Subject, message: string): Promise<readonly Wait[]> {
   const { namespace } = subject.workload;
-  const rejects = async (ref: ObjectRef, reason: WaitReason, summary: string, gate: () => Promise<Gate>) => {
+  const rejects = async (ref: ObjectRef, reason: WaitReason, summary: string, check: () => Promise<AdmissionCheck>) => {
     if ((await context.present.get(ref)) === undefined) return [];
-    const verdict = await context.diagnose(async () => whyRejected(context, subject, await gate()));
+    const verdict = await context.diagnose(async () => whyRejected(context, subject, await check()));
     return [wait(ref, reason, { summary, ...verdict })];
   };
   const [, webhook] = /(?:admission|failed calling) webhook "([^"]+)"/.exec(message) ?? [];
@@ -44,19 +44,19 @@ async function rejecterWaits(context: WaitContext, subject: Subject, message: st
   if (policyName !== undefined) {
     const policy = builtinRef("validatingadmissionpolicies.admissionregistration.k8s.io", "", policyName);
     const binding = builtinRef("validatingadmissionpolicybindings.admissionregistration.k8s.io", "", bindingName);
-    return rejects(policy, "PolicyDenied", "denies them", () => policyGate(context, namespace, { policy, binding }));
+    return rejects(policy, "PolicyDenied", "denies them", () => policyCheck(context, namespace, { policy, binding }));
   }
   const [, quotaName] = /(?:exceeded|failed) quota: ([a-z0-9.-]+)/.exec(message) ?? [];
   if (quotaName !== undefined) {
     const quota = builtinRef("resourcequotas", namespace, quotaName);
-    return rejects(quota, "QuotaExceeded", "does not allow them", () => quotaGate(context, subject, quota));
+    return rejects(quota, "QuotaExceeded", "does not allow them", () => quotaCheck(context, subject, quota));
   }
   if (message.includes("violates PodSecurity")) {
     const [ref, summary] = [
       builtinRef("namespaces", "", namespace),
       "enforces a Pod Security Standard that they violate",
     ];
-    return rejects(ref, "PodSecurityViolated", summary, async () => podSecurityGate(namespace));
+    return rejects(ref, "PodSecurityViolated", summary, async () => podSecurityCheck(namespace));
   }
   const needs = admissionNeedsOf(subject.pod).filter(({ ref }) => message.includes(ref.name));
   const missing = needs.map((need) => ifMissing(context, need.ref, () => whyMissing(context, subject, need)));
@@ -79,8 +79,8 @@ async function webhookWaits(
   if (waits.length > 0) return [wait(configuration, "WebhookFailed", { summary, waits })];
   const failure = isDenied ? "denied" : hasNoBackend ? "no-backend" : "failed";
   const verdict: Verdict = await context.diagnose(async () => {
-    const gate = await webhookGate(present, webhook, { namespace: subject.workload.namespace, failure });
-    return whyRejected(context, subject, gate);
+    const check = await webhookCheck(present, webhook, { namespace: subject.workload.namespace, failure });
+    return whyRejected(context, subject, check);
   });
   return [wait(configuration, isDenied ? "WebhookDenied" : "WebhookFailed", { summary, ...verdict })];
 }

@@ -2,6 +2,7 @@
 import type { JsonObject } from "@keelson/api";
 import { keptNameLength } from "../diagnosis/last-healthy.ts";
 import { containerStatusesOf } from "../diagnosis/pod-life.ts";
+import { noVerdict } from "../diagnosis/verdict.ts";
 import { conditionOf, fieldAt, isTerminating, textAt } from "../json.ts";
 import { relatedObjectsMax, waitsPerObjectMax } from "../limits.ts";
 import { builtinRef } from "../object-ref.ts";
@@ -37,7 +38,12 @@ export async function podProblems({ descend }: WaitContext, pods: readonly Found
   for (const [first, ...others] of groups.values().take(waitsPerObjectMax)) {
     const more = others.length === 0 ? "" : ` (and ${others.length} more like it)`;
     for (const one of first === undefined ? [] : await descend(first))
-      waits.push({ ...one, message: one.message + more, similar: others.length });
+      waits.push({
+        ...one,
+        ...(one.reason === "Terminating" ? noVerdict : {}),
+        message: one.message + more,
+        similar: others.length,
+      });
   }
   return waits;
 }

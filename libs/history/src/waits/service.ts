@@ -3,7 +3,7 @@ import type { JsonObject, JsonValue } from "@keelson/api";
 import { admitsAnybody, networkPoliciesOf } from "../diagnosis/network.ts";
 import { existenceOf } from "../diagnosis/references.ts";
 import { backendsOf, hasTargetPort, selects, whyPortLeadsNowhere, whySelectsNothing } from "../diagnosis/services.ts";
-import { findCause } from "../diagnosis/trial.ts";
+import { findCause } from "../diagnosis/counterfactual.ts";
 import { noVerdict } from "../diagnosis/verdict.ts";
 import { isFinished } from "../diagnosis/what-if.ts";
 import { fieldAt, isTerminating, listAt, objectAt, textAt } from "../json.ts";

@@ -1,6 +1,6 @@
 // What a stuck object waits for, and the helpers that the rules share.
 import { type Change, changeOf, plainRef } from "../change.ts";
-import type { Scene } from "../diagnosis/trial.ts";
+import type { DiagnosisContext } from "../diagnosis/counterfactual.ts";
 import { causedBy, noVerdict, type Verdict } from "../diagnosis/verdict.ts";
 import { formatPath, type Path } from "../diff/path.ts";
 import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
@@ -69,7 +69,7 @@ export type Wait = Verdict & {
   readonly waits: readonly Wait[];
 };
 
-export type WaitContext = Scene & {
+export type WaitContext = DiagnosisContext & {
   /** The problems of a related object. */
   readonly descend: (found: Found) => Promise<readonly Wait[]>;
   /** Runs a diagnosis, unless the answer has had its share of them. */

@@ -9,18 +9,18 @@ import { chainOf } from "../queries/causes.ts";
 import type { Reader } from "../reader.ts";
 import { isCreation, isDeletion } from "./edits.ts";
 import { momentOf } from "./last-healthy.ts";
-import { suspectsMax, trialCommandsMax } from "./limits.ts";
+import { suspectsMax, undoneCommandsMax } from "./limits.ts";
 import type { PodLife } from "./pod-life.ts";
 import { type Dependency, type Lead, type Step, stepsOf } from "./steps.ts";
 import { causedBy, type EvidenceKind, noVerdict, type Suspect, type Verdict } from "./verdict.ts";
 import type { WhatIf } from "./what-if.ts";
 
-export type Scene = { readonly reader: Reader; readonly present: WhatIf };
+export type DiagnosisContext = { readonly reader: Reader; readonly present: WhatIf };
 
 /** Whether the problem is absent in that state of the cluster. */
 export type Test = (state: WhatIf) => Promise<boolean>;
 
-export type Trial = {
+export type Question = {
   readonly dependencies: readonly Dependency[];
   /** The last pod that did not have this problem. */
   readonly healthy: PodLife | undefined;
@@ -34,11 +34,11 @@ export type Trial = {
 /** The steps of one run of a command, newest first. */
 export type Command = readonly [Step, ...Step[]];
 
-export async function findCause(scene: Scene, trial: Trial): Promise<Verdict> {
-  const { reader } = scene;
-  const { healthy, passes, kind, outcome } = trial;
+export async function findCause(context: DiagnosisContext, question: Question): Promise<Verdict> {
+  const { reader } = context;
+  const { healthy, passes, kind, outcome } = question;
   const isRecent = (command: Command): boolean => command.some((step) => isSince(step, healthy));
-  const commands = commandsOf(await stepsOf(reader, trial.dependencies));
+  const commands = commandsOf(await stepsOf(reader, question.dependencies));
   const suspect = async (ranked: readonly (readonly [Step, Pick<Lead, "reason" | "text">])[]): Promise<Verdict> => ({
     ...noVerdict,
     suspects: await suspectsOf(reader, ranked),
@@ -50,8 +50,8 @@ export async function findCause(scene: Scene, trial: Trial): Promise<Verdict> {
       .filter(({ lead }) => lead.weight > 1)
       .sort((a, b) => b.lead.weight - a.lead.weight)
       .map((step) => [step, step.lead]);
-  if (passes === undefined || !(await reproduces(scene, passes))) return suspect(byWeight(commands.filter(isRecent)));
-  const tipping = await tippingOf(scene, commands, passes);
+  if (passes === undefined || !(await reproduces(context, passes))) return suspect(byWeight(commands.filter(isRecent)));
+  const tipping = await tippingOf(context, commands, passes);
   const rivals = commands.filter((one) => one !== tipping && isRecent(one) && one.some(({ lead }) => lead.isOpaque));
   // The creation of a workload that has worked since explains nothing.
   if (tipping === undefined || (!isRecent(tipping) && weightiestOf(tipping).lead.isOrigin === true))
@@ -59,8 +59,9 @@ export async function findCause(scene: Scene, trial: Trial): Promise<Verdict> {
   const step = weightiestOf(tipping);
   // Scaling is routine. It is not to blame for a limit that someone set, however long ago.
   const isScale = step.lead.reason === "scale";
-  const others = await accomplicesOf(scene, { commands, tipping, passes }, (one) => isScale || isRecent(one));
-  if (isRecent(tipping) && others.length === 0 && rivals.length === 0) {
+  const others = await contributorsOf(context, { commands, tipping, passes }, (one) => isScale || isRecent(one));
+  const isAlone = others.length === 0 && rivals.length === 0;
+  if (isAlone && isRecent(tipping) && step.lead.isAccident !== true) {
     const cause = causedBy(await requestOf(reader, step), { kind, text: `without this change, ${outcome}` });
     return { ...cause, lastHealthy: momentOf(healthy) };
   }
@@ -77,18 +78,18 @@ export async function findCause(scene: Scene, trial: Trial): Promise<Verdict> {
 }
 
 /** Whether the test shows the problem in the present, with everything that it needs at hand. */
-export async function reproduces({ present }: Scene, passes: Test): Promise<boolean> {
+export async function reproduces({ present }: DiagnosisContext, passes: Test): Promise<boolean> {
   const state = present.without([]);
   return !(await passes(state)) && !state.isPartial;
 }
 
 /** The command since which the test fails; undefined if it also fails without all of them. */
 export async function tippingOf(
-  { present }: Scene,
+  { present }: DiagnosisContext,
   commands: readonly Command[],
   passes: Test,
 ): Promise<Command | undefined> {
-  for (const [index, command] of commands.slice(0, trialCommandsMax).entries()) {
+  for (const [index, command] of commands.slice(0, undoneCommandsMax).entries()) {
     if (!(await passesWithout(present, commands.slice(0, index + 1), passes))) continue;
     for (const later of commands.slice(0, index)) if (await passesWithout(present, [later], passes)) return later;
     return command;
@@ -97,8 +98,8 @@ export async function tippingOf(
 }
 
 /** The earlier commands without which `tipping` would have done no harm. */
-async function accomplicesOf(
-  { present }: Scene,
+async function contributorsOf(
+  { present }: DiagnosisContext,
   { commands, tipping, passes }: { commands: readonly Command[]; tipping: Command; passes: Test },
   counts: (command: Command) => boolean,
 ): Promise<readonly Command[]> {
@@ -107,15 +108,15 @@ async function accomplicesOf(
   // Whatever was edited, and whatever has a problem, had to be created first.
   const isPrerequisite = ({ change, edits, lead }: Step): boolean =>
     edits.some(isCreation) && (lead.isOrigin === true || keys.has(change.row.key));
-  const accomplices: Command[] = [];
+  const contributors: Command[] = [];
   for (const earlier of commands
     .slice(position + 1)
     .filter(counts)
-    .slice(0, trialCommandsMax)) {
+    .slice(0, undoneCommandsMax)) {
     if (earlier.some(isPrerequisite)) continue;
-    if (await passesWithout(present, [...commands.slice(0, position), earlier], passes)) accomplices.push(earlier);
+    if (await passesWithout(present, [...commands.slice(0, position), earlier], passes)) contributors.push(earlier);
   }
-  return accomplices;
+  return contributors;
 }
 
 async function passesWithout(present: WhatIf, commands: readonly Command[], passes: Test): Promise<boolean> {
@@ -141,7 +142,9 @@ export async function suspectsOf(
   reader: Reader,
   ranked: readonly (readonly [Step, Pick<Lead, "reason" | "text">])[],
 ): Promise<readonly Suspect[]> {
-  const unique = ranked.filter(([step], index) => ranked.findIndex(([other]) => other === step) === index);
+  const unique = ranked.filter(
+    ([step], index) => step.lead.isAccident !== true && ranked.findIndex(([other]) => other === step) === index,
+  );
   return Promise.all(
     unique
       .slice(0, suspectsMax)

@@ -1,0 +1,41 @@
+// Compares what a program said when it failed with what a change did. A match makes the change likelier, and proves
+// nothing: a program also prints settings that are not at fault.
+import type { Path } from "../diff/path.ts";
+import { textAt } from "../json.ts";
+import { isSecret } from "../presentation.ts";
+import type { Edit } from "./edits.ts";
+import { settingsLengthMax } from "./limits.ts";
+import type { Step } from "./steps.ts";
+
+/** Whether the program's error has the name of a changed setting, or a word that the change brought in or took out. */
+export function isNamedIn(error: string, { change, edits, lead }: Step): boolean {
+  if (lead.reason === "permission") return /forbidden|unauthorized|\b40[13]\b/i.test(error);
+  const said = wordsOf(error);
+  return edits.some(({ path, before, after }) => {
+    if (said.has(settingOf(path).toLowerCase())) return true;
+    // Matching the values of a Secret would tell a caller who can write the error what they were.
+    if (path.length === 0 || isSecret(change.row.ref)) return false;
+    const [old, now] = [wordsOf(textsOf(before)), wordsOf(textsOf(after))];
+    return [...old, ...now].some((word) => old.has(word) !== now.has(word) && said.has(word));
+  });
+}
+
+/** The key of a ConfigMap or Secret, or the name of a variable; empty for any other field. */
+function settingOf(path: Path): string {
+  const step = path[0] === "data" ? path[1] : path.includes("env") ? path[path.indexOf("env") + 1] : "";
+  return typeof step === "object" ? step.value : String(step ?? "");
+}
+
+function textsOf(value: Edit["after"]): string {
+  if (typeof value !== "object" || value === null) return textAt(value);
+  return Object.values(value).map(textsOf).join(" ");
+}
+
+function wordsOf(text: string): ReadonlySet<string> {
+  return new Set(
+    text
+      .slice(0, settingsLengthMax)
+      .toLowerCase()
+      .match(/\w[\w.-]+\w/g),
+  );
+}
