@@ -17,15 +17,27 @@ export type Incident = Shape & {
   /** Names in `noise.ts`. */
   readonly before: readonly string[];
   readonly after: readonly string[];
+  /** How long the failure goes on before anybody asks. */
+  readonly lingerMs?: number;
 };
 
 const harmsByName: ReadonlyMap<string, Harm> = new Map(Object.values(harms).flatMap((area) => Object.entries(area)));
 
+type Accident = (cluster: Cluster, outages: Outages, bystander: Operator) => Promise<void>;
+
+/** The time after which the controller manager has given a node up. */
+const nodeLostMs = 70_000;
+
 /** Failures that nobody caused. */
-const accidents: Readonly<Record<string, (cluster: Cluster, outages: Outages) => void>> = {
-  "registry-outage": (_, outages) => void (outages.registry = true),
-  "provider-outage": (_, outages) => void (outages.paymentProvider = true),
-  "nodes-lost": (cluster) => ["n1", "n2"].forEach((node) => cluster.powerOff(node)),
+const accidents: Readonly<Record<string, Accident>> = {
+  "registry-outage": async (_, outages) => void (outages.registry = true),
+  "provider-outage": async (_, outages) => void (outages.paymentProvider = true),
+  "last-node-lost": async (cluster, _, bystander) => {
+    await bystander.patch("Node", "n2", { spec: { unschedulable: true } });
+    await cluster.sleep(5_000);
+    cluster.powerOff("n1");
+    await cluster.sleep(nodeLostMs);
+  },
 };
 
 export const harmNames: readonly string[] = [...harmsByName.keys(), ...Object.keys(accidents)];
@@ -69,6 +81,7 @@ export type IncidentResult = {
   readonly outcome: Outcome;
   readonly culprit: string | undefined;
   readonly waits: readonly Wait[];
+  readonly askedMs: number;
 };
 
 /** Throws if the story does not go as planned: if the harmless changes do harm, or the harmful one does not. */
@@ -106,17 +119,20 @@ class Story {
     }
     const culprit = this.#harm && this.#people.pop();
     await this.#harm?.apply(this.#operator(culprit));
-    accidents[incident.harm]?.(cluster, outages);
+    await accidents[incident.harm]?.(cluster, outages, this.#operator());
     await this.#pause();
     for (const name of incident.after) await this.#makeNoise(name);
     await this.#awaitFailure();
+    await cluster.sleep(incident.lingerMs ?? 0);
     const object = this.#harm?.isOfService === true ? "service" : incident.workload;
     const answer = await cluster.send({
       path: `${historyRoot}/explanations?namespace=${namespace}&object=${object}/web`,
     });
     if (answer.code !== 200) throw new Error(`why failed: ${textAt(answer.body, "message")}`);
     const { waits } = answer.body as unknown as Explanation;
-    return { outcome: outcomeOf(waits, culprit), culprit, waits };
+    const index = await cluster.api.server.history.catchUp();
+    const askedMs = index.at(index.revision)?.timeMs ?? 0;
+    return { outcome: outcomeOf(waits, culprit), culprit, waits, askedMs };
   }
 
   #operator(user = this.#people.pop()): Operator {
@@ -145,7 +161,7 @@ class Story {
     const growth = this.#harm?.needsGrowth === true;
     const first = growth ? "scale" : this.#cluster.prng.pick(["pod-deleted", "restart"]);
     for (const nudge of [first, growth ? "scale" : "restart", "scale", undefined]) {
-      if (await this.#becomes(isFailing, this.#incident.harm === "nodes-lost" ? 90_000 : 8_000)) {
+      if (await this.#becomes(isFailing, 8_000)) {
         await this.#cluster.sleep(8_000);
         if (await this.#becomes(isFailing, 8_000)) return;
       }
@@ -179,7 +195,9 @@ class Story {
         listAt(pod, "status", "containerStatuses").some((one) => fieldAt(one, "restartCount") !== 0),
     );
     return (
-      !this.#hasAllPods() && !isBetweenCrashes && (this.#incident.harm === "nodes-lost" || !pods.some(isTerminating))
+      !this.#hasAllPods() &&
+      !isBetweenCrashes &&
+      (this.#incident.harm === "last-node-lost" || !pods.some(isTerminating))
     );
   }
 

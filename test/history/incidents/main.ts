@@ -1,5 +1,5 @@
-// Runs incidents with a known culprit: `node test/history/incidents/main.ts --seed N --seeds K`. Exit code 1 if somebody
-// innocent is named, if a story does not go as planned, or if too few culprits are named or ranked first.
+// Runs incidents with a known culprit: `node test/history/incidents/main.ts --seed N --seeds K`. Exit code 1 if
+// somebody innocent is named, if a story does not go as planned, or if too few culprits are named or ranked first.
 // `--options '{"isVerbose":true}'` prints the answers that miss the culprit.
 import { messageOf } from "@keelson/base";
 import { runModelSeeds } from "../../sim/model-main.ts";
@@ -20,10 +20,10 @@ await runModelSeeds<Incident & { readonly isVerbose?: boolean }>({
     tally.culprits += culprit === undefined ? 0 : 1;
     tally.found += isFound ? 1 : 0;
     const isWrong = outcome === "innocent named";
-    if (isWrong || (incident.isVerbose === true && !isFound && culprit !== undefined))
-      say(
-        `${outcome}, ${incident.harm} by ${culprit ?? "nobody"} (${incident.before.join()}; ${incident.after.join()})\n${describeWaits(waits)}`,
-      );
+    const isShown = isWrong || (incident.isVerbose === true && !isFound && culprit !== undefined);
+    if (isShown)
+      say(`${outcome}: ${[...incident.before, `${incident.harm} by ${culprit}`, ...incident.after].join(", ")}`);
+    if (isShown) say(describeWaits(waits));
     return {
       violation: isWrong ? `somebody innocent is named for ${incident.harm}` : undefined,
       counts: new Map([[outcome, 1]]),

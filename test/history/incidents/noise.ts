@@ -1,5 +1,5 @@
-// Harmless changes that other people make around the harmful one. Many edit the very objects that the application depends
-// on, and some cannot be told from a harmful edit by their form.
+// Harmless changes that other people make around the harmful one. Many edit the very objects that the application
+// depends on, and some cannot be told from a harmful edit by their form.
 import type { Prng } from "@keelson/base";
 import { fieldAt, listAt, textAt } from "@keelson/history";
 import { deployment, registry } from "./application.ts";

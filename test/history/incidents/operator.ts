@@ -95,10 +95,10 @@ function pathOf(kindName: string, name: Name): string {
 }
 
 export function storedObject({ api }: Cluster, kind: string, name: Name): JsonObject | undefined {
-  return api.server.objects.cached(keyOfRef(locate(kind, name).ref))?.object;
+  return api.server.objects.cached(keyOfRef(locate(kind, name).ref))?.object as JsonObject | undefined;
 }
 
 /** Those in the application's namespace. */
 export function storedObjects({ api }: Cluster, kind: string): readonly JsonObject[] {
-  return api.server.objects.cachedBelow(keyOfRef(locate(kind, "").ref));
+  return api.server.objects.cachedBelow(keyOfRef(locate(kind, "").ref)) as readonly JsonObject[];
 }

@@ -3,7 +3,10 @@ import type { Wait } from "@keelson/history";
 
 export const outcomes = ["named", "ranked first", "ranked lower", "silent", "innocent named", "nobody named"] as const;
 
-/** `silent`: the culprit is neither the cause nor a suspect. `nobody named` is the right answer when there is no culprit. */
+/**
+ * `silent`: the culprit is neither the cause nor a suspect. `nobody named` is the right answer when there is no
+ * culprit.
+ */
 export type Outcome = (typeof outcomes)[number];
 
 export function outcomeOf(waits: readonly Wait[], culprit: string | undefined): Outcome {

@@ -1,5 +1,5 @@
-// What the application's web server makes of its settings and of the cluster around it. It knows nothing of the incident:
-// every failure follows from the state that a real program would see.
+// What the application's web server makes of its settings and of the cluster around it. It knows nothing of the
+// incident: every failure follows from the state that a real program would see.
 import { hasLabels, type JsonObject, type JsonValue, type Labels, parseQuantity, quantityValue } from "@keelson/api";
 import { fieldAt, listAt, objectAt, textAt } from "@keelson/history";
 import type { Cluster } from "../cluster.ts";
