@@ -12,8 +12,8 @@ type Entries = readonly ManagedFieldsEntry[];
 /** The entries before and after the write that is taken back, and those that the object has now. */
 export type ManagerVersions = { readonly before: Entries; readonly after: Entries; readonly current: Entries };
 
-/** The object as it is now, and with the values of the write taken back. */
-export type ValueVersions = { readonly current: unknown; readonly reverted: unknown };
+/** The object before the write, as it is now, and with the values of the write taken back. */
+export type ValueVersions = { readonly before: unknown; readonly current: unknown; readonly reverted: unknown };
 
 /**
  * The entries for the reverted object. A field whose value returns gets the owners that it had before the write. Other
@@ -31,19 +31,28 @@ export function revertManagers(entries: ManagerVersions, values: ValueVersions):
     const fieldsIn = (list: readonly Manager[]): FieldSet =>
       list.find((one) => sameManager(one, manager))?.fields ?? emptyFieldSet;
     const [had, got, has] = [fieldsIn(before), fieldsIn(after), fieldsIn(current)];
-    const merged = unionFields(differenceFields(has, differenceFields(got, had)), differenceFields(had, got));
-    const fields = unionFields(select(merged, values, "unchanged"), select(had, values, "changed"));
+    const earlier = { ...values, source: values.before };
+    const fields = [
+      select(differenceFields(has, differenceFields(got, had)), { ...values, source: values.current }, "unchanged"),
+      select(differenceFields(had, got), earlier, "unchanged"),
+      select(had, earlier, "changed"),
+    ].reduce(unionFields);
     return { ...manager, fields };
   });
   return writeManagers(managers);
 }
 
-/** The paths that exist in the reverted object, and that the revert changes or leaves as they are. */
-function select(set: FieldSet, { current, reverted }: ValueVersions, wanted: "changed" | "unchanged"): FieldSet {
-  if (reverted === undefined) return emptyFieldSet;
+/** `source` is the version that the set comes from. */
+type Values = Omit<ValueVersions, "before"> & { readonly source: unknown };
+
+/** The paths that the revert changes, or leaves as they are, apart from those that are gone from the reverted object. */
+function select(set: FieldSet, { source, current, reverted }: Values, wanted: "changed" | "unchanged"): FieldSet {
+  // A manager that applies an empty list owns a field that is not stored.
+  if (reverted === undefined) return source === undefined && wanted === "unchanged" ? set : emptyFieldSet;
   const isChanged = current === undefined || (set.children.size === 0 && !jsonEqual(current, reverted));
   const children = [...set.children].map(([element, child]) => {
-    const values = { current: partOf(current, element), reverted: partOf(reverted, element) };
+    const part = (value: unknown): unknown => partOf(value, element);
+    const values = { source: part(source), current: part(current), reverted: part(reverted) };
     return [element, select(child, values, wanted)] as const;
   });
   return fieldSet(set.self && isChanged === (wanted === "changed"), children);

@@ -208,7 +208,7 @@ export async function listAll(reader: Reader, prefix: ObjectRef): Promise<readon
 }
 
 /** Taints evict pods, and a DaemonSet follows labels. */
-function evictsPods({ before, after }: Effect): boolean {
+export function evictsPods({ before, after }: Effect): boolean {
   if (before === undefined || after === undefined) return after === undefined;
   const had = listAt(before, "spec", "taints");
   const isTainted = listAt(after, "spec", "taints").some(

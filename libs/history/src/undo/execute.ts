@@ -97,7 +97,7 @@ class UndoRun {
       const present = listAt(current, "metadata", "ownerReferences");
       const missing = owners.filter((owner) => !present.some((one) => textAt(one, "uid") === textAt(owner, "uid")));
       const owned = withField(current, ["metadata", "ownerReferences"], [...present, ...missing]);
-      return withRevertedManagers(current, owned, { before: managers, after: managers });
+      return withRevertedManagers(current, owned, { before: owned, managers: { before: managers, after: managers } });
     });
     if (code >= 300) this.#note(step, `did not get its owners back: ${textAt(body, "message")}`);
   }

@@ -3,18 +3,22 @@ import type { Change } from "../change.ts";
 import { textAt } from "../json.ts";
 import { isResource } from "../object-ref.ts";
 import { noteGitOps } from "./gitops-notes.ts";
+import { saveLeavingNamespaces } from "./leaving-namespace.ts";
 import { lossesOf } from "./losses.ts";
 import type { PlanOptions, UndoPlan, UndoStep } from "./plan.ts";
 import { type Planned, type Planner, uidIn } from "./planner.ts";
 import { rankOf } from "./restorable.ts";
 import { restoreClaims } from "./restore-claims.ts";
+import { keepStaleDependents } from "./stale-dependents.ts";
 import { hasEphemeralVolumes, replacesPods } from "./workloads.ts";
 
 export async function finishPlan(
   planner: Planner,
   { reason, changes, mayDeleteData }: PlanOptions & { readonly reason: string; readonly changes: readonly Change[] },
 ): Promise<UndoPlan> {
+  await saveLeavingNamespaces(planner);
   await restoreClaims(planner);
+  await keepStaleDependents(planner);
   noteDifferences(planner);
   await noteGitOps(planner, changes);
   const destroys = await lossesOf(planner);
@@ -22,8 +26,9 @@ export async function finishPlan(
   const plan = { reason, changes, steps: inOrder(planner.planned), conflicts, notes, destroys };
   if (destroys.length === 0 || mayDeleteData === true) return plan;
   // A client that does not know `destroys` runs all steps when it is forced.
-  const refusals = destroys.map(({ object, message }) => ({
+  const refusals = destroys.map(({ object, ref, message }) => ({
     object,
+    ref,
     message: `${message}; this needs keelson undo --delete-data, of the cluster's release`,
     isForceable: false,
   }));

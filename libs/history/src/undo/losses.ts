@@ -6,7 +6,7 @@ import { controllerReference, isTerminating, listAt, textAt } from "../json.ts";
 import { builtinRef, displayName, isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found } from "../reader.ts";
-import { Aftermath, type Effect, resourcesIn } from "./aftermath.ts";
+import { Aftermath, type Effect, evictsPods, resourcesIn } from "./aftermath.ts";
 import type { Loss } from "./plan.ts";
 import type { Planner } from "./planner.ts";
 import { contentsOf, isDefaultAccount, isDerived } from "./restorable.ts";
@@ -26,7 +26,7 @@ export async function lossesOf(planner: Planner): Promise<readonly Loss[]> {
       continue;
     }
     const loss = (await dataLoss(planner, aftermath, { ...found, cause })) ?? finalizerLoss(found, cause);
-    const isMadeAgain = isDerived(ref, object) || isDefaultAccount(ref) || isReplicaClaim(found, cause);
+    const isMadeAgain = isDerived(ref, object) || isDefaultAccount(ref) || isReplicaClaim(aftermath, found);
     if (loss !== undefined) losses.push(loss);
     else if (step?.action !== "delete" && !isMadeAgain && !isTerminating(object))
       losses.push(lossOf(ref, "object", `is deleted too, because ${cause}`));
@@ -72,9 +72,10 @@ function finalizerLoss({ ref, object }: Found, cause: string): Loss | undefined 
 }
 
 /** A claim without data to lose is no loss if a workload creates it again. */
-function isReplicaClaim({ ref, object }: Found, cause: string): boolean {
-  const isControlled = controllerReference(object) !== undefined || cause.endsWith("whenScaled: Delete");
-  return isResource(ref, "persistentvolumeclaims") && isControlled;
+function isReplicaClaim({ effects }: Aftermath, { ref, object }: Found): boolean {
+  if (!isResource(ref, "persistentvolumeclaims")) return false;
+  const isOfSet = effects.some(({ after }) => after !== undefined && ordinalOfClaim(after, ref.name) !== undefined);
+  return isOfSet || controllerReference(object) !== undefined;
 }
 
 function noteUnusedClaim(planner: Planner, aftermath: Aftermath, claim: ObjectRef): void {
@@ -99,13 +100,16 @@ async function isReclaimed(aftermath: Aftermath, { ref, before, after }: Effect)
 }
 
 /** True if the step can destroy something, and the caller may not list all that it could be. */
-async function isOutOfSight({ reader }: Planner, { ref, before, after }: Effect): Promise<boolean> {
+async function isOutOfSight({ reader }: Planner, effect: Effect): Promise<boolean> {
+  const { ref, before, after } = effect;
   const mayList = async (prefixes: readonly ObjectRef[]): Promise<boolean> =>
     (await Promise.all(prefixes.map((prefix) => reader.mayRead(prefix)))).every(Boolean);
   const scope = after === undefined ? contentsOf(ref) : undefined;
   if (scope?.object !== undefined) return !(await reader.mayReadEverything());
   if (scope !== undefined) return !(await mayList(resourcesIn(reader, scope.namespace)));
   if (before === undefined) return false;
+  const everyClaim = builtinRef("persistentvolumeclaims", "", "");
+  if (isResource(ref, "nodes")) return evictsPods(effect) && !(await mayList([everyClaim, builtinRef("pods", "", "")]));
   const isRisky =
     after === undefined
       ? isCustom(ref) || deletesClaims(before, "whenDeleted") || hasEphemeralVolumes(before)

@@ -78,6 +78,7 @@ export type NoteType =
 export type Note = Remark & { readonly type: NoteType; readonly ref: ObjectRef };
 
 export type Conflict = Remark & {
+  readonly ref: ObjectRef;
   /** The plan has a step for the object, which would overwrite the later change. */
   readonly isForceable: boolean;
 };

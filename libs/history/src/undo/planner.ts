@@ -9,7 +9,7 @@ import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref
 import { ownerOf, uidOf } from "../owners.ts";
 import { hideSecretValues, isForgotten, isSecret, type Versions } from "../presentation.ts";
 import type { Found, Reader } from "../reader.ts";
-import type { Conflict, CreateStep, Note, NoteType, UndoStep, UpdateStep } from "./plan.ts";
+import type { Conflict, CreateStep, Links, Note, NoteType, UndoStep, UpdateStep } from "./plan.ts";
 import { bodyOf, hasFinished, isDefaultAccount, progressOf, withoutAllocations } from "./restorable.ts";
 import { managedEdit, managersOf, revertObject, withRevertedManagers } from "./revert-object.ts";
 
@@ -21,15 +21,15 @@ export type Planned = Versions & {
 };
 
 /** `isEarly` and the step's own optional fields. */
-export type StepOptions = Pick<UpdateStep, "why" | "claimUid"> & Pick<Planned, "isEarly">;
+export type StepOptions = Pick<UpdateStep, "why" | keyof Links> & Pick<Planned, "isEarly">;
 
 const ownersPath = ["metadata", "ownerReferences"];
 
 export class Planner {
   readonly reader: Reader;
-  readonly planned: Planned[] = [];
-  readonly conflicts: Conflict[] = [];
-  readonly notes: Note[] = [];
+  planned: Planned[] = [];
+  conflicts: Conflict[] = [];
+  notes: Note[] = [];
   /** The deleted claims to restore, by key. They are planned last, together with their volumes. */
   readonly claims = new Map<string, Found>();
   readonly #restored = new Set<string>();
@@ -43,7 +43,15 @@ export class Planner {
   }
 
   conflict(ref: ObjectRef, message: string, { isForceable }: { readonly isForceable: boolean }): void {
-    this.conflicts.push({ object: displayName(ref), message, isForceable });
+    this.conflicts.push({ object: displayName(ref), ref: plainRef(ref), message, isForceable });
+  }
+
+  /** Forgets all that was planned or said about these objects. */
+  discard(isDiscarded: (ref: ObjectRef) => boolean): void {
+    this.planned = this.planned.filter(({ step }) => !isDiscarded(step.ref));
+    this.conflicts = this.conflicts.filter(({ ref }) => !isDiscarded(ref));
+    this.notes = this.notes.filter(({ ref }) => !isDiscarded(ref));
+    for (const [key, { ref }] of this.claims) if (isDiscarded(ref)) this.claims.delete(key);
   }
 
   /** Brings a deleted object back, unless its name is taken. */
@@ -72,7 +80,10 @@ export class Planner {
       bodyOf(ref, stored),
       references.filter((one) => !owners.includes(one)),
     );
-    const body = withRevertedManagers({}, values, { before: managersOf(stored), after: [] });
+    const body = withRevertedManagers({}, values, {
+      before: stored,
+      managers: { before: managersOf(stored), after: [] },
+    });
     const [fallback, progress] = [withoutAllocations(ref, body), progressOf(ref, stored)];
     const step: CreateStep = {
       ...targetOf(ref, stored, { before: undefined, after: body }),
@@ -207,7 +218,7 @@ export function uidIn(reference: JsonValue): string {
   return textAt(reference, "uid");
 }
 
-function withOwners(object: JsonObject, references: readonly JsonValue[]): JsonObject {
+export function withOwners(object: JsonObject, references: readonly JsonValue[]): JsonObject {
   if (jsonEqual(references, fieldAt(object, ...ownersPath) ?? [])) return object;
   return withField(object, ownersPath, references.length === 0 ? undefined : references);
 }

@@ -69,7 +69,7 @@ async function restoreVolume(
   const { reader } = planner;
   if (!(await reader.mayGet(ref))) return "unreadable";
   const claimUid = uidOf(claim.object);
-  const why = `it holds the data of ${displayName(claim.ref)}`;
+  const why = whyNeeded(claim.ref);
   const volume = await reader.get(ref);
   if (volume !== undefined) {
     if (!isTerminating(volume) && textAt(volume, "spec", "claimRef", "name") === "") return undefined;
@@ -83,8 +83,7 @@ async function restoreVolume(
   const last = await lastVersionOf(reader, ref);
   if (last === undefined || !isReservedFor(last, claim.ref)) return "gone";
   // The command may have deleted the volume too. It comes back here, bound to the restored claim, or not at all.
-  const planned = planner.planned.findIndex(({ step }) => keyOfRef(step.ref) === keyOfRef(ref));
-  if (planned >= 0) planner.planned.splice(planned, 1);
+  planner.discard((one) => keyOfRef(one) === keyOfRef(ref));
   if (isRetained(last)) await planner.create(ref, unbound(last), { claimUid, why });
   else if (!isKeptByNode(last)) return "gone";
   else {
@@ -114,9 +113,7 @@ async function rescue(planner: Planner, claim: Found, current: JsonObject): Prom
           : `is being deleted, as is ${displayName(ref)}. Keep its pods running until you have set that to Retain`;
     return planner.conflict(claim.ref, message, { isForceable: false });
   }
-  const retained = withField(volume, policyPath, "Retain");
-  const why = `it holds the data of ${displayName(claim.ref)}`;
-  if (!isRetained(volume)) planner.change(ref, { from: volume, to: retained }, { isEarly: true, why });
+  const retained = retain(planner, { ref, object: volume }, claim.ref);
   const namespace = await planner.reader.get(builtinRef("namespaces", "", claim.ref.namespace));
   const finalizers = listAt(current, "metadata", "finalizers");
   if (isTerminating(namespace) || finalizers.some((one) => one !== protection && one !== "foregroundDeletion")) {
@@ -129,7 +126,19 @@ async function rescue(planner: Planner, claim: Found, current: JsonObject): Prom
     { isEarly: true, why: "its deletion cannot be cancelled, so it is completed while the volume is retained" },
   );
   await planner.create(claim.ref, withField(claim.object, ["spec", "volumeName"], ref.name));
-  planner.change(ref, { from: retained, to: unbound(volume) }, { claimUid: uidOf(current), why });
+  planner.change(ref, { from: retained, to: unbound(volume) }, { claimUid: uidOf(current), why: whyNeeded(claim.ref) });
+}
+
+/** Sets the volume's reclaim policy to Retain before all other steps, and returns it as it is then. */
+export function retain(planner: Planner, { ref, object }: Found, claim: ObjectRef): JsonObject {
+  const retained = withField(object, policyPath, "Retain");
+  if (!isRetained(object))
+    planner.change(ref, { from: object, to: retained }, { isEarly: true, why: whyNeeded(claim) });
+  return retained;
+}
+
+function whyNeeded(claim: ObjectRef): string {
+  return `it holds the data of ${displayName(claim)}`;
 }
 
 function isReservedFor(volume: JsonObject, { namespace, name }: ObjectRef): boolean {

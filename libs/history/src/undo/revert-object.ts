@@ -22,7 +22,7 @@ export function revertObject(current: JsonObject, edits: readonly ManagedEdit[])
   const object = edits.reduceRight((later, edit) => {
     const reverted = revert(later, [keepingLaterApply(edit, later)]);
     for (const path of reverted.conflicts) conflicts.add(path);
-    return withRevertedManagers(later, reverted.object, edit.managers ?? { before: [], after: [] });
+    return withRevertedManagers(later, reverted.object, edit);
   }, current);
   return { object, conflicts: [...conflicts] };
 }
@@ -34,13 +34,15 @@ function keepingLaterApply({ before, after }: Edit, current: JsonObject): Edit {
   return { before: isAppliedSince ? withField(before, lastApplied, applied) : before, after };
 }
 
+/** `reverted` with the field owners that it had before the edit. */
 export function withRevertedManagers(
   current: JsonObject,
   reverted: JsonObject,
-  { before, after }: NonNullable<ManagedEdit["managers"]>,
+  edit: Omit<ManagedEdit, "after">,
 ): JsonObject {
+  const { before = [], after = [] } = edit.managers ?? {};
   const entries = { before: entriesOf(before), after: entriesOf(after), current: entriesOf(managersOf(current)) };
-  const managers = revertManagers(entries, { current, reverted }) as JsonValue[];
+  const managers = revertManagers(entries, { before: edit.before, current, reverted }) as JsonValue[];
   return withField(reverted, ["metadata", "managedFields"], managers.length === 0 ? undefined : managers);
 }
 

@@ -178,6 +178,22 @@ it("retains the volume of a claim that another finalizer holds, and asks to be r
   expect((await read(`${volumes}/db`)).spec["persistentVolumeReclaimPolicy"]).toBe("Retain");
 });
 
+it("retains the volumes of a namespace that is still being deleted, and restores nothing into it", async () => {
+  await create("/api/v1/namespaces", "shop");
+  await bind("db");
+  await create("/api/v1/namespaces/shop/configmaps", "m");
+  await create("/api/v1/namespaces/shop/persistentvolumeclaims", "db", { spec: { ...claimSpec, volumeName: "db" } });
+  const deletion = await write("DELETE", "/api/v1/namespaces/shop");
+  await write("DELETE", "/api/v1/namespaces/shop/configmaps/m", undefined, controller);
+  expect(await undo(test, `revision=${deletion}`, "1")).toMatchObject({
+    steps: [
+      { object: "persistentvolume/db", preview: { after: { spec: { persistentVolumeReclaimPolicy: "Retain" } } } },
+    ],
+    notes: [{ type: "run-again" }],
+    conflicts: [],
+  });
+});
+
 it("gives fields back to their owners, so that the next apply has no conflict", async () => {
   const apply = (manager: string, data: object) =>
     write("PATCH", `${core("configmaps")}/m?fieldManager=${manager}`, {
