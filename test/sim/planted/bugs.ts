@@ -2,6 +2,7 @@
 // while a test process loads the file. A patch that no longer applies fails the test, which keeps the list current.
 
 import { rightsBugs } from "../../history/rights/planted-bugs.ts";
+import { twinBugs } from "../../history/twins/planted-bugs.ts";
 import { crashes, deposed, disorder, snapshots, leases, slowReaders, torn } from "../store/corners.ts";
 import { clusterBugs } from "./cluster-bugs.ts";
 import { lifecycleBugs } from "./lifecycle-bugs.ts";
@@ -428,4 +429,10 @@ const storeBugs: readonly PlantedBug[] = [
   },
 ];
 
-export const plantedBugs: readonly PlantedBug[] = [...storeBugs, ...clusterBugs, ...lifecycleBugs, ...rightsBugs];
+export const plantedBugs: readonly PlantedBug[] = [
+  ...storeBugs,
+  ...clusterBugs,
+  ...lifecycleBugs,
+  ...rightsBugs,
+  ...twinBugs,
+];

@@ -1,0 +1,130 @@
+// What is compared between two clusters, read through the ordinary API and without what differs by chance: UIDs, times,
+// addresses, generated names, and the controllers' own bookkeeping.
+import type { JsonObject, JsonValue } from "@keelson/api";
+import { fieldAt, isTerminating, listAt, objectAt, textAt, withField, withoutFields } from "@keelson/history";
+import type { Cluster } from "../cluster.ts";
+import { collectionOf, namespace } from "./applications.ts";
+import { definitionPath } from "./script.ts";
+
+export type Aspect = "values" | "managers" | "owners" | "contents" | "pods" | "ephemeral" | "released" | "runs";
+
+/** By `RESOURCE/NAME`. Pods and ephemeral volumes are aspects of `applications/NAME`. */
+export type Observation = ReadonlyMap<string, Partial<Record<Aspect, JsonValue>>>;
+
+/** What has been written to each directory of the node. It outlasts the PersistentVolume, as a kept one does. */
+export type Disk = Map<string, string>;
+
+const kinds = ["ConfigMap", "Secret", "Service", "PersistentVolumeClaim", "Deployment", "StatefulSet", "Job", "Widget"];
+
+async function items(cluster: Cluster, path: string): Promise<readonly JsonObject[]> {
+  return listAt((await cluster.send({ path })).body, "items").map((item) => objectAt(item));
+}
+
+export function volumesOf(cluster: Cluster): Promise<readonly JsonObject[]> {
+  return items(cluster, "/api/v1/persistentvolumes");
+}
+
+export function directoryOf(volume: JsonObject | undefined): string {
+  return textAt(volume, "spec", "hostPath", "path");
+}
+
+/** Writes `mark` to each volume that is still empty. */
+export async function writeVolumes(cluster: Cluster, disk: Disk, mark: string): Promise<void> {
+  for (const volume of await volumesOf(cluster))
+    if (!disk.has(directoryOf(volume)))
+      disk.set(directoryOf(volume), `${mark} ${textAt(volume, "spec", "claimRef", "name")}`);
+}
+
+export async function observe(cluster: Cluster, disk: Disk): Promise<Observation> {
+  const objects = new Map<string, JsonObject>();
+  for (const collection of kinds.map(collectionOf))
+    for (const item of await items(cluster, collection))
+      objects.set(`${collection.split("/").at(-1)}/${nameOf(item)}`, item);
+  for (const path of [`/api/v1/namespaces/${namespace}`, definitionPath]) {
+    const { code, body } = await cluster.send({ path });
+    if (code === 200) objects.set(path.split("/").slice(-2).join("/"), body);
+  }
+  const [pods, volumes] = [await items(cluster, collectionOf("Pod")), await volumesOf(cluster)];
+  const uids = new Set([...objects.values(), ...pods].map((object) => textAt(object, "metadata", "uid")));
+  const observation = new Map<string, Partial<Record<Aspect, JsonValue>>>();
+  const append = (key: string, aspect: Aspect, value: string): void => {
+    const list = [...listAt(observation.get(key)?.[aspect]).map((one) => textAt(one)), value].sort();
+    observation.set(key, { ...observation.get(key), [aspect]: list });
+  };
+  const contentsOf = (volume: JsonObject | undefined): string => disk.get(directoryOf(volume)) ?? "empty";
+  for (const [key, object] of objects) {
+    if (key === "configmaps/kube-root-ca.crt") continue;
+    const volume = volumes.find((one) => textAt(one, "spec", "claimRef", "uid") === textAt(object, "metadata", "uid"));
+    if (key.endsWith("-scratch")) append(applicationOf(nameOf(object)), "ephemeral", contentsOf(volume));
+    else {
+      const policy = textAt(volume, "spec", "persistentVolumeReclaimPolicy");
+      const contents =
+        volume === undefined ? "empty" : `${contentsOf(volume)}${disk.has(directoryOf(volume)) ? ` (${policy})` : ""}`;
+      observation.set(key, {
+        values: valuesOf(object),
+        managers: managersOf(object),
+        owners: ownersOf(object, uids),
+        contents,
+      });
+    }
+  }
+  for (const volume of volumes)
+    if (!uids.has(textAt(volume, "spec", "claimRef", "uid")))
+      append(`persistentvolumes/${textAt(volume, "spec", "claimRef", "name")}`, "released", contentsOf(volume));
+  for (const pod of pods.filter((one) => textAt(one, "status", "phase") !== "Succeeded")) {
+    const containers = listAt(pod, "spec", "containers").map((one) => [fieldAt(one, "image"), fieldAt(one, "env")]);
+    const owners = listAt(pod, "metadata", "ownerReferences").map((owner) => textAt(owner, "kind"));
+    append(applicationOf(nameOf(pod)), "pods", JSON.stringify([textAt(pod, "status", "phase"), owners, containers]));
+  }
+  return observation;
+}
+
+function nameOf(object: JsonObject): string {
+  return textAt(object, "metadata", "name");
+}
+
+export function applicationOf(name: string): string {
+  return `applications/${name.split("-")[0]}`;
+}
+
+const assigned = /^(?:deployment|pv|volume|volume\.beta)\.kubernetes\.io\//;
+const uidLabels = ["controller-uid", "batch.kubernetes.io/controller-uid"];
+
+function valuesOf(object: JsonObject): JsonObject {
+  const { labels, annotations, finalizers } = objectAt(object, "metadata");
+  const own = Object.entries(objectAt(annotations)).filter(([name]) => !assigned.test(name));
+  const metadata = { labels: labels ?? {}, annotations: Object.fromEntries(own), finalizers: finalizers ?? [] };
+  const status = { isTerminating: isTerminating(object), done: textAt(object, "status", "completedIndexes") };
+  return withoutFields(withField({ ...object, metadata }, ["status"], status), [
+    ...["clusterIP", "clusterIPs", "volumeName"].map((name) => ["spec", name]),
+    ...[
+      ["metadata", "labels"],
+      ["spec", "selector", "matchLabels"],
+      ["spec", "template", "metadata", "labels"],
+    ].flatMap((path) => uidLabels.map((label) => [...path, label])),
+  ]);
+}
+
+/** The leaves that each manager other than a controller owns. */
+function managersOf(object: JsonObject): JsonObject {
+  const leaves = (set: JsonValue | undefined, path: string): readonly string[] => {
+    const children = Object.entries(objectAt(set)).filter(([element]) => element !== ".");
+    if (children.length === 0)
+      return /f:(?:labels|annotations|data|sizes|env|ownerReferences)$/.test(path) ? [] : [path];
+    return children.flatMap(([element, child]) => leaves(child, `${path}/${element.replace(/"uid":"[^"]*"/, "uid")}`));
+  };
+  const entries = listAt(object, "metadata", "managedFields").flatMap((entry) => {
+    const name = ["manager", "operation", "subresource"].map((field) => textAt(entry, field)).join(" ");
+    const isController = /^keelson-(?:controller-manager|scheduler)|status$/.test(name);
+    return isController
+      ? []
+      : leaves(fieldAt(entry, "fieldsV1"), "").map((path) => [`${name}: ${path}`, true] as const);
+  });
+  return Object.fromEntries(entries);
+}
+
+function ownersOf(object: JsonObject, uids: ReadonlySet<string>): JsonValue {
+  return listAt(object, "metadata", "ownerReferences")
+    .map((owner) => JSON.stringify(withField(objectAt(owner), ["uid"], uids.has(textAt(owner, "uid")))))
+    .sort();
+}

@@ -1,0 +1,24 @@
+// A few twin runs, chosen for what they undo. `main.ts` runs many.
+import { expect, test } from "vitest";
+import { runTwins } from "./run-twins.ts";
+import { type Script, scriptOf } from "./script.ts";
+
+const cases: readonly (readonly [string, (script: Script) => boolean])[] = [
+  ["a half-done Job", ({ extra }) => extra.type === "delete Background" && extra.text.endsWith("jobs/batch")],
+  [
+    "a definition whose objects own a Secret",
+    ({ extra, earlier }) =>
+      extra.type === "delete definition" &&
+      earlier.some(({ type, text }) => type === "add dependent" && text === "widget"),
+  ],
+];
+
+test.each(cases)("%s comes back as if it had never been deleted", { timeout: 120_000 }, async (_, isWanted) => {
+  const seeds = Array.from({ length: 1_000 }, (_none, index) => index + 1);
+  const isPlain = ({ earlier, later }: Script): boolean =>
+    later.length === 0 && !earlier.some(({ type }) => type.startsWith("delete"));
+  const seed = seeds.find((one) => isWanted(scriptOf(one)) && isPlain(scriptOf(one))) ?? expect.unreachable();
+  const { violation, counts } = await runTwins(seed);
+  expect(violation).toBeUndefined();
+  expect(counts.get("equal")).toBe(1);
+});
