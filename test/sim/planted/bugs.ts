@@ -1,6 +1,7 @@
 // Real bugs of other systems, each as a patch of our source. They are not in the product: `loader.ts` applies the patch
 // while a test process loads the file. A patch that no longer applies fails the test, which keeps the list current.
 
+import { incidentBugs } from "../../history/incidents/planted-bugs.ts";
 import { rightsBugs } from "../../history/rights/planted-bugs.ts";
 import { twinBugs } from "../../history/twins/planted-bugs.ts";
 import { crashes, deposed, disorder, snapshots, leases, slowReaders, torn } from "../store/corners.ts";
@@ -434,5 +435,6 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...clusterBugs,
   ...lifecycleBugs,
   ...rightsBugs,
+  ...incidentBugs,
   ...twinBugs,
 ];
