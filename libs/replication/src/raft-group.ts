@@ -157,8 +157,7 @@ class Group implements RaftGroup {
       isKnownAs: (peer, incarnation) => peerRecords.isKnownAs(peer, incarnation),
       onDisowned: (by) => guard.rejectedBy(by),
       onMessages: (from, messages) => {
-        // Nothing can be acknowledged while the WAL is full, and what arrives would only pile up in memory.
-        if (this.#checkingForDataLoss || this.#parts.wal.isFull) return;
+        if (this.#checkingForDataLoss || this.#parts.wal.isFull) return; // behind a full WAL they would pile up
         const { leader, role } = member.raft.view();
         if (leader === from || role === "leader") this.#adaptiveTimeout.heard(this.#now());
         this.#guarded(() => {
