@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
+import { must } from "@keelson/base";
 import { ensureImages, packImage } from "@keelson/images";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { hasRegistry, type Login } from "../../registry/server.ts";
@@ -27,7 +28,7 @@ describe.skipIf(whyNoMachine() !== undefined || !hasRegistry)("images on a real 
 
   beforeAll(async () => {
     machine = createOfflineMachine(`keelson-images-${process.pid}`);
-    const [program = "", ...words] = [
+    const [program, ...words] = [
       ...machine.enter,
       process.execPath,
       join(import.meta.dirname, "../../registry/main.ts"),
@@ -48,7 +49,7 @@ describe.skipIf(whyNoMachine() !== undefined || !hasRegistry)("images on a real 
   });
 
   test("a pod runs from a loaded .tar.zst, named by tag and digest", async () => {
-    const [{ archive = "", reference = "" } = {}] = await ensureImages(folder, ["pause"]);
+    const { archive, reference } = must((await ensureImages(folder, ["pause"]))[0], "the pause image");
     writeFileSync(`${archive}.zst`, zstdCompressSync(readFileSync(archive)));
     expect(await keelsonImage("load", `${archive}.zst`)).toBe(`loaded ${reference} (1 node)\n`);
     await run("pinned", `${reference}@${packImage("pause").manifest.digest}`, "--image-pull-policy=Never");
