@@ -5,7 +5,8 @@ import { fieldAt, listAt, textAt } from "../json.ts";
 import { builtinRef } from "../object-ref.ts";
 import { isCreation, touches } from "./edits.ts";
 import { timelineOf } from "./last-healthy.ts";
-import { accountOf, containersOf } from "./references.ts";
+import { referencesMax } from "./limits.ts";
+import { accountOf, containersOf, referencesOf } from "./references.ts";
 import type { Dependency, Lead } from "./steps.ts";
 import { findCause, type DiagnosisContext } from "./counterfactual.ts";
 import type { Verdict } from "./verdict.ts";
@@ -88,11 +89,18 @@ export function whyStartFails(
     return textAt([...listAt(own, "command"), ...listAt(own, "args")][0]);
   };
   const isProgram = programIn(subject.pod) !== "" && error.includes(`"${programIn(subject.pod)}"`);
-  const others = { volumes: 6, volumeMounts: 6, securityContext: 5, workingDir: 5, runtimeClassName: 5, resources: 3 };
+  // A program can be missing or unusable because of the files and the user around it.
+  const files = { image: 5, volumes: 6, volumeMounts: 6, securityContext: 5, workingDir: 5 };
+  const lead: Lead = { weight: 5, reason: "configuration", text: "the pod mounts it", isOpaque: true };
+  const mounted = referencesOf(subject.pod).filter((reference) => reference.container === "");
   return tryField(context, subject, container, {
     field: "command",
     valueIn: programIn,
-    rivals: isProgram ? { image: 5, volumeMounts: 3 } : { ...others, image: 5, ports: 2, env: 1 },
+    rivals: isProgram ? files : { ...files, runtimeClassName: 5, resources: 3, ports: 2 },
+    more: mounted.slice(0, referencesMax).map(({ ref }) => ({
+      ref,
+      weigh: (edit) => (!isCreation(edit) && touches(edit, "data", "binaryData") ? lead : undefined),
+    })),
     isProvable: isProgram,
   });
 }

@@ -66,7 +66,9 @@ export function weighTemplate(edit: PodEdit, { container, kind }: RunFailure): L
   if (isOwn && fittingFields[kind].includes(field)) return { ...lead, weight: isTiming && kind === "unready" ? 3 : 10 };
   const isAddedVariable = field === "env" && path.length === 5 && edit.before === undefined;
   const weight = isAddedVariable ? 3 : (fieldWeights.get(field) ?? 1);
-  return { ...lead, weight: isOwn ? weight : Math.max(1, weight / 3) };
+  // Another container's fields matter less than its coming or going: all of them share ports, volumes and time.
+  const isWholeContainer = path.length === 3 && edit.container !== "";
+  return { ...lead, weight: isOwn || isWholeContainer ? weight : Math.max(1, weight / 3) };
 }
 
 function lowersMemoryLimit({ path, before, after }: Edit): boolean {

@@ -76,7 +76,7 @@ async function runWait(context: WaitContext, { found, subject }: ScheduledPod, s
   const exit = fieldAt(status, "state", "terminated") ?? fieldAt(status, "lastState", "terminated");
   const warnings = await warningsOf(context.reader, found);
   const probe = (kinds: RegExp): string =>
-    warnings.find(({ reason, message }) => reason === "Unhealthy" && kinds.test(message))?.message ?? "";
+    warnings.find(({ reason, message }) => reason === "Unhealthy" && kinds.test(message))?.message.trim() ?? "";
   const [killing, unready] = [probe(/^(?:Liveness|Startup) /), probe(/^(?:Readiness|Startup) /)];
   const isBetweenRuns = fieldAt(status, "state", "running") === undefined;
   const isOutOfMemory = textAt(exit, "reason") === "OOMKilled";
@@ -95,7 +95,8 @@ async function runWait(context: WaitContext, { found, subject }: ScheduledPod, s
   }
   const code = textAt(exit, "exitCode");
   const isKilled = killing !== "" && ["0", "2", "137", "143"].includes(code);
-  const error = isKilled ? killing : textAt(exit, "message");
+  const hook = warnings.find(({ reason }) => reason === "FailedPostStartHook")?.message ?? "";
+  const error = isKilled ? killing : textAt(exit, "message") || hook;
   const verdict = await whyRunFails(context, subject, {
     container,
     kind: isKilled ? "killed-by-probe" : "exited",
