@@ -8,7 +8,7 @@ const root = "services/apiserver/src/";
 /** From the bottom. A folder or top-level file may import only from earlier rows. */
 const layers: readonly (readonly string[])[] = [
   ["ids.ts", "limits.ts", "outcome.ts", "tls-files.ts", "world.ts"],
-  ["request", "encryption", "live-token-keys.ts", "tls.ts", "version.ts"],
+  ["request", "encryption", "live-token-keys.ts", "self-signed.ts", "tls.ts", "version.ts"],
   ["cache"],
   ["catalog", "storage"],
   ["allocation", "egress", "quota"],

@@ -1,7 +1,7 @@
 // The serving certificate of --cert-dir, which is generated at the first start unless somebody has put one there.
 import type { SelfSignedOrder } from "@keelson/ports";
-import type { ApiserverConfig } from "./config.ts";
 import { selfSignedValidMs } from "./limits.ts";
+import type { TlsFiles } from "./tls-files.ts";
 
 export type SelfSigningWorld = {
   readonly exists: (path: string) => Promise<boolean>;
@@ -12,7 +12,10 @@ export type SelfSigningWorld = {
 /** As upstream, it never replaces a file: a key without its certificate fails the start. */
 export async function ensureSelfSigned(
   world: SelfSigningWorld,
-  { serving, selfSignedHosts: hosts }: Pick<ApiserverConfig, "serving" | "selfSignedHosts">,
+  {
+    serving,
+    selfSignedHosts: hosts,
+  }: { readonly serving: TlsFiles; readonly selfSignedHosts?: readonly string[] | undefined },
 ): Promise<void> {
   if (hosts === undefined || serving.certificate === undefined || serving.key === undefined) return;
   if ((await world.exists(serving.certificate)) || (await world.exists(serving.key))) return;

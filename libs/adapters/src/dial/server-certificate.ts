@@ -11,7 +11,7 @@ const hostName = /^\w[\w-]*(\.\w[\w-]*)*\.?$/;
 export function serverCertificateCheck(
   roots: readonly X509Certificate[],
 ): (host: string, peer: PeerCertificate) => Error | undefined {
-  // A bundle may hold a server's own certificate. That vouches for itself only, whatever its key usage says.
+  // A bundle may hold a server's own certificate. It is no issuer, whatever its key usage says.
   const leaves = roots.filter((root) => !root.ca && !isVersion1(root));
   const isSignedByLeaf = (link: X509Certificate): boolean =>
     leaves.some((leaf) => link.checkIssued(leaf) && link.verify(leaf.publicKey));

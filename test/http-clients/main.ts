@@ -1,4 +1,4 @@
-// Records the verdicts of Go's client in go-verdicts.json. Needs Go: node test/http-clients/record.ts
+// Records the verdicts of Go's client in go-verdicts.json. Needs Go: node test/http-clients/main.ts
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
