@@ -12,6 +12,7 @@ import type { GroundTruth } from "./ground-truth.ts";
 import { isOfType, markersIn } from "./markers.ts";
 import { filterAsync, Oracle } from "./oracle.ts";
 import type { Choices } from "./requests.ts";
+import { isSubset, union, without } from "./sets.ts";
 import { observed, onlyRevisions } from "./sources.ts";
 import type { Caller, World } from "./world.ts";
 
@@ -55,15 +56,15 @@ export class Inspector {
   /** Every marker in `output` must be one that the caller could have read. */
   async checkMarkers(route: string, request: string, output: string): Promise<void> {
     const given = markersIn(request);
-    const shown = markersIn(output).difference(given);
+    const shown = without(markersIn(output), given);
     this.#world.count(`${route}: answers`);
     if (shown.size === 0) return;
     this.#world.count(`${route}: answers with data`);
     if (this.#oracle.node !== undefined) this.#world.count("answers with data for a kubelet");
     const { markers } = await this.#oracle.knowledgeFor(request);
-    const unexplained = shown.difference(markers);
-    const traced = unexplained.size === 0 ? unexplained : await this.#tracedMarkers(new Set([...given, ...markers]));
-    const [leaked] = unexplained.difference(traced);
+    const unexplained = without(shown, markers);
+    const traced = unexplained.size === 0 ? unexplained : await this.#tracedMarkers(union(given, markers));
+    const [leaked] = without(unexplained, traced);
     if (leaked === undefined) return;
     const at = Math.max(0, output.indexOf(leaked));
     throw this.#violation(`${route} reveals ${leaked}`, request, `…${output.slice(Math.max(0, at - 200), at + 100)}…`);
@@ -76,15 +77,15 @@ export class Inspector {
   async checkQuery(route: string, request: TestRequest): Promise<void> {
     const { revisions } = await this.#oracle.knowledgeFor(request.path);
     const real = await this.#ask(request, this.#real);
-    const without = await this.#ask(request, this.#serverWithOnly(revisions));
+    const twin = await this.#ask(request, this.#serverWithOnly(revisions));
     await this.checkMarkers(route, request.path, real.text);
     this.#world.count(`answers with status ${real.code}`);
     for (const field of telling) if (real.text.includes(field)) this.#world.count(`answers with ${field}`);
     if (real.code >= 500) throw this.#violation(`${route} fails`, request.path, real.text);
-    if (real.text !== without.text)
-      throw this.#violation(`${route} depends on hidden changes`, request.path, differenceOf(real.text, without.text));
+    if (real.text !== twin.text)
+      throw this.#violation(`${route} depends on hidden changes`, request.path, differenceOf(real.text, twin.text));
     // A kubelet's right depends on a pod's node, so the pod is read first.
-    if (this.#oracle.node === undefined && real.reads.join() !== without.reads.join())
+    if (this.#oracle.node === undefined && real.reads.join() !== twin.reads.join())
       throw this.#violation(
         `the work of ${route} depends on hidden changes`,
         request.path,
@@ -111,7 +112,7 @@ export class Inspector {
   async checkPast(route: string, request: TestRequest): Promise<void> {
     const shown = markersIn((await this.#send(request)).text());
     this.#world.count(`${route}: answers`);
-    if (shown.difference(markersIn(request.path)).size > 0) this.#world.count(`${route}: answers with data`);
+    if (!isSubset(shown, markersIn(request.path))) this.#world.count(`${route}: answers with data`);
     const [, namespace = ""] = /\/namespaces\/([^/]+)\//.exec(request.path) ?? [];
     const isEarlier = (one: { namespace: string; revision: number }): boolean =>
       one.namespace === namespace && this.#truth.isOfEarlierNamespace(namespace, one.revision);
@@ -179,11 +180,11 @@ export class Inspector {
   async #tracedMarkers(known: ReadonlySet<string>): Promise<ReadonlySet<string>> {
     const shown: string[] = [];
     for (const trace of this.#world.traces) {
-      const mayFind = markersIn(trace.pod).isSubsetOf(known) || (await this.#oracle.mayListPodsOf(trace));
+      const mayFind = isSubset(markersIn(trace.pod), known) || (await this.#oracle.mayListPodsOf(trace));
       if (mayFind && (await this.#oracle.mayReadLogOf(trace))) shown.push(trace.line, trace.pod, trace.node);
       if (await this.#oracle.mayReadUsageOf(trace)) shown.push(trace.pod);
     }
-    return markersIn(shown.join()).union(await this.#oracle.markersAt("/apis/metrics.k8s.io/v1beta1/nodes"));
+    return union(markersIn(shown.join()), await this.#oracle.markersAt("/apis/metrics.k8s.io/v1beta1/nodes"));
   }
 
   async #ask(request: TestRequest, server: ApiServer) {
@@ -202,7 +203,7 @@ export class Inspector {
     const key = [...revisions].join();
     const { source } = this.#world.api.server.history;
     const server =
-      this.#twins.get(key) ?? this.#serverOver(onlyRevisions(source, revisions.union(this.#truth.unmarked)));
+      this.#twins.get(key) ?? this.#serverOver(onlyRevisions(source, union(revisions, this.#truth.unmarked)));
     this.#twins.set(key, server);
     return server;
   }

@@ -6,6 +6,7 @@ import type { ObjectRef } from "@keelson/history";
 import type { GroundTruth, TrueChange } from "./ground-truth.ts";
 import { isOfType, markersIn } from "./markers.ts";
 import { pathOf } from "./resources.ts";
+import { isSubset, union } from "./sets.ts";
 import type { Caller, Trace, World } from "./world.ts";
 
 export type Knowledge = {
@@ -53,14 +54,14 @@ export class Oracle {
     );
     const base = await this.#base;
     const given = markersIn(request);
-    return given.isSubsetOf(base.markers) ? base : this.#extend({ ...base, markers: base.markers.union(given) }, []);
+    return isSubset(given, base.markers) ? base : this.#extend({ ...base, markers: union(base.markers, given) }, []);
   }
 
   /** Adds `changes`, and those that the caller can get by the names that it then knows. */
   async #extend(known: Knowledge, changes: readonly TrueChange[]): Promise<Knowledge> {
     const [revisions, markers] = [new Set(known.revisions), new Set(known.markers)];
     const isNew = ({ revision, ref }: TrueChange): boolean =>
-      !revisions.has(revision) && !this.#denied.has(revision) && markersIn(ref.name).isSubsetOf(markers);
+      !revisions.has(revision) && !this.#denied.has(revision) && isSubset(markersIn(ref.name), markers);
     let found = changes;
     do {
       for (const change of found) {
@@ -107,7 +108,7 @@ export class Oracle {
       ...(isListable ? [`${pathOf(pods, ref.namespace)}?${at}`] : []),
       ...(this.node === undefined ? [] : [`${pathOf(pods, "")}?${at}&fieldSelector=spec.nodeName=${this.node}`]),
     ];
-    for (const path of paths) if (change.versionMarkers.isSubsetOf(await this.markersAt(path))) return true;
+    for (const path of paths) if (isSubset(change.versionMarkers, await this.markersAt(path))) return true;
     return false;
   }
 

@@ -18,8 +18,8 @@ import {
 import { first, flag } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { nodeNameOf } from "../auth/node-authorizer.ts";
+import { listsRedactedPods } from "../auth/redacted-readers.ts";
 import { requestTimeoutMs } from "../limits.ts";
-import { listsRedactedPods } from "../registry/core/pod/redaction.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";

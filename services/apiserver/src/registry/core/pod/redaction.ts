@@ -1,9 +1,10 @@
 // Pods as the pod network sees them. Every node enforces NetworkPolicies and so has to know every pod, but RBAC cannot grant
 // part of an object. Lists and watches therefore show these readers only labels, addresses and ports: no environment,
 // command, image, volume or annotation.
-import { type KubeObject, nodeNetworkUsers } from "@keelson/api";
-import { child, items, textAt, type UserInfo } from "@keelson/rest";
+import type { KubeObject } from "@keelson/api";
+import { child, items, textAt } from "@keelson/rest";
 import { nodeNameOf } from "../../../auth/node-authorizer.ts";
+import { isPodNetwork } from "../../../auth/redacted-readers.ts";
 import { CachedObject, encodeStored } from "../../../cache/cached-object.ts";
 import type { RequestContext } from "../../../request/request-context.ts";
 
@@ -16,16 +17,6 @@ export function redactionFor({ user, info }: RequestContext): Redaction | undefi
   const node = nodeNameOf(user);
   if (node === undefined || info.nodeName === node) return undefined;
   return (pod) => (textAt(child(pod.object, "spec"), "nodeName") === node ? pod : redact(pod));
-}
-
-/** Whether this user's list of pods, of all nodes or with `nodeName` of one, can lack fields. */
-export function listsRedactedPods(user: UserInfo, nodeName: string): boolean {
-  const node = nodeNameOf(user);
-  return isPodNetwork(user) || (node !== undefined && node !== nodeName);
-}
-
-function isPodNetwork({ name, groups }: UserInfo): boolean {
-  return name === "system:pod-network" || groups.includes(nodeNetworkUsers["pod-network"].group);
 }
 
 /** One copy for all readers, so that their watches share the encoded events. */
