@@ -87,6 +87,16 @@ export const nightlyTiers: readonly NightlyTier[] = [
     ],
   },
   {
+    name: "history",
+    summary: "the judges of the history's access control, of why and of undo, and the bugs that each must find",
+    runsSources: true,
+    commands: ({ seed }) =>
+      ["rights", "incidents", "twins"].flatMap((judge) => [
+        [`test/history/${judge}/main.ts`, `--seed=${seed}`, "--seeds=1000"],
+        ["test/sim/planted/main.ts", `--world=${judge}`, "--workers=2"],
+      ]),
+  },
+  {
     name: "planted",
     summary: "the simulator must find every planted bug",
     runsSources: true,
