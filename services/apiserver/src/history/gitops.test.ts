@@ -121,6 +121,18 @@ describe("Flux", () => {
     ).toMatchObject([{ type: "gitops", message: expect.stringContaining("will probably revert") }]);
   });
 
+  it("why on the Kustomization lists what it last did to its inventory, and not what others did", async () => {
+    await begin(second);
+    const applied = await edit(controller);
+    await report({ inventory: { entries: [{ id: "default_web__ConfigMap", v: "v1" }] } });
+    await edit(ada);
+    const { steps } = await askHistory<Explanation>(
+      test,
+      "explanations?object=kustomization/apps&namespace=flux-system",
+    );
+    expect(steps.filter(({ object }) => object === "configmap/web").map(({ revision }) => revision)).toEqual([applied]);
+  });
+
   it("a correction of drift and a pruned object have their commit; deleting the Kustomization has none", async () => {
     await begin(first);
     expect(await originAt(edit(controller))).toMatchObject({ commit: first, isReapplied: true });
