@@ -1,5 +1,5 @@
 // Turns a stored object into one that a client may send again: without what the server and its controllers own.
-import type { JsonObject } from "@keelson/api";
+import { type JsonObject, volumeAnnotations } from "@keelson/api";
 import { controllerReference, fieldAt, listAt, objectAt, textAt, withField, withoutFields } from "../json.ts";
 import { isCustom, isResource, type ObjectRef, resourceName } from "../object-ref.ts";
 import { isRoutine, type Scope } from "../queries/scope.ts";
@@ -97,7 +97,10 @@ export function progressOf(ref: ObjectRef, job: JsonObject): JsonObject | undefi
 
 /** The body of a request that creates the object again. It has no owners yet. */
 export function bodyOf(ref: ObjectRef, stored: JsonObject): JsonObject {
-  const annotations = assignedFields(stored).filter(([, field]) => field === "annotations");
+  // Nobody sets a volume's provisioner again, and without it the volume is never deleted.
+  const annotations = assignedFields(stored).filter(
+    ([, field, name]) => field === "annotations" && name !== volumeAnnotations.provisionedBy,
+  );
   const object = withoutFields(withoutServerFields(stored), [["metadata", "ownerReferences"], ...annotations]);
   const finalizers = listAt(object, "metadata", "finalizers").filter(
     (one) => one !== "orphan" && one !== "foregroundDeletion",
