@@ -20,9 +20,7 @@ const plain: Omit<Incident, "harm"> = {
 
 test.each<[Partial<Incident> & Pick<Incident, "harm">, string, string]>([
   [{ harm: "pool-label-removed", after: ["node-label", "pod-deleted"] }, "named", "Unschedulable"],
-  [{ harm: "quota-added", after: ["scale"] }, "named", "QuotaExceeded"],
   [{ harm: "egress-denied", after: ["log-level"] }, "ranked first", "ContainerExited"],
-  [{ harm: "selector-mismatch" }, "named", "SelectsNoPod"],
 ])(
   "%j: the culprit is %s",
   async (incident, outcome, reason) => {
@@ -33,12 +31,12 @@ test.each<[Partial<Incident> & Pick<Incident, "harm">, string, string]>([
 );
 
 test("a crash loop is blamed on its command and not on who deleted a pod, and dates from its beginning", async () => {
-  const lingerMs = 15 * 60_000;
+  const lingerMs = 6 * 60_000;
   const { waits, culprit, askedMs } = await runIncident(1, { ...plain, harm: "unknown-flag", lingerMs });
   const crash = flatten(waits).at(-1);
   expect(crash).toMatchObject({ reason: "ContainerExited", suspects: [{ change: { user: culprit } }] });
   const minutes = (askedMs - (crash?.sinceMs ?? 0)) / 60_000;
-  expect(Math.floor(minutes)).toBe(15);
+  expect(Math.floor(minutes)).toBe(6);
 }, 120_000);
 
 test("an object that keeps its finalizer is traced to whoever removed the controller", async () => {

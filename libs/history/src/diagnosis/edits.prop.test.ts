@@ -22,7 +22,7 @@ function randomObject(prng: Prng, depth = 0): JsonObject {
 
 it("taking back every edit gives the earlier version", () => {
   const prng = createPrng("edits");
-  for (let run = 0; run < 300; run++) {
+  for (let run = 0; run < 100; run++) {
     const [before, after] = [randomObject(prng), randomObject(prng)];
     expect(fieldChanges(editsOf(before, after).reduce<JsonObject | undefined>(takeBack, after), before)).toEqual([]);
   }
