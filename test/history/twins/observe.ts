@@ -1,4 +1,4 @@
-// What is compared between two clusters, read through the ordinary API and without what differs by chance: UIDs, times,
+// What is compared between two clusters, read through the ordinary API and without what differs randomly: UIDs, times,
 // addresses, generated names, and the controllers' own bookkeeping.
 import type { JsonObject, JsonValue } from "@keelson/api";
 import { fieldAt, isTerminating, listAt, objectAt, textAt, withField, withoutFields } from "@keelson/history";

@@ -97,7 +97,7 @@ class Twin {
     const start = await this.#cluster.api.store.revision();
     await this.#runAll([extra]);
     const written = await this.#changes(`since=${start}&by=ada`);
-    if (written.length === 0) return void this.#count("not compared: nothing to undo");
+    if (written.length === 0) return this.#skip("nothing to undo");
     const answers = await this.#runAll(later, { hasFields: true });
     const query = returnsToTime
       ? `object=namespace/${namespace}&to=${start}`
@@ -108,10 +108,14 @@ class Twin {
     const [conflict] = plan.conflicts;
     if (conflict !== undefined && later.length === 0)
       throw new Error(`refused: ${conflict.object} ${conflict.message}`);
-    if (conflict !== undefined && !isForced) return void this.#count("not compared: refused");
+    if (conflict !== undefined && !isForced) return this.#skip("refused");
     const claimOfVolume = await this.#undo(plan);
-    if (conflict !== undefined) return void this.#count("not compared: forced");
+    if (conflict !== undefined) return this.#skip("forced");
     return { ...(await this.#finish(answers)), plan, claimOfVolume };
+  }
+
+  #skip(reason: string): undefined {
+    this.#count(`not compared: ${reason}`);
   }
 
   async #prepare(): Promise<void> {
