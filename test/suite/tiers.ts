@@ -26,7 +26,7 @@ export const groups: readonly Group[] = [
     tier: "slow",
     include: [
       "test/e2e/machines-*.test.ts",
-      "test/e2e/{chaos,fresh-clone,local-ca-rotation,move-manual,scheduled-backup,store-abuse,store-fairness}.test.ts",
+      "test/e2e/{chaos,fresh-clone,local-ca-rotation,move-manual,scheduled-backup,store-abuse,store-fairness,undo}.test.ts",
     ],
   },
   {
