@@ -75,26 +75,13 @@ function diffOf(ref: ObjectRef, versions: Versions, { isAll }: { readonly isAll:
   return fields.length === 0 ? [] : [{ object: displayName(ref), ref, fields, before, after }];
 }
 
-/** `rows` are oldest first. Objects that were created and deleted within them are left out. */
-export function spansOf(rows: Iterable<Row>): readonly Span[] {
+/** Of the rows that the caller may see, oldest first. Objects that were created and deleted within them are left out. */
+export async function visibleSpansOf(reader: Reader, rows: Iterable<Row>): Promise<readonly Span[]> {
   const spans = new Map<string, Span>();
-  for (const row of rows) extend(spans, row);
-  return [...spans.values()].filter(isLasting);
-}
-
-/** The same of the rows that the caller may see, which it does not hold in memory all at once. */
-async function visibleSpansOf(reader: Reader, rows: Iterable<Row>): Promise<readonly Span[]> {
-  const spans = new Map<string, Span>();
-  for (const batch of batchesOf(rows, pageRowsMax)) for (const row of await reader.visible(batch)) extend(spans, row);
-  return [...spans.values()].filter(isLasting);
-}
-
-function extend(spans: Map<string, Span>, row: Row): void {
-  spans.set(row.key, { first: spans.get(row.key)?.first ?? row, last: row });
-}
-
-function isLasting({ first, last }: Span): boolean {
-  return first.type !== "create" || last.type !== "delete";
+  for (const batch of batchesOf(rows, pageRowsMax))
+    for (const row of await reader.visible(batch))
+      spans.set(row.key, { first: spans.get(row.key)?.first ?? row, last: row });
+  return [...spans.values()].filter(({ first, last }) => first.type !== "create" || last.type !== "delete");
 }
 
 /** Each readable object before its first change and after its last. */

@@ -5,7 +5,7 @@ import { controllerReference, fieldAt, isTerminating, listAt, textAt, withField 
 import { readBatch } from "../limits.ts";
 import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";
-import { loadSpans, spansOf } from "../queries/diff.ts";
+import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
 import { isInScope } from "../queries/scope.ts";
 import type { Found, Reader } from "../reader.ts";
 import { type Planned, referredBy, uidIn } from "./planner.ts";
@@ -182,7 +182,7 @@ export class Aftermath {
       .forward(since, reader.revision)
       .filter(({ ref, isStatus }) => ref.namespace !== "" && !isStatus && !isReplaceable(ref));
     const uids = new Set(scoped.map(({ object }) => uidOf(object)));
-    const spans = await loadSpans(reader, spansOf(rows));
+    const spans = await loadSpans(reader, await visibleSpansOf(reader, rows));
     return spans.filter(({ after }) => isOwnedBy(after, uids)).map(({ ref }) => ref);
   }
 }

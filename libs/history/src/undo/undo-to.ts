@@ -5,7 +5,7 @@ import { fieldAt, isTerminating, withField } from "../json.ts";
 import { undoObjectsMax } from "../limits.ts";
 import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
-import { loadSpans, spansOf } from "../queries/diff.ts";
+import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
 import { isRoutine, rowsForward, withContents } from "../queries/scope.ts";
 import type { Reader } from "../reader.ts";
 import { finishPlan } from "./finish-plan.ts";
@@ -26,7 +26,10 @@ export async function planUndoTo(
   const scope = withContents({ object: target, namespace: "" });
   const isTarget = (ref: ObjectRef): boolean => keyOfRef(ref) === keyOfRef(target);
   const rows = Iterator.from(rowsForward(reader.index, scope, { after: revision, until: reader.index.revision }));
-  const spans = spansOf(rows.filter((row) => !row.isStatus && (isTarget(row.ref) || !isRoutine(row.ref))));
+  const spans = await visibleSpansOf(
+    reader,
+    rows.filter((row) => !row.isStatus && (isTarget(row.ref) || !isRoutine(row.ref))),
+  );
   if (spans.length > undoObjectsMax) throw tooLarge();
   for (const { ref, before, after } of await loadSpans(reader, spans)) {
     const earlier = isTerminating(before) ? undefined : before;
