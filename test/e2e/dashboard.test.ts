@@ -294,6 +294,32 @@ describe.skipIf(whyNoMachine() !== undefined || chromiumPath() === undefined)(
       expect(page.url()).toBe(origin + web);
     });
 
+    test("summarizes a ConfigMap, a Secret and a Node, and fits them and the changes to a phone", async () => {
+      await kubectl("create", "configmap", "settings", `--from-literal=banner=${markup}`);
+      await kubectl("create", "secret", "generic", "db", "--from-literal=password=hunter2");
+      const node = await kubectl("get", "nodes", "-o", "jsonpath={.items[0].metadata.name}");
+      const phone = await browser.open(cluster.report.dashboard ?? "", { viewport: { width: 390, height: 780 } });
+      const views = [
+        ["configmap", "/objects/configmaps/shop/settings", markup],
+        ["secret", "/objects/secrets/shop/db", "7 bytes"],
+        ["node", `/objects/nodes/-/${node}`, "kubeletVersion"],
+        ["changes", "/changes", "What followed"],
+      ] as const;
+      // Elements whose contents are wider than they are: a page that scrolls sideways, or a change that is cut off.
+      const overflowing = `[...document.querySelectorAll("html, .page, .feed-line > .grow, .waterfall .ellipsis")]
+        .filter((element) => element.scrollWidth > element.clientWidth).map((element) => element.textContent)`;
+      for (const [name, path, text] of views) {
+        await phone.evaluate(`history.pushState(null, "", ${JSON.stringify(path)})`);
+        if (name === "changes")
+          await phone.getByRole("listitem").filter({ hasText: "kubectl set image" }).getByRole("button").click();
+        await sees(text, phone);
+        await screenshot(phone, `phone-${name}`);
+        expect.soft(await phone.evaluate(overflowing), name).toEqual([]);
+        expect(await phone.content()).not.toMatch(/hunter2|aHVudGVyMg/);
+      }
+      await phone.close();
+    });
+
     test("a shared dashboard shows a read-only user no action, and says when the connection is lost", async () => {
       const flags = [
         "--port=8001",
