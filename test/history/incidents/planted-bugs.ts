@@ -5,17 +5,19 @@ const diagnosis = "libs/history/src/diagnosis";
 
 export const incidentBugs: readonly PlantedBug[] = [
   {
-    name: "blames-last-change",
-    what: "the latest candidate is the cause, whatever the test says",
+    name: "overlooks-lost-node",
+    what: "a cordon is the cause although it did no harm until another node was lost",
     finder: "incidents",
-    file: `${diagnosis}/counterfactual.ts`,
-    find: "if (!(await passesWithout(present, commands.slice(0, index + 1), passes))) continue;",
-    replace: "",
+    narrow: { harm: "last-node-lost", workload: "Deployment", features: [], before: [], after: ["scale"] },
+    file: `${diagnosis}/scheduling.ts`,
+    find: 'return { weight: 1, reason: "node", text: "", isAccident: true };',
+    replace: "return undefined;",
   },
   {
     name: "blames-the-last-straw",
-    what: "a scale-up is the cause although it also took a lower quota",
+    what: "a scale-up is the cause although it also took a neighbor that uses the quota",
     finder: "incidents",
+    seed: 39,
     file: `${diagnosis}/counterfactual.ts`,
     find: "others.length === 0 && rivals.length === 0",
     replace: "rivals.length === 0",
@@ -24,6 +26,7 @@ export const incidentBugs: readonly PlantedBug[] = [
     name: "suspect-called-cause",
     what: "the first suspect of a crash is called its cause",
     finder: "incidents",
+    seed: 354,
     file: `${diagnosis}/suspects.ts`,
     find: "if (first?.evidence !== undefined && first.score >= rivalScore && (second?.score ?? 0) < rivalScore)",
     replace: "if (first !== undefined && first.score >= scoreMin)",
