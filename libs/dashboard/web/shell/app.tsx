@@ -129,12 +129,17 @@ function TopBar({ onSearch, onHelp }: Record<"onSearch" | "onHelp", () => void>)
         {session?.namespaces === undefined ? (
           <input
             key={namespace}
+            aria-label="Namespace"
             defaultValue={namespace}
             onBlur={({ target }) => setNamespace(target.value.trim().toLowerCase())}
             onKeyDown={({ key, currentTarget }) => key === "Enter" && currentTarget.blur()}
           />
         ) : (
-          <select value={namespace} onChange={({ target }) => setNamespace(target.value, { isNewEntry: true })}>
+          <select
+            aria-label="Namespace"
+            value={namespace}
+            onChange={({ target }) => setNamespace(target.value, { isNewEntry: true })}
+          >
             {[...new Set(["", ...session.namespaces, namespace])].map((name) => (
               <option key={name} value={name}>
                 {name || "All namespaces"}
