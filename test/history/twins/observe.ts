@@ -57,7 +57,8 @@ export async function observe(cluster: Cluster, disk: Disk): Promise<Observation
     const volume = volumes.find((one) => textAt(one, "spec", "claimRef", "uid") === textAt(object, "metadata", "uid"));
     if (key.endsWith("-scratch")) append(applicationOf(nameOf(object)), "ephemeral", contentsOf(volume));
     else {
-      const policy = textAt(volume, "spec", "persistentVolumeReclaimPolicy");
+      const provisioner = textAt(volume, "metadata", "annotations", "pv.kubernetes.io/provisioned-by");
+      const policy = `${textAt(volume, "spec", "persistentVolumeReclaimPolicy")} by ${provisioner}`;
       const contents =
         volume === undefined ? "empty" : `${contentsOf(volume)}${disk.has(directoryOf(volume)) ? ` (${policy})` : ""}`;
       observation.set(key, {

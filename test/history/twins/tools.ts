@@ -44,7 +44,7 @@ function withRemovals(wanted: JsonObject, earlier: JsonObject): JsonObject {
 async function recordsOf(client: Client, release: string): Promise<readonly JsonObject[]> {
   const { body } = await client.send("GET", `${collectionOf("Secret")}?labelSelector=owner=helm,name=${release}`);
   return listAt(body, "items")
-    .map((item) => objectAt(item))
+    .map((item) => ({ ...objectAt(item), kind: "Secret" }))
     .toSorted((a, b) => versionOf(a) - versionOf(b));
 }
 

@@ -22,7 +22,6 @@ export function assignedFields(...objects: readonly JsonObject[]): readonly (rea
   const annotations = objects.flatMap((object) => Object.keys(objectAt(object, "metadata", "annotations")));
   return [
     ["metadata", "finalizers"],
-    ["metadata", "ownerReferences"],
     ...annotations.filter((name) => controllerAnnotation.test(name)).map((name) => ["metadata", "annotations", name]),
     ...["nodeName", "volumeName", "claimRef", "clusterIP", "clusterIPs", "podCIDR", "podCIDRs"].map((name) => [
       "spec",

@@ -1,7 +1,7 @@
 // Plans `keelson undo OBJECT --to WHEN`: returns an object, or a namespace with its contents, to an earlier state.
-import type { JsonObject } from "@keelson/api";
+import type { JsonObject, JsonValue } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { fieldAt, isTerminating, withField } from "../json.ts";
+import { controllerReference, fieldAt, isTerminating, listAt, textAt, withField } from "../json.ts";
 import { undoObjectsMax } from "../limits.ts";
 import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
@@ -10,7 +10,7 @@ import { isRoutine, rowsForward, withContents } from "../queries/scope.ts";
 import type { Reader } from "../reader.ts";
 import { finishPlan } from "./finish-plan.ts";
 import type { PlanOptions, UndoPlan } from "./plan.ts";
-import { Planner, tooLarge } from "./planner.ts";
+import { Planner, tooLarge, withOwners } from "./planner.ts";
 import { assignedFields, isDefaultAccount, isDerived } from "./restorable.ts";
 
 /** Throws AppError `history.not-found` if no such object exists, or has existed since. */
@@ -67,6 +67,17 @@ async function whyDeleted(reader: Reader, ref: ObjectRef, revision: number): Pro
 function withAssignedFields(earlier: JsonObject, current: JsonObject): JsonObject {
   return assignedFields(earlier, current).reduce(
     (object: JsonObject, path) => withField(object, path, fieldAt(current, ...path)),
-    earlier,
+    withOwners(earlier, ownersToReturnTo(earlier, current)),
   );
+}
+
+/** The earlier owners, but an object keeps its present controller, and an owner that has a new UID by now. */
+function ownersToReturnTo(earlier: JsonObject, current: JsonObject): readonly JsonValue[] {
+  const [had = [], has = []] = [earlier, current].map((one) => listAt(one, "metadata", "ownerReferences"));
+  const isSame = (a: JsonValue, b: JsonValue): boolean =>
+    ["kind", "name"].every((key) => textAt(a, key) === textAt(b, key));
+  const controller = controllerReference(current);
+  const kept = has.filter((one) => one === controller || had.some((other) => isSame(one, other)));
+  const returning = had.filter((one) => !kept.some((other) => isSame(one, other)));
+  return [...kept, ...returning.filter((one) => controller === undefined || one !== controllerReference(earlier))];
 }

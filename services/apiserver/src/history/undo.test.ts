@@ -245,6 +245,15 @@ it("takes back one run of Helm, among runs for another release by the same user"
   expect((await planOf(second)).conflicts).toEqual([]);
 });
 
+it("a return to an earlier time gives an object back the owner that it lost", async () => {
+  await create(core("configmaps"), "owner");
+  const then = await create(core("secrets"), "s", { metadata: await ownedBy(`${core("configmaps")}/owner`) });
+  await write("DELETE", `${core("configmaps")}/owner`);
+  await write("PATCH", `${core("secrets")}/s`, { metadata: { ownerReferences: null } }, controller);
+  await undo(test, `object=ns/default&to=${then}`, "1");
+  expect((await read(`${core("secrets")}/s`)).metadata).toMatchObject(await ownedBy(`${core("configmaps")}/owner`));
+});
+
 it("a return to an earlier time says why it deletes, and rejects a name that never existed", async () => {
   const creation = await create("/api/v1/namespaces", "shop");
   const { steps } = await askHistory<UndoPlan>(test, "undoplans?object=ns/shop&to=10");
