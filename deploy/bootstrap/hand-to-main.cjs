@@ -13,8 +13,8 @@ const ending = isCheckout ? ".ts" : ".js";
 
 /** `folder`: of the main module, from the root. */
 function handToMain(folder, args) {
-  // As `keelson up` starts them (libs/supervisor/src/installation.ts).
-  const quick = `--import=${join(sources, "libs/supervisor/src/own-modules", `main${ending}`)}`;
+  // As `keelson up` starts them (libs/installer/supervisor/src/installation.ts).
+  const quick = `--import=${join(sources, "libs/installer/supervisor/src/own-modules", `main${ending}`)}`;
   const main = join(sources, folder, `main${ending}`);
   if (process.env.NOTIFY_SOCKET) replaceProcess(nodeBinary(), [quick, main, ...args], compiledOnce());
   nameLauncher();

@@ -41,7 +41,7 @@ const commands = {
       if (result.status !== 0) fail(`${command} ${args.join(" ")} found problems`);
     }
   },
-  gen: () => handOver(nodeBinary(), [join(root, "libs/wire/gen/main.ts")], { env: environment(), cwd: root }),
+  gen: () => handOver(nodeBinary(), [join(root, "libs/platform/wire/gen/main.ts")], { env: environment(), cwd: root }),
   docs: () => handOver(nodeBinary(), [join(root, "test/docs/main.ts")], { env: environment(), cwd: root }),
   e2e: (args) =>
     handOver("vitest", ["run", "--config", "test/e2e/vitest.config.ts", ...args], { env: compiledOnce(), cwd: root }),

@@ -96,7 +96,10 @@ function ensureClusterPrograms(args) {
 function ensureNodePrograms() {
   if (process.platform !== "linux") return;
   const programs = JSON.parse(
-    readFileSync(join(root, isCheckout ? "." : "dist", "libs/components/src/containerd/node-programs.json"), "utf8"),
+    readFileSync(
+      join(root, isCheckout ? "." : "dist", "libs/installer/components/src/containerd/node-programs.json"),
+      "utf8",
+    ),
   );
   const missing = Object.keys(programs).filter((program) => !(program.startsWith("/") ? existsSync : onPath)(program));
   if (missing.length > 0) install([...new Set(missing.map((program) => programs[program]))]);

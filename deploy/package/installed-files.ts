@@ -26,7 +26,7 @@ export { checkout };
 /** Where Node is in an installed copy. */
 export const installedNode = "bin/node";
 /** The module hooks that Node.js loads before a command, to find its bundle. */
-export const installedHooks = "dist/libs/supervisor/src/own-modules/main.js";
+export const installedHooks = "dist/libs/installer/supervisor/src/own-modules/main.js";
 
 /** The files of dependencies that are shipped: code and licences, but not types, source maps or documentation. */
 const needed = /\.([cm]?js|json|node|proto)$|(^|\/)(licen[cs]e|copying|copyright|notice)[^/]*$/i;
@@ -35,7 +35,7 @@ const foreign = /musl|\.abi\d+\.|^node_modules\/(@types|undici-types)\//;
 
 /** Reads `dist/` as `npm pack` or deploy/package/main.ts built it. */
 export function installedFiles(architecture: Architecture = architectureHere()): readonly InstalledFile[] {
-  const own = globSync(["dist/**/*.{js,mjs,lines,json}", "dist/libs/dashboard/public/*.{html,css,svg,txt}"], {
+  const own = globSync(["dist/**/*.{js,mjs,lines,json}", "dist/services/dashboard/public/*.{html,css,svg,txt}"], {
     cwd: checkout,
   });
   // bcrypt has the addons of all platforms in one module.

@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { copyFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { sourceRevision } from "@keelson/adapters/node";
+import { installedHooks } from "./installed-files.ts";
 import { dashboardModulesFile } from "./sbom.ts";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -17,9 +18,7 @@ if (compiler.status !== 0) throw new Error("the sources could not be compiled", 
 
 /** The target of each workspace import, relative to dist/. */
 const entries = new Map<string, string>();
-for (const path of globSync(["libs/*/package.json", "services/*/package.json", "deploy/*/package.json"], {
-  cwd: root,
-})) {
+for (const path of globSync(["libs/*/*/package.json", "services/*/package.json"], { cwd: root })) {
   const { name, exports } = JSON.parse(readFileSync(join(root, path), "utf8")) as Manifest;
   for (const [key, target] of Object.entries(exports))
     entries.set(join(name, key), join(dirname(path), target).replace(/\.ts$/, ".js"));
@@ -45,17 +44,22 @@ for (const file of globSync(["**/*.js", "**/*.d.ts"], { cwd: output })) {
   }
 }
 
+// An agent of 0.4 or earlier keeps running while its package is replaced, and starts its children with this path.
+const earlierHooks = join(output, "libs/supervisor/src/own-modules/main.js");
+mkdirSync(dirname(earlierHooks), { recursive: true });
+writeFileSync(earlierHooks, `import "${relative(dirname(earlierHooks), join(root, installedHooks))}";\n`);
+
 writeFileSync(join(output, "build.json"), JSON.stringify(await sourceRevision()));
 
 const dashboard = [
-  join(root, "libs/dashboard/build/main.ts"),
-  join(output, "libs/dashboard/public"),
+  join(root, "services/dashboard/build/main.ts"),
+  join(output, "services/dashboard/public"),
   join(root, dashboardModulesFile),
 ];
 if (spawnSync(process.execPath, dashboard, { stdio: ["ignore", 2, 2] }).status !== 0)
   throw new Error("the dashboard could not be built");
 
-const bundler = spawnSync(process.execPath, [join(output, "libs/supervisor/src/bundles/main.js")], {
+const bundler = spawnSync(process.execPath, [join(output, "libs/installer/supervisor/src/bundles/main.js")], {
   stdio: ["ignore", 2, 2],
 });
 if (bundler.status !== 0) throw new Error("the programs could not be bundled", { cause: bundler.error });

@@ -12,7 +12,7 @@ import { createStoreState, type StoreState } from "@keelson/etcd";
 import { parseStreamDescription } from "@keelson/eventlog";
 import { loadSettings } from "@keelson/machine";
 import { decodeLogMark, loggedEntries } from "@keelson/replication";
-import { loadIdentity } from "../../libs/local/src/cluster-file.ts";
+import { loadIdentity } from "../../libs/installer/local/src/cluster-file.ts";
 import { restoreMember } from "../../services/cli/src/commands/snapshot.ts";
 import { LogRecovery, parseSegmentName, type RecoveredLog } from "@keelson/wal";
 import { decodeBeacon, decodeEnvelope, etcdserverpb, mvccpb } from "@keelson/wire";

@@ -82,7 +82,8 @@ type KindRow = Readonly<Record<"group" | "version" | "resource" | "kind", string
 };
 
 function kinds(root: string): readonly string[] {
-  const rows = JSON.parse(readFileSync(join(root, "libs/api/data/kinds.json"), "utf8")) as readonly KindRow[];
+  const [table = ""] = globSync("libs/**/api/data/kinds.json", { cwd: root });
+  const rows = JSON.parse(readFileSync(join(root, table), "utf8")) as readonly KindRow[];
   return rows.flatMap(({ group, version, resource, kind, verbs, subresources }) => {
     const path = `${group === "" ? "api" : `apis/${group}`}/${version}/${resource}`;
     return [
@@ -95,7 +96,7 @@ function kinds(root: string): readonly string[] {
 /** Names that are registered by a literal; the tests of each service compare what it serves. */
 function metrics(root: string): readonly string[] {
   const pattern = /"((?:etcd|keelson|apiserver|rest_client|workqueue|scheduler|kubelet|grpc|process|nodejs)_[a-z_]+)"/g;
-  return globSync(["libs/*/src/**/*.ts", "services/*/src/**/*.ts"], { cwd: root })
+  return globSync(["libs/**/src/**/*.ts", "services/*/src/**/*.ts"], { cwd: root })
     .filter((path) => !path.endsWith(".test.ts"))
     .flatMap((path) =>
       [...readFileSync(join(root, path), "utf8").matchAll(pattern)].map(([, name]) => `metric ${name}`),
@@ -103,14 +104,14 @@ function metrics(root: string): readonly string[] {
 }
 
 function functions(root: string): readonly string[] {
-  return globSync(["libs/*/package.json", "services/*/package.json", "deploy/*/package.json"], { cwd: root }).flatMap(
-    (path) => {
-      const { name, exports } = JSON.parse(readFileSync(join(root, path), "utf8")) as {
-        readonly name: string;
-        readonly exports: { readonly ".": string };
-      };
-      const entry = join(root, dirname(path), exports["."]);
-      return entry.endsWith("mod.ts") ? exportsOf(entry).map((line) => `export ${name} ${line}`) : [];
-    },
-  );
+  return globSync(["libs/{*,*/*}/package.json", "services/*/package.json", "deploy/*/package.json"], {
+    cwd: root,
+  }).flatMap((path) => {
+    const { name, exports } = JSON.parse(readFileSync(join(root, path), "utf8")) as {
+      readonly name: string;
+      readonly exports: { readonly ".": string };
+    };
+    const entry = join(root, dirname(path), exports["."]);
+    return entry.endsWith("mod.ts") ? exportsOf(entry).map((line) => `export ${name} ${line}`) : [];
+  });
 }

@@ -1,12 +1,12 @@
 // Proves that every command line of both profiles, `keelson up` and a machine, is accepted by its service's own flag parser.
 import { layoutOf, type ProcessSpec } from "@keelson/supervisor";
 import { expect, test } from "vitest";
-import { realNodesOf } from "../../libs/local/src/machines/real-nodes.ts";
-import { type ClusterOptions, parseStoreUp, parseUp, type UpParse } from "../../libs/local/src/options.ts";
-import { processTable } from "../../libs/local/src/process-table.ts";
-import { machineFiles } from "../../libs/machine/src/files.ts";
-import { machineProcesses } from "../../libs/machine/src/processes/table.ts";
-import type { MachineSettings } from "../../libs/machine/src/settings/machine-settings.ts";
+import { realNodesOf } from "../../libs/installer/local/src/machines/real-nodes.ts";
+import { type ClusterOptions, parseStoreUp, parseUp, type UpParse } from "../../libs/installer/local/src/options.ts";
+import { processTable } from "../../libs/installer/local/src/process-table.ts";
+import { machineFiles } from "../../libs/installer/machine/src/files.ts";
+import { machineProcesses } from "../../libs/installer/machine/src/processes/table.ts";
+import type { MachineSettings } from "../../libs/installer/machine/src/settings/machine-settings.ts";
 import { parseApiserverConfig } from "../../services/apiserver/src/config.ts";
 import { parseCloudControllerManagerConfig } from "../../services/cloud-controller-manager/src/config.ts";
 import { parseControllerManagerConfig } from "../../services/controller-manager/src/config.ts";

@@ -98,7 +98,9 @@ function globPattern(code: string): string {
 
 /** Packages that must have a README: every folder with a package.json below `libs` and `services`. */
 export function packages(): readonly string[] {
-  return files.filter((path) => /^(libs|services)\/[^/]+\/package\.json$/.test(path)).map((path) => dirname(path));
+  return files
+    .filter((path) => /^(libs\/[^/]+|services)\/[^/]+\/package\.json$/.test(path))
+    .map((path) => dirname(path));
 }
 
 export function isFile(path: string): boolean {

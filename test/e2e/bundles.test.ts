@@ -2,7 +2,7 @@
 import { readFileSync, rmSync } from "node:fs";
 import type { ClusterReport } from "@keelson/supervisor";
 import { expect, test } from "vitest";
-import { bundles } from "../../libs/supervisor/src/own-modules/bundles.ts";
+import { bundles } from "../../libs/installer/supervisor/src/own-modules/bundles.ts";
 import { loadLateModules } from "./late-modules.ts";
 import { keelson, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
 import { storeMain } from "./store-processes.ts";

@@ -57,7 +57,7 @@ test("an installed package has every program of package.json, and every module t
   });
   expect(versions).toContain(`keelson: keelson ${productVersion}`);
   expect(versions.filter((line) => /^(?:kubectl-)?(\S+): \1 (\S+)$/.exec(line)?.[2] !== productVersion)).toEqual([]);
-  const client = `import { connect } from "${modules}/package/dist/libs/client/src/mod.js"; process.stdout.write(typeof connect)`;
+  const client = `import { connect } from "${modules}/package/dist/libs/store/client/src/mod.js"; process.stdout.write(typeof connect)`;
   expect(execFileSync(process.execPath, ["-e", client], { encoding: "utf8" })).toBe("function");
   expect(await loadLateModules(join(modules, "package/dist/programs"))).toContain("bcrypt");
   expect(globSync("**/agnhost", { cwd: join(modules, "package") })).toEqual([]);

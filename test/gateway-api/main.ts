@@ -5,7 +5,7 @@ import { globSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { architectureHere, ensureArchive } from "@keelson/images";
-import { program } from "../../deploy/images/src/archive/tar.ts";
+import { program } from "../../libs/installer/images/src/archive/tar.ts";
 import {
   eventually,
   type LocalCluster,

@@ -2,7 +2,7 @@
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { AppError, concatBytes, text, utf8 } from "@keelson/base";
 import type { ClientTls } from "@keelson/ports";
-import { proxyFor } from "../../libs/adapters/src/dial/proxy-choice.ts";
+import { proxyFor } from "../../libs/platform/adapters/src/dial/proxy-choice.ts";
 import type { Servers } from "./servers.ts";
 
 export type Call = ClientTls & {

@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import type { Machine } from "../../deploy/images/src/machine-code/elf.ts";
+import type { Machine } from "../../libs/installer/images/src/machine-code/elf.ts";
 import { effectiveUidProgram } from "./effective-uid.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "keelson-euid-"));

@@ -1,6 +1,6 @@
 // A program that ends with its effective user id, modulo 256, as its exit code: run from a file with the set-user-ID bit
 // it tells whether a container's programs can gain rights. Shells and scripts cannot tell, they give such rights back.
-import { executable, type Instruction, type Machine } from "../../deploy/images/src/machine-code/elf.ts";
+import { executable, type Instruction, type Machine } from "../../libs/installer/images/src/machine-code/elf.ts";
 
 const amd64: readonly Instruction[] = [
   ["b86b000000", "mov eax, 107", "geteuid()"],

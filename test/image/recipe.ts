@@ -2,8 +2,8 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type Architecture, architectureHere, ensureArchive, type Image, nodeRuntimeFiles } from "@keelson/images";
-import { directory, file, link, program, type TarEntry } from "../../deploy/images/src/archive/tar.ts";
-import { busyboxFiles, searchPath } from "../../deploy/images/src/recipes/busybox.ts";
+import { directory, file, link, program, type TarEntry } from "../../libs/installer/images/src/archive/tar.ts";
+import { busyboxFiles, searchPath } from "../../libs/installer/images/src/recipes/busybox.ts";
 import { effectiveUidProgram } from "./effective-uid.ts";
 import { javaScriptOf } from "./typescript.ts";
 

@@ -5,16 +5,16 @@ import { spawnSync } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { machineNetwork } from "../../libs/local/src/machines/machine-network.ts";
-import { ensureBridge } from "../../libs/local/src/machines/machine-bridge.ts";
+import { machineNetwork } from "../../libs/installer/local/src/machines/machine-network.ts";
+import { ensureBridge } from "../../libs/installer/local/src/machines/machine-bridge.ts";
 import {
   nodeAddresses,
   type NodeMachine,
   onNode,
   powerOff,
   powerOn,
-} from "../../libs/local/src/machines/node-machine.ts";
-import { systemCommand } from "../../libs/local/src/machines/system-command.ts";
+} from "../../libs/installer/local/src/machines/node-machine.ts";
+import { systemCommand } from "../../libs/installer/local/src/machines/system-command.ts";
 
 const network = machineNetwork(0, process.env["KEELSON_MACHINES_IPV6"] === "1" ? ["IPv4", "IPv6"] : ["IPv4"]);
 

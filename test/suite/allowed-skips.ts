@@ -13,7 +13,7 @@ const needsEmulator =
   "needs qemu-user-static, which is large and registers itself with the kernel for every foreign program";
 
 export const allowedSkips: readonly AllowedSkip[] = [
-  { file: "deploy/images/src/machine-code/pause.test.ts", name: /^the arm64 program/, reason: needsEmulator },
+  { file: "libs/installer/images/src/machine-code/pause.test.ts", name: /^the arm64 program/, reason: needsEmulator },
   { file: "test/image/effective-uid.test.ts", name: /^the arm64 program/, reason: needsEmulator },
   {
     file: "test/e2e/nodes/docker.test.ts",

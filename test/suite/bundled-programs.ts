@@ -1,7 +1,7 @@
 // Makes tests run the programs as users get them: from their bundles, never from the sources.
-import { buildBundles } from "../../libs/supervisor/src/bundles/make.ts";
-import { ownModulesFlag } from "../../libs/supervisor/src/installation.ts";
-import { requireBundlesVariable } from "../../libs/supervisor/src/own-modules/bundles.ts";
+import { buildBundles } from "../../libs/installer/supervisor/src/bundles/make.ts";
+import { ownModulesFlag } from "../../libs/installer/supervisor/src/installation.ts";
+import { requireBundlesVariable } from "../../libs/installer/supervisor/src/own-modules/bundles.ts";
 
 /**
  * Builds the bundles, and rejects when that fails. In the environment it returns, `node services/NAME/src/main.ts` runs the

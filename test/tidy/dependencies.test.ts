@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { folderOfPackage } from "./layers.ts";
+import { folderOfPackage, packageRoot } from "./layers.ts";
 import { readSources, repository, resolveRelative } from "./sources.ts";
 
 const manifest = JSON.parse(readFileSync(join(repository, "package.json"), "utf8")) as Record<
@@ -25,7 +25,7 @@ test("every dependency is used, and a README says what for", () => {
   const unexplained = Object.keys(all).filter((name) => {
     const users = sources
       .filter(({ imports }) => imports.some((from) => from === name || from.startsWith(`${name}/`)))
-      .map(({ path }) => path.split("/").slice(0, 2).join("/"));
+      .map(({ path }) => packageRoot(path));
     if (users.length === 0 && !notImported.test(name)) return true;
     const folders = new Set([...users, "test"]);
     return ![...folders].some((folder) => readmeOf(folder).includes(`\`${name}\``));
@@ -50,7 +50,7 @@ function readmeOf(folder: string): string {
 }
 
 /** What starts from an installed copy: the programs, and the client that the package exports. */
-const entry = /^(services\/[^/]+\/src\/main|libs\/client\/src\/mod)\.ts$/;
+const entry = /^(services\/[^/]+\/src\/main|libs\/store\/client\/src\/mod)\.ts$/;
 
 /** Third-party packages that the entries import, directly or through other modules of this repository. */
 function shippedPackages(): ReadonlySet<string> {

@@ -7,7 +7,9 @@ import { isTest, readSources, repository } from "./sources.ts";
 const page = readFileSync(join(repository, "docs/errors.md"), "utf8");
 const product = readSources().filter(
   ({ path }) =>
-    /^(libs|services|deploy)\//.test(path) && !isTest(path) && !/^libs\/sim\/|\/(testing|test|proof)\//.test(path),
+    /^(libs|services|deploy)\//.test(path) &&
+    !isTest(path) &&
+    !/^libs\/platform\/sim\/|\/(testing|test|proof)\//.test(path),
 );
 
 /** Quoted words of the same form: files, names, and spans of traces. */

@@ -61,7 +61,7 @@ test("every product file is imported by something", () => {
     ),
   );
   const roots =
-    /\/(mod|main)\.tsx?$|\.test\.ts$|\.config\.ts$|^libs\/wire\/src\/plugins\.ts$|^test\/run\.ts$|^test\/tidy\/|^libs\/[a-z]+\/gen\/|^chaos\/run\.ts$/;
+    /\/(mod|main)\.tsx?$|\.test\.ts$|\.config\.ts$|^libs\/platform\/wire\/src\/plugins\.ts$|^test\/run\.ts$|^test\/tidy\/|^libs\/[a-z]+\/[a-z]+\/gen\/|^chaos\/run\.ts$/;
   const dead = product
     .filter(({ path }) => !roots.test(path) && !imported.has(path))
     .filter(({ path }) => !/^test\/(bench|conformance|e2e|parity\/workloads\/scenarios)\//.test(path));

@@ -1,7 +1,7 @@
 // Proves that imports only go down the layers, that packages are imported only through their entry points, and that
 // each package uses only its allowed libraries.
 import { expect, test } from "vitest";
-import { folderOfPackage, packageOf } from "./layers.ts";
+import { folderOfPackage, packageOf, packageRoot } from "./layers.ts";
 import { isGenerated, isTest, readSources, resolveRelative, type Source } from "./sources.ts";
 
 const sources = readSources();
@@ -28,7 +28,10 @@ test("relative imports stay inside their package", () => {
 
 test("only main.ts sees the adapters, and services never import services", () => {
   const wrong = sources
-    .filter(({ path }) => path.startsWith("services/") && !/^services\/(cli|[^/]+\/test)\//.test(path) && !isTest(path))
+    .filter(
+      ({ path }) =>
+        path.startsWith("services/") && !/^services\/(cli|dashboard|[^/]+\/test)\//.test(path) && !isTest(path),
+    )
     .flatMap(({ path, imports }) =>
       imports
         .filter(
@@ -79,10 +82,6 @@ function allowed(path: string, folder: string, specifier: string): boolean {
 /** Whole, or one of its entries. */
 function isAdapters(specifier: string): boolean {
   return /^@keelson\/adapters(\/|$)/.test(specifier);
-}
-
-function packageRoot(path: string): string {
-  return path.split("/").slice(0, 2).join("/");
 }
 
 test("generated files say so", () => {

@@ -1,4 +1,4 @@
-// Proves that package.json is the one source of the version: the constant in libs/base and the image tags of the deployment
+// Proves that package.json is the one source of the version: the constant in libs/platform/base and the image tags of the deployment
 // files repeat it, and nothing else spells a version out.
 import { spawnSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
@@ -16,7 +16,7 @@ test("the programs report the version of package.json", () => {
 });
 
 test("workspace packages are never published, and have no version of their own", () => {
-  const manifests = globSync("{libs,services,deploy}/*/package.json", { cwd: repository });
+  const manifests = globSync("{libs/*,services}/*/package.json", { cwd: repository });
   expect(manifests.filter((path) => versionIn(path) !== undefined)).toEqual([]);
 });
 

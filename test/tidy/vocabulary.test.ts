@@ -30,7 +30,8 @@ const retired: readonly (readonly [word: RegExp, standard: string])[] = [
 ];
 
 /** This list, aliases for programs written against earlier releases, and stored names. */
-const exempt = /^test\/tidy\/vocabulary\.test\.ts$|\/deprecated\.ts$|^libs\/machine\/src\/api\/next-ca(\.test)?\.ts$/;
+const exempt =
+  /^test\/tidy\/vocabulary\.test\.ts$|\/deprecated\.ts$|^libs\/installer\/machine\/src\/api\/next-ca(\.test)?\.ts$/;
 
 test("no retired word is in a source or a document", () => {
   const words = ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts", "*.tsx", "*.cjs", "*.md", "*.proto"];

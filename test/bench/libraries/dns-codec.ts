@@ -24,7 +24,7 @@ export function dnsCodec(): void {
   const message = answerWith(10);
   const bytes = ours(message);
   const decoded = packet.decode(bytes);
-  printRow("DNS answer with 10 addresses", "libs/dns", "dns-packet");
+  printRow("DNS answer with 10 addresses", "libs/node/dns", "dns-packet");
   printRow(
     "  encode, µs",
     microsPerCall(calls, () => encodeMessage(message)),

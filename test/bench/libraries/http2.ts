@@ -1,11 +1,11 @@
-// libs/http2 beside node:http2 as an HTTPS server: CPU time of the serving process per request, TLS included.
+// libs/platform/http2 beside node:http2 as an HTTPS server: CPU time of the serving process per request, TLS included.
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import type { HttpClientRequest, TlsMaterial } from "@keelson/ports";
-import { makePki } from "../../../libs/adapters/test/pki.ts";
+import { makePki } from "../../../libs/platform/adapters/test/pki.ts";
 import { printRow } from "./measure.ts";
 
 const get: HttpClientRequest = { method: "GET", target: "/api/v1/namespaces/default/pods/web" };
@@ -18,8 +18,8 @@ const loads = [
 
 export async function http2(): Promise<void> {
   const { server } = await makePki();
-  const [ours, nodes] = [await measure("libs/http2", server), await measure("node:http2", server)];
-  printRow("HTTPS server", "libs/http2", "node:http2");
+  const [ours, nodes] = [await measure("libs/platform/http2", server), await measure("node:http2", server)];
+  printRow("HTTPS server", "libs/platform/http2", "node:http2");
   for (const [i, { what }] of loads.entries()) printRow(`  ${what}, µs`, ours[i] ?? 0, nodes[i] ?? 0);
 }
 

@@ -1,11 +1,11 @@
 // Runs the dashboard's operations in process for one caller, with random parameters.
 import { utf8 } from "@keelson/base";
 import type { HttpClient, HttpClientResponse } from "@keelson/ports";
-import { Api } from "../../../libs/dashboard/src/cluster/api.ts";
-import type { Target } from "../../../libs/dashboard/src/cluster/kinds.ts";
-import { User } from "../../../libs/dashboard/src/cluster/user.ts";
-import type { Operation } from "../../../libs/dashboard/src/operation.ts";
-import { operations, type Operations } from "../../../libs/dashboard/src/operations.ts";
+import { Api } from "../../../services/dashboard/src/cluster/api.ts";
+import type { Target } from "../../../services/dashboard/src/cluster/kinds.ts";
+import { User } from "../../../services/dashboard/src/cluster/user.ts";
+import type { Operation } from "../../../services/dashboard/src/operation.ts";
+import { operations, type Operations } from "../../../services/dashboard/src/operations.ts";
 import type { TestExchange } from "../../../services/apiserver/src/testing/test-server.ts";
 import type { Choices } from "./requests.ts";
 import { idOf } from "./resources.ts";

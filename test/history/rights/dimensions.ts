@@ -2,7 +2,7 @@
 import { historyParameters, historyRoutes } from "../../../services/apiserver/src/history/serve-history.ts";
 import { lineParameters } from "../../../services/apiserver/src/logs/read-lines.ts";
 import { logRoutes } from "../../../services/apiserver/src/logs/serve-logs.ts";
-import { operations } from "../../../libs/dashboard/src/operations.ts";
+import { operations } from "../../../services/dashboard/src/operations.ts";
 import { telling } from "./inspector.ts";
 import { pastRequests } from "./requests.ts";
 

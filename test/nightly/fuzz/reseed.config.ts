@@ -23,8 +23,8 @@ vi.mock("fast-check", async (original) => {
   return { ...real, assert, default: { ...real.default, assert } };
 });
 
-vi.mock("../../../libs/base/src/prng.ts", async (original) => {
-  const real = await original<typeof import("../../../libs/base/src/prng.ts")>();
+vi.mock("../../../libs/platform/base/src/prng.ts", async (original) => {
+  const real = await original<typeof import("../../../libs/platform/base/src/prng.ts")>();
   // Other files may expect particular numbers of a particular seed.
   // oxlint-disable-next-line vitest/no-standalone-expect -- reads the path of the test file, asserts nothing
   if (expect.getState().testPath?.endsWith(".prop.test.ts") !== true) return real;

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { makePki } from "../../../libs/adapters/test/pki.ts";
+import { makePki } from "../../../libs/platform/adapters/test/pki.ts";
 import { etcdVersion, findEtcd } from "../servers.ts";
 import { flagDifferences } from "./differences.ts";
 import { flagsOf, type Setting, typedBatches, writtenSettings } from "./settings.ts";

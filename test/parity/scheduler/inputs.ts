@@ -2,7 +2,12 @@
 import type { CSINode, Node, Pod, PodSpec, TopologySpreadConstraint } from "@keelson/api";
 import type { Prng } from "@keelson/base";
 import type { ClusterObjects } from "@keelson/scheduling";
-import { hostLabel, randomNode, randomPod, zoneLabel } from "../../../libs/scheduling/test/random-cluster.ts";
+import {
+  hostLabel,
+  randomNode,
+  randomPod,
+  zoneLabel,
+} from "../../../libs/kubernetes/scheduling/test/random-cluster.ts";
 
 export type Round = {
   readonly file: object;

@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Service } from "@keelson/api";
-import { onNode } from "../../../libs/local/src/machines/node-machine.ts";
+import { onNode } from "../../../libs/installer/local/src/machines/node-machine.ts";
 import { connectApi } from "../../conformance/framework/api.ts";
 import { eventually, runCommand } from "../../e2e/local-cluster.ts";
 import { nginxPorts } from "./add-ons/nginx/nginx-config.ts";

@@ -3,14 +3,14 @@
 // network namespace of its own.
 import { join } from "node:path";
 import { findProgram } from "@keelson/supervisor";
-import { ensureBridge, removeBridge } from "../../../libs/local/src/machines/machine-bridge.ts";
+import { ensureBridge, removeBridge } from "../../../libs/installer/local/src/machines/machine-bridge.ts";
 import {
   type IpFamilyName,
   machineNetwork,
   type MachineNetwork,
-} from "../../../libs/local/src/machines/machine-network.ts";
-import { nodeAddresses } from "../../../libs/local/src/machines/node-machine.ts";
-import { removeCgroups } from "../../../libs/local/src/machines/node-processes.ts";
+} from "../../../libs/installer/local/src/machines/machine-network.ts";
+import { nodeAddresses } from "../../../libs/installer/local/src/machines/node-machine.ts";
+import { removeCgroups } from "../../../libs/installer/local/src/machines/node-processes.ts";
 import { addOnPrograms, startAddOns } from "./add-ons.ts";
 import { startControlPlane } from "./control-plane.ts";
 import { type NodeOptions, UpstreamNode } from "./node.ts";

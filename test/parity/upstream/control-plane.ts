@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type MachineNetwork, perFamily } from "../../../libs/local/src/machines/machine-network.ts";
+import { type MachineNetwork, perFamily } from "../../../libs/installer/local/src/machines/machine-network.ts";
 import { connectApi } from "../../conformance/framework/api.ts";
 import { eventually } from "../../e2e/local-cluster.ts";
 import { featureGatesFlag } from "./feature-gates.ts";

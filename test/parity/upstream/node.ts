@@ -4,8 +4,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { dirname, join } from "node:path";
 import { cniFolder, containerdConfig, mayProtectFromOom, mirrorConfig } from "@keelson/components";
 import { findProgram } from "@keelson/supervisor";
-import { type MachineNetwork, perFamily } from "../../../libs/local/src/machines/machine-network.ts";
-import { type NodeMachine, onNode, powerOff, powerOn } from "../../../libs/local/src/machines/node-machine.ts";
+import { type MachineNetwork, perFamily } from "../../../libs/installer/local/src/machines/machine-network.ts";
+import {
+  type NodeMachine,
+  onNode,
+  powerOff,
+  powerOn,
+} from "../../../libs/installer/local/src/machines/node-machine.ts";
 import { eventually, runCommand } from "../../e2e/local-cluster.ts";
 import { startLimitMs } from "./control-plane.ts";
 import { featureGatesFlag } from "./feature-gates.ts";

@@ -1,6 +1,6 @@
 // What a scenario is, and what it can do to a cluster. The same scenario runs on upstream Kubernetes and on Keelson.
 import type * as api from "@keelson/api";
-import type { IpFamilyName } from "../../../libs/local/src/machines/machine-network.ts";
+import type { IpFamilyName } from "../../../libs/installer/local/src/machines/machine-network.ts";
 import type { Api } from "../../conformance/framework/api.ts";
 
 export type Scenario = {

@@ -9,8 +9,8 @@ import { clusterBugs } from "./cluster-bugs.ts";
 import { lifecycleBugs } from "./lifecycle-bugs.ts";
 import type { PlantedBug } from "./planted-bug.ts";
 
-const raft = "libs/raft/src";
-const driver = "libs/replication/src";
+const raft = "libs/store/raft/src";
+const driver = "libs/store/replication/src";
 const store = "services/store/src/member";
 
 /** Elections that are contested, with entries that differ. */
@@ -215,7 +215,7 @@ const storeBugs: readonly PlantedBug[] = [
   {
     name: "unfinished-batch-renumbered",
     what: "what follows an unfinished write is taken for proof of corruption after a second crash",
-    file: "libs/wal/src/recover.ts",
+    file: "libs/store/wal/src/recover.ts",
     find: "const batch = scan.last.remaining > 0 ?",
     replace: "const batch = torn && scan.last.remaining > 0 ?",
     seed: 2,
@@ -225,7 +225,7 @@ const storeBugs: readonly PlantedBug[] = [
   {
     name: "torn-tail-refused",
     what: "a write that a crash cut short makes the log unreadable",
-    file: "libs/wal/src/scan.ts",
+    file: "libs/store/wal/src/scan.ts",
     find: 'if (hasZeroSector(bytes, from, damage.damagedTo)) return { kind: "torn", offset };',
     replace: "",
     narrow: torn,
@@ -261,7 +261,7 @@ const storeBugs: readonly PlantedBug[] = [
   {
     name: "index-behind-data",
     what: "the applied index is stored behind the data: an entry is applied twice after a restart",
-    file: "libs/mvcc/src/mvcc-store.ts",
+    file: "libs/store/mvcc/src/mvcc-store.ts",
     find: "appliedIndex: this.#position.appliedIndex,\n      appliedTerm: this.#position.appliedTerm,\n      clusterTimeMs: this.#position.clusterTimeMs,\n      revision",
     replace:
       "appliedIndex: Math.max(0, this.#position.appliedIndex - 1),\n      appliedTerm: this.#position.appliedTerm,\n      clusterTimeMs: this.#position.clusterTimeMs,\n      revision",
@@ -270,14 +270,14 @@ const storeBugs: readonly PlantedBug[] = [
   {
     name: "host-clock-in-apply",
     what: "applying an entry looks at the host's clock: members diverge",
-    file: "libs/etcd/src/apply.ts",
+    file: "libs/store/etcd/src/apply.ts",
     find: "deadlineMs: context.clusterTimeMs + ttlSeconds * 1000,",
     replace: "deadlineMs: Date.now() + ttlSeconds * 1000,",
   },
   {
     name: "state-depends-on-waiters",
     what: "what an entry does depends on whether a caller waits on this member",
-    file: "libs/etcd/src/apply.ts",
+    file: "libs/store/etcd/src/apply.ts",
     find: "deadlineMs: context.clusterTimeMs + ttlSeconds * 1000,",
     replace: "deadlineMs: context.clusterTimeMs + ttlSeconds * 1000 + (context.reads ? 1 : 0),",
   },
@@ -362,7 +362,7 @@ const storeBugs: readonly PlantedBug[] = [
   {
     name: "lease-ended-by-stale-word",
     what: "a lease is ended because somebody thought it was due, though it was renewed meanwhile",
-    file: "libs/etcd/src/apply.ts",
+    file: "libs/store/etcd/src/apply.ts",
     find: "if (lease === undefined || lease.deadlineMs > context.clusterTimeMs)",
     replace: "if (lease === undefined)",
     narrow: leases,
@@ -371,7 +371,7 @@ const storeBugs: readonly PlantedBug[] = [
   {
     name: "revoked-lease-renewed",
     what: "renewing a lease that is gone is answered as if it were there",
-    file: "libs/etcd/src/apply.ts",
+    file: "libs/store/etcd/src/apply.ts",
     find: "if (lease === undefined || lease.deadlineMs <= context.clusterTimeMs) return 0;",
     replace: "if (lease === undefined) return 2;",
     narrow: leases,
@@ -388,7 +388,7 @@ const storeBugs: readonly PlantedBug[] = [
   {
     name: "partial-transaction",
     what: "of a transaction only the first operation is carried out",
-    file: "libs/etcd/src/txn.ts",
+    file: "libs/store/etcd/src/txn.ts",
     find: "const responses = branchOf(request, path.succeeded).map(",
     replace: "const responses = branchOf(request, path.succeeded).slice(0, 1).map(",
   },

@@ -1,7 +1,7 @@
 // Bugs planted into the lifecycle plans and the fence. The model of `../lifecycle` must find each.
 import type { PlantedBug } from "./planted-bug.ts";
 
-const lifecycle = "libs/lifecycle/src";
+const lifecycle = "libs/installer/lifecycle/src";
 
 export const lifecycleBugs: readonly PlantedBug[] = [
   {

@@ -1,9 +1,9 @@
-// One seed of the Raft model: an in-memory group (libs/raft/testing), driven randomly at the level of single messages
+// One seed of the Raft model: an in-memory group (libs/store/raft/testing), driven randomly at the level of single messages
 // and disk writes, at thousands of steps per second. It finds bugs that need rare orderings within the core. The store
 // simulation finds those that involve the other layers.
 import { createPrng, must, type Prng } from "@keelson/base";
 import { applyConfChange, type ConfChange, confOf, type MemberId, type Raft } from "@keelson/raft";
-import { Cluster, type InFlight } from "../../../libs/raft/testing/cluster.ts";
+import { Cluster, type InFlight } from "../../../libs/store/raft/testing/cluster.ts";
 
 export type ModelOptions = {
   readonly voters: 3 | 5;

@@ -17,7 +17,7 @@ import {
 import type { DiskFile, FileTree } from "@keelson/ports";
 import { createMemoryMachine, silentTelemetry } from "@keelson/sim";
 import { expect, test } from "vitest";
-import { defaultPod } from "../../../libs/api/src/groups/core/pod/defaults.ts";
+import { defaultPod } from "../../../libs/kubernetes/api/src/groups/core/pod/defaults.ts";
 import { defaultResourceConfig } from "../../../services/kubelet/src/cgroups/flags.ts";
 import { NodeCgroups } from "../../../services/kubelet/src/cgroups/node-cgroups.ts";
 import { type KubeletConfig, parseKubeletConfig } from "../../../services/kubelet/src/config.ts";

@@ -1,5 +1,5 @@
 // API Priority and Fairness: every request acquires its seats here, possibly after queuing, or is rejected. The
-// algorithm is in libs/fairness. Priority levels and FlowSchemas are reloaded from the watch cache when they change.
+// algorithm is in libs/apiserver/fairness. Priority levels and FlowSchemas are reloaded from the watch cache when they change.
 import {
   defaultFlowSchemas,
   defaultPriorityLevels,

@@ -1,5 +1,5 @@
 // Serves the API group history.keelson.io. The filter chain has authorized the request for the group's resource, and
-// libs/history authorizes each object that the answer would mention.
+// libs/apiserver/history authorizes each object that the answer would mention.
 import { failure, type FailureStatus, pathNotFound, type StatusReason } from "@keelson/api";
 import { AppError, utf8 } from "@keelson/base";
 import type { RequestInfo } from "@keelson/rest";

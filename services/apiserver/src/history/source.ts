@@ -1,4 +1,4 @@
-// Connects libs/history to the store, and keeps its index current in the background.
+// Connects libs/apiserver/history to the store, and keeps its index current in the background.
 import { AppError, messageOf } from "@keelson/base";
 import type { EtcdClient, HistoryClient } from "@keelson/feeds";
 import { History } from "@keelson/history";

@@ -1,5 +1,5 @@
 // What a kind adds to the generic verbs where it needs the request or the server's state. Rules that need neither are in
-// the kind's strategy in `libs/api`. The implementations are in `registry/`, one file per kind.
+// the kind's strategy in `libs/kubernetes/api`. The implementations are in `registry/`, one file per kind.
 import type { Kind, KubeObject } from "@keelson/api";
 import type { CachedObject } from "../cache/cached-object.ts";
 import type { Outcome } from "../outcome.ts";

@@ -1,5 +1,5 @@
 // Simulates a pod on a fleet node: its containers start immediately, and exit when their program would. Pure. The
-// status is computed by the kubelet's own code (libs/pods).
+// status is computed by the kubelet's own code (libs/node/pods).
 import type { Container, Pod, PodStatus } from "@keelson/api";
 import {
   initContainers,

@@ -1,8 +1,8 @@
 // The two clusters behind one interface.
 import { basename, join } from "node:path";
 import { ensureImages } from "@keelson/images";
-import { type IpFamilyName, machineNetwork } from "../../../../libs/local/src/machines/machine-network.ts";
-import { onNode } from "../../../../libs/local/src/machines/node-machine.ts";
+import { type IpFamilyName, machineNetwork } from "../../../../libs/installer/local/src/machines/machine-network.ts";
+import { onNode } from "../../../../libs/installer/local/src/machines/node-machine.ts";
 import { keelson, smallControlPlane, startLocalCluster } from "../../../e2e/local-cluster.ts";
 import { startUpstream } from "../../upstream/cluster.ts";
 import type { ClusterNode, Restart } from "../scenario.ts";

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { architectureHere, type Blob, file } from "@keelson/images";
-import { type ImageConfig, pack } from "../../../../deploy/images/src/archive/oci-archive.ts";
-import { webImage } from "../../../../deploy/images/src/recipes/web.ts";
+import { type ImageConfig, pack } from "../../../../libs/installer/images/src/archive/oci-archive.ts";
+import { webImage } from "../../../../libs/installer/images/src/recipes/web.ts";
 
 export const registryPort = 5_000;
 export const registryLogin = { username: "reader", password: "parity" } as const;

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import type { Container, Probe } from "@keelson/api";
-import { machineNetwork } from "../../../../../libs/local/src/machines/machine-network.ts";
+import { machineNetwork } from "../../../../../libs/installer/local/src/machines/machine-network.ts";
 import { image, shell } from "../../manifests.ts";
 import { podState, statusOf } from "../../pod-state.ts";
 import type { Context, Scenario } from "../../scenario.ts";

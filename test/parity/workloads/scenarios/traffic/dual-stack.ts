@@ -1,7 +1,7 @@
 // Pods, Services and DNS of dual-stack clusters.
 import { Resolver } from "node:dns/promises";
 import { joinHostPort, type Service, type ServiceSpec } from "@keelson/api";
-import { machineNetwork } from "../../../../../libs/local/src/machines/machine-network.ts";
+import { machineNetwork } from "../../../../../libs/installer/local/src/machines/machine-network.ts";
 import { shell } from "../../manifests.ts";
 import type { Context, Scenario } from "../../scenario.ts";
 import { clusterIp, dualPod, eitherFirst, families, ofFamily, podIp } from "./support/dual-stack.ts";

@@ -1,6 +1,6 @@
 // Scenarios that run on both kinds of dual-stack cluster, and pods that serve both families.
 import type { Pod, PodSpec, Service } from "@keelson/api";
-import type { IpFamilyName } from "../../../../../../libs/local/src/machines/machine-network.ts";
+import type { IpFamilyName } from "../../../../../../libs/installer/local/src/machines/machine-network.ts";
 import { shell } from "../../../manifests.ts";
 import type { Context, Scenario } from "../../../scenario.ts";
 

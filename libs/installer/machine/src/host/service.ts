@@ -1,0 +1,173 @@
+// Starts and stops a machine's agent: as a systemd service or, without systemd, as a detached process that is not
+// restarted.
+import { spawn } from "node:child_process";
+import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { AppError, messageOf } from "@keelson/base";
+import {
+  accepts,
+  askControl,
+  type ClusterReport,
+  Deadline,
+  logPlace,
+  ownModulesFlag,
+  type ProcessState,
+  sourceEnding,
+  startingPids,
+} from "@keelson/supervisor";
+import type { MachineReport } from "../agent/describe-machine.ts";
+import type { MachineFiles } from "../files.ts";
+import { outputOf, systemctl } from "./host-programs.ts";
+import { packagedFolder, packagedUnit, unitText } from "./systemd-unit.ts";
+
+const endLimitMs = 10_000;
+/** Without progress. A busy machine gets longer: see `Deadline`. */
+const readyLimitMs = 180_000;
+/** This many consecutive exits count as a crash loop. */
+const restartsMax = 4;
+const pollMs = 100;
+export const unitName = "keelson.service";
+const unitFile = `/etc/systemd/system/${unitName}`;
+const commandLine = fileURLToPath(new URL(`../../../../../services/cli/src/main${sourceEnding}`, import.meta.url));
+/** An installation other than the distribution's package, such as a checkout, gets its own unit. */
+const hasPackagedUnit = commandLine.startsWith(`${packagedFolder}/`) && existsSync(packagedUnit);
+
+/** Only when the root is `/`: any other root belongs to a test. */
+export function hasSystemd({ root }: MachineFiles): boolean {
+  return root === "/" && existsSync("/run/systemd/system");
+}
+
+export function isServiceRunning({ layout }: MachineFiles): Promise<boolean> {
+  return accepts({ path: layout.controlSocket });
+}
+
+/** Resolves when the agent answers; its processes may still be starting. Throws AppError `machine.service`. */
+export async function startService(files: MachineFiles): Promise<void> {
+  if (await isServiceRunning(files)) return;
+  let hasExited = false;
+  const { supervisorLog } = files.layout;
+  if (hasSystemd(files)) {
+    // After an upgrade, the path in the existing unit may be stale.
+    if (hasPackagedUnit) rmSync(unitFile, { force: true });
+    else writeFileSync(unitFile, unitText([process.execPath, commandLine]));
+    await systemctl("daemon-reload");
+    await systemctl("enable", "--now", "--no-block", unitName);
+  } else {
+    mkdirSync(dirname(supervisorLog), { recursive: true, mode: 0o700 });
+    const log = openSync(supervisorLog, "a", 0o600);
+    const words = [ownModulesFlag, commandLine, "machine", "run", "--root", files.root];
+    spawn(process.execPath, words, { detached: true, stdio: ["ignore", log, log] })
+      .once("exit", () => (hasExited = true))
+      .unref();
+    closeSync(log);
+  }
+  const deadline = new Deadline(readyLimitMs);
+  while (!(await isServiceRunning(files))) {
+    if (hasExited || deadline.hasPassed()) {
+      const log = hasSystemd(files) ? "journalctl -u keelson" : supervisorLog;
+      throw new AppError("machine.service", `the service did not start: see ${log}`);
+    }
+    await sleep(pollMs);
+  }
+}
+
+/** Containers keep running, and the next boot starts the service again. */
+export async function stopService(files: MachineFiles): Promise<void> {
+  if (hasUnit(files)) await systemctl("stop", unitName);
+  const { controlSocket } = files.layout;
+  if (!(await isServiceRunning(files))) return;
+  try {
+    await askControl(controlSocket, "POST", "/down");
+  } catch (error) {
+    if (!(error instanceof AppError && error.code === "control.not-running")) throw error;
+  }
+  // The agent removes its socket last, and would remove that of a new agent started too early.
+  const deadline = new Deadline(endLimitMs);
+  while (existsSync(controlSocket) && !deadline.hasPassed()) await sleep(pollMs);
+}
+
+export async function removeService(files: MachineFiles): Promise<void> {
+  if (!hasUnit(files)) return;
+  await systemctl("disable", unitName);
+  await outputOf("systemctl", "reset-failed", unitName); // it fails for a unit that is not loaded
+  rmSync(unitFile, { force: true });
+  await systemctl("daemon-reload");
+}
+
+function hasUnit(files: MachineFiles): boolean {
+  return hasSystemd(files) && (hasPackagedUnit || existsSync(unitFile));
+}
+
+/** Throws AppError `control.*`. */
+export function processStates({ layout }: MachineFiles): Promise<readonly ProcessState[]> {
+  return askControl(layout.controlSocket, "GET", "/processes") as Promise<readonly ProcessState[]>;
+}
+
+/**
+ * Those that `isAwaited` picks, or all. Waits as long as further ones become ready. Throws AppError `machine.service` for one that
+ * keeps exiting, `machine.not-ready` when there is no progress.
+ */
+export async function awaitProcesses(
+  files: MachineFiles,
+  isAwaited: (state: ProcessState) => boolean = () => true,
+): Promise<void> {
+  const deadline = new Deadline(readyLimitMs);
+  const restartsBefore = new Map<string, number>();
+  const wereReady = new Set<string>();
+  for (; ; await sleep(pollMs)) {
+    const all = await statesIfAnswered(files, deadline);
+    if (all === undefined) continue;
+    const states = all.filter(isAwaited);
+    for (const state of states) {
+      const { name, ready, restarts, lastExit } = state;
+      if (!restartsBefore.has(name)) restartsBefore.set(name, restarts);
+      if (ready && !wereReady.has(name)) deadline.renew();
+      if (ready) wereReady.add(name);
+      else if (lastExit !== undefined && restarts - (restartsBefore.get(name) ?? 0) >= restartsMax)
+        throw new AppError("machine.service", `${name} keeps exiting (${lastExit}; ${logPlace(state)})`);
+    }
+    // On a slow machine they may never all pass their probes at the same moment.
+    if (
+      all.length > 0 &&
+      states.every(
+        ({ name, alive, ready, restarts }) =>
+          ready || (alive && wereReady.has(name) && restarts === restartsBefore.get(name)),
+      )
+    )
+      return;
+    const isHalted =
+      all.every(({ stopped }) => stopped) &&
+      ((await askControl(files.layout.controlSocket, "GET", "/cluster")) as MachineReport).isHalted;
+    if (isHalted || deadline.hasPassed(startingPids(states)))
+      throw new AppError("machine.not-ready", "this machine's processes did not become ready");
+  }
+}
+
+/** Undefined while the agent is too busy to answer, or systemd starts it again. */
+async function statesIfAnswered(files: MachineFiles, deadline: Deadline): Promise<readonly ProcessState[] | undefined> {
+  try {
+    return await processStates(files);
+  } catch (error) {
+    const mayReturn = error instanceof AppError && (error.code === "control.silent" || hasSystemd(files));
+    if (!mayReturn || deadline.hasPassed()) throw error;
+    return undefined;
+  }
+}
+
+/** The processes that are not ready, with the reasons where known, to append to a message. */
+export async function whatIsMissing({ layout }: MachineFiles): Promise<string> {
+  try {
+    const { processes, warnings } = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;
+    const missing = processes.filter(({ ready, stopped }) => !ready && !stopped);
+    const exited = missing.filter(({ lastExit }) => lastExit !== undefined);
+    // The others are probably waiting for those that exit.
+    const texts = (exited.length > 0 ? exited : missing).map(
+      (state) => `${state.name} (${state.lastExit ?? "not ready"}; ${logPlace(state)})`,
+    );
+    return [...texts, ...warnings].join("; ");
+  } catch (error) {
+    return `${messageOf(error)}; log ${layout.supervisorLog}`;
+  }
+}

@@ -1,0 +1,132 @@
+// Builds one bundle per program and, in a checkout, a record of its sources. Bundles are optional: without one, or once
+// a source has changed, Node runs the sources.
+import { globSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { SourceMap } from "node:module";
+import { basename, dirname, isAbsolute, join, relative } from "node:path";
+import { type OutputChunk, type Plugin, rolldown } from "rolldown";
+import type { SourceLines } from "@keelson/adapters/telemetry";
+import { type BundleRecord, bundles, isInstalled, root, sourceEnding } from "../own-modules/bundles.ts";
+
+/** Running processes may still load chunks from earlier sets. */
+const setsKept = 20;
+
+/** Packages that load native addons or data files from their own folder. Node loads them from node_modules. */
+const unbundled = ["@grpc/grpc-js", "bcrypt", "lmdb", "msgpackr"];
+
+const began = Date.now();
+const home = dirname(bundles);
+const set = isInstalled ? bundles : join(home, `programs-${began}-${process.pid}`);
+const programs = globSync(`services/*/src/main${sourceEnding}`, { cwd: root });
+
+/** Keeps `import.meta` paths pointing at each module's source file. */
+const sourcePaths: Plugin = {
+  name: "places-of-sources",
+  transform: {
+    filter: { code: "import.meta." },
+    handler: (code, path) => {
+      const place = (of: string): string =>
+        `process.getBuiltinModule("path").join(import.meta.dirname, ${JSON.stringify(relative(set, of))})`;
+      const expressions: Readonly<Record<string, string>> = {
+        url: `new URL(${JSON.stringify(relative(set, path))}, import.meta.url).href`,
+        filename: place(path),
+        dirname: place(dirname(path)),
+      };
+      return {
+        code: code.replaceAll(/import\.meta\.(\w+)/g, (whole, name: string) => expressions[name] ?? whole),
+        map: null, // no line has moved
+      };
+    },
+  },
+};
+
+const bundle = await rolldown({
+  cwd: root,
+  input: Object.fromEntries(programs.map((path) => [path.split("/")[1] as string, join(root, path)])),
+  platform: "node",
+  external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
+  plugins: [sourcePaths],
+});
+const { output } = await bundle.generate({
+  dir: set,
+  format: "esm",
+  sourcemap: "hidden",
+  entryFileNames: "[name].mjs",
+  chunkFileNames: "shared-[hash].mjs",
+});
+await bundle.close();
+
+const chunks = new Map(output.filter((file) => file.type === "chunk").map((chunk) => [chunk.fileName, chunk]));
+for (const chunk of chunks.values()) {
+  rejectLocationDependent(chunk);
+  if (chunk.isEntry) rejectImportOfProgram(chunk);
+}
+mkdirSync(set, { recursive: true });
+for (const chunk of chunks.values()) {
+  writeFileSync(join(set, chunk.fileName), chunk.code);
+  writeFileSync(join(set, `${chunk.fileName}.lines`), JSON.stringify(linesOf(chunk)));
+  if (chunk.isEntry && !isInstalled) writeFileSync(join(set, `${chunk.name}.json`), JSON.stringify(recordOf(chunk)));
+}
+if (!isInstalled) publish();
+
+/** A third-party module that looks for files next to itself would fail in a bundle, and only when that code is first run. */
+function rejectLocationDependent({ modules }: OutputChunk): void {
+  for (const [path, { code }] of Object.entries(modules)) {
+    if (!relative(root, path).includes("node_modules/")) continue;
+    const [use] = /\b(__dirname|__filename|import\.meta\.(url|dirname|filename))\b/.exec(code ?? "") ?? [];
+    if (use === undefined) continue;
+    throw new Error(
+      `${relative(root, path)} uses ${use} and cannot be bundled: add the dependency that imports it to "unbundled" in ${import.meta.filename}`,
+    );
+  }
+}
+
+/** The bundler may put a shared module into a program's entry. Another program that imports it would run that one's main. */
+function rejectImportOfProgram(entry: OutputChunk): void {
+  const other = [...chunksOf(entry)].find((name) => name !== entry.fileName && chunks.get(name)?.isEntry === true);
+  if (other !== undefined)
+    throw new Error(`${entry.fileName} would load ${other}: import the shared module statically`);
+}
+
+/** Names of all chunks that `entry` may load. */
+function chunksOf(entry: OutputChunk): ReadonlySet<string> {
+  const needed = new Set([entry.fileName]);
+  for (const name of needed) {
+    const { imports = [], dynamicImports = [] } = chunks.get(name) ?? {};
+    for (const other of [...imports, ...dynamicImports]) if (chunks.has(other)) needed.add(other);
+  }
+  return needed;
+}
+
+function linesOf({ code, map }: OutputChunk): SourceLines {
+  if (map === null) return { sources: [], lines: [] };
+  const origins = new SourceMap({ ...map, file: "", sourceRoot: "", sourcesContent: [] });
+  const numbers = new Map(map.sources.map((source, i) => [source, i + 1]));
+  const lines = code.split("\n").flatMap((text, line) => {
+    const origin = origins.findEntry(line, text.search(/\S|$/));
+    const isKnown = "originalSource" in origin && origin.generatedLine === line;
+    return isKnown ? [numbers.get(origin.originalSource) ?? 0, origin.originalLine + 1] : [0, 0];
+  });
+  return { sources: map.sources, lines };
+}
+
+/** Includes the package manifests, which determine how imports resolve, and the versions of third-party modules. */
+function recordOf(entry: OutputChunk): BundleRecord {
+  const modules = [...chunksOf(entry)].flatMap((name) => chunks.get(name)?.moduleIds ?? []).filter(isAbsolute);
+  const paths = new Set(modules.map((path) => relative(root, path)).filter((path) => !path.includes("node_modules/")));
+  const manifests = new Set([...paths].map((path) => path.replace(/^((?:libs\/)?[^/]+\/[^/]+\/).*/, "$1package.json")));
+  return {
+    sources: [...paths, ...manifests, "package-lock.json"].map((path) => {
+      const { mtimeMs, size } = statSync(join(root, path));
+      // A file modified during the build may be bundled in either version, so it is recorded as stale.
+      return [path, mtimeMs < began ? mtimeMs : 0, size];
+    }),
+  };
+}
+
+/** Switches to the new set atomically. */
+function publish(): void {
+  symlinkSync(basename(set), `${set}.link`);
+  renameSync(`${set}.link`, bundles);
+  const sets = globSync("programs-*", { cwd: home }).sort();
+  for (const name of sets.slice(0, -setsKept)) rmSync(join(home, name), { recursive: true });
+}

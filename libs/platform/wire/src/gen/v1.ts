@@ -1,0 +1,441 @@
+// Generated from proto/ (package v1) by libs/platform/wire/gen. Do not edit; change the .proto and run `npm run gen`.
+import type { Init } from "@keelson/base";
+import type { RpcMethod } from "@keelson/ports";
+import { ByteReader } from "../byte-reader.ts";
+import { ByteWriter } from "../byte-writer.ts";
+
+export type ListPodResourcesRequest = {
+
+};
+
+export const ListPodResourcesRequest = {
+  write(_m: Init<ListPodResourcesRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<ListPodResourcesRequest>): Uint8Array {
+    const w = new ByteWriter();
+    ListPodResourcesRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ListPodResourcesRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): ListPodResourcesRequest {
+    return ListPodResourcesRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ListPodResourcesResponse = {
+  readonly podResources: readonly PodResources[];
+};
+
+export const ListPodResourcesResponse = {
+  write(m: Init<ListPodResourcesResponse>, w: ByteWriter): void {
+    if (m.podResources !== undefined) {
+      for (const item of m.podResources) {
+        w.uint32(10);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        PodResources.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<ListPodResourcesResponse>): Uint8Array {
+    const w = new ByteWriter();
+    ListPodResourcesResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ListPodResourcesResponse {
+    let podResources: PodResources[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          podResources.push(PodResources.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { podResources };
+  },
+  decode(bytes: Uint8Array): ListPodResourcesResponse {
+    return ListPodResourcesResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type AllocatableResourcesRequest = {
+
+};
+
+export const AllocatableResourcesRequest = {
+  write(_m: Init<AllocatableResourcesRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<AllocatableResourcesRequest>): Uint8Array {
+    const w = new ByteWriter();
+    AllocatableResourcesRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): AllocatableResourcesRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): AllocatableResourcesRequest {
+    return AllocatableResourcesRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type AllocatableResourcesResponse = {
+  readonly devices: readonly ContainerDevices[];
+};
+
+export const AllocatableResourcesResponse = {
+  write(m: Init<AllocatableResourcesResponse>, w: ByteWriter): void {
+    if (m.devices !== undefined) {
+      for (const item of m.devices) {
+        w.uint32(10);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        ContainerDevices.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<AllocatableResourcesResponse>): Uint8Array {
+    const w = new ByteWriter();
+    AllocatableResourcesResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): AllocatableResourcesResponse {
+    let devices: ContainerDevices[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          devices.push(ContainerDevices.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { devices };
+  },
+  decode(bytes: Uint8Array): AllocatableResourcesResponse {
+    return AllocatableResourcesResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type GetPodResourcesRequest = {
+  readonly podName: string;
+  readonly podNamespace: string;
+};
+
+export const GetPodResourcesRequest = {
+  write(m: Init<GetPodResourcesRequest>, w: ByteWriter): void {
+    if (m.podName !== undefined && m.podName !== "") {
+      w.uint32(10);
+      w.string(m.podName);
+    }
+    if (m.podNamespace !== undefined && m.podNamespace !== "") {
+      w.uint32(18);
+      w.string(m.podNamespace);
+    }
+  },
+  encode(message: Init<GetPodResourcesRequest>): Uint8Array {
+    const w = new ByteWriter();
+    GetPodResourcesRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): GetPodResourcesRequest {
+    let podName: string = "";
+    let podNamespace: string = "";
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          podName = r.string();
+          break;
+        }
+        case 18: {
+          podNamespace = r.string();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { podName, podNamespace };
+  },
+  decode(bytes: Uint8Array): GetPodResourcesRequest {
+    return GetPodResourcesRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type GetPodResourcesResponse = {
+  readonly podResources: PodResources | undefined;
+};
+
+export const GetPodResourcesResponse = {
+  write(m: Init<GetPodResourcesResponse>, w: ByteWriter): void {
+    if (m.podResources !== undefined) {
+      w.uint32(10);
+      if (m.podResources instanceof Uint8Array) w.bytes(m.podResources);
+      else {
+        const start = w.open();
+        PodResources.write(m.podResources, w);
+        w.close(start);
+      };
+    }
+  },
+  encode(message: Init<GetPodResourcesResponse>): Uint8Array {
+    const w = new ByteWriter();
+    GetPodResourcesResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): GetPodResourcesResponse {
+    let podResources: PodResources | undefined = undefined;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          podResources = PodResources.read(r.nested());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { podResources };
+  },
+  decode(bytes: Uint8Array): GetPodResourcesResponse {
+    return GetPodResourcesResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type PodResources = {
+  readonly name: string;
+  readonly namespace: string;
+  readonly containers: readonly ContainerResources[];
+};
+
+export const PodResources = {
+  write(m: Init<PodResources>, w: ByteWriter): void {
+    if (m.name !== undefined && m.name !== "") {
+      w.uint32(10);
+      w.string(m.name);
+    }
+    if (m.namespace !== undefined && m.namespace !== "") {
+      w.uint32(18);
+      w.string(m.namespace);
+    }
+    if (m.containers !== undefined) {
+      for (const item of m.containers) {
+        w.uint32(26);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        ContainerResources.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<PodResources>): Uint8Array {
+    const w = new ByteWriter();
+    PodResources.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): PodResources {
+    let name: string = "";
+    let namespace: string = "";
+    let containers: ContainerResources[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          name = r.string();
+          break;
+        }
+        case 18: {
+          namespace = r.string();
+          break;
+        }
+        case 26: {
+          containers.push(ContainerResources.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { name, namespace, containers };
+  },
+  decode(bytes: Uint8Array): PodResources {
+    return PodResources.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ContainerResources = {
+  readonly name: string;
+  readonly devices: readonly ContainerDevices[];
+};
+
+export const ContainerResources = {
+  write(m: Init<ContainerResources>, w: ByteWriter): void {
+    if (m.name !== undefined && m.name !== "") {
+      w.uint32(10);
+      w.string(m.name);
+    }
+    if (m.devices !== undefined) {
+      for (const item of m.devices) {
+        w.uint32(18);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        ContainerDevices.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<ContainerResources>): Uint8Array {
+    const w = new ByteWriter();
+    ContainerResources.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ContainerResources {
+    let name: string = "";
+    let devices: ContainerDevices[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          name = r.string();
+          break;
+        }
+        case 18: {
+          devices.push(ContainerDevices.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { name, devices };
+  },
+  decode(bytes: Uint8Array): ContainerResources {
+    return ContainerResources.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ContainerDevices = {
+  readonly resourceName: string;
+  readonly deviceIds: readonly string[];
+};
+
+export const ContainerDevices = {
+  write(m: Init<ContainerDevices>, w: ByteWriter): void {
+    if (m.resourceName !== undefined && m.resourceName !== "") {
+      w.uint32(10);
+      w.string(m.resourceName);
+    }
+    if (m.deviceIds !== undefined) {
+      for (const item of m.deviceIds) {
+        w.uint32(18);
+        w.string(item);
+      }
+    }
+  },
+  encode(message: Init<ContainerDevices>): Uint8Array {
+    const w = new ByteWriter();
+    ContainerDevices.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ContainerDevices {
+    let resourceName: string = "";
+    let deviceIds: string[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          resourceName = r.string();
+          break;
+        }
+        case 18: {
+          deviceIds.push(r.string());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { resourceName, deviceIds };
+  },
+  decode(bytes: Uint8Array): ContainerDevices {
+    return ContainerDevices.read(new ByteReader(bytes));
+  },
+};
+
+
+export const PodResourcesLister = {
+  List: {
+    path: "/v1.PodResourcesLister/List",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: ListPodResourcesRequest.encode,
+    decodeRequest: ListPodResourcesRequest.decode,
+    encodeResponse: ListPodResourcesResponse.encode,
+    decodeResponse: ListPodResourcesResponse.decode,
+  } satisfies RpcMethod<ListPodResourcesRequest, ListPodResourcesResponse> as RpcMethod<ListPodResourcesRequest, ListPodResourcesResponse>,
+  GetAllocatableResources: {
+    path: "/v1.PodResourcesLister/GetAllocatableResources",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: AllocatableResourcesRequest.encode,
+    decodeRequest: AllocatableResourcesRequest.decode,
+    encodeResponse: AllocatableResourcesResponse.encode,
+    decodeResponse: AllocatableResourcesResponse.decode,
+  } satisfies RpcMethod<AllocatableResourcesRequest, AllocatableResourcesResponse> as RpcMethod<AllocatableResourcesRequest, AllocatableResourcesResponse>,
+  Get: {
+    path: "/v1.PodResourcesLister/Get",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: GetPodResourcesRequest.encode,
+    decodeRequest: GetPodResourcesRequest.decode,
+    encodeResponse: GetPodResourcesResponse.encode,
+    decodeResponse: GetPodResourcesResponse.decode,
+  } satisfies RpcMethod<GetPodResourcesRequest, GetPodResourcesResponse> as RpcMethod<GetPodResourcesRequest, GetPodResourcesResponse>,
+};
