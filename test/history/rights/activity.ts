@@ -10,7 +10,13 @@ export type Target = { readonly resource: Resource; readonly namespace: string; 
 
 export type Writer = { readonly user: Caller; readonly headers: HttpHeaders };
 
-export type Metadata = { readonly labels?: object; readonly annotations?: object; readonly owner?: Target | undefined };
+export type Details = {
+  readonly labels?: object;
+  readonly annotations?: object;
+  readonly owner?: Target | undefined;
+  /** They replace the random ones. */
+  readonly fields?: object;
+};
 
 const namesPerResource = 2;
 
@@ -53,11 +59,11 @@ export class Activity {
   }
 
   /** It replaces an object of that name. */
-  async create(writer: Writer, target: Target, { labels, annotations, owner }: Metadata = {}): Promise<void> {
+  async create(writer: Writer, target: Target, { labels, annotations, owner, fields }: Details = {}): Promise<void> {
     const { prng, markers } = this.#world;
     const { resource, namespace, name } = target;
     if (this.objectOf(target) !== undefined) await this.delete(writer, target);
-    const body = this.#bodyOf(target);
+    const body = { ...this.#bodyOf(target), ...fields };
     const applied = { "kubectl.kubernetes.io/last-applied-configuration": JSON.stringify(body) };
     const metadata = {
       name,

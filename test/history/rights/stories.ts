@@ -123,7 +123,7 @@ export class Stories {
     this.#world.count(`writes by ${program}`);
   }
 
-  /** The scheduler or the kubelet reports the pod's state, and the kubelet ships a line of its log. */
+  /** The scheduler or the kubelet reports the pod's state. The kubelet also warns of trouble, and ships a line of the log. */
   async #runPod(pod: Target, state = this.#world.prng.pick(["ready", "crashing", "misconfigured"])): Promise<void> {
     const { markers, clock } = this.#world;
     const node = textAt(this.#activity.objectOf(pod), "spec", "nodeName");
@@ -143,7 +143,15 @@ export class Stories {
     const conditions = [{ type: "Ready", status: ready ? "True" : "False", lastTransitionTime }];
     const status = { phase: "Running", conditions, containerStatuses: [container] };
     await this.#activity.patch(administrator(`system:node:${node}`), pod, { status });
+    if (!ready) await this.#warnAbout(pod, node);
     await this.#shipLine(pod, node);
+  }
+
+  /** A recorder names an Event after its object. */
+  #warnAbout({ namespace, name }: Target, node: string): Promise<void> {
+    const event = { resource: resourceNamed("events"), namespace, name: `${name}.${this.#world.markers.next("name")}` };
+    const fields = { involvedObject: { kind: "Pod", namespace, name } };
+    return this.#activity.create(administrator(`system:node:${node}`), event, { fields });
   }
 
   async #shipLine(target: Target, node: string): Promise<void> {
