@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { listeners, machinePorts } from "../../libs/installer/machine/src/ports.ts";
+import { listeners, machinePorts } from "../../libs/installer/machine/src/listeners.ts";
 import { repository } from "./documents.ts";
 import { withPorts } from "./ports.ts";
 

@@ -1,5 +1,5 @@
 // The section of docs/machines.md about ports, generated from the list that the preflight checks use.
-import { type Listener, listeners } from "../../libs/installer/machine/src/ports.ts";
+import { type Listener, listeners } from "../../libs/installer/machine/src/listeners.ts";
 
 const heading = "## Ports\n";
 

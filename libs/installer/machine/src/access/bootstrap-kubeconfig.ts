@@ -2,10 +2,10 @@
 // file stays, since it is then the kubelet's only way in.
 import { existsSync, rmSync } from "node:fs";
 import { lifeOf } from "@keelson/pki";
-import { repeat } from "../agent/repeat.ts";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
 import type { MachineFiles } from "../files.ts";
 import { readKubeconfig } from "../pki/kubeconfigs.ts";
+import { repeat } from "../repeat.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 
 const checkEveryMs = 1_000;
 

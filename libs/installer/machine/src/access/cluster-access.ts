@@ -1,10 +1,10 @@
 // The task of control-plane machines that keeps the installer's grants current: it reconciles the RBAC objects, deletes the
 // bindings of earlier releases when no node needs them, and deletes the uploaded CA keys when they have expired.
-import { repeat } from "../agent/repeat.ts";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
 import { withAdmin } from "../api/api-access.ts";
 import { reconcileRbac } from "../api/join-objects.ts";
 import { expireSharedSecret } from "../api/shared-secrets.ts";
+import { repeat } from "../repeat.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { legacyBindings, removeLegacyBindings } from "./legacy-bindings.ts";
 
 const reconcileEveryMs = 60_000;

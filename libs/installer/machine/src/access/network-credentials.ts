@@ -6,10 +6,10 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { resources } from "@keelson/api";
 import type { ApiClient } from "@keelson/control";
 import { type KeyPair, renderKubeconfig } from "@keelson/pki";
-import { repeat, type StepResult } from "../agent/repeat.ts";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
 import { apiOf, refused } from "../api/api-access.ts";
 import { frontUrl, readKubeconfig } from "../pki/kubeconfigs.ts";
+import { repeat, type StepResult } from "../repeat.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { ownCredentialsAnnotation } from "./legacy-bindings.ts";
 import { NetworkCertificate, type NetworkProcess } from "./network-certificate.ts";
 

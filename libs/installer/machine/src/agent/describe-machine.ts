@@ -1,11 +1,12 @@
 // The report of this machine's processes, in the format that `keelson status` and related commands read for every
 // cluster.
-import { type ClusterReport, type ProcessSpec, type ProcessState, reportOf } from "@keelson/supervisor";
+import { type ProcessSpec, type ProcessState, reportOf } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
+import type { MachineReport } from "../host/service.ts";
+import { clientUrl, peerUrl } from "../listeners.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
-import { clientUrl, peerUrl } from "../processes/store.ts";
+import type { Problem } from "../problem.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import type { Problem } from "../status/problem.ts";
 
 export type MachineView = {
   readonly files: MachineFiles;
@@ -17,9 +18,6 @@ export type MachineView = {
   readonly problems: readonly Problem[];
   readonly isHalted: boolean;
 };
-
-/** `isHalted`: the agent will start no process, and a warning says why. */
-export type MachineReport = ClusterReport & Pick<MachineView, "isHalted" | "problems">;
 
 export async function describeMachine(view: MachineView): Promise<MachineReport> {
   const { files, settings, specs, states, apiServers, warnings, problems, isHalted } = view;

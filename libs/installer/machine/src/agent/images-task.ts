@@ -18,10 +18,10 @@ import {
 import { type ApiClient, parseKubeconfig } from "@keelson/control";
 import { apiOf } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
+import { ownRuntimeOf } from "../host/own-runtime.ts";
 import { hasOwnRuntime, runtimeSocket } from "../processes/node.ts";
-import { ownRuntimeOf } from "./own-runtime.ts";
-import { repeat } from "./repeat.ts";
-import type { AgentContext, RunningTask } from "./task.ts";
+import { repeat } from "../repeat.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 
 const responseTimeoutMs = 30_000;
 /** A download that receives nothing for this long is given up. */

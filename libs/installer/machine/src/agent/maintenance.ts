@@ -2,8 +2,7 @@
 // Only the machine itself can reach them, so no other client's write gets past those webhooks.
 import { render } from "@keelson/components";
 import type { ProcessKind, ProcessSpec } from "@keelson/supervisor";
-import { ownAddress } from "../ports.ts";
-import { clientUrl, peerUrl } from "../processes/store.ts";
+import { clientUrl, ownAddress, peerUrl } from "../listeners.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 
 const kinds: readonly ProcessKind[] = ["nats", "store", "apiserver", "runtime", "node"];

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { createNodeClock } from "@keelson/adapters/node";
 import { watchManifests } from "@keelson/components";
 import { apiOf, installerKubeconfig } from "../api/api-access.ts";
-import type { AgentContext, RunningTask } from "./task.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 
 export function applyManifests({ files, settings }: AgentContext): RunningTask {
   const folder = files.clusterManifests;

@@ -7,14 +7,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ApiClient } from "@keelson/control";
 import { clusterIdOf, type Generation, generationOf, isNewer } from "@keelson/lifecycle";
 import { otherHostsOf, sharedEndpointOf } from "../api/server-addresses.ts";
-import type { MachineFiles } from "../files.ts";
-import type { MachineSettings } from "../settings/machine-settings.ts";
-import { hostsWithStore, storeAccess } from "../store/store-access.ts";
-import { AddressBook } from "./address-book.ts";
-import { ApiServers } from "./api-servers.ts";
-import { askApiServers } from "./ask-api-server.ts";
-import type { DiscoveryMessage } from "./discovery-message.ts";
-import { apiServersFile, followApiServers, rememberedServers } from "./follow-api-servers.ts";
+import { AddressBook, peerAddressesFile } from "../discovery/address-book.ts";
+import type { DiscoveryMessage } from "../discovery/discovery-message.ts";
 import {
   generationIn,
   type GenerationRecord,
@@ -23,8 +17,14 @@ import {
   saveGenerationRecord,
   signGeneration,
   verifyingKeys,
-} from "./generation-record.ts";
-import { PeerDiscovery } from "./peer-discovery.ts";
+} from "../discovery/generation-record.ts";
+import { PeerDiscovery } from "../discovery/peer-discovery.ts";
+import type { MachineFiles } from "../files.ts";
+import { ApiServers } from "../load-balancer/api-servers.ts";
+import { askApiServers } from "../load-balancer/ask-api-server.ts";
+import { apiServersFile, followApiServers, rememberedServers } from "../load-balancer/follow-api-servers.ts";
+import type { MachineSettings } from "../settings/machine-settings.ts";
+import { hostsWithStore, storeAccess } from "../store/store-access.ts";
 
 /** A restored control plane tells the former ones at every tick, so one that starts hears of it within its exchange. */
 const tickMs = 500;
@@ -206,9 +206,4 @@ export class Neighbours {
     this.servers.set([...known, server]);
     return true;
   }
-}
-
-/** Where the store finds members whose addresses have changed. */
-export function peerAddressesFile({ layout }: MachineFiles): string {
-  return layout.data("peer-addresses");
 }

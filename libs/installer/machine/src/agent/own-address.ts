@@ -10,7 +10,7 @@ import {
   subnetOf,
 } from "../host/host-address.ts";
 import { chooseIpv6Address, readIpv6Addresses } from "../host/ipv6-address.ts";
-import { isLoopback } from "../ports.ts";
+import { isLoopback } from "../listeners.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { isDualStack } from "../settings/subnets.ts";
 

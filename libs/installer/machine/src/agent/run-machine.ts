@@ -18,26 +18,27 @@ import {
 } from "@keelson/supervisor";
 import { apiOf } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
+import { tolerateFullDisk, unlessDiskIsFull } from "../full-disk.ts";
+import { stopLeftRuntime, writeRuntimeConfig } from "../host/own-runtime.ts";
 import { isHere } from "../host/processes-here.ts";
+import type { MachineReport } from "../host/service.ts";
 import { machineFacts } from "../lifecycle/machine-facts.ts";
-import { renewAlone } from "../pki/all-certificates.ts";
-import { machinePorts, ownAddress } from "../ports.ts";
+import { machinePorts, ownAddress } from "../listeners.ts";
+import type { Problem } from "../problem.ts";
 import { writeNatsConfig } from "../processes/event-log.ts";
 import type { MachineInput } from "../processes/home.ts";
 import { writeLogStoreFiles } from "../processes/log-store.ts";
 import { hasOwnRuntime } from "../processes/node.ts";
 import { machineProcesses } from "../processes/table.ts";
+import { renewAlone } from "../rotation/all-certificates.ts";
 import { loadSettings, type MachineSettings, saveSettings } from "../settings/machine-settings.ts";
 import { checkCrashLoops } from "../status/checks.ts";
 import { withoutIgnored } from "../status/host-problems.ts";
-import type { Problem } from "../status/problem.ts";
-import { describeMachine, type MachineReport } from "./describe-machine.ts";
-import { tolerateFullDisk, unlessDiskIsFull } from "./full-disk.ts";
+import type { RunningTask } from "../task.ts";
+import { describeMachine } from "./describe-machine.ts";
 import { maintenanceProcesses } from "./maintenance.ts";
 import { Neighbours } from "./neighbours.ts";
 import { awaitOwnAddress } from "./own-address.ts";
-import { stopLeftRuntime, writeRuntimeConfig } from "./own-runtime.ts";
-import type { RunningTask } from "./task.ts";
 import { agentTasks } from "./tasks.ts";
 
 export type RunningMachine = {

@@ -8,13 +8,13 @@ import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
 import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
 import { protectMachine } from "../host/protection.ts";
-import { keepCertificatesRenewed } from "../pki/renewal-task.ts";
+import { keepCertificatesRenewed } from "../rotation/renewal-task.ts";
 import { keepChecking } from "../status/checks-task.ts";
 import { publishMachineReport } from "../status/report-task.ts";
-import { promoteWhenReady } from "../store/promotion-task.ts";
+import type { AgentTask } from "../task.ts";
 import { keepImages } from "./images-task.ts";
 import { applyManifests } from "./manifests-task.ts";
-import type { AgentTask } from "./task.ts";
+import { promoteWhenReady } from "./promotion-task.ts";
 
 export const agentTasks: readonly AgentTask[] = [
   protectMachine,

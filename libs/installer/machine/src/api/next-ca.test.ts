@@ -10,7 +10,7 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { afterAll, expect, test } from "vitest";
 import { machineFiles } from "../files.ts";
 import { caFiles } from "../pki/shared-keys.ts";
-import { caIn, withCa } from "../pki/trust.ts";
+import { caIn, withCa } from "../rotation/trust.ts";
 import { nextCaInCluster, removeObsoleteNextCas } from "./next-ca.ts";
 import { seal } from "./sealed.ts";
 

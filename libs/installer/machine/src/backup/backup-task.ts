@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { formatDuration } from "@keelson/base";
 import { sourceEnding } from "@keelson/supervisor";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { cleanUpLimitMs, messageCharsMax, pollMs, runLimitMs } from "./limits.ts";
 import { withScheduleStore } from "./schedule-store.ts";
 import { BackupScheduler, type RunOutcome } from "./scheduler.ts";

@@ -10,8 +10,8 @@ import { createEtcdClient, type EtcdClient, prefixRange, type StoreEntry } from 
 import type { Logger } from "@keelson/ports";
 import { open, seal } from "../api/sealed.ts";
 import type { MachineFiles } from "../files.ts";
+import { clientUrl } from "../listeners.ts";
 import { natsSeedFile } from "../pki/shared-keys.ts";
-import { clientUrl } from "../processes/store.ts";
 
 export type BackupSchedule = {
   /** New each time the schedule is set; results of another schedule do not count. */

@@ -3,10 +3,10 @@ import { existsSync } from "node:fs";
 import { createNodeNetProbe, productVersion } from "@keelson/adapters/node";
 import { resources } from "@keelson/api";
 import { disabledPartsOf } from "@keelson/lifecycle";
-import { repeat } from "../agent/repeat.ts";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
 import { apiOf, withAdmin } from "../api/api-access.ts";
-import { machinePorts } from "../ports.ts";
+import { machinePorts } from "../listeners.ts";
+import { repeat } from "../repeat.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { scaleDns } from "./scale-dns.ts";
 import { dnsAnnotation } from "./worker-selection.ts";
 

@@ -1,7 +1,7 @@
 // Proves on a virtual clock, with three machines and a model of store leases and address lifetimes, that the floating IP never
 // has two holders and that it moves in time.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Health } from "../agent/ask-api-server.ts";
+import type { Health } from "../load-balancer/ask-api-server.ts";
 import { campaign, type CampaignWorld } from "./campaign.ts";
 import { leaseTtlSeconds } from "./tenure.ts";
 

@@ -1,7 +1,7 @@
 // One control plane's campaign for the floating IP: stand by, win the lease, hold the address, release both. It follows the
 // rules of `tenure.ts` and reaches the world only through ports.
 import { messageOf } from "@keelson/base";
-import type { Health } from "../agent/ask-api-server.ts";
+import type { Health } from "../load-balancer/ask-api-server.ts";
 import { newTenure, review, type Round } from "./tenure.ts";
 
 const standbyPollMs = 250;

@@ -1,11 +1,11 @@
 // The agent task by which control planes share the cluster's floating IP.
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { askApiServers } from "../agent/ask-api-server.ts";
-import { OwnMember } from "../agent/own-member.ts";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
 import { isInSubnet, readHostNetwork, subnetOf } from "../host/host-address.ts";
-import { isLoopback } from "../ports.ts";
+import { isLoopback } from "../listeners.ts";
+import { askApiServers } from "../load-balancer/ask-api-server.ts";
+import { OwnMember } from "../store/own-member.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { campaign } from "./campaign.ts";
 import { linkAddress } from "./link-address.ts";
 import { storeLease } from "./store-lease.ts";

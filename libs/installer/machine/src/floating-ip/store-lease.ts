@@ -3,7 +3,7 @@
 import { utf8 } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import type { OwnMember } from "../agent/own-member.ts";
+import type { OwnMember } from "../store/own-member.ts";
 import type { FloatingLease } from "./campaign.ts";
 import { leaseTtlSeconds } from "./tenure.ts";
 

@@ -3,7 +3,7 @@
 // The holder owns a store key that is attached to a lease. It counts its tenure from the moment before it sent a renewal, and for
 // less than the lease's TTL, so it has given the address up before the store lets another machine take the key. The address's
 // lifetime in the kernel never exceeds the tenure, so this also holds when the agent is killed or stalls.
-import type { Health } from "../agent/ask-api-server.ts";
+import type { Health } from "../load-balancer/ask-api-server.ts";
 
 export const leaseTtlSeconds = 4;
 /** The rest of the TTL is left to the kernel, whose address timer is coarse. */

@@ -2,7 +2,7 @@
 // and would conflict with those of the replacement.
 import { messageOf } from "@keelson/base";
 import { disabledPartsOf } from "@keelson/lifecycle";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { forwardsPodTraffic } from "./pod-forwarding.ts";
 import { cleanUp } from "./remove-pod-network.ts";
 

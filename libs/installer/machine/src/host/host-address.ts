@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { formatCidr, parseCidr } from "@keelson/api";
 import { findProgram } from "@keelson/supervisor";
-import { isLoopback } from "../ports.ts";
+import { isLoopback } from "../listeners.ts";
 
 export type HostAddress = {
   readonly address: string;

@@ -1,8 +1,8 @@
 // Keeps the host's iptables FORWARD chain open for pod traffic. The rules outlive the agent, as containers do.
 import { keepForwarding, podForwardChain, podForwardRules, removeForwarding } from "@keelson/components";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
-import { isLoopback } from "../ports.ts";
+import { isLoopback } from "../listeners.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { networkOf } from "./host-address.ts";
 import { hostPrograms } from "./host-programs.ts";
 

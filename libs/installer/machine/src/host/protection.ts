@@ -4,11 +4,11 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { availableParallelism, totalmem } from "node:os";
 import { basename, dirname } from "node:path";
 import { documentText, messageOf } from "@keelson/base";
-import { repeat } from "../agent/repeat.ts";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
 import type { MachineFiles } from "../files.ts";
+import type { Problem } from "../problem.ts";
+import { repeat } from "../repeat.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import type { Problem } from "../status/problem.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { entriesOf, removeIfEmpty } from "./empty-folders.ts";
 import { systemctl } from "./host-programs.ts";
 import { ownsHost } from "./owns-host.ts";

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { spawnSync } from "node:child_process";
 import { AppError } from "@keelson/base";
-import { stopLeftRuntime } from "../agent/own-runtime.ts";
 import type { MachineFiles } from "../files.ts";
+import { stopLeftRuntime } from "./own-runtime.ts";
 import { killShims } from "./shims.ts";
 
 /** Throws AppError `machine.command` if a volume stays mounted, since deleting the kubelet's directory would delete its data. */

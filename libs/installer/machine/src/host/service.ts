@@ -17,8 +17,8 @@ import {
   sourceEnding,
   startingPids,
 } from "@keelson/supervisor";
-import type { MachineReport } from "../agent/describe-machine.ts";
 import type { MachineFiles } from "../files.ts";
+import type { Problem } from "../problem.ts";
 import { outputOf, systemctl } from "./host-programs.ts";
 import { packagedFolder, packagedUnit, unitText } from "./systemd-unit.ts";
 
@@ -28,6 +28,9 @@ const readyLimitMs = 180_000;
 /** This many consecutive exits count as a crash loop. */
 const restartsMax = 4;
 const pollMs = 100;
+
+/** What the agent reports on its control socket. `isHalted`: it will start no process, and a warning says why. */
+export type MachineReport = ClusterReport & { readonly isHalted: boolean; readonly problems: readonly Problem[] };
 export const unitName = "keelson.service";
 const unitFile = `/etc/systemd/system/${unitName}`;
 const commandLine = fileURLToPath(new URL(`../../../../../services/cli/src/main${sourceEnding}`, import.meta.url));

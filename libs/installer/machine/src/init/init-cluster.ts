@@ -18,19 +18,19 @@ import { sharedEndpointOf } from "../api/server-addresses.ts";
 import { newCertificateKey, uploadCerts } from "../api/shared-secrets.ts";
 import { grantAdmins } from "../credentials/grant-admins.ts";
 import type { MachineFiles } from "../files.ts";
+import { withIpv6Address } from "../host/ipv6-address.ts";
 import { labelControlPlane } from "../lifecycle/api-steps.ts";
 import { lifecyclePorts, newStoreToken } from "../lifecycle/lifecycle-ports.ts";
 import { reportingWait } from "../lifecycle/still-waiting.ts";
-import { ensureShared } from "../pki/shared-keys.ts";
+import { peerUrl } from "../listeners.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 import { ensureKubeconfigs } from "../pki/kubeconfigs.ts";
 import { ensureCertificates } from "../pki/machine-certificates.ts";
-import { peerUrl } from "../processes/store.ts";
-import { checkClusterSettings } from "../settings/check-settings.ts";
-import type { initFlags } from "../settings/flags.ts";
+import { ensureShared } from "../pki/shared-keys.ts";
+import { checkClusterSettings } from "../request/check-settings.ts";
+import type { initFlags } from "../request/flags.ts";
+import { machineOf } from "../request/read-request.ts";
 import { findSettings, type MachineSettings } from "../settings/machine-settings.ts";
-import { withIpv6Address } from "../host/ipv6-address.ts";
-import { machineOf } from "../settings/read-request.ts";
 
 export type InitRequest = {
   readonly files: MachineFiles;

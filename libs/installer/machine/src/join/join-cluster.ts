@@ -16,15 +16,15 @@ import { type JoinToken, parseJoinToken, textOfToken } from "../api/join-token.t
 import { serversIn } from "../api/server-addresses.ts";
 import { readSharedSecret, sharedSecretName } from "../api/shared-secrets.ts";
 import type { MachineFiles } from "../files.ts";
+import { withIpv6Address } from "../host/ipv6-address.ts";
 import { type Credentials, credentialsFromKeys, credentialsOnDisk, installKeys } from "../lifecycle/credentials.ts";
 import { type LifecycleInputs, lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
 import { machineFacts } from "../lifecycle/machine-facts.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
-import type { joinFlags } from "../settings/flags.ts";
+import type { joinFlags } from "../request/flags.ts";
+import { machineOf } from "../request/read-request.ts";
 import { type ClusterSettings, loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
-import { withIpv6Address } from "../host/ipv6-address.ts";
-import { machineOf } from "../settings/read-request.ts";
 import { discover, type Discovery } from "./discover.ts";
 
 const endpointsLimitMs = 30_000;

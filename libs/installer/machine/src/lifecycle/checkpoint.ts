@@ -4,14 +4,14 @@ import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmdirSync, rmS
 import { basename, dirname, join } from "node:path";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import type { Operation } from "@keelson/lifecycle";
-import { apiServersFile } from "../agent/follow-api-servers.ts";
-import { generationFile } from "../agent/generation-record.ts";
-import { peerAddressesFile } from "../agent/neighbours.ts";
+import { peerAddressesFile } from "../discovery/address-book.ts";
+import { generationFile } from "../discovery/generation-record.ts";
 import type { MachineFiles } from "../files.ts";
 import { entriesOf, removeIfEmpty } from "../host/empty-folders.ts";
 import { removeDropIns } from "../host/protection.ts";
 import { removePodLogs, removePods } from "../host/remove-pods.ts";
 import { hasSystemd, removeService } from "../host/service.ts";
+import { apiServersFile } from "../load-balancer/follow-api-servers.ts";
 import { saveSettings } from "../settings/machine-settings.ts";
 
 const everything = { recursive: true, force: true } as const;

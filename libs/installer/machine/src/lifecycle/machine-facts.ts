@@ -4,11 +4,11 @@ import { isIPv4 } from "node:net";
 import { join } from "node:path";
 import type { MachineFacts, MachineSettings } from "@keelson/lifecycle";
 import { identityFile } from "@keelson/service-store/member";
-import { apiServersFile, rememberedServers } from "../agent/follow-api-servers.ts";
-import { generationIn, loadGenerationRecord } from "../agent/generation-record.ts";
 import { otherHostsOf } from "../api/server-addresses.ts";
+import { generationIn, loadGenerationRecord } from "../discovery/generation-record.ts";
 import type { MachineFiles } from "../files.ts";
 import { isServiceRunning, processStates } from "../host/service.ts";
+import { apiServersFile, rememberedServers } from "../load-balancer/follow-api-servers.ts";
 import { findSettings } from "../settings/machine-settings.ts";
 
 export async function machineFacts(files: MachineFiles): Promise<MachineFacts> {

@@ -13,7 +13,7 @@ import {
   validityOf,
 } from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
-import { machinePorts, ownAddress } from "../ports.ts";
+import { machinePorts, ownAddress } from "../listeners.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { newAdminGroup, ungrantedGroupFile } from "./admin-group.ts";
 import { caFiles } from "./shared-keys.ts";

@@ -1,7 +1,7 @@
 // The certificates of a control-plane machine that are in files, with the names that its settings give them.
 import { type ManagedCertificate, renewDue } from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
-import { isLoopback } from "../ports.ts";
+import { isLoopback } from "../listeners.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { firstAddress, nodeIps } from "../settings/subnets.ts";
 import { machinePki } from "./shared-keys.ts";

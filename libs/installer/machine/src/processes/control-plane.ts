@@ -3,13 +3,12 @@ import { apiserverSpec, controllerManagerSpec, ingressSpec, schedulerSpec } from
 import { archivesDirectory } from "@keelson/components/images";
 import { frontProxyCommonName } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
+import { clientUrl, gatewayPorts, machinePorts, openAddress } from "../listeners.ts";
 import { caFiles, machinePki } from "../pki/shared-keys.ts";
-import { gatewayPorts, machinePorts, openAddress } from "../ports.ts";
 import { isDualStack, nodeIps } from "../settings/subnets.ts";
 import { dnsServer } from "./dns.ts";
 import { eventLogAccess, instanceOf, type MachineInput } from "./home.ts";
 import { logStoreAccess } from "./log-store.ts";
-import { clientUrl } from "./store.ts";
 
 const sshPort = 22;
 

@@ -1,7 +1,7 @@
 // The DNS server of a machine. Control planes always run one; a worker does while it is chosen (../dns/).
 import { dnsSpec } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
-import { machinePorts } from "../ports.ts";
+import { machinePorts } from "../listeners.ts";
 import { dnsAddress, nodeIps } from "../settings/subnets.ts";
 import { instanceOf, type MachineInput } from "./home.ts";
 

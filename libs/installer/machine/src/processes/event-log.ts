@@ -5,8 +5,8 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { natsConfig, natsSpec } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
+import { machinePorts, ownAddress } from "../listeners.ts";
 import { machinePki, natsSeedFile, natsUsers } from "../pki/shared-keys.ts";
-import { machinePorts, ownAddress } from "../ports.ts";
 import { instanceOf, type MachineInput } from "./home.ts";
 
 export function natsConfigFile({ layout }: MachineFiles): string {

@@ -1,8 +1,8 @@
 // The input of a machine's process profile, and the options that its processes share.
 import type { EventLogAccess, Instance, MetricsDatabase, NatsUserClass, ProcessHome } from "@keelson/components";
 import type { MachineFiles } from "../files.ts";
+import { machinePorts, ownAddress } from "../listeners.ts";
 import { caFiles, natsSeedFile } from "../pki/shared-keys.ts";
-import { machinePorts, ownAddress } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 
 export type MachineInput = {

@@ -6,8 +6,8 @@ import { type LogStoreAccess, logStoreConfig, logStoreSpec } from "@keelson/comp
 import { disabledPartsOf } from "@keelson/lifecycle";
 import type { ProcessSpec } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
+import { machinePorts, ownAddress } from "../listeners.ts";
 import { caFiles, machinePki, natsSeedFile } from "../pki/shared-keys.ts";
-import { machinePorts, ownAddress } from "../ports.ts";
 import { instanceOf, type MachineInput } from "./home.ts";
 
 export function logStoreConfigFile({ layout }: MachineFiles): string {

@@ -1,7 +1,7 @@
 // Monitoring on a control-plane machine. Each has a database of its own, which scrapes every kubelet.
 import type { MonitoringOptions } from "@keelson/components";
+import { isLoopback, listenersOf, machinePorts, ownAddress } from "../listeners.ts";
 import { machinePki } from "../pki/shared-keys.ts";
-import { isLoopback, listenersOf, machinePorts, ownAddress } from "../ports.ts";
 import type { MachineInput } from "./home.ts";
 
 export function monitoringOf({ files, metricsDatabase, settings }: MachineInput): MonitoringOptions {

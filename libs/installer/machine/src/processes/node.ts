@@ -11,11 +11,11 @@ import {
 } from "@keelson/components";
 import { disabledPartsOf } from "@keelson/lifecycle";
 import type { ProcessSpec } from "@keelson/supervisor";
-import { ownRuntimeOf } from "../agent/own-runtime.ts";
+import { ownRuntimeOf } from "../host/own-runtime.ts";
 import { protectionOfKubelet } from "../host/protection.ts";
+import { machinePorts, openAddress } from "../listeners.ts";
 import { machinePki } from "../pki/shared-keys.ts";
 import { kubeletCertDir } from "../pki/worker-certificates.ts";
-import { machinePorts, openAddress } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { dnsAddress, nodeIps } from "../settings/subnets.ts";
 import { homeOf, instanceOf, type MachineInput } from "./home.ts";

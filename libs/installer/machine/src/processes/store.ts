@@ -2,18 +2,10 @@
 import { storeSpec } from "@keelson/components";
 import { kubeadmLayout } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
-import { peerAddressesFile } from "../agent/neighbours.ts";
+import { peerAddressesFile } from "../discovery/address-book.ts";
+import { clientUrl, isLoopback, machinePorts, peerUrl } from "../listeners.ts";
 import { machinePki } from "../pki/shared-keys.ts";
-import { isLoopback, machinePorts } from "../ports.ts";
 import { eventLogAccess, instanceOf, type MachineInput } from "./home.ts";
-
-export function peerUrl(address: string): string {
-  return `https://${address}:${machinePorts.storePeer}`;
-}
-
-export function clientUrl(address: string): string {
-  return `https://${address}:${machinePorts.storeClient}`;
-}
 
 export function storeMember(input: MachineInput): ProcessSpec {
   const { files, settings } = input;

@@ -21,8 +21,8 @@ import { checkpointFolder } from "../lifecycle/checkpoint.ts";
 import { type ClusterKeys, credentialsFromKeys, credentialsOnDisk, installKeys } from "../lifecycle/credentials.ts";
 import { lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
 import type { ClusterTrust } from "../lifecycle/survey.ts";
-import { caIn } from "../pki/trust.ts";
-import { peerUrl } from "../processes/store.ts";
+import { peerUrl } from "../listeners.ts";
+import { caIn } from "../rotation/trust.ts";
 import { findSettings, loadSettings } from "../settings/machine-settings.ts";
 
 const tokenTtlMs = 24 * 60 * 60 * 1_000;

@@ -1,12 +1,12 @@
 // The agent task that repeats the checks of the host, the clocks and the store's alarms.
 import { readFileSync } from "node:fs";
-import { repeat } from "../agent/repeat.ts";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
+import type { Problem } from "../problem.ts";
+import { repeat } from "../repeat.ts";
 import { statusAt, storeAccess } from "../store/store-access.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { checkAlarms, checkSkew } from "./checks.ts";
 import { measureSkews } from "./clock-skew.ts";
 import { diskProblems, firewallProblems, setClockCommand, validityProblems } from "./host-problems.ts";
-import type { Problem } from "./problem.ts";
 
 const quickEveryMs = 10_000;
 /** These run other programs, or call other machines. */

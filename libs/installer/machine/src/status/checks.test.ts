@@ -1,8 +1,8 @@
 // Proves that each thing that can go bad after installation is reported with its remedy, and a healthy machine with none.
 import { expect, test } from "vitest";
 import type { ProcessState } from "@keelson/supervisor";
+import type { Problem } from "../problem.ts";
 import { checkAlarms, checkCrashLoops, checkDisk, checkSkew, checkValidity, type DiskFacts } from "./checks.ts";
-import type { Problem } from "./problem.ts";
 
 const textOf = (problems: readonly Problem[]): string =>
   problems.map(({ check, message, remedy }) => `${check}: ${message}. ${remedy}`).join("\n");

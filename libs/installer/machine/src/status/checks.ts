@@ -1,8 +1,8 @@
 // The checks that keep running after `init` and `join`: from facts to problems. Pure.
 import type { Validity } from "@keelson/pki";
 import { logPlace, type ProcessState } from "@keelson/supervisor";
+import type { Problem } from "../problem.ts";
 import type { MachineRole } from "../settings/machine-settings.ts";
-import type { Problem } from "./problem.ts";
 
 const diskFullBytes = 64 * 1024 * 1024;
 /** The kubelet's default eviction thresholds. */

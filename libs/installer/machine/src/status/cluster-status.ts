@@ -1,8 +1,8 @@
 // The status of all machines, derived from their Nodes: the contract of `keelson status --all --json`. Pure.
 import type { Node } from "@keelson/api";
+import type { Problem } from "../problem.ts";
 import type { MachineRole } from "../settings/machine-settings.ts";
 import { decodeReport, type MachineReport, reportAnnotation, stoppedReport, type StoreRole } from "./machine-report.ts";
-import type { Problem } from "./problem.ts";
 
 export type MachineStatus = {
   readonly name: string;

@@ -8,9 +8,9 @@ import { firewallObstacles } from "../host/preflight/check-firewall.ts";
 import { enableTimeSync } from "../host/preflight/check-host.ts";
 import { gatherFirewallFacts } from "../host/preflight/gather-facts.ts";
 import { readKubeconfig } from "../pki/kubeconfigs.ts";
+import type { Problem } from "../problem.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { checkDisk, checkValidity, type DiskFacts } from "./checks.ts";
-import type { Problem } from "./problem.ts";
 
 export function diskProblems({ layout, kubelet, podLogs, runtime }: MachineFiles): readonly Problem[] {
   const paths = [layout.dataDir, layout.data("store"), layout.data("containerd"), kubelet, podLogs, runtime];

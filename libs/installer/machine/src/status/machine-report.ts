@@ -1,8 +1,8 @@
 // What a machine's agent says about itself in an annotation of its Node. It holds no times and no counters, so it changes only
 // when something happens. A node can write anything there: readers check the shape and treat every string as untrusted text.
 import type { ProcessState } from "@keelson/supervisor";
+import type { Problem } from "../problem.ts";
 import type { MachineRole } from "../settings/machine-settings.ts";
-import type { Problem } from "./problem.ts";
 
 export const reportAnnotation = "keelson.dev/machine-report";
 /** Left behind by an agent that stops, so that no report outlives its agent. */

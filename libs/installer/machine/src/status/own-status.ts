@@ -4,13 +4,12 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
-import type { MachineReport } from "../agent/describe-machine.ts";
 import { type MachineFiles, machineFiles } from "../files.ts";
-import { hasSystemd } from "../host/service.ts";
+import { hasSystemd, type MachineReport } from "../host/service.ts";
+import type { Problem } from "../problem.ts";
 import { loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import { checkCrashLoops, isAboutValidity } from "./checks.ts";
 import { diskProblems, firewallProblems, validityProblems, withoutIgnored } from "./host-problems.ts";
-import type { Problem } from "./problem.ts";
 
 export type OwnStatus = {
   /** Of the Node; undefined for a local cluster. */

@@ -5,9 +5,9 @@ import { productVersion } from "@keelson/adapters/node";
 import { type Node, resources } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
-import { OwnMember } from "../agent/own-member.ts";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
 import { apiOf } from "../api/api-access.ts";
+import { OwnMember } from "../store/own-member.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { encodeReport, notReadyOf, reportAnnotation, stoppedReport, type StoreReport } from "./machine-report.ts";
 
 const checkEveryMs = 2_000;

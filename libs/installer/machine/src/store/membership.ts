@@ -6,8 +6,7 @@ import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import { replacesMetadata } from "@keelson/service-store/member";
 import { accepts, Deadline } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
-import { machinePorts } from "../ports.ts";
-import { peerUrl } from "../processes/store.ts";
+import { machinePorts, peerUrl } from "../listeners.ts";
 import {
   hostsWithStore,
   isCallFailure,

@@ -6,7 +6,7 @@ import { type RpcChannel, RpcError, rpcStatus, type TlsMaterial } from "@keelson
 import { accepts } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import type { MachineFiles } from "../files.ts";
-import { machinePorts } from "../ports.ts";
+import { machinePorts } from "../listeners.ts";
 
 /** Long enough for a busy machine. One that is off is noticed sooner, by its port. */
 export const storeCall = { timeoutMs: 15_000 } as const;

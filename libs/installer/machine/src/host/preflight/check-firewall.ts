@@ -1,7 +1,7 @@
 // Checks the host firewall, and generates the commands that open it for a machine. Pure. The agent opens the iptables
 // FORWARD chain itself (`pod-forwarding.ts`); input rules, firewalld and native nftables tables are left to the
 // operator.
-import { listenersOf } from "../../ports.ts";
+import { listenersOf } from "../../listeners.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { forwardsPodTraffic } from "../pod-forwarding.ts";
 import type { FirewallFacts, HostFacts } from "./facts.ts";

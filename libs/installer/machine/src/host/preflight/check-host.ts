@@ -1,7 +1,7 @@
 // Checks the facts about a host against the settings it is to run with. Pure.
 import { ipFamily } from "@keelson/api";
 import { type Distribution, glibcProblem, installAdvice } from "@keelson/components";
-import { isLoopback, machinePorts } from "../../ports.ts";
+import { isLoopback, machinePorts } from "../../listeners.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { addressIn, isDualStack } from "../../settings/subnets.ts";
 import { isInSubnet, subnetOf } from "../host-address.ts";

@@ -1,6 +1,6 @@
 // Everything that the preflight checks know about a host. Files and program output are kept as text; undefined: not available.
 import type { Distribution, IptablesListing, MissingProgram } from "@keelson/components";
-import type { Protocol } from "../../ports.ts";
+import type { Protocol } from "../../listeners.ts";
 import type { HostAddress } from "../host-address.ts";
 import type { Ipv6Address } from "../ipv6-address.ts";
 

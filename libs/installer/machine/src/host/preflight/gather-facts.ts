@@ -10,12 +10,12 @@ import { glibcHere, hostDistribution, listIptables, missingNodePrograms } from "
 import { findArping } from "@keelson/process";
 import { findProgram } from "@keelson/supervisor";
 import type { MachineFiles } from "../../files.ts";
-import { hostsOf, isLoopback, listenersOf, machinePorts, type Protocol } from "../../ports.ts";
+import { hostsOf, isLoopback, listenersOf, machinePorts, type Protocol } from "../../listeners.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { isDualStack } from "../../settings/subnets.ts";
 import { readHostNetwork } from "../host-address.ts";
-import { readIpv6Addresses } from "../ipv6-address.ts";
 import { hostPrograms, outputOf } from "../host-programs.ts";
+import { readIpv6Addresses } from "../ipv6-address.ts";
 import { askCriVersion } from "./ask-cri.ts";
 import type { ContainerFacts, FirewallFacts, HostFacts, UnavailablePort } from "./facts.ts";
 

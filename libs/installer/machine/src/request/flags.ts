@@ -1,7 +1,7 @@
 // Flags of `keelson init` and `keelson join`: kubeadm's names where the meaning is the same.
 import { disableFlag } from "@keelson/components/disable";
 import type { FlagSpec } from "@keelson/process";
-import { machinePorts } from "../ports.ts";
+import { machinePorts } from "../listeners.ts";
 
 /** Shared by every command that acts on a machine. */
 export const rootFlag = {

@@ -5,11 +5,11 @@ import { type CertificateSigningRequest, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { bundleOf, isSignedBy, namesOf } from "@keelson/pki";
-import { eventually, refused } from "../../api/api-access.ts";
-import type { MachineFiles } from "../../files.ts";
-import { readKubeconfig } from "../kubeconfigs.ts";
-import { workerKubeconfigs } from "../trust.ts";
-import { type KubeletPair, kubeletPairs, readKubeletPair, writeKubeletPair } from "../worker-certificates.ts";
+import { eventually, refused } from "../api/api-access.ts";
+import type { MachineFiles } from "../files.ts";
+import { readKubeconfig } from "../pki/kubeconfigs.ts";
+import { type KubeletPair, kubeletPairs, readKubeletPair, writeKubeletPair } from "../pki/worker-certificates.ts";
+import { workerKubeconfigs } from "./trust.ts";
 
 const type = resources.certificatesigningrequests;
 const signingLimitMs = 60_000;

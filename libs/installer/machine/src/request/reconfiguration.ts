@@ -3,10 +3,10 @@ import { AppError } from "@keelson/base";
 import { readExtraArgs, type SplitArgs } from "@keelson/components";
 import { disableFlag } from "@keelson/components/disable";
 import type { FlagSpec, FlagValues } from "@keelson/process";
-import { checkNames } from "../status/problem.ts";
+import { checkNames } from "../problem.ts";
+import type { ClusterSettings, ExtraArgs, MachineSettings } from "../settings/machine-settings.ts";
 import { checkClusterSettings } from "./check-settings.ts";
 import { initFlags, rootFlag } from "./flags.ts";
-import type { ClusterSettings, ExtraArgs, MachineSettings } from "./machine-settings.ts";
 
 export const reconfigureFlags = {
   ...rootFlag,

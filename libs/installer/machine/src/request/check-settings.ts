@@ -3,7 +3,7 @@ import { isIP, isIPv4 } from "node:net";
 import { isCidr, isOneCidrPerFamily, parseAddressPool, parseCidr, poolContains, poolOverlaps } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { disableProblems } from "@keelson/components/disable";
-import type { ClusterSettings } from "./machine-settings.ts";
+import type { ClusterSettings } from "../settings/machine-settings.ts";
 
 const dnsName = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/i;
 

@@ -6,9 +6,9 @@ import { AppError, documentText } from "@keelson/base";
 import { readExtraArgs } from "@keelson/components";
 import { type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import { hostAddress } from "../host/host-address.ts";
+import type { MachineRole, MachineSettings } from "../settings/machine-settings.ts";
 import type { newMachineFlags } from "./flags.ts";
 import { readKubeadmConfig } from "./kubeadm-config.ts";
-import type { MachineRole, MachineSettings } from "./machine-settings.ts";
 
 export type Request<Spec extends FlagSpec> = {
   readonly values: FlagValues<Spec>;

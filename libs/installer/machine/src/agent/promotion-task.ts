@@ -1,10 +1,10 @@
 // The agent task that gives a joining control plane its vote, once all its other processes are ready. Until then the
 // member is a learner, which the store does not need for its quorum, so a join that fails can always take it out again.
-import { repeat } from "../agent/repeat.ts";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
 import { otherControlPlanes } from "../lifecycle/machine-facts.ts";
-import { promoteMember } from "./membership.ts";
-import { storeAccess } from "./store-access.ts";
+import { repeat } from "../repeat.ts";
+import { promoteMember } from "../store/membership.ts";
+import { storeAccess } from "../store/store-access.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 
 const pollMs = 200;
 

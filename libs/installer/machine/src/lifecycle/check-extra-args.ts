@@ -4,7 +4,7 @@ import { ownModulesFlag, type ProcessSpec } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 import { changeTimeoutMs, hostPrograms } from "../host/host-programs.ts";
 import { machineProcesses } from "../processes/table.ts";
-import type { ExtraArgs, MachineSettings } from "./machine-settings.ts";
+import type { ExtraArgs, MachineSettings } from "../settings/machine-settings.ts";
 
 /** Throws AppError `cli.usage`. Only flags that `present` lacks count, so any flag can be taken back. */
 export async function checkExtraArgs(

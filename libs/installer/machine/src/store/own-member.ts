@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import type { RpcChannel } from "@keelson/ports";
 import type { MachineFiles } from "../files.ts";
-import { machinePorts } from "../ports.ts";
+import { machinePorts } from "../listeners.ts";
 
 export class OwnMember {
   readonly #files: MachineFiles;

@@ -1,7 +1,7 @@
 // Proves that `keelson reconfigure` changes only what its flags name, and rejects what could not take effect.
 import { parseFlags } from "@keelson/process";
 import { expect, test } from "vitest";
-import type { MachineSettings } from "./machine-settings.ts";
+import type { MachineSettings } from "../settings/machine-settings.ts";
 import { reconfigured, reconfigureFlags } from "./reconfiguration.ts";
 
 const present: MachineSettings = {

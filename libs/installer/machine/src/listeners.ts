@@ -1,7 +1,6 @@
 // The ports of a machine, those of Kubernetes and etcd where they have one. `listeners` is the one source for the preflight
 // checks, the firewall commands and the port table of docs/machines.md.
-import { disabledPartsOf } from "@keelson/lifecycle";
-import type { MachineSettings } from "./settings/machine-settings.ts";
+import { disabledPartsOf, type MachineSettings } from "@keelson/lifecycle";
 
 export const machinePorts = {
   /** Unless `--apiserver-bind-port` says otherwise. */
@@ -256,4 +255,12 @@ export function ownAddress(address: string): string {
 /** The bind address of what serves on every interface. */
 export function openAddress(address: string): string {
   return isLoopback(address) ? address : "0.0.0.0";
+}
+
+export function peerUrl(address: string): string {
+  return `https://${address}:${machinePorts.storePeer}`;
+}
+
+export function clientUrl(address: string): string {
+  return `https://${address}:${machinePorts.storeClient}`;
 }

@@ -7,8 +7,8 @@ import type { ApiClient } from "@keelson/control";
 import { parse, stringify } from "yaml";
 import { apiAt, refused } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
+import { frontUrl } from "../pki/kubeconfigs.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { frontUrl } from "./kubeconfigs.ts";
 
 const clusterInfo = "kube-public/cluster-info";
 /** The users of a worker that have a kubeconfig. */

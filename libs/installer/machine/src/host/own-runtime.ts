@@ -15,7 +15,7 @@ import { findProgram } from "@keelson/supervisor";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { MachineFiles } from "../files.ts";
-import { commandOf, processesHere } from "../host/processes-here.ts";
+import { commandOf, processesHere } from "./processes-here.ts";
 
 const stopLimitMs = 5_000;
 

@@ -5,12 +5,18 @@ import type { RunningTask } from "./task.ts";
 /** What a step found: when to run again (never if undefined), and lines for `keelson status`. */
 export type StepResult = { readonly againMs: number | undefined; readonly warnings?: readonly string[] };
 
-const retryMs = 2_000;
-/** Failures are normal while the API servers start. */
-const failuresTolerated = 15;
+/** For this long failures are not reported: they are normal while the API servers start. */
+const toleranceMs = 30_000;
 
-/** `what` completes the sentence "could not …". A step that is under way when the task stops is not waited for. */
-export function repeat(what: string, step: (signal: AbortSignal) => Promise<StepResult>): RunningTask {
+/**
+ * `what` completes the sentence "could not …". `retryMs` is the pause after a failure. A step that is under way when
+ * the task stops is not waited for, and must not start a process once its signal is aborted.
+ */
+export function repeat(
+  what: string,
+  step: (signal: AbortSignal) => Promise<StepResult>,
+  retryMs = 2_000,
+): Required<Omit<RunningTask, "problems">> {
   const stopping = new AbortController();
   let warnings: readonly string[] = [];
   let failures = 0;
@@ -21,7 +27,7 @@ export function repeat(what: string, step: (signal: AbortSignal) => Promise<Step
       ({ againMs, warnings = [] } = await step(stopping.signal));
       failures = 0;
     } catch (error) {
-      if (++failures > failuresTolerated) warnings = [`could not ${what}: ${messageOf(error)}`];
+      if (++failures * retryMs > toleranceMs) warnings = [`could not ${what}: ${messageOf(error)}`];
     }
     if (againMs !== undefined && !stopping.signal.aborted) timer = setTimeout(() => void run(), againMs).unref();
   };

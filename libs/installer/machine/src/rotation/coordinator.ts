@@ -20,12 +20,12 @@ import {
   tokenGraceNotice,
   whyNotSkip,
 } from "@keelson/pki";
-import { refused, withAdmin } from "../../api/api-access.ts";
-import { sharedSecretName } from "../../api/shared-secrets.ts";
-import type { MachineFiles } from "../../files.ts";
-import { loadSettings } from "../../settings/machine-settings.ts";
-import { machineCertificates } from "../all-certificates.ts";
-import { machinePki, natsUsers, readCa } from "../shared-keys.ts";
+import { refused, withAdmin } from "../api/api-access.ts";
+import { sharedSecretName } from "../api/shared-secrets.ts";
+import type { MachineFiles } from "../files.ts";
+import { machinePki, natsUsers, readCa } from "../pki/shared-keys.ts";
+import { loadSettings } from "../settings/machine-settings.ts";
+import { machineCertificates } from "./all-certificates.ts";
 import {
   allowNodesToRead,
   listMachines,

@@ -1,8 +1,8 @@
 // Background work of a machine's agent, beside its processes: each task starts with them and stops before them.
 import type { ClusterReport, Supervisor } from "@keelson/supervisor";
-import type { MachineFiles } from "../files.ts";
-import type { MachineSettings } from "../settings/machine-settings.ts";
-import type { Problem } from "../status/problem.ts";
+import type { MachineFiles } from "./files.ts";
+import type { Problem } from "./problem.ts";
+import type { MachineSettings } from "./settings/machine-settings.ts";
 
 export type AgentContext = {
   readonly files: MachineFiles;

@@ -2,7 +2,8 @@
 // The file has the format of /etc/hosts; the store reloads it when it changes.
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
-import { unlessDiskIsFull } from "./full-disk.ts";
+import type { MachineFiles } from "../files.ts";
+import { unlessDiskIsFull } from "../full-disk.ts";
 
 export class AddressBook {
   readonly file: string;
@@ -32,4 +33,9 @@ export class AddressBook {
     );
     return true;
   }
+}
+
+/** Where the store finds members whose addresses have changed. */
+export function peerAddressesFile({ layout }: MachineFiles): string {
+  return layout.data("peer-addresses");
 }

@@ -10,12 +10,12 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { installerKubeconfig } from "../api/api-access.ts";
 import { externalUrl } from "../credentials/user-kubeconfigs.ts";
 import { machineFiles, type MachineFiles } from "../files.ts";
+import { adminGroups, ensureKubeconfigs } from "../pki/kubeconfigs.ts";
+import { ensureCertificates } from "../pki/machine-certificates.ts";
+import { ensureShared, readCa } from "../pki/shared-keys.ts";
+import { kubeletCertDir, readKubeletPair, revertFutureCertificates } from "../pki/worker-certificates.ts";
 import type { ClusterSettings, MachineSettings } from "../settings/machine-settings.ts";
 import { machineCertificates, renewAlone } from "./all-certificates.ts";
-import { ensureShared, readCa } from "./shared-keys.ts";
-import { adminGroups, ensureKubeconfigs } from "./kubeconfigs.ts";
-import { ensureCertificates } from "./machine-certificates.ts";
-import { kubeletCertDir, readKubeletPair, revertFutureCertificates } from "./worker-certificates.ts";
 
 const dayMs = 86_400_000;
 const nowMs = Date.UTC(2030, 0, 1);

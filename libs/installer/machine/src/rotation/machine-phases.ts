@@ -16,16 +16,16 @@ import {
   settleMs,
   textOf,
 } from "@keelson/pki";
-import { withScheduleStore } from "../../backup/schedule-store.ts";
-import type { MachineFiles } from "../../files.ts";
-import { natsConfigFile } from "../../processes/event-log.ts";
-import { logStoreConfigFile } from "../../processes/log-store.ts";
-import type { MachineSettings } from "../../settings/machine-settings.ts";
-import { machineCertificates } from "../all-certificates.ts";
-import { machinePki, natsSeedFile, natsUsers } from "../shared-keys.ts";
-import { publishTrust, writeWorkerTrust } from "../trust.ts";
+import { withScheduleStore } from "../backup/schedule-store.ts";
+import type { MachineFiles } from "../files.ts";
+import { machinePki, natsSeedFile, natsUsers } from "../pki/shared-keys.ts";
+import { natsConfigFile } from "../processes/event-log.ts";
+import { logStoreConfigFile } from "../processes/log-store.ts";
+import type { MachineSettings } from "../settings/machine-settings.ts";
+import { machineCertificates } from "./all-certificates.ts";
 import { reissueWorkerCertificates } from "./reissue-worker.ts";
 import { openNextKeys, type OwnState, type Rotation } from "./shared-state.ts";
+import { publishTrust, writeWorkerTrust } from "./trust.ts";
 
 export type RotatingMachine = {
   readonly files: MachineFiles;

@@ -1,13 +1,13 @@
 // The agent's certificate work: renewal, reloading NATS, the access of admin.conf, and its part in a CA rotation.
 import { tellNatsServers } from "@keelson/components";
 import { certificateWarnings, keepRenewed } from "@keelson/pki";
-import type { AgentContext, RunningTask } from "../agent/task.ts";
 import { keepAdminGranted } from "../credentials/admin-task.ts";
+import { machinePki } from "../pki/shared-keys.ts";
+import { revertFutureCertificates } from "../pki/worker-certificates.ts";
 import { loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
 import { machineCertificates, renewMachine } from "./all-certificates.ts";
-import { machinePki } from "./shared-keys.ts";
-import { followCaRotation } from "./rotation/rotation-task.ts";
-import { revertFutureCertificates } from "./worker-certificates.ts";
+import { followCaRotation } from "./rotation-task.ts";
 
 export function keepCertificatesRenewed(context: AgentContext): RunningTask {
   const { files, supervisor } = context;

@@ -4,10 +4,10 @@ import { type Certificates, type ManagedCertificate, nodeUser, renewDue, rotateO
 import { withAdmin } from "../api/api-access.ts";
 import { nextCaInCluster, removeObsoleteNextCas } from "../api/next-ca.ts";
 import type { MachineFiles } from "../files.ts";
+import { certificatesInKubeconfigs, readKubeconfig } from "../pki/kubeconfigs.ts";
+import { certificatesInFiles } from "../pki/machine-certificates.ts";
+import { machinePki } from "../pki/shared-keys.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { machinePki } from "./shared-keys.ts";
-import { certificatesInKubeconfigs, readKubeconfig } from "./kubeconfigs.ts";
-import { certificatesInFiles } from "./machine-certificates.ts";
 import { followTrust, publishTrust } from "./trust.ts";
 
 export function machineCertificates(files: MachineFiles, settings: MachineSettings): Certificates {

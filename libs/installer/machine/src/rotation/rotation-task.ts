@@ -3,10 +3,10 @@ import { readFileSync, rmSync } from "node:fs";
 import { messageOf } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { certificatesIn, createEnvelopeKeys, envelopeKeyId, fingerprintOf, nextMachinePhase } from "@keelson/pki";
-import type { RunningTask } from "../../agent/task.ts";
-import { apiOf, installerKubeconfig } from "../../api/api-access.ts";
-import { machinePki } from "../shared-keys.ts";
-import { poll } from "../poll.ts";
+import { apiOf, installerKubeconfig } from "../api/api-access.ts";
+import { machinePki } from "../pki/shared-keys.ts";
+import { repeat, type StepResult } from "../repeat.ts";
+import type { RunningTask } from "../task.ts";
 import { runControlPlanePhase, type RotatingMachine, runWorkerPhase } from "./machine-phases.ts";
 import { type OwnState, readOwnState, readRotation, type Rotation, sendReport, writeOwnState } from "./shared-state.ts";
 
@@ -63,14 +63,15 @@ export function followCaRotation(machine: RotatingMachine): RunningTask {
     return 0;
   };
 
-  const task = poll("the state of CA rotation cannot be followed", async (signal) => {
+  const follow = async (signal: AbortSignal): Promise<StepResult> => {
     const client = apiOf(isControlPlane ? installerKubeconfig(files) : files.kubeconfig("kubelet"));
     try {
-      return await step(client, signal);
+      return { againMs: await step(client, signal) };
     } finally {
       client.close();
     }
-  });
+  };
+  const task = repeat("follow the state of CA rotation", follow, activePollMs);
   return { ...task, warnings: () => [...describe(readOwnState(files)), ...task.warnings()] };
 }
 

@@ -14,9 +14,9 @@ import {
   type RotationProgress,
   textOf,
 } from "@keelson/pki";
-import { put, refused } from "../../api/api-access.ts";
-import type { MachineFiles } from "../../files.ts";
-import { machinePki } from "../shared-keys.ts";
+import { put, refused } from "../api/api-access.ts";
+import type { MachineFiles } from "../files.ts";
+import { machinePki } from "../pki/shared-keys.ts";
 
 const name = "keelson-ca-rotation";
 const namespace = "kube-system";

@@ -4,8 +4,8 @@ import { createSocket, type Socket } from "node:dgram";
 import { networkInterfaces } from "node:os";
 import { AppError, messageOf } from "@keelson/base";
 import { certificatesIn } from "@keelson/pki";
+import { isLoopback, machinePorts, openAddress } from "../listeners.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
-import { isLoopback, machinePorts, openAddress } from "../ports.ts";
 import { decodeMessage, type DiscoveryMessage, encodeMessage } from "./discovery-message.ts";
 
 export type PeerDiscoveryOptions = {

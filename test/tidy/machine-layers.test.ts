@@ -1,0 +1,20 @@
+// Proves that imports between the folders of `@keelson/machine` only point down, so that only the agent and the
+// commands know all of its parts.
+import { expect, test } from "vitest";
+import { type FolderLayers, layerViolations } from "./folder-layers.ts";
+
+const layers: FolderLayers = [
+  ["files.ts", "full-disk.ts", "listeners.ts", "problem.ts", "settings"],
+  ["pki", "store", "task.ts"],
+  ["api", "repeat.ts"],
+  ["access", "backup", "credentials", "discovery", "host", "load-balancer"],
+  ["floating-ip", "processes", "request", "status"],
+  ["dns", "lifecycle", "rotation"],
+  ["init", "join", "leave", "upgrade"],
+  ["agent", "restore"],
+  ["mod.ts"],
+];
+
+test("imports between a machine's folders point down", () => {
+  expect(layerViolations("libs/installer/machine/src/", layers)).toEqual([]);
+});
