@@ -87,7 +87,9 @@ describe.skipIf(reason !== undefined)(`a service on nftables${reason === undefin
     await network.listen("node", held, 2222);
     expect(await network.ask("client", `${held}:2222`)).toMatch(/^node/);
     await guardInput(node, [held]);
-    expect(await network.ask("client", `${held}:2222`)).toBe("ECONNREFUSED");
+    // More than the kernel's burst of ICMP errors.
+    const attempts = Array.from({ length: 20 }, () => network.ask("client", `${held}:2222`));
+    expect(new Set(await Promise.all(attempts))).toEqual(new Set(["ECONNREFUSED"]));
     expect(await call([])).toMatch(/^pod1/);
     expect(await call([`${addresses.node}/32`])).toMatch(/^pod1/);
     expect(await call([`${addresses.client}/32`], 200)).not.toMatch(/^pod1/);

@@ -13,7 +13,9 @@ export async function guardInput(programs: Programs, addresses: readonly string[
   const rules = ([4, 6] as const).flatMap((family) => {
     const own = addresses.filter((address) => ipFamily(address) === family);
     const match = `${family === 4 ? "ip" : "ip6"} daddr { ${own.join(", ")} }`;
-    return own.length === 0 ? [] : [`    ${match} meta l4proto { tcp, udp, sctp } reject\n`];
+    // The kernel limits the rate of ICMP errors, but not of resets.
+    const verdicts = ["tcp reject with tcp reset", "{ udp, sctp } reject"];
+    return own.length === 0 ? [] : verdicts.map((verdict) => `    ${match} meta l4proto ${verdict}\n`);
   });
   const chain = `  chain input {\n    type filter hook input priority -5;\n    ct direction reply accept\n${rules.join("")}  }\n`;
   const input = `table ${table}\ndelete table ${table}\n${rules.length === 0 ? "" : `table ${table} {\n${chain}}\n`}`;
