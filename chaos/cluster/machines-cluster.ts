@@ -34,7 +34,7 @@ export class MachinesCluster {
     const cluster = new MachinesCluster();
     process.once("exit", () => cluster.remove());
     await cluster.act("up", "3", "1");
-    // An administrator also works from a worker, as docs/machines.md describes for workstations.
+    // An administrator also works from a worker, as docs/cluster/machines.md describes for workstations.
     const credentials = (name: string): string =>
       join(cluster.#env.KEELSON_MACHINES, name, "etc/kubernetes/admin.conf");
     copyFileSync(credentials("cp-1"), credentials("worker-1"));

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { readDocuments, repository } from "./documents.ts";
 
 export type ShellBlock = {
-  /** File and line, such as `docs/start.md:12`. */
+  /** File and line, such as `docs/start/quick-start.md:12`. */
   readonly place: string;
   /** What follows `sh` on the opening line, such as `run last`. */
   readonly label: string;
@@ -16,7 +16,12 @@ export type ShellBlock = {
   readonly text: string;
 };
 
-const firstPages = ["docs/start.md", "docs/why.md", "docs/operate.md", "docs/install.md"];
+const firstPages = [
+  "docs/start/quick-start.md",
+  "docs/history/history.md",
+  "docs/cluster/local.md",
+  "docs/start/install.md",
+];
 
 export function shellBlocks(): readonly ShellBlock[] {
   const pages = readDocuments().map(({ path }) => path);

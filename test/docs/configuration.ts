@@ -1,4 +1,4 @@
-// Generates docs/configuration.md from each program's `--help`.
+// Generates docs/reference/flags.md from each program's `--help`.
 import { execFileSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { join } from "node:path";
@@ -16,9 +16,9 @@ the program exits and lists every problem.
 
 - \`keelson\` keeps a local cluster in a data directory: \`.keelson\` in a checkout, \`~/.local/state/keelson\` for an installed copy,
   or the one in \`--data-dir\`. On a machine the default is \`/var/lib/keelson\`.
-- On a machine, set a component's flags with \`--extra-args PROCESS.FLAG=VALUE\`; see [Machines](machines.md).
+- On a machine, set a component's flags with \`--extra-args PROCESS.FLAG=VALUE\`; see [Machines](../cluster/machines.md).
 - \`keelson-store\` also reads each flag from an \`ETCD_…\` variable and from \`--config-file\`. Its
-  [operations guide](../services/store/OPERATIONS.md#flags) lists the etcd flags that it ignores or rejects.
+  [operations guide](../store/standalone.md#flags) lists the etcd flags that it ignores or rejects.
 - \`keelson-kubelet\` reads a KubeletConfiguration from \`--config\`, and \`keelson-proxy\` a KubeProxyConfiguration.
 `;
 

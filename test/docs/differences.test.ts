@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { withDifferences } from "./differences.ts";
 import { repository } from "./documents.ts";
 
-test("docs/differences.md lists every intended difference: else run `npm run docs`", () => {
-  const page = readFileSync(join(repository, "docs/differences.md"), "utf8");
+test("docs/start/differences.md lists every intended difference: else run `npm run docs`", () => {
+  const page = readFileSync(join(repository, "docs/start/differences.md"), "utf8");
   expect(page).toBe(withDifferences(page));
 });

@@ -1,4 +1,4 @@
-// The section of docs/differences.md about workloads, generated from the lists that the comparison with upstream checks.
+// The section of docs/start/differences.md about workloads, generated from the lists that the comparison with upstream checks.
 import { differences } from "../parity/workloads/verdict.ts";
 
 const heading = "## Intended differences in pods, workloads and traffic\n";
@@ -20,7 +20,7 @@ function section(): string {
     const items = differences[area as keyof typeof differences].map(({ reason }) => `- ${reason}\n`);
     return items.length === 0 ? [] : `\n### ${title}\n\n${items.join("")}`;
   });
-  return `[The same scenarios](../test/parity/workloads/README.md) run on Keelson and on upstream Kubernetes 1.34 with real containers. These are
+  return `[The same scenarios](../../test/parity/workloads/README.md) run on Keelson and on upstream Kubernetes 1.34 with real containers. These are
 all the differences that they show. \`npm run docs\` generates this section.
 ${lists.join("")}`;
 }

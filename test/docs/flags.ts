@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { commands } from "@keelson/service-cli/catalogue";
 import { repository } from "./documents.ts";
 
-const sections = readFileSync(join(repository, "docs/configuration.md"), "utf8").split(/^## /m);
+const sections = readFileSync(join(repository, "docs/reference/flags.md"), "utf8").split(/^## /m);
 
-/** The flags that docs/configuration.md lists for a program such as `keelson-store`. Empty for an unknown program. */
+/** The flags that docs/reference/flags.md lists for a program such as `keelson-store`. Empty for an unknown program. */
 export function flagsOfProgram(program: string): ReadonlySet<string> {
   const own = sections.find((section) => section.startsWith(`${program}\n`));
   if (own === undefined) return new Set();

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { repository } from "./documents.ts";
 import { withKinds } from "./kinds.ts";
 
-test("docs/compatibility.md lists the kinds without an effect: else run `npm run docs`", () => {
-  const page = readFileSync(join(repository, "docs/compatibility.md"), "utf8");
+test("docs/reference/unsupported.md lists the kinds without an effect: else run `npm run docs`", () => {
+  const page = readFileSync(join(repository, "docs/reference/unsupported.md"), "utf8");
   expect(page).toBe(withKinds(page));
 });

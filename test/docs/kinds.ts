@@ -1,4 +1,4 @@
-// Generates the section of docs/compatibility.md about kinds that are stored but have no effect, from the table behind the
+// Generates the section of docs/reference/unsupported.md about kinds that are stored but have no effect, from the table behind the
 // API server's warnings.
 import { builtinKinds, effectOf, fieldsWithoutEffect, formatApiVersion, metadataWithoutEffect } from "@keelson/api";
 

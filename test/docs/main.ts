@@ -7,10 +7,10 @@ import { repository } from "./documents.ts";
 import { withKinds } from "./kinds.ts";
 import { withPorts } from "./ports.ts";
 
-writeFileSync(join(repository, "docs/configuration.md"), configurationPage());
-const compatibility = join(repository, "docs/compatibility.md");
+writeFileSync(join(repository, "docs/reference/flags.md"), configurationPage());
+const compatibility = join(repository, "docs/reference/unsupported.md");
 writeFileSync(compatibility, withKinds(readFileSync(compatibility, "utf8")));
-const machines = join(repository, "docs/machines.md");
+const machines = join(repository, "docs/reference/ports.md");
 writeFileSync(machines, withPorts(readFileSync(machines, "utf8")));
-const differences = join(repository, "docs/differences.md");
+const differences = join(repository, "docs/start/differences.md");
 writeFileSync(differences, withDifferences(readFileSync(differences, "utf8")));

@@ -9,8 +9,8 @@ import { withPorts } from "./ports.ts";
 
 const read = (path: string): string => readFileSync(join(repository, path), "utf8");
 
-test("docs/machines.md lists every port: else run `npm run docs`", () => {
-  const page = read("docs/machines.md");
+test("docs/reference/ports.md lists every port: else run `npm run docs`", () => {
+  const page = read("docs/reference/ports.md");
   expect(page).toBe(withPorts(page));
 });
 

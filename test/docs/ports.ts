@@ -1,4 +1,4 @@
-// The section of docs/machines.md about ports, generated from the list that the preflight checks use.
+// The section of docs/reference/ports.md about ports, generated from the list that the preflight checks use.
 import { type Listener, listeners } from "../../libs/installer/machine/src/listeners.ts";
 
 const heading = "## Ports\n";

@@ -1,4 +1,4 @@
-// Proves that the port table of docs/machines.md is enough: on machines that drop all other input, and whose FORWARD chain drops
+// Proves that the port table of docs/reference/ports.md is enough: on machines that drop all other input, and whose FORWARD chain drops
 // as Docker's does, a real container is reached by Service, DNS name, node port and Ingress, across the overlay.
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ const limitMs = 60_000;
 
 /** From the rows that say who must reach a port. */
 function firewallOf(name: string): string {
-  const page = readFileSync(join(repository, "docs/machines.md"), "utf8");
+  const page = readFileSync(join(repository, "docs/reference/ports.md"), "utf8");
   const rules = [...page.matchAll(/^\| ([\d-]+) \| ([A-Z, ]+) \| ([a-z ]+) \| [^|\n]+ \| [^|\n]+ \|$/gm)]
     .filter(([, , , on]) => on === "every machine" || name.startsWith("cp-"))
     .flatMap(([, ports, protocols = ""]) =>

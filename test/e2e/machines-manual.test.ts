@@ -1,4 +1,4 @@
-// Proves that docs/machines.md and docs/backups.md work as written: their commands run on four machines, while a client
+// Proves that the manual's pages about machines work as written: their commands run on four machines, while a client
 // writes on one that is not disturbed.
 import { spawn, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
@@ -11,6 +11,12 @@ import { whyNoMachine } from "./offline-machine.ts";
 
 const program = join(import.meta.dirname, "../machines/main.ts");
 const writer = join(import.meta.dirname, "steady-writer-program.ts");
+const pageOrder = [
+  "docs/cluster/machines.md",
+  "docs/cluster/upgrade.md",
+  "docs/cluster/replace.md",
+  "docs/cluster/backups.md",
+];
 const missing = whyNoMachine() ?? (onPath("kubectl") ? undefined : "needs kubectl");
 
 test.skipIf(missing !== undefined)(
@@ -38,7 +44,7 @@ test.skipIf(missing !== undefined)(
         lines[line.includes("--certificate-key") ? "controlPlane" : "worker"] = line;
     };
     try {
-      const pages = ["docs/machines.md", "docs/backups.md"].flatMap((page) =>
+      const pages = pageOrder.flatMap((page) =>
         shellBlocks().filter(({ place, machines }) => place.startsWith(page) && machines.length > 0),
       );
       for (const name of new Set(pages.flatMap(({ machines }) => machines)))

@@ -1,4 +1,4 @@
-// Proves that docs/move.md works as it is written: an etcd and the etcd of a kubeadm cluster move in, and a store moves out, by the
+// Proves that docs/cluster/migrate.md works as it is written: an etcd and the etcd of a kubeadm cluster move in, and a store moves out, by the
 // commands of the page, typed on one machine.
 import { spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
@@ -93,7 +93,7 @@ test.skipIf(missing !== undefined)(
     try {
       expect(await runCommand(process.execPath, [lab, "on", "mover"], env)).toMatchObject({ code: 0 });
       const blocks = shellBlocks().filter(
-        ({ place, machines }) => place.startsWith("docs/move.md") && machines.length > 0,
+        ({ place, machines }) => place.startsWith("docs/cluster/migrate.md") && machines.length > 0,
       );
       for (const { text } of blocks) {
         for (const [words, script] of given) if (text.includes(words)) await type(script);

@@ -10,7 +10,7 @@ import { cliMain, eventually, onPath, processesOf, runCommand, temporaryDirector
 
 test.skipIf(!onPath("systemd-analyze"))("the unit file of the manual is one (skipped without systemd)", async () => {
   const directory = temporaryDirectory("unit");
-  const page = readFileSync(join(repository, "docs/install.md"), "utf8");
+  const page = readFileSync(join(repository, "docs/start/install.md"), "utf8");
   const unit = /^```ini\n([\s\S]*?)^```/m.exec(page)?.[1] ?? "";
   writeFileSync(join(directory, "keelson-up.service"), unit.replace("/usr/local/bin/keelson", "/bin/true"));
   const ran = await runCommand("systemd-analyze", ["verify", join(directory, "keelson-up.service")]);

@@ -9,7 +9,7 @@ const { verdicts } = JSON.parse(readFileSync(new URL("go-verdicts.json", import.
   readonly verdicts: Readonly<Record<string, string>>;
 };
 
-/** Keelson's verdict where it is not Go's. docs/outgoing-connections.md lists these for users. */
+/** Keelson's verdict where it is not Go's. docs/api/outgoing-connections.md lists these for users. */
 const differences: Readonly<Record<string, string>> = {
   "chains: an old and a new root of one name": "error",
   "chains: an RSA key of 1024 bits": "error",

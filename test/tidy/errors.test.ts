@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { isTest, readSources, repository } from "./sources.ts";
 
-const page = readFileSync(join(repository, "docs/errors.md"), "utf8");
+const page = readFileSync(join(repository, "docs/reference/errors.md"), "utf8");
 const product = readSources().filter(
   ({ path }) =>
     /^(libs|services|deploy)\//.test(path) &&
@@ -24,7 +24,7 @@ const notCodes: ReadonlySet<string> = new Set([
   "store.txn",
 ]);
 
-test("docs/errors.md has every error code, and only those", () => {
+test("docs/reference/errors.md has every error code, and only those", () => {
   // A code may be chosen before it is thrown, so all words of an area that something is thrown from count.
   const text = product.map((source) => source.text).join("\n");
   const areas = new Set([...text.matchAll(/\bAppError\(\s*"([a-z]+)\.[a-z-]+"/g)].map(([, area]) => area));

@@ -93,7 +93,7 @@ Run keelson COMMAND --help for details. A local cluster keeps its files in a dat
 }
 
 main(process.argv.slice(2)).then(exit, (error: unknown) => {
-  // The CLI's own messages include the next step. Other errors get their code, which docs/errors.md explains.
+  // The CLI's own messages include the next step. Other errors get their code, which docs/reference/errors.md explains.
   const code = error instanceof AppError && !error.code.startsWith("cli.") ? ` (${error.code})` : "";
   const message = messageOf(error);
   // These quote the cluster, whose text must not control the terminal.

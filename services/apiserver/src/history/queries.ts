@@ -1,4 +1,4 @@
-// The read-only resources of the history API. docs/history-api.md describes their parameters.
+// The read-only resources of the history API. docs/reference/history-api.md describes their parameters.
 import { parseSelector, type Selector } from "@keelson/api";
 import {
   blame,

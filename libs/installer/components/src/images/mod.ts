@@ -1,4 +1,4 @@
-// Images that are loaded from archives, and the cluster's registries file. docs/images.md describes both.
+// Images that are loaded from archives, and the cluster's registries file. docs/workloads/images.md describes both.
 export { archivePath, archivesDirectory, loadArchive, removeUnlistedArchives, storeCopy } from "./archive.ts";
 export {
   changeCatalog,

@@ -1,5 +1,5 @@
 // Records for each kind which component acts on its objects, or why none does. In the latter case the API server
-// returns a warning on creation, and docs/compatibility.md lists the kind.
+// returns a warning on creation, and docs/reference/unsupported.md lists the kind.
 import { qualifiedResource } from "../object/kube-object.ts";
 
 export type Effect =

@@ -1,5 +1,5 @@
 // The fields of built-in kinds that have no effect in Keelson. The API server names them in a warning when a write sets one, and
-// docs/compatibility.md lists them. Every other field of a pod, workload or networking kind has a scenario in test/parity/workloads.
+// docs/reference/unsupported.md lists them. Every other field of a pod, workload or networking kind has a scenario in test/parity/workloads.
 import { isJsonObject } from "../object/json.ts";
 import { allDefinitions, definition, type ValueType } from "../schema/schema.ts";
 

@@ -1,5 +1,5 @@
 // Upstream's well-known labels and annotations that have an effect there and none in Keelson. The API server names them
-// in a warning when a write sets one, and docs/compatibility.md lists them.
+// in a warning when a write sets one, and docs/reference/unsupported.md lists them.
 import type { KubeObject } from "../object/kube-object.ts";
 
 export type MetadataWithoutEffect = {
