@@ -2,37 +2,65 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 
-/** Lines such as `function must 1..2`; types are left out, since they ask nothing of a running program. */
+/**
+ * Lines such as `function must 1..2`. A class is followed by its constructor and public methods: `function Queue.add 1..1`.
+ * Types are left out, since they ask nothing of a running program.
+ */
 export function exportsOf(entry: string): readonly string[] {
   const text = readFileSync(entry, "utf8");
-  const lines = ownExports(text.replaceAll(/"(?:[^"\\\n]|\\.)*"/g, '""')); // a bracket in a string opens nothing
-  for (const [, from = ""] of text.matchAll(/^export \* from "((?:\.|@keelson)\/[^"]+)";/gm))
-    lines.push(...exportsOf(createRequire(entry).resolve(from)));
+  const lines = ownExports(codeOf(text));
+  const exportsIn = (from: string): readonly string[] => exportsOf(createRequire(entry).resolve(from));
+  for (const [, name] of text.matchAll(/^export \* as (\w+) from/gm)) lines.push(`const ${name}`);
+  for (const [, from = ""] of text.matchAll(/^export \* from "((?:\.\.?|@keelson)\/[^"]+)";/gm))
+    lines.push(...exportsIn(from));
   for (const [, list = "", from = ""] of text.matchAll(/^export \{([^}]*)\} from "([^"]+)";/gm)) {
     // A name may have moved to another package of ours; what others make is theirs to keep.
     if (!/^(?:\.|@keelson\/)/.test(from)) continue;
-    const there = new Map(
-      exportsOf(createRequire(entry).resolve(from)).map((line) => [line.split(" ")[1] as string, line]),
-    );
-    for (const name of list.split(",").map((word) => word.trim())) {
-      const [original = "", renamed = original] = name.split(" as ");
-      const found = there.get(original);
-      if (found !== undefined) lines.push(found.replace(` ${original}`, ` ${renamed}`));
+    const there = Map.groupBy(exportsIn(from), (line) => line.split(/[ .]/)[1]);
+    for (const name of codeOf(list).split(",")) {
+      const [original = "", renamed = original] = name.trim().split(" as ");
+      for (const line of there.get(original) ?? []) lines.push(line.replace(` ${original}`, ` ${renamed}`));
     }
   }
   return lines;
 }
 
+/** The methods of an exported interface, in the same form. */
+export function interfaceOf(path: string, name: string): readonly string[] {
+  const text = codeOf(readFileSync(path, "utf8"));
+  const at = text.indexOf(`export interface ${name} `);
+  return at < 0 ? [] : methodsOf(text.slice(at), name);
+}
+
+/** Without comments and the contents of strings, whose brackets and commas mean nothing. */
+function codeOf(text: string): string {
+  return text.replaceAll(/"(?:[^"\\\n]|\\.)*"|\/\*\*[^]*?\*\/|(?<=\s)\/\/ .*/g, (part) =>
+    part[0] === '"' ? '""' : "",
+  );
+}
+
 function ownExports(text: string): string[] {
   const declared = /^export (?:abstract )?(?:async )?(function\*?|class|const) (\w+)/gm;
-  return [...text.matchAll(declared)].map((match) => {
+  return [...text.matchAll(declared)].flatMap((match) => {
     const [whole, kind = "", name = ""] = match;
-    if (!kind.startsWith("function")) return `${kind} ${name}`;
-    const parameters = parametersOf(text, match.index + whole.length);
-    const needed = parameters.filter((parameter) => !isOptional(parameter)).length;
-    const rest = parameters.at(-1)?.startsWith("...") === true;
-    return `function ${name} ${needed}..${rest ? "" : parameters.length}`;
+    if (kind === "const") return [`const ${name}`];
+    if (kind === "class") return [`class ${name}`, ...methodsOf(text.slice(match.index), name)];
+    return [functionLine(name, parametersOf(text, match.index + whole.length))];
   });
+}
+
+/** `text` begins with a class or an interface. The formatter indents its members, and nothing else, by two spaces. */
+function methodsOf(text: string, owner: string): readonly string[] {
+  const body = text.slice(0, text.search(/^\}|^export .*\{\}$/m));
+  return [...body.matchAll(/^ {2}(?:static )?(?:override )?(?:async )?\*?(\w+)(?=[(<])/gm)].map((match) =>
+    functionLine(`${owner}.${match[1]}`, parametersOf(body, match.index + match[0].length)),
+  );
+}
+
+function functionLine(name: string, parameters: readonly string[]): string {
+  const needed = parameters.filter((parameter) => !isOptional(parameter)).length;
+  const rest = parameters.at(-1)?.startsWith("...") === true;
+  return `function ${name} ${needed}..${rest ? "" : parameters.length}`;
 }
 
 /** The parameters of a function whose name ends at `from`. */

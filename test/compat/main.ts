@@ -1,38 +1,46 @@
 // `npm run compat`: fails if an interface of an earlier release is missing, or if its stored data is read differently.
 //
-// - `-- --write FILE` records the current interfaces for a new release.
+// - `-- --record CHECKOUT` records the interfaces and the stored data of a release.
+// - `-- --write FILE` writes all current interfaces.
 // - `-- --meaning FOLDER` records the decoded contents of a format's data.
 // - `-- --upgrade CHECKOUT` runs a rolling upgrade from an earlier release under load.
-import { globSync, readFileSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { writeFileSync } from "node:fs";
+import { join, relative, resolve } from "node:path";
 import { changed, meaningOf } from "./meaning.ts";
+import { record } from "./record.ts";
+import { linesOf, recordedData, recordedSurfaces } from "./records.ts";
 import { missing, surfaceOf } from "./surface.ts";
 import { upgrade } from "./upgrade.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const [flag, file] = process.argv.slice(2);
-const lines = (path: string): readonly string[] => readFileSync(path, "utf8").trimEnd().split("\n");
-const surface = flag === "--meaning" || flag === "--upgrade" ? [] : surfaceOf(root);
-if (flag === "--upgrade" && file !== undefined) process.exitCode = (await upgrade(resolve(file))) === 0 ? 0 : 1;
-else if (flag === "--meaning" && file !== undefined)
-  writeFileSync(join(file, "meaning.txt"), `${(await meaningOf(file)).join("\n")}\n`);
-else if (flag === "--write" && file !== undefined) writeFileSync(file, `${surface.join("\n")}\n`);
-else {
+if (flag === undefined) process.exitCode = (await countLosses()) === 0 ? 0 : 1;
+else if (file === undefined) throw new Error(`${flag} needs a path`);
+else if (flag === "--record") process.stdout.write(`${await record(resolve(file))}\n`);
+else if (flag === "--upgrade") process.exitCode = (await upgrade(resolve(file))) === 0 ? 0 : 1;
+else if (flag === "--meaning") writeFileSync(join(file, "meaning.txt"), `${(await meaningOf(file)).join("\n")}\n`);
+else if (flag === "--write") writeFileSync(file, `${(await surfaceOf(root)).join("\n")}\n`);
+else throw new Error(`unknown flag ${flag}`);
+
+async function countLosses(): Promise<number> {
+  const surface = await surfaceOf(root);
+  const say = (line: string): void => void process.stdout.write(`${line}\n`);
   let lost = 0;
-  for (const release of globSync("surface-*.txt", { cwd: import.meta.dirname }).sort()) {
-    const then = lines(join(import.meta.dirname, release));
+  for (const path of recordedSurfaces()) {
+    const then = linesOf(path);
     const gone = missing(then, surface);
     lost += gone.length;
-    process.stdout.write(`${release}: ${then.length - gone.length} of ${then.length} are there\n`);
-    for (const line of gone) process.stdout.write(`  missing: ${line}\n`);
+    say(`${relative(import.meta.dirname, path)}: ${then.length - gone.length} of ${then.length} are there`);
+    for (const line of gone) say(`  missing: ${line}`);
   }
-  for (const format of globSync("format-*", { cwd: import.meta.dirname }).sort()) {
-    const folder = join(import.meta.dirname, format);
-    const then = lines(join(folder, "meaning.txt"));
+  for (const folder of recordedData()) {
+    const then = linesOf(join(folder, "meaning.txt"));
     const other = changed(then, await meaningOf(folder));
     lost += other.length;
-    process.stdout.write(`${format}: ${then.length - other.length} of ${then.length} mean what they meant\n`);
-    for (const line of other) process.stdout.write(`  changed: ${line}\n`);
+    say(
+      `${relative(import.meta.dirname, folder)}: ${then.length - other.length} of ${then.length} mean what they meant`,
+    );
+    for (const line of other) say(`  changed: ${line}`);
   }
-  process.exitCode = lost === 0 ? 0 : 1;
+  return lost;
 }

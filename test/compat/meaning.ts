@@ -17,12 +17,15 @@ import { restoreMember } from "../../services/cli/src/commands/snapshot.ts";
 import { LogRecovery, parseSegmentName, type RecoveredLog } from "@keelson/wal";
 import { decodeBeacon, decodeEnvelope, etcdserverpb, mvccpb } from "@keelson/wire";
 
-/** `folder` is that of a format, with a store member's archive and whichever other files it has. */
+/** `folder` is that of a format or a release. Each file that it has is decoded. */
 export async function meaningOf(folder: string): Promise<readonly string[]> {
   const directory = mkdtempSync(join(tmpdir(), "keelson-meaning-"));
   try {
-    execFileSync("tar", ["-xzf", join(folder, "store.tar.gz"), "-C", directory]);
-    const member = await memberMeaning(join(directory, "m1"));
+    const isRelease = !existsSync(join(folder, "store.tar.gz"));
+    execFileSync("tar", ["-xzf", join(folder, isRelease ? "control-plane.tar.gz" : "store.tar.gz"), "-C", directory]);
+    const member = await (isRelease
+      ? memberMeaning(join(directory, "var/lib/keelson/data/store"), clusterMeaning)
+      : memberMeaning(join(directory, "m1")));
     const readers: Readonly<Record<string, (path: string) => readonly string[] | Promise<readonly string[]>>> = {
       "event-log.json": eventLogMeaning,
       "backup.snapshot.gz": (path) => backupMeaning(path, directory),
@@ -57,7 +60,7 @@ async function backupMeaning(archive: string, directory: string): Promise<readon
 }
 
 /** The member's state with its whole log applied. Works on a copy of the tables. */
-export async function memberMeaning(directory: string): Promise<readonly string[]> {
+export async function memberMeaning(directory: string, describe = stateMeaning): Promise<readonly string[]> {
   const identity = JSON.parse(readFileSync(join(directory, "identity.json"), "utf8")) as Identity;
   const log = readLog(join(directory, "wal"), identity);
   if (typeof log === "string") return [`log: ${log}`];
@@ -72,7 +75,7 @@ export async function memberMeaning(directory: string): Promise<readonly string[
       `identity ${show(identity)}`,
       `log from ${log.start.index} to ${log.start.index + log.entries.length}, term ${log.hardState.term}`,
       ...members.map((member) => `member ${show(member)}`),
-      ...stateMeaning(state),
+      ...describe(state),
     ];
   } finally {
     await storage.close();
@@ -112,6 +115,20 @@ function stateMeaning(state: StoreState): readonly string[] {
       }));
       return `revision ${show({ ...record, events, keys: keysAt(state, record.revision) })}`;
     }),
+  ];
+}
+
+/** A whole cluster has too many revisions to list. Its state hash covers them, and the shop's are listed. */
+function clusterMeaning(state: StoreState): readonly string[] {
+  const { revision, compactedRevision, stateHash } = state;
+  const ofShop = state
+    .scanRevisions(Math.max(compactedRevision, 2), revision)
+    .filter(({ events }) => events.some(({ kv }) => strictText(kv.key)?.includes("/shop")))
+    .map((record) => `revision ${show({ ...record, events: record.events.map(({ type, kv }) => ({ type, kv })) })}`);
+  return [
+    `state ${show({ revision, compactedRevision, stateHash })}`,
+    ...[...state.heads].map(([resource, head]) => `head ${resource} ${head}`),
+    ...ofShop,
   ];
 }
 

@@ -1,14 +1,17 @@
-// The public interfaces, as sorted lines of text: commands, flags, gRPC and event log messages, kinds, metrics and
-// package exports.
+// The public interfaces, as sorted lines of text: commands, flags, gRPC and event log messages, routes, metrics,
+// package exports and the client library.
 import { execFileSync } from "node:child_process";
-import { globSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
 import protobuf from "protobufjs";
-import { exportsOf } from "./exports.ts";
+import type { Command } from "../../services/cli/src/command.ts";
+import { exportsOf, interfaceOf } from "./exports.ts";
 
-export function surfaceOf(root: string): readonly string[] {
-  const parts = [commands, protos, kinds, metrics, functions];
-  return [...new Set(parts.flatMap((part) => part(root)))].sort();
+/** `root` is a checkout with its dependencies installed. */
+export async function surfaceOf(root: string): Promise<readonly string[]> {
+  const lines = [serviceFlags, protos, kinds, metrics, functions, clientLibrary].flatMap((part) => part(root));
+  return [...new Set([...lines, ...(await commands(root)), ...(await ownRoutes(root))])].sort();
 }
 
 /** What `then` had and `now` lacks. A function may need fewer arguments and take more. */
@@ -25,7 +28,7 @@ export function missing(then: readonly string[], now: readonly string[]): readon
 }
 
 function splitCounts(line: string): readonly [name: string, counts: string] {
-  const [, name = line, counts = ""] = /^(export .* function \w+) (\d+\.\.\d*)$/.exec(line) ?? [];
+  const [, name = line, counts = ""] = /^(export .* function [\w.]+) (\d+\.\.\d*)$/.exec(line) ?? [];
   return [name, counts];
 }
 
@@ -33,24 +36,53 @@ function numbers(counts: string): readonly number[] {
   return counts.split("..").flatMap((word) => (word === "" ? [] : [Number(word)]));
 }
 
-function commands(root: string): readonly string[] {
+async function commands(root: string): Promise<readonly string[]> {
+  const all = (await exported<readonly Command[]>(join(root, "services/cli/src/catalogue.ts"), "commands")) ?? [];
+  return all.flatMap(({ name, help, flags }) => [
+    `command keelson ${name}`,
+    // `chaos` is a program of its own, which prints its own help.
+    ...flagsIn(name === "chaos" ? helpOf(root, "services/cli/src/main.ts", name) : help, `keelson ${name}`),
+    ...Object.keys(flags).map((flag) => `flag keelson ${name} --${flag}`),
+  ]);
+}
+
+function serviceFlags(root: string): readonly string[] {
+  return globSync("services/!(cli)/src/main.ts", { cwd: root }).flatMap((main) =>
+    flagsIn(helpOf(root, main), main.split("/")[1] as string),
+  );
+}
+
+function helpOf(root: string, main: string, ...words: readonly string[]): string {
   const env = { ...process.env, NODE_COMPILE_CACHE: join(root, "node_modules/.cache/node") };
-  const help = (main: string, words: readonly string[]): string =>
-    execFileSync(process.execPath, [join(root, main), ...words, "--help"], { encoding: "utf8", cwd: root, env });
-  const flags = (command: string, text: string): readonly string[] =>
-    [...text.matchAll(/^ +(--[a-z][a-z0-9-]*)/gm)].map(([, flag]) => `flag ${command} ${flag}`);
-  const cli = "services/cli/src/main.ts";
-  const names = [...help(cli, []).matchAll(/^ {2}([a-z]+(?: [a-z]+)*) {2}/gm)].map(([, name = ""]) => name);
-  return [
-    ...names.flatMap((name) => [
-      `command keelson ${name}`,
-      // The tools' own help would be theirs.
-      ...(["kubectl", "etcdctl", "crictl"].includes(name) ? [] : flags(`keelson ${name}`, help(cli, name.split(" ")))),
-    ]),
-    ...globSync("services/*/src/main.ts", { cwd: root })
-      .filter((main) => main !== cli)
-      .flatMap((main) => flags(main.split("/")[1] as string, help(main, []))),
-  ];
+  return execFileSync(process.execPath, [join(root, main), ...words, "--help"], { encoding: "utf8", cwd: root, env });
+}
+
+function flagsIn(help: string, command: string): readonly string[] {
+  return [...help.matchAll(/^ +(--[a-z][a-z0-9-]*)/gm)].map(([, flag]) => `flag ${command} ${flag}`);
+}
+
+/** Keelson's own API groups are neither in the table of kinds nor in discovery. */
+async function ownRoutes(root: string): Promise<readonly string[]> {
+  const tables = [
+    ["route history.keelson.io/v1", "history/serve-history.ts", "historyRoutes"],
+    ["parameter history.keelson.io/v1", "history/serve-history.ts", "historyParameters"],
+    ["route logs.keelson.io/v1", "logs/serve-logs.ts", "logRoutes"],
+    ["parameter logs.keelson.io/v1", "logs/read-lines.ts", "lineParameters"],
+  ] as const;
+  const lines: string[] = [];
+  for (const [prefix, file, name] of tables) {
+    const table = await exported<{ keys(): Iterable<string> }>(join(root, "services/apiserver/src", file), name);
+    for (const key of table?.keys() ?? []) lines.push(`${prefix} ${key}`);
+  }
+  return lines;
+}
+
+/** Undefined for a release without that module. */
+async function exported<T>(path: string, name: string): Promise<T | undefined> {
+  if (!existsSync(path)) return undefined;
+  const value = ((await import(pathToFileURL(path).href)) as Readonly<Record<string, T>>)[name];
+  if (value === undefined) throw new Error(`${path} does not export ${name}`);
+  return value;
 }
 
 function protos(root: string): readonly string[] {
@@ -93,9 +125,14 @@ function kinds(root: string): readonly string[] {
   });
 }
 
+const metricPrefixes =
+  `aggregator apiserver container_cpu container_memory container_start dns etcd grpc hollow ingress keelson
+  kubelet kubeproxy kubernetes leader_election machine node_cpu node_memory nodejs pod_cpu pod_memory prober process
+  rest_client scheduler storage_operation volume workqueue`.split(/\s+/);
+
 /** Names that are registered by a literal; the tests of each service compare what it serves. */
 function metrics(root: string): readonly string[] {
-  const pattern = /"((?:etcd|keelson|apiserver|rest_client|workqueue|scheduler|kubelet|grpc|process|nodejs)_[a-z_]+)"/g;
+  const pattern = new RegExp(`"((?:${metricPrefixes.join("|")})_[a-z_]+)"`, "g");
   return globSync(["libs/**/src/**/*.ts", "services/*/src/**/*.ts"], { cwd: root })
     .filter((path) => !path.endsWith(".test.ts"))
     .flatMap((path) =>
@@ -103,15 +140,26 @@ function metrics(root: string): readonly string[] {
     );
 }
 
+type Manifest = { readonly name: string; readonly exports?: Readonly<Record<string, unknown>> };
+
 function functions(root: string): readonly string[] {
-  return globSync(["libs/{*,*/*}/package.json", "services/*/package.json", "deploy/*/package.json"], {
-    cwd: root,
-  }).flatMap((path) => {
-    const { name, exports } = JSON.parse(readFileSync(join(root, path), "utf8")) as {
-      readonly name: string;
-      readonly exports: { readonly ".": string };
-    };
-    const entry = join(root, dirname(path), exports["."]);
-    return entry.endsWith("mod.ts") ? exportsOf(entry).map((line) => `export ${name} ${line}`) : [];
+  const manifests = globSync(["libs/{*,*/*}/package.json", "{services,deploy}/*/package.json"], { cwd: root });
+  return manifests.flatMap((path) => {
+    const { name, exports = {} } = JSON.parse(readFileSync(join(root, path), "utf8")) as Manifest;
+    return Object.entries(exports)
+      .filter(([, file]) => /^\.\/src\/(?!main\.ts)/.test(String(file)))
+      .flatMap(([subpath, file]) =>
+        exportsOf(join(root, dirname(path), String(file))).map((line) => `export ${name}${subpath.slice(1)} ${line}`),
+      );
   });
+}
+
+/** `keelson/client`, at the source of the file that the npm package names. */
+function clientLibrary(root: string): readonly string[] {
+  const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Manifest;
+  const built = (exports?.["./client"] as { readonly default: string } | undefined)?.default;
+  if (built === undefined) return [];
+  const entry = join(root, built.replace("./dist/", "").replace(/\.js$/, ".ts"));
+  const methods = interfaceOf(join(dirname(entry), "store-client.ts"), "StoreClient");
+  return [...exportsOf(entry), ...methods].map((line) => `export keelson/client ${line}`);
 }

@@ -1,39 +1,17 @@
 // Proves that today's programs start on whole clusters that commit 421ee686 wrote, keep their CA, renew their expired
 // certificates and serve their objects. test/compat/README.md describes the archives.
-import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { MachineLab } from "../machines/machine-lab.ts";
-import { eventually, keelson, onPath, type Ran, startLocalCluster, temporaryDirectory } from "./local-cluster.ts";
-
-function unpack(archive: string, folder: string): void {
-  mkdirSync(folder, { recursive: true });
-  const path = join(import.meta.dirname, "../compat/format-2-421ee686", archive);
-  execFileSync("tar", ["--no-same-owner", "-xzf", path, "-C", folder]);
-}
-
-/** The stored objects are what they were, and controllers act on them. */
-async function expectShop(kubectl: (...words: string[]) => Promise<Ran>): Promise<void> {
-  const get = async (object: string, path: string): Promise<string> => {
-    const { code, out, err } = await kubectl("-n", "shop", "get", object, "-o", `jsonpath={${path}}`);
-    if (code !== 0) throw new Error(err);
-    return out;
-  };
-  expect(await eventually("the custom resource", () => get("widget/one", ".spec.sizes[*]"), 90_000)).toBe("1 2");
-  expect(await get("configmap/settings", ".data.greeting")).toBe("größer");
-  expect(await get("secret/login", ".data.password")).toBe(btoa("pw"));
-  expect(await get("service/web", ".spec.ports[0].port")).toBe("80");
-  expect(await get("deployment/web", ".spec.replicas")).toBe("2");
-  expect(await kubectl("-n", "shop", "scale", "deployment/web", "--replicas=3")).toMatchObject({ code: 0 });
-  await eventually("a third replica", async () => (await get("deployment/web", ".status.replicas")) === "3", 60_000);
-}
+import { keelson, onPath, startLocalCluster, temporaryDirectory } from "./local-cluster.ts";
+import { expectShop, unpack } from "./recorded-clusters.ts";
 
 describe.skipIf(!onPath("kubectl"))("clusters of 421ee686 (needs kubectl)", () => {
   test("`keelson up` starts a local cluster", async () => {
     const dataDir = temporaryDirectory("earlier");
     try {
-      unpack("local-cluster.tar.gz", dataDir);
+      unpack("format-2-421ee686/local-cluster.tar.gz", dataDir);
       const ca = (): string => readFileSync(join(dataDir, "pki/cluster-ca.crt"), "utf8");
       const before = ca();
       const cluster = await startLocalCluster(["--history=0"], dataDir);
@@ -56,7 +34,7 @@ describe.skipIf(!onPath("kubectl"))("clusters of 421ee686 (needs kubectl)", () =
     const lab = new MachineLab("127.9.21");
     const machine = lab.machine("cp-1");
     try {
-      unpack("control-plane.tar.gz", machine.root);
+      unpack("format-2-421ee686/control-plane.tar.gz", machine.root);
       const ca = (): string => readFileSync(join(machine.root, "etc/kubernetes/pki/ca.crt"), "utf8");
       const before = ca();
       lab.boot(machine);

@@ -1,0 +1,88 @@
+// Records a release from its checkout: the interfaces that no earlier record has, and what a local cluster and a
+// control-plane machine of that release store.
+import { execFileSync } from "node:child_process";
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { eventually, runCommand, smallControlPlane, temporaryDirectory } from "../e2e/local-cluster.ts";
+import { MachineLab, placeFlags } from "../machines/machine-lab.ts";
+import { meaningOf } from "./meaning.ts";
+import { linesOf, recordedSurfaces, releaseNetwork } from "./records.ts";
+import { surfaceOf } from "./surface.ts";
+
+type Run = (...words: readonly string[]) => Promise<string>;
+
+/** `checkout` has its dependencies installed. Returns the folder of the record. */
+export async function record(checkout: string): Promise<string> {
+  const { version } = JSON.parse(readFileSync(join(checkout, "package.json"), "utf8")) as { readonly version: string };
+  const folder = join(import.meta.dirname, `release-${version}`);
+  rmSync(folder, { recursive: true, force: true });
+  const known = new Set(recordedSurfaces().flatMap(linesOf));
+  const added = (await surfaceOf(checkout)).filter((line) => !known.has(line));
+  mkdirSync(folder);
+  writeFileSync(join(folder, "surface.txt"), `${added.join("\n")}\n`);
+  const keelson = program(process.execPath, join(checkout, "services/cli/src/main.ts"));
+  await recordLocalCluster(keelson, folder);
+  await recordMachine(keelson, folder);
+  writeFileSync(join(folder, "meaning.txt"), `${(await meaningOf(folder)).join("\n")}\n`);
+  return folder;
+}
+
+async function recordLocalCluster(keelson: Run, folder: string): Promise<void> {
+  const dataDir = temporaryDirectory("record");
+  try {
+    try {
+      await keelson(
+        "up",
+        "--detach",
+        "--runtime=hollow",
+        "--nodes=1",
+        "--port-base=27900",
+        ...smallControlPlane,
+        "--data-dir",
+        dataDir,
+      );
+      await createShop(program("kubectl", "--kubeconfig", join(dataDir, "kubeconfig")));
+    } finally {
+      await keelson("down", "--data-dir", dataDir);
+    }
+    copyFileSync(join(dataDir, "cluster.json"), join(folder, "cluster.json"));
+    pack(join(folder, "local-cluster.tar.gz"), dataDir, ["cluster.json", "kubeconfig", "pki", "data"]);
+  } finally {
+    rmSync(dataDir, { recursive: true });
+  }
+}
+
+/** Its power is cut, so that the last changes are in the WAL alone. */
+async function recordMachine(keelson: Run, folder: string): Promise<void> {
+  const lab = new MachineLab(releaseNetwork);
+  const machine = lab.machine("cp-1");
+  try {
+    await keelson("init", ...placeFlags(machine));
+    const kubectl = program("kubectl", "--kubeconfig", machine.kubeconfig);
+    await createShop(kubectl);
+    lab.powerCut(machine);
+    copyFileSync(join(machine.root, "etc/keelson/machine.json"), join(folder, "machine-control-plane.json"));
+    pack(join(folder, "control-plane.tar.gz"), machine.root, ["etc", "var/lib/keelson/data"]);
+  } finally {
+    await lab.close([machine]);
+  }
+}
+
+async function createShop(kubectl: Run): Promise<void> {
+  const create = (file: string) => kubectl("create", "--validate=false", "-f", join(import.meta.dirname, file));
+  await create("shop.yaml");
+  await eventually("the custom resource", () => create("widget.yaml"), 90_000);
+  await kubectl("-n", "shop", "rollout", "status", "deployment/web", "--timeout=5m");
+}
+
+function pack(archive: string, directory: string, members: readonly string[]): void {
+  execFileSync("tar", ["-czf", archive, "--exclude=images", "--exclude=*.log", "-C", directory, ...members]);
+}
+
+function program(command: string, ...first: readonly string[]): Run {
+  return async (...words) => {
+    const { code, out, err } = await runCommand(command, [...first, ...words]);
+    if (code !== 0) throw new Error(`${words.join(" ")}: ${err}${out}`);
+    return out;
+  };
+}
