@@ -1,4 +1,5 @@
 // Reads a KubeProxyConfiguration, upstream's configuration file, as flags.
+import { isJsonObject } from "@keelson/api";
 
 export type LoadFile = (path: string) => unknown;
 
@@ -25,7 +26,7 @@ export type FileSettings = {
 
 /** Throws when the file is not what it should be. */
 export function readProxyFile(document: unknown): FileSettings {
-  if (!isRecord(document) || document["kind"] !== "KubeProxyConfiguration")
+  if (!isJsonObject(document) || document["kind"] !== "KubeProxyConfiguration")
     throw new Error("it must be of kind KubeProxyConfiguration");
   const values: Record<string, string> = {};
   const ignored: string[] = [];
@@ -44,7 +45,7 @@ type Setting = string | number | boolean | readonly unknown[];
 /** Settings that are there, by path. */
 function* settingsOf(record: Readonly<Record<string, unknown>>, prefix: string): Generator<[string, Setting]> {
   for (const [name, value] of Object.entries(record)) {
-    if (isRecord(value)) yield* settingsOf(value, `${prefix}${name}.`);
+    if (isJsonObject(value)) yield* settingsOf(value, `${prefix}${name}.`);
     else if (
       Array.isArray(value) ||
       typeof value === "string" ||
@@ -53,8 +54,4 @@ function* settingsOf(record: Readonly<Record<string, unknown>>, prefix: string):
     )
       yield [`${prefix}${name}`, value];
   }
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

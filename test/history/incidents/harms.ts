@@ -1,5 +1,5 @@
 // The harmful changes: each is one command, of a kind that outages of Kubernetes clusters are commonly traced to.
-import { textAt } from "@keelson/history";
+import { textAt } from "@keelson/api";
 import {
   binding,
   certificate,

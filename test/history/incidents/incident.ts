@@ -1,7 +1,7 @@
 // One incident: a healthy application, harmless changes, one harmful change, more harmless changes, and then `why`.
-import { localPath } from "@keelson/api";
+import { conditionOf, fieldAt, isTerminating, listAt, localPath, textAt } from "@keelson/api";
 import { createPrng, must } from "@keelson/base";
-import { conditionOf, type Explanation, fieldAt, isTerminating, listAt, textAt, type Wait } from "@keelson/history";
+import type { Explanation, Wait } from "@keelson/history";
 import { historyRoot } from "../../../services/apiserver/src/testing/history-client.ts";
 import { type Cluster, withCluster } from "../cluster.ts";
 import { features, installDependencies, installServer, type Shape } from "./application.ts";

@@ -1,7 +1,7 @@
 // Harmless changes that other people make around the harmful one. Many edit the very objects that the application
 // depends on, and some cannot be told from a harmful edit by their form.
+import { fieldAt, listAt, textAt } from "@keelson/api";
 import type { Prng } from "@keelson/base";
-import { fieldAt, listAt, textAt } from "@keelson/history";
 import { deployment, registry } from "./application.ts";
 import type { Operator } from "./operator.ts";
 

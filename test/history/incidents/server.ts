@@ -1,7 +1,17 @@
 // What the application's web server makes of its settings and of the cluster around it. It knows nothing of the
 // incident: every failure follows from the state that a real program would see.
-import { hasLabels, type JsonObject, type JsonValue, type Labels, parseQuantity, quantityValue } from "@keelson/api";
-import { fieldAt, listAt, objectAt, textAt } from "@keelson/history";
+import {
+  fieldAt,
+  hasLabels,
+  type JsonObject,
+  type JsonValue,
+  type Labels,
+  listAt,
+  objectAt,
+  parseQuantity,
+  quantityValue,
+  textAt,
+} from "@keelson/api";
 import type { Cluster } from "../cluster.ts";
 import { databasePort, password } from "./application.ts";
 import { storedObject, storedObjects } from "./operator.ts";

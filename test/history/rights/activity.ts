@@ -1,7 +1,6 @@
 // The objects of a run and the writes to them. Names come from small pools, so that objects are created again and refer
 // to each other.
-import type { JsonObject } from "@keelson/api";
-import { listAt, textAt } from "@keelson/history";
+import { type JsonObject, listAt, textAt } from "@keelson/api";
 import type { HttpHeaders } from "@keelson/ports";
 import { apiVersionOf, pathOf, type Resource, resourceNamed, resources } from "./resources.ts";
 import type { Caller, World } from "./world.ts";

@@ -1,6 +1,7 @@
 // Sends one caller's requests, and checks each answer against the oracle. A check throws a Violation.
 import { setImmediate } from "node:timers/promises";
-import { type HistorySource, textAt } from "@keelson/history";
+import { textAt } from "@keelson/api";
+import type { HistorySource } from "@keelson/history";
 import type { ApiServer } from "../../../services/apiserver/src/server.ts";
 import {
   startExchange,

@@ -1,7 +1,6 @@
 // What happens in a run: people, controllers, kubelets, Flux and Helm write objects, with causes and references that cross
 // namespaces, and a namespace passes to another team.
-import { formatTime } from "@keelson/api";
-import { textAt } from "@keelson/history";
+import { formatTime, textAt } from "@keelson/api";
 import { logTimeOf } from "@keelson/logs";
 import type { HttpHeaders } from "@keelson/ports";
 import { define, definitionOf } from "../../../services/apiserver/src/testing/definitions.ts";

@@ -1,15 +1,6 @@
 // One twin run: the same commands on two clusters, of which one also runs an extra command and undoes it.
-import { jsonEqual, type JsonObject, localPath } from "@keelson/api";
-import {
-  applyUndo,
-  type Change,
-  fieldAt,
-  isTerminating,
-  lossId,
-  objectAt,
-  textAt,
-  type UndoPlan,
-} from "@keelson/history";
+import { fieldAt, isTerminating, jsonEqual, type JsonObject, localPath, objectAt, textAt } from "@keelson/api";
+import { applyUndo, type Change, lossId, type UndoPlan } from "@keelson/history";
 import { definitionOf } from "../../../services/apiserver/src/testing/definitions.ts";
 import { type Cluster, withCluster } from "../cluster.ts";
 import { namespace } from "./applications.ts";

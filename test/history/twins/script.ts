@@ -1,6 +1,6 @@
 // Draws the commands of a twin run. They depend on the seed alone, so both clusters get the same ones.
+import { listAt, textAt } from "@keelson/api";
 import { createPrng, type Prng } from "@keelson/base";
-import { listAt, textAt } from "@keelson/history";
 import {
   type Application,
   applicationKinds,

@@ -1,6 +1,6 @@
 // The requests that kubectl and Helm make, as far as they matter to the history and to field owners.
-import { isJsonObject, jsonEqual, type JsonObject } from "@keelson/api";
-import { fieldAt, listAt, objectAt, textAt, withField } from "@keelson/history";
+import { fieldAt, isJsonObject, jsonEqual, type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
+import { withField } from "@keelson/history";
 import { collectionOf, jobTemplate, type Manifest, manifest, namespace, pathOf } from "./applications.ts";
 
 /** One run of a program. */

@@ -1,6 +1,6 @@
 // Merges PodPresets into a pod: environment variables and volume mounts into every container, and volumes into the pod.
-import { jsonEqual, type JsonObject, type KubeObject } from "@keelson/api";
-import { child, items, textAt, withField } from "@keelson/rest";
+import { jsonEqual, type JsonObject, type KubeObject, objectAt, objectsAt, stringAt } from "@keelson/api";
+import { withField } from "@keelson/rest";
 
 export type PresetResult =
   | { readonly ok: true; readonly pod: KubeObject }
@@ -15,20 +15,20 @@ const identities = { volumes: ["name"], env: ["name"], envFrom: [], volumeMounts
 export function applyPodPresets(pod: KubeObject, presets: readonly KubeObject[]): PresetResult {
   const conflicts = new Set<string>();
   const merged = (owner: JsonObject, list: keyof typeof identities): JsonObject => {
-    const entries = [...items(owner, list)];
+    const entries = [...objectsAt(owner, list)];
     for (const preset of presets)
-      for (const entry of items(child(preset, "spec"), list)) {
+      for (const entry of objectsAt(preset, "spec", list)) {
         if (entries.some((other) => jsonEqual(other, entry))) continue;
         const field = identities[list].find((name) => entries.some((other) => other[name] === entry[name]));
         if (field === undefined) entries.push(entry);
         else
-          conflicts.add(`${preset.metadata.name} has another entry of ${list} with ${field} ${textAt(entry, field)}`);
+          conflicts.add(`${preset.metadata.name} has another entry of ${list} with ${field} ${stringAt(entry, field)}`);
       }
     return entries.length === 0 ? {} : { [list]: entries };
   };
-  const spec = child(pod, "spec") ?? {};
+  const spec = objectAt(pod, "spec");
   const containers = (list: string): JsonObject => {
-    const all = items(spec, list).map((one) => ({
+    const all = objectsAt(spec, list).map((one) => ({
       ...one,
       ...merged(one, "env"),
       ...merged(one, "envFrom"),

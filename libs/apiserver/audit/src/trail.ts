@@ -1,6 +1,6 @@
 // Collects audit information while a request is handled, and builds the event for each stage.
-import { formatMicroTime, type FailureStatus, isJsonObject, type JsonObject } from "@keelson/api";
-import { child, type RequestInfo, textAt, type UserInfo } from "@keelson/rest";
+import { childAt, type FailureStatus, formatMicroTime, isJsonObject, type JsonObject, stringAt } from "@keelson/api";
+import type { RequestInfo, UserInfo } from "@keelson/rest";
 import type { AuditEvent, AuditLevel, AuditObjectRef, AuditStage, AuditStatus, AuditUser } from "./event.ts";
 import type { Recording } from "./policy.ts";
 
@@ -42,7 +42,7 @@ export class AuditTrail {
 
   /** Records the request object, whose metadata completes the objectRef. */
   sends(object: unknown): void {
-    if (isJsonObject(object)) this.#sentMeta = child(object, "metadata");
+    if (isJsonObject(object)) this.#sentMeta = childAt(object, "metadata");
     if (this.level === "Request" || this.level === "RequestResponse") this.#sent = this.#shown(object);
   }
 
@@ -110,12 +110,12 @@ export class AuditTrail {
     const sent = this.#sentMeta;
     return filled({
       resource: info.resource,
-      namespace: info.namespace === "" ? textAt(sent, "namespace") : info.namespace,
-      name: info.name === "" ? textAt(sent, "name") : info.name,
-      uid: textAt(sent, "uid"),
+      namespace: info.namespace === "" ? stringAt(sent, "namespace") : info.namespace,
+      name: info.name === "" ? stringAt(sent, "name") : info.name,
+      uid: stringAt(sent, "uid"),
       apiGroup: info.group,
       apiVersion: info.version,
-      resourceVersion: textAt(sent, "resourceVersion"),
+      resourceVersion: stringAt(sent, "resourceVersion"),
       subresource: info.subresource,
     });
   }
@@ -131,7 +131,7 @@ export class AuditTrail {
 }
 
 function withoutManagedFields(object: JsonObject): JsonObject {
-  const metadata = child(object, "metadata");
+  const metadata = childAt(object, "metadata");
   if (metadata?.["managedFields"] === undefined) return object;
   const { managedFields: _, ...rest } = metadata;
   return { ...object, metadata: rest };

@@ -1,6 +1,5 @@
 // Parses a PriorityLevelConfiguration, and divides a server's seats among the levels.
-import type { KubeObject } from "@keelson/api";
-import { child, numberAt, textAt } from "@keelson/rest";
+import { childAt, type KubeObject, numberAt, stringAt } from "@keelson/api";
 
 export type Queuing = { readonly queues: number; readonly handSize: number; readonly queueLengthLimit: number };
 
@@ -28,11 +27,11 @@ const defaultShares = 30;
 const defaultQueuing: Queuing = { queues: 64, handSize: 8, queueLengthLimit: 50 };
 
 export function levelOf(object: KubeObject): Level {
-  const spec = child(object, "spec");
-  const isExempt = textAt(spec, "type") === "Exempt";
-  const limits = child(spec, isExempt ? "exempt" : "limited");
-  const response = child(limits, "limitResponse");
-  const queuing = child(response, "queuing");
+  const spec = childAt(object, "spec");
+  const isExempt = stringAt(spec, "type") === "Exempt";
+  const limits = childAt(spec, isExempt ? "exempt" : "limited");
+  const response = childAt(limits, "limitResponse");
+  const queuing = childAt(response, "queuing");
   return {
     name: object.metadata.name ?? "",
     uid: object.metadata.uid ?? "",
@@ -41,7 +40,7 @@ export function levelOf(object: KubeObject): Level {
     lendablePercent: numberAt(limits, "lendablePercent") ?? 0,
     borrowingLimitPercent: numberAt(limits, "borrowingLimitPercent"),
     queuing:
-      textAt(response, "type") === "Queue"
+      stringAt(response, "type") === "Queue"
         ? {
             queues: numberAt(queuing, "queues") ?? defaultQueuing.queues,
             handSize: numberAt(queuing, "handSize") ?? defaultQueuing.handSize,

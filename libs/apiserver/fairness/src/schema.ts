@@ -1,6 +1,6 @@
 // Parses a FlowSchema, matches requests against it, and computes their flow.
-import type { JsonObject, KubeObject } from "@keelson/api";
-import { type Attributes, child, items, numberAt, strings, textAt, type UserInfo } from "@keelson/rest";
+import { childAt, type JsonObject, type KubeObject, numberAt, objectsAt, stringAt, stringsAt } from "@keelson/api";
+import type { Attributes, UserInfo } from "@keelson/rest";
 
 export type Schema = {
   readonly name: string;
@@ -16,15 +16,15 @@ export type Schema = {
 const defaultPrecedence = 1000;
 
 export function schemaOf(object: KubeObject): Schema {
-  const spec = child(object, "spec");
-  const distinguisher = textAt(child(spec, "distinguisherMethod"), "type");
+  const spec = childAt(object, "spec");
+  const distinguisher = stringAt(spec, "distinguisherMethod", "type");
   return {
     name: object.metadata.name ?? "",
     uid: object.metadata.uid ?? "",
     precedence: numberAt(spec, "matchingPrecedence") ?? defaultPrecedence,
-    level: textAt(child(spec, "priorityLevelConfiguration"), "name"),
+    level: stringAt(spec, "priorityLevelConfiguration", "name"),
     distinguisher: distinguisher === "ByUser" || distinguisher === "ByNamespace" ? distinguisher : "",
-    rules: items(spec, "rules"),
+    rules: objectsAt(spec, "rules"),
   };
 }
 
@@ -32,10 +32,10 @@ export function schemaOf(object: KubeObject): Schema {
 export function schemaMatches({ rules }: Schema, attributes: Attributes): boolean {
   return rules.some(
     (rule) =>
-      items(rule, "subjects").some((subject) => isSubject(subject, attributes.user)) &&
+      objectsAt(rule, "subjects").some((subject) => isSubject(subject, attributes.user)) &&
       (attributes.isResource
-        ? items(rule, "resourceRules").some((entry) => isResource(entry, attributes))
-        : items(rule, "nonResourceRules").some((entry) => isPath(entry, attributes))),
+        ? objectsAt(rule, "resourceRules").some((entry) => isResource(entry, attributes))
+        : objectsAt(rule, "nonResourceRules").some((entry) => isPath(entry, attributes))),
   );
 }
 
@@ -47,14 +47,14 @@ export function flowOf({ name, distinguisher }: Schema, attributes: Attributes):
 }
 
 function isSubject(subject: JsonObject, user: UserInfo): boolean {
-  const named = (field: string): string => textAt(child(subject, field), "name");
+  const named = (field: string): string => stringAt(subject, field, "name");
   switch (subject["kind"]) {
     case "User":
       return named("user") === "*" || named("user") === user.name;
     case "Group":
       return named("group") === "*" || user.groups.includes(named("group"));
     case "ServiceAccount": {
-      const prefix = `system:serviceaccount:${textAt(child(subject, "serviceAccount"), "namespace")}:`;
+      const prefix = `system:serviceaccount:${stringAt(subject, "serviceAccount", "namespace")}:`;
       const name = named("serviceAccount");
       return name === "*" ? user.name.startsWith(prefix) : user.name === `${prefix}${name}`;
     }
@@ -69,24 +69,24 @@ function isResource(rule: JsonObject, attributes: Attributes): boolean {
   const matchesNamespace =
     attributes.namespace === ""
       ? rule["clusterScope"] === true
-      : has(strings(rule, "namespaces"), attributes.namespace);
+      : has(stringsAt(rule, "namespaces"), attributes.namespace);
   return (
     matchesNamespace &&
-    has(strings(rule, "verbs"), attributes.verb) &&
-    has(strings(rule, "apiGroups"), attributes.group) &&
-    has(strings(rule, "resources"), resource)
+    has(stringsAt(rule, "verbs"), attributes.verb) &&
+    has(stringsAt(rule, "apiGroups"), attributes.group) &&
+    has(stringsAt(rule, "resources"), resource)
   );
 }
 
 function isPath(rule: JsonObject, attributes: Attributes): boolean {
-  const paths = strings(rule, "nonResourceURLs");
+  const paths = stringsAt(rule, "nonResourceURLs");
   const isNamed = paths.some(
     (path) =>
       path === "*" ||
       path === attributes.path ||
       (path.endsWith("/*") && attributes.path.startsWith(path.slice(0, -1))),
   );
-  return isNamed && has(strings(rule, "verbs"), attributes.verb);
+  return isNamed && has(stringsAt(rule, "verbs"), attributes.verb);
 }
 
 function has(names: readonly string[], name: string): boolean {

@@ -1,12 +1,11 @@
 // A change as the history API returns it.
-import type { JsonObject } from "@keelson/api";
+import { type JsonObject, textAt } from "@keelson/api";
 import { toolOf } from "./cause.ts";
 import { describeChange } from "./describe-change.ts";
 import { fieldChanges } from "./diff/field-changes.ts";
 import { describeOrigin } from "./gitops/describe.ts";
 import { gitOpsOriginOf } from "./gitops/origin.ts";
 import type { GitOpsOrigin } from "./gitops/tool.ts";
-import { textAt } from "./json.ts";
 import { displayName, type ObjectRef } from "./object-ref.ts";
 import { type Versions, withoutBookkeeping } from "./presentation.ts";
 import type { LoadedChange, Reader } from "./reader.ts";

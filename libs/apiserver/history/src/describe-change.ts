@@ -1,7 +1,16 @@
 // Describes a change to an object in a few words.
-import { formatYaml, jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
+import {
+  conditionOf,
+  fieldAt,
+  formatYaml,
+  isTerminating,
+  jsonEqual,
+  type JsonObject,
+  type JsonValue,
+  listAt,
+  textAt,
+} from "@keelson/api";
 import { type FieldChange, fieldChanges } from "./diff/field-changes.ts";
-import { conditionOf, fieldAt, isTerminating, listAt, textAt } from "./json.ts";
 import { isForgotten, withoutBookkeeping } from "./presentation.ts";
 
 const pathsMax = 3;

@@ -1,42 +1,16 @@
-// Tolerant accessors for objects of any kind and release. A field that is missing or has another type reads as empty.
-import { isJsonObject, type JsonObject, type JsonValue } from "@keelson/api";
+// Copies of objects with fields set or removed.
+import { fieldAt, type JsonObject, type JsonValue, objectAt } from "@keelson/api";
 
-export function fieldAt(object: JsonValue | undefined, ...path: readonly string[]): JsonValue | undefined {
-  let value = object;
-  for (const name of path) value = isJsonObject(value) && Object.hasOwn(value, name) ? value[name] : undefined;
-  return value;
-}
-
-export function textAt(object: JsonValue | undefined, ...path: readonly string[]): string {
-  const value = fieldAt(object, ...path);
-  return typeof value === "string" || typeof value === "number" || typeof value === "bigint" ? String(value) : "";
-}
-
-export function objectAt(object: JsonValue | undefined, ...path: readonly string[]): JsonObject {
-  const value = fieldAt(object, ...path);
-  return isJsonObject(value) ? value : {};
-}
-
-export function listAt(object: JsonValue | undefined, ...path: readonly string[]): readonly JsonValue[] {
-  const value = fieldAt(object, ...path);
-  return isList(value) ? value : [];
-}
-
-export function isList(value: JsonValue | undefined): value is readonly JsonValue[] {
-  return Array.isArray(value);
-}
-
-export function conditionOf(object: JsonObject, type: string): JsonValue | undefined {
-  return listAt(object, "status", "conditions").find((condition) => textAt(condition, "type") === type);
-}
-
-export function isTerminating(object: JsonObject | undefined): boolean {
-  return textAt(object, "metadata", "deletionTimestamp") !== "";
-}
-
-export function controllerReference(object: JsonObject | undefined): JsonValue | undefined {
-  return listAt(object, "metadata", "ownerReferences").find((owner) => fieldAt(owner, "controller") === true);
-}
+export {
+  conditionOf,
+  controllerReference,
+  fieldAt,
+  isList,
+  isTerminating,
+  listAt,
+  objectAt,
+  textAt,
+} from "@keelson/api";
 
 /** A copy with the field at `path` set, or removed if `value` is undefined. Removing creates no parents. */
 export function withField(object: JsonObject, path: readonly string[], value: JsonValue | undefined): JsonObject {

@@ -11,17 +11,7 @@ export { applicationName, describeOrigin } from "./gitops/describe.ts";
 export type { GitOpsApplication, GitOpsOrigin } from "./gitops/tool.ts";
 export type { HistorySource } from "./history.ts";
 export { History } from "./history.ts";
-export {
-  conditionOf,
-  controllerReference,
-  fieldAt,
-  isTerminating,
-  listAt,
-  objectAt,
-  textAt,
-  withField,
-  withoutFields,
-} from "./json.ts";
+export { withField, withoutFields } from "./json.ts";
 export { pageItemsDefault, pageItemsMax } from "./limits.ts";
 export type { ObjectRef } from "./object-ref.ts";
 export { builtinRef, displayName, isResource, keyOfRef, parseObject, refOfKey, resourceName } from "./object-ref.ts";
@@ -59,3 +49,4 @@ export { planUndoTo } from "./undo/undo-to.ts";
 export type { Evidence, HealthyMoment, Suspect, Verdict } from "./diagnosis/verdict.ts";
 export type { Wait, WaitReason } from "./waits/wait.ts";
 export { isTagName, parseMoment, resolveWhen } from "./when.ts";
+export * from "./deprecated.ts";

@@ -1,6 +1,5 @@
 // Follows owner references upwards.
-import { type JsonObject, type KindTable, parseApiVersion } from "@keelson/api";
-import { controllerReference, listAt, textAt } from "./json.ts";
+import { controllerReference, type JsonObject, type KindTable, listAt, parseApiVersion, textAt } from "@keelson/api";
 import { type ObjectRef, refOfKind } from "./object-ref.ts";
 
 /** The object's controller, or else its first owner; undefined if it has none, or the owner's kind is not served. */

@@ -1,6 +1,6 @@
 // Prepares stored objects for people: removes bookkeeping fields, and hides the values of Secrets.
-import type { JsonObject } from "@keelson/api";
-import { fieldAt, objectAt, withField, withoutFields } from "./json.ts";
+import { fieldAt, type JsonObject, objectAt } from "@keelson/api";
+import { withField, withoutFields } from "./json.ts";
 import { isResource, type ResourceRef } from "./object-ref.ts";
 
 /** An object before and after a change; undefined where it did not exist. */

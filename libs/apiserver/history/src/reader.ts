@@ -1,6 +1,6 @@
 // One caller's view of the history. Queries read objects and changes only through it, and it returns only those that
 // the caller may read. A reader and its views of earlier revisions share one budget.
-import { decodeStored, type JsonObject, type KindTable } from "@keelson/api";
+import { decodeStored, type JsonObject, type KindTable, textAt } from "@keelson/api";
 import { AppError, text, utf8 } from "@keelson/base";
 import { prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
 import { mvccpb, type storepb } from "@keelson/wire";
@@ -8,7 +8,7 @@ import { Access, type Authorize } from "./access.ts";
 import { Budget } from "./budget.ts";
 import { parseCause } from "./cause.ts";
 import type { HistorySource } from "./history.ts";
-import { textAt, withField } from "./json.ts";
+import { withField } from "./json.ts";
 import { namespacesMax, readBatch } from "./limits.ts";
 import { builtinRef, displayName, keyOfRef, type ObjectRef, refOfKey } from "./object-ref.ts";
 import { hideSecretValues, isSecret, type Versions } from "./presentation.ts";

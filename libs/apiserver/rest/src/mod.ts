@@ -7,7 +7,7 @@ export { parseListOptions, parseRevision } from "./list-options.ts";
 export type { Negotiated, Shape } from "./negotiate.ts";
 export { acceptsKind, negotiate, parseAccept, protobufMedia } from "./negotiate.ts";
 export type { ObjectMeta } from "./object.ts";
-export { child, items, numberAt, strings, textAt, withField, withMeta } from "./object.ts";
+export { withField, withMeta } from "./object.ts";
 export type { Query } from "./query.ts";
 export { decodeSegment, first, flag, parseQuery } from "./query.ts";
 export type { RequestInfo } from "./request-info.ts";

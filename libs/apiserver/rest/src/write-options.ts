@@ -1,7 +1,16 @@
 // The options of writes: query parameters of create, update and patch, and the body or query of a delete.
-import { badRequest, type FailureStatus, type FieldProblem, invalid, type JsonObject } from "@keelson/api";
+import {
+  badRequest,
+  childAt,
+  type FailureStatus,
+  type FieldProblem,
+  invalid,
+  type JsonObject,
+  numberAt,
+  stringAt,
+  stringsAt,
+} from "@keelson/api";
 import type { Parsed } from "./list-options.ts";
-import { child, numberAt, strings, textAt } from "./object.ts";
 import { first, flag, type Query } from "./query.ts";
 
 export type WriteOptions = {
@@ -71,15 +80,15 @@ export function parseDeleteOptions(query: Query, body: JsonObject | undefined): 
   const graceText = first(query, "gracePeriodSeconds");
   const grace =
     body === undefined ? (graceText === "" ? undefined : Number(graceText)) : numberAt(body, "gracePeriodSeconds");
-  const policy = body === undefined ? first(query, "propagationPolicy") : textAt(body, "propagationPolicy");
+  const policy = body === undefined ? first(query, "propagationPolicy") : stringAt(body, "propagationPolicy");
   const orphan =
     body === undefined
       ? query.has("orphanDependents")
         ? flag(query, "orphanDependents")
         : undefined
       : body["orphanDependents"];
-  const dryRun = readDryRun(body === undefined ? (query.get("dryRun") ?? []) : strings(body, "dryRun"), problems);
-  const preconditions = child(body, "preconditions");
+  const dryRun = readDryRun(body === undefined ? (query.get("dryRun") ?? []) : stringsAt(body, "dryRun"), problems);
+  const preconditions = childAt(body, "preconditions");
   if (grace !== undefined && !Number.isSafeInteger(grace)) return { ok: false, status: badGrace(graceText) };
   if (policy !== "" && orphan !== undefined && orphan !== null) {
     problems.push({
@@ -103,7 +112,10 @@ export function parseDeleteOptions(query: Query, body: JsonObject | undefined): 
       dryRun,
       gracePeriodSeconds: grace,
       propagationPolicy: policy === "" ? legacy : (policy as PropagationPolicy),
-      preconditions: { uid: textAt(preconditions, "uid"), resourceVersion: textAt(preconditions, "resourceVersion") },
+      preconditions: {
+        uid: stringAt(preconditions, "uid"),
+        resourceVersion: stringAt(preconditions, "resourceVersion"),
+      },
     },
   };
 }

@@ -25,6 +25,21 @@ export { apiVersionOf, keyOf, objectKey, resourceId, resourceType, splitKey } fr
 // object: the JSON model
 export type { Draft, IntOrString, JsonObject, JsonValue, QuantityText, Timestamp } from "./object/json.ts";
 export { draftOf, emptyObject, isJsonObject, isPlainObject, jsonEqual } from "./object/json.ts";
+export {
+  childAt,
+  conditionOf,
+  controllerReference,
+  fieldAt,
+  isList,
+  isTerminating,
+  listAt,
+  numberAt,
+  objectAt,
+  objectsAt,
+  stringAt,
+  stringsAt,
+  textAt,
+} from "./object/fields.ts";
 export type {
   GroupVersion,
   GroupVersionKind,

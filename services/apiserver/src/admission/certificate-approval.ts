@@ -1,8 +1,8 @@
 // Admission plugins for CSRs. CertificateApproval and CertificateSigning require the `approve` or `sign` verb on the
 // signer, in addition to access to the subresource. CertificateSubjectRestriction rejects requests for system:masters.
 import { decodeBase64, text } from "@keelson/base";
-import { type FailureStatus, forbidden, jsonEqual } from "@keelson/api";
-import { child, resourceAttributes, textAt, type UserInfo } from "@keelson/rest";
+import { childAt, type FailureStatus, forbidden, jsonEqual, stringAt } from "@keelson/api";
+import { resourceAttributes, type UserInfo } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 
@@ -20,7 +20,7 @@ export function certificateSigning(authorizer: Authorizer): AdmissionPlugin {
     validate: (request) => {
       if (!isRequest(request) || request.subresource !== "status") return undefined;
       const said = (of: AdmissionRequest["old"]): unknown => {
-        const status = child(of, "status");
+        const status = childAt(of, "status");
         return [status?.["certificate"], status?.["conditions"]];
       };
       return jsonEqual(said(request.object), said(request.old)) ? undefined : mayFor(authorizer, request, "sign");
@@ -34,9 +34,9 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     const { kind, object, name, operation, subresource } = request;
     if (kind.resource !== "certificatesigningrequests" || operation !== "CREATE" || subresource !== "")
       return undefined;
-    const spec = child(object, "spec");
-    if (textAt(spec, "signerName") !== "kubernetes.io/kube-apiserver-client") return undefined;
-    if (!subjectValues(textAt(spec, "request"), "organization").includes("system:masters")) return undefined;
+    const spec = childAt(object, "spec");
+    if (stringAt(spec, "signerName") !== "kubernetes.io/kube-apiserver-client") return undefined;
+    if (!subjectValues(stringAt(spec, "request"), "organization").includes("system:masters")) return undefined;
     const why = "use of kubernetes.io/kube-apiserver-client signer with system:masters group is not allowed";
     return forbidden(kind, name, why);
   },
@@ -52,7 +52,7 @@ function mayFor(
   verb: "approve" | "sign",
 ): FailureStatus | undefined {
   const { kind, user, old } = request;
-  const signer = textAt(child(old, "spec"), "signerName");
+  const signer = stringAt(old, "spec", "signerName");
   if (mayActForSigner(authorizer, { user, verb, signer })) return undefined;
   return forbidden(
     kind,

@@ -7,11 +7,12 @@ import {
   invalid,
   jsonEqual,
   type KubeObject,
+  objectAt,
   parseCertificateRequest,
   parseTime,
   requestIn,
+  stringAt,
 } from "@keelson/api";
-import { child, textAt } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
@@ -27,7 +28,7 @@ export function clusterTrustBundleAttest(authorizer: Authorizer): AdmissionPlugi
     name: "ClusterTrustBundleAttest",
     validate: ({ kind, operation, object, old, name, user }) => {
       if (kind.resource !== "clustertrustbundles" || kind.group !== group || operation === "DELETE") return undefined;
-      const signer = textAt(child(object, "spec"), "signerName");
+      const signer = stringAt(object, "spec", "signerName");
       // The garbage collector and the storage version migrator change nothing that pods select or trust.
       if (signer === "" || (old !== undefined && jsonEqual(attested(object), attested(old)))) return undefined;
       if (mayActForSigner(authorizer, { user, verb: "attest", signer })) return undefined;
@@ -62,7 +63,7 @@ function checkSignature(
   verify: ApiserverWorld["verifySignature"],
 ): FailureStatus | undefined {
   const field = admitted.kind.resource === "podcertificaterequests" ? "stubPKCS10Request" : "request";
-  const value = textAt(child(admitted.object, "spec"), field);
+  const value = stringAt(admitted.object, "spec", field);
   const request =
     field === "request" ? requestIn(value) : parseCertificateRequest(decodeBase64Loose(value) ?? emptyBytes);
   // Validation has already rejected a request that cannot be parsed.
@@ -72,16 +73,16 @@ function checkSignature(
 
 function checkDecision(request: AdmissionRequest, authorizer: Authorizer, nowMs: number): FailureStatus | undefined {
   const { kind, name, object, old, user } = request;
-  const status = child(object, "status") ?? {};
-  if (jsonEqual(status, child(old, "status") ?? {})) return undefined;
-  const notBeforeMs = parseTime(textAt(status, "notBefore")) ?? nowMs;
+  const status = objectAt(object, "status");
+  if (jsonEqual(status, objectAt(old, "status"))) return undefined;
+  const notBeforeMs = parseTime(stringAt(status, "notBefore")) ?? nowMs;
   if (Math.abs(notBeforeMs - nowMs) >= clockSkewMsMax)
     return invalidField(
       request,
       "status.notBefore",
       "must be set to within 5 minutes of kube-apiserver's current time",
     );
-  const signer = textAt(child(old, "spec"), "signerName");
+  const signer = stringAt(old, "spec", "signerName");
   if (mayActForSigner(authorizer, { user, verb: "sign", signer })) return undefined;
   return forbidden(
     kind,

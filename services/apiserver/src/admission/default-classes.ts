@@ -1,6 +1,6 @@
 // DefaultStorageClass and DefaultIngressClass: an object without a class gets the one marked as default.
-import { classOfClaim, defaultClass, type PersistentVolumeClaim } from "@keelson/api";
-import { child, withField } from "@keelson/rest";
+import { childAt, classOfClaim, defaultClass, objectAt, type PersistentVolumeClaim } from "@keelson/api";
+import { withField } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
 
@@ -13,7 +13,7 @@ export function defaultStorageClass(lookup: Lookup): AdmissionPlugin {
       if (classOfClaim(request.object as PersistentVolumeClaim) !== undefined) return unchanged(request);
       const found = defaultClass("storage", lookup.all("storageclasses"));
       if (found === undefined) return unchanged(request);
-      const spec = { ...child(request.object, "spec"), storageClassName: found.metadata.name ?? "" };
+      const spec = { ...childAt(request.object, "spec"), storageClassName: found.metadata.name ?? "" };
       return { ok: true, value: withField(request.object, "spec", spec) };
     },
   };
@@ -27,7 +27,7 @@ export function defaultIngressClass(lookup: Lookup): AdmissionPlugin {
     mutate: (request) => {
       const { kind, object, operation, subresource } = request;
       const isIngress = kind.group === "networking.k8s.io" && kind.resource === "ingresses" && subresource === "";
-      const spec = child(object, "spec") ?? {};
+      const spec = objectAt(object, "spec");
       const isNamed =
         spec["ingressClassName"] !== undefined || object.metadata.annotations?.[olderClassAnnotation] !== undefined;
       if (operation !== "CREATE" || !isIngress || isNamed) return unchanged(request);

@@ -1,8 +1,15 @@
 // The checks of dynamic resource allocation that need more than the object: device selectors must compile, and admin
 // access needs a label on the namespace. What the stored object already has is not checked again.
 import { deviceSelectorProblem } from "@keelson/admission";
-import { type FieldProblem, invalid, type JsonObject, type KubeObject } from "@keelson/api";
-import { child, items, textAt } from "@keelson/rest";
+import {
+  childAt,
+  type FieldProblem,
+  invalid,
+  type JsonObject,
+  type KubeObject,
+  objectsAt,
+  stringAt,
+} from "@keelson/api";
 import type { Lookup } from "../storage/lookup.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 
@@ -36,33 +43,33 @@ export function deviceChecks(lookup: Lookup): AdmissionPlugin {
 }
 
 function itemsAt([path, value]: Located, field: string): Located[] {
-  return items(value, field).map((item, i) => [`${path}.${field}[${i}]`, item]);
+  return objectsAt(value, field).map((item, i) => [`${path}.${field}[${i}]`, item]);
 }
 
 /** The requests of a claim or a claim template. */
 function requestsOf(object: KubeObject | undefined): Located[] {
-  const spec = child(object, "spec");
-  const template = child(spec, "spec");
+  const spec = childAt(object, "spec");
+  const template = childAt(spec, "spec");
   return itemsAt(
-    [template === undefined ? "spec.devices" : "spec.spec.devices", child(template ?? spec, "devices")],
+    [template === undefined ? "spec.devices" : "spec.spec.devices", childAt(template ?? spec, "devices")],
     "requests",
   );
 }
 
 function expressionsOf(object: KubeObject | undefined): (readonly [path: string, expression: string])[] {
   const selecting = requestsOf(object).flatMap((request): Located[] => [
-    [`${request[0]}.exactly`, child(request[1], "exactly")],
+    [`${request[0]}.exactly`, childAt(request[1], "exactly")],
     ...itemsAt(request, "firstAvailable"),
   ]);
-  return [["spec", child(object, "spec")] as const, ...selecting]
+  return [["spec", childAt(object, "spec")] as const, ...selecting]
     .flatMap((owner) => itemsAt(owner, "selectors"))
-    .map(([path, selector]) => [`${path}.cel.expression`, textAt(child(selector, "cel"), "expression")]);
+    .map(([path, selector]) => [`${path}.cel.expression`, stringAt(selector, "cel", "expression")]);
 }
 
 /** The paths are upstream's, which leave out `exactly` and the template's second `spec`. */
 function adminAccessPaths(object: KubeObject | undefined): string[] {
-  const allocated = child(child(child(object, "status"), "allocation"), "devices");
+  const allocated = childAt(object, "status", "allocation", "devices");
   return [...requestsOf(object), ...itemsAt(["status.allocation.devices", allocated], "results")]
-    .filter(([, value]) => (child(value, "exactly") ?? value)?.["adminAccess"] === true)
+    .filter(([, value]) => (childAt(value, "exactly") ?? value)?.["adminAccess"] === true)
     .map(([path]) => `${path.replace("spec.spec.", "spec.")}.adminAccess`);
 }

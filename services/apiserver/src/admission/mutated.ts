@@ -1,6 +1,6 @@
 // Processes an object mutated by a webhook or policy: it is pruned and defaulted again, and must keep its identity.
-import { internalError, type KubeObject, shape, strategyOf, subresourceOf } from "@keelson/api";
-import { bindToPath, checkIdentity, child, numberAt, withField } from "@keelson/rest";
+import { childAt, internalError, type KubeObject, numberAt, shape, strategyOf, subresourceOf } from "@keelson/api";
+import { bindToPath, checkIdentity, withField } from "@keelson/rest";
 import { atVersion } from "../extensions/at-version.ts";
 import type { Outcome } from "../outcome.ts";
 import { expectedOf } from "../request/body.ts";
@@ -18,8 +18,8 @@ export async function acceptMutated(
   const shaped = shape(value, [], { expected, fieldValidation: "Ignore" });
   if (!shaped.ok) return { ok: false, status: internalError(shaped.status.message) };
   if (request.subresource === "scale") {
-    const replicas = numberAt(child(shaped.object, "spec"), "replicas") ?? 0;
-    const spec = { ...child(request.object, "spec"), replicas };
+    const replicas = numberAt(shaped.object, "spec", "replicas") ?? 0;
+    const spec = { ...childAt(request.object, "spec"), replicas };
     return { ok: true, value: withField(request.object, "spec", spec) };
   }
   if (!isWholeObject(request)) return { ok: true, value: shaped.object };

@@ -1,6 +1,5 @@
 // NamespaceLifecycle: rejects creation in a missing or terminating namespace, and deletion of system namespaces.
-import { type FailureStatus, forbidden, notFound } from "@keelson/api";
-import { child, textAt } from "@keelson/rest";
+import { type FailureStatus, forbidden, notFound, stringAt } from "@keelson/api";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore } from "./admission.ts";
 
@@ -26,7 +25,7 @@ async function check(request: AdmissionRequest, lookup: Lookup): Promise<Failure
   const namespace = await lookup.get(`/registry/namespaces/${request.namespace}`);
   if (namespace === undefined) return notFound({ group: "", resource: "namespaces" }, request.namespace);
   // An access review creates nothing, so it is allowed in a terminating namespace.
-  if (request.kind.kind === "LocalSubjectAccessReview" || textAt(child(namespace, "status"), "phase") !== "Terminating")
+  if (request.kind.kind === "LocalSubjectAccessReview" || stringAt(namespace, "status", "phase") !== "Terminating")
     return undefined;
   const status = forbidden(
     request.kind,

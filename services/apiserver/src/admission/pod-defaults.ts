@@ -1,6 +1,6 @@
 // DefaultTolerationSeconds and Priority for pods, TaintNodesByCondition for nodes.
-import { forbidden, type JsonObject } from "@keelson/api";
-import { child, items, numberAt, textAt, withField } from "@keelson/rest";
+import { childAt, forbidden, type JsonObject, numberAt, objectAt, objectsAt, stringAt } from "@keelson/api";
+import { withField } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
 
@@ -16,12 +16,13 @@ export function defaultTolerationSeconds({ notReadySeconds, unreachableSeconds }
     name: "DefaultTolerationSeconds",
     mutate: (request) => {
       if (request.operation === "DELETE" || !isCore(request, "pods")) return unchanged(request);
-      const spec = child(request.object, "spec") ?? {};
-      const tolerations = items(spec, "tolerations");
+      const spec = objectAt(request.object, "spec");
+      const tolerations = objectsAt(spec, "tolerations");
       const covered = (taint: string): boolean =>
         tolerations.some(
           (toleration) =>
-            ["", taint].includes(textAt(toleration, "key")) && ["", "NoExecute"].includes(textAt(toleration, "effect")),
+            ["", taint].includes(stringAt(toleration, "key")) &&
+            ["", "NoExecute"].includes(stringAt(toleration, "effect")),
         );
       const more = defaults.filter(({ key }) => !covered(key));
       if (more.length === 0) return unchanged(request);
@@ -39,13 +40,13 @@ export function priority(lookup: Lookup): AdmissionPlugin {
     name: "Priority",
     mutate: async (request) => {
       if (!isCore(request, "pods") || request.operation === "DELETE") return unchanged(request);
-      const spec = child(request.object, "spec") ?? {};
+      const spec = objectAt(request.object, "spec");
       if (request.operation === "UPDATE") {
-        const old = child(request.old, "spec");
+        const old = childAt(request.old, "spec");
         const kept: JsonObject = { ...pick(old, ["priority", "preemptionPolicy"]), ...spec };
         return { ok: true, value: withField(request.object, "spec", kept) };
       }
-      const name = textAt(spec, "priorityClassName");
+      const name = stringAt(spec, "priorityClassName");
       const found = name === "" ? globalDefault(lookup) : await lookup.get(`/registry/priorityclasses/${name}`);
       if (name !== "" && found === undefined) {
         return {
@@ -59,14 +60,14 @@ export function priority(lookup: Lookup): AdmissionPlugin {
         const why = `the integer value of priority (${given}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`;
         return { ok: false, status: forbidden(request.kind, request.name, why) };
       }
-      const policy = textAt(found, "preemptionPolicy") || "PreemptLowerPriority";
+      const policy = stringAt(found, "preemptionPolicy") || "PreemptLowerPriority";
       if (spec["preemptionPolicy"] !== undefined && spec["preemptionPolicy"] !== policy) {
-        const why = `the string value of PreemptionPolicy (${textAt(spec, "preemptionPolicy")}) must not be provided in pod spec; priority admission controller computed ${policy} from the given PriorityClass name`;
+        const why = `the string value of PreemptionPolicy (${stringAt(spec, "preemptionPolicy")}) must not be provided in pod spec; priority admission controller computed ${policy} from the given PriorityClass name`;
         return { ok: false, status: forbidden(request.kind, request.name, why) };
       }
       const next: JsonObject = {
         ...spec,
-        ...(found === undefined ? {} : { priorityClassName: textAt(child(found, "metadata"), "name") }),
+        ...(found === undefined ? {} : { priorityClassName: stringAt(found, "metadata", "name") }),
         priority: value,
         preemptionPolicy: policy,
       };
@@ -93,11 +94,12 @@ export const taintNodesByCondition: AdmissionPlugin = {
   name: "TaintNodesByCondition",
   mutate: (request) => {
     if (request.operation !== "CREATE" || !isCore(request, "nodes")) return unchanged(request);
-    const spec = child(request.object, "spec") ?? {};
-    const taints = items(spec, "taints");
+    const spec = objectAt(request.object, "spec");
+    const taints = objectsAt(spec, "taints");
     if (
       taints.some(
-        (taint) => textAt(taint, "key") === "node.kubernetes.io/not-ready" && textAt(taint, "effect") === "NoSchedule",
+        (taint) =>
+          stringAt(taint, "key") === "node.kubernetes.io/not-ready" && stringAt(taint, "effect") === "NoSchedule",
       )
     )
       return unchanged(request);

@@ -1,9 +1,18 @@
 // PodPreset: adds the environment and volumes of matching presets to a new pod. Upstream removed it in 1.20. The kind is
 // a custom resource here, which bootstrap/pod-preset-definition.ts defines.
 import { applyPodPresets, presetAnnotationPrefix } from "@keelson/admission";
-import { formatTime, type KubeObject, type LabelSelector, labelsMatch, shape, strategyOf } from "@keelson/api";
+import {
+  childAt,
+  formatTime,
+  type KubeObject,
+  type LabelSelector,
+  labelsMatch,
+  objectAt,
+  objectsAt,
+  shape,
+  strategyOf,
+} from "@keelson/api";
 import { crc32c, utf8 } from "@keelson/base";
-import { child, items } from "@keelson/rest";
 import { expectedOf } from "../request/body.ts";
 import { ensure, type SystemWriteParts } from "../storage/system-writes.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore, unchanged } from "./admission.ts";
@@ -18,7 +27,7 @@ export function podPreset(parts: SystemWriteParts): AdmissionPlugin {
         return unchanged(request);
       const matching = parts.objects
         .cachedBelow(`/registry/settings.k8s.io/podpresets/${request.namespace}/`)
-        .filter((preset) => labelsMatch((child(child(preset, "spec"), "selector") ?? {}) as LabelSelector, labels));
+        .filter((preset) => labelsMatch(objectAt(preset, "spec", "selector") as LabelSelector, labels));
       if (matching.length === 0) return unchanged(request);
       const presets = matching.map((preset) => defaulted(request, preset));
       const malformed = presets.filter((preset) => typeof preset === "string");
@@ -37,7 +46,7 @@ export function podPreset(parts: SystemWriteParts): AdmissionPlugin {
 
 /** Decodes and defaults the preset's entries as parts of a pod, so that they compare with the pod's. Text if that fails. */
 function defaulted({ kind }: AdmissionRequest, preset: KubeObject): KubeObject | string {
-  const { volumes, env, envFrom, volumeMounts } = child(preset, "spec") ?? {};
+  const { volumes, env, envFrom, volumeMounts } = objectAt(preset, "spec");
   const container = { env: env ?? [], envFrom: envFrom ?? [], volumeMounts: volumeMounts ?? [] };
   const pod = {
     apiVersion: "v1",
@@ -47,8 +56,8 @@ function defaulted({ kind }: AdmissionRequest, preset: KubeObject): KubeObject |
   };
   const shaped = shape(pod, [], { expected: expectedOf(kind, undefined), fieldValidation: "Strict" });
   if (!shaped.ok) return `${preset.metadata.name} is invalid: ${shaped.status.message}`;
-  const spec = child(strategyOf(kind).defaults(shaped.object), "spec");
-  return { ...preset, spec: { ...items(spec, "containers")[0], volumes: items(spec, "volumes") } };
+  const spec = childAt(strategyOf(kind).defaults(shaped.object), "spec");
+  return { ...preset, spec: { ...objectsAt(spec, "containers")[0], volumes: objectsAt(spec, "volumes") } };
 }
 
 /** On the preset, because the pod may have no name yet. One Event per message, however many pods have the conflict. */

@@ -8,8 +8,17 @@ import {
   type SecurityPolicy,
   securityViolations,
 } from "@keelson/admission";
-import { type FailureStatus, forbidden, invalid, jsonEqual, type KubeObject, type Pod } from "@keelson/api";
-import { child, items, textAt } from "@keelson/rest";
+import {
+  childAt,
+  type FailureStatus,
+  forbidden,
+  invalid,
+  jsonEqual,
+  type KubeObject,
+  objectsAt,
+  type Pod,
+  stringAt,
+} from "@keelson/api";
 import { podsCheckedMax } from "../limits.ts";
 import type { Lookup } from "../storage/lookup.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
@@ -73,10 +82,10 @@ async function checkPod(parts: Parts, request: AdmissionRequest): Promise<Failur
 
 async function checkTemplate(parts: Parts, request: AdmissionRequest): Promise<void> {
   const policies = await policiesFor(parts, request);
-  const spec = child(request.object, "spec");
-  const holder = request.kind.resource === "cronjobs" ? child(child(spec, "jobTemplate"), "spec") : spec;
-  const template = child(request.kind.resource === "podtemplates" ? request.object : holder, "template");
-  if (template === undefined || child(template, "spec") === undefined) return;
+  const spec = childAt(request.object, "spec");
+  const holder = request.kind.resource === "cronjobs" ? childAt(spec, "jobTemplate", "spec") : spec;
+  const template = childAt(request.kind.resource === "podtemplates" ? request.object : holder, "template");
+  if (template === undefined || childAt(template, "spec") === undefined) return;
   const pod = { metadata: {}, ...template } as unknown as SecuredPod;
   note(parts, request, pod, policies.audit);
   warn(parts, request, pod, policies.warn);
@@ -103,7 +112,7 @@ function isSignificant({ operation, object, old }: AdmissionRequest): boolean {
   if (operation === "CREATE") return true;
   const images = (pod: KubeObject | undefined): unknown =>
     ["initContainers", "containers", "ephemeralContainers"].map((field) =>
-      items(child(pod, "spec"), field).map((container) => [textAt(container, "name"), textAt(container, "image")]),
+      objectsAt(pod, "spec", field).map((container) => [stringAt(container, "name"), stringAt(container, "image")]),
     );
   return !jsonEqual(images(object), images(old));
 }

@@ -1,6 +1,6 @@
 // PodTolerationRestriction: namespace annotations set default tolerations and an allowlist for its pods.
-import { forbidden, jsonEqual, type KubeObject, parseJson, type Toleration } from "@keelson/api";
-import { child, items, withField } from "@keelson/rest";
+import { forbidden, jsonEqual, type KubeObject, objectAt, objectsAt, parseJson, type Toleration } from "@keelson/api";
+import { withField } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
 
@@ -14,8 +14,8 @@ export function podTolerationRestriction(lookup: Lookup): AdmissionPlugin {
     name: "PodTolerationRestriction",
     mutate: async (request) => {
       if (request.operation !== "CREATE" || !isCore(request, "pods")) return unchanged(request);
-      const spec = child(request.object, "spec") ?? {};
-      const own = items(spec, "tolerations");
+      const spec = objectAt(request.object, "spec");
+      const own = objectsAt(spec, "tolerations");
       const more = (await listIn(request.namespace, defaults)).filter(
         (one) => !own.some((other) => jsonEqual(other, one)),
       );
@@ -25,7 +25,7 @@ export function podTolerationRestriction(lookup: Lookup): AdmissionPlugin {
     validate: async (request) => {
       if (request.operation !== "CREATE" || !isCore(request, "pods")) return undefined;
       const list = await listIn(request.namespace, allowed);
-      const own = items(child(request.object, "spec"), "tolerations") as readonly unknown[] as readonly Toleration[];
+      const own = objectsAt(request.object, "spec", "tolerations") as readonly unknown[] as readonly Toleration[];
       if (list.length === 0 || own.every((one) => list.some((other) => covers(other, one)))) return undefined;
       const why =
         "pod tolerations (possibly merged with namespace default tolerations) conflict with its namespace whitelist";

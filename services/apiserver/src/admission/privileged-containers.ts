@@ -1,7 +1,6 @@
 // --allow-privileged=false: rejects privileged containers in pods and pod templates, as upstream's validation does. A
 // container that is already stored as privileged does not block other changes to its object.
-import { invalid, type KubeObject, Problems } from "@keelson/api";
-import { child, items, textAt } from "@keelson/rest";
+import { childAt, invalid, type KubeObject, objectsAt, Problems, stringAt } from "@keelson/api";
 import type { AdmissionPlugin } from "./admission.ts";
 
 /** Where the built-in kinds have a pod spec. */
@@ -22,11 +21,11 @@ export const denyPrivilegedContainers: AdmissionPlugin = {
 
 function privilegedIn(object: KubeObject | undefined): readonly { readonly name: string; readonly field: string }[] {
   return podSpecPaths.flatMap((path) => {
-    const spec = path.split(".").reduce<Parameters<typeof child>[0]>(child, object);
+    const spec = childAt(object, ...path.split("."));
     return containerLists.flatMap((list) =>
-      items(spec, list).flatMap((container, index) =>
-        child(container, "securityContext")?.["privileged"] === true
-          ? [{ name: textAt(container, "name"), field: `${path}.${list}[${index}].securityContext.privileged` }]
+      objectsAt(spec, list).flatMap((container, index) =>
+        childAt(container, "securityContext")?.["privileged"] === true
+          ? [{ name: stringAt(container, "name"), field: `${path}.${list}[${index}].securityContext.privileged` }]
           : [],
       ),
     );

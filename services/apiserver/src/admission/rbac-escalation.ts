@@ -1,7 +1,7 @@
 // Prevents privilege escalation. Writing a role requires holding its permissions or the `escalate` verb. Writing a
 // binding requires holding the permissions of the referenced role or the `bind` verb.
-import { forbidden, jsonEqual, type KubeObject, notFound } from "@keelson/api";
-import { child, missingPermissions, type PolicyRule, resourceAttributes, textAt } from "@keelson/rest";
+import { childAt, forbidden, jsonEqual, type KubeObject, notFound, stringAt } from "@keelson/api";
+import { missingPermissions, type PolicyRule, resourceAttributes } from "@keelson/rest";
 import { type Authorizer, rulesIn } from "../auth/authorizer.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 
@@ -39,7 +39,7 @@ function granting({ metadata, ...rest }: KubeObject): object {
 
 /** The rules of a role. An aggregated role can gain any rule, so it counts as having all of them. */
 function wantedBy(role: KubeObject): readonly PolicyRule[] {
-  return child(role, "aggregationRule") === undefined ? rulesIn(role) : everything;
+  return childAt(role, "aggregationRule") === undefined ? rulesIn(role) : everything;
 }
 
 const everything: readonly PolicyRule[] = [
@@ -53,6 +53,6 @@ function refusal(request: AdmissionRequest, missing: readonly string[]): string 
 }
 
 function roleRefOf(binding: KubeObject): { readonly kind: string; readonly name: string } {
-  const ref = child(binding, "roleRef");
-  return { kind: textAt(ref, "kind"), name: textAt(ref, "name") };
+  const ref = childAt(binding, "roleRef");
+  return { kind: stringAt(ref, "kind"), name: stringAt(ref, "name") };
 }

@@ -1,7 +1,16 @@
 // ServiceAccount: every pod runs as an existing service account, whose token is mounted unless the pod or the account
 // opts out. The kubelet requests the token when the pod starts.
-import { type FailureStatus, forbidden, type JsonObject, type KubeObject } from "@keelson/api";
-import { child, items, textAt, withField } from "@keelson/rest";
+import {
+  childAt,
+  type FailureStatus,
+  forbidden,
+  type JsonObject,
+  type KubeObject,
+  objectAt,
+  objectsAt,
+  stringAt,
+} from "@keelson/api";
+import { withField } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore, unchanged } from "./admission.ts";
 import { mountableSecretsProblem } from "./mountable-secrets.ts";
@@ -16,8 +25,8 @@ export function serviceAccount(lookup: Lookup, suffix: () => string): AdmissionP
     mutate: async (request) => {
       if (request.operation !== "CREATE" || !isCore(request, "pods")) return unchanged(request);
       if (request.object.metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined) return unchanged(request);
-      const spec = child(request.object, "spec") ?? {};
-      const name = textAt(spec, "serviceAccountName") || "default";
+      const spec = objectAt(request.object, "spec");
+      const name = stringAt(spec, "serviceAccountName") || "default";
       const account = await lookup.get(`/registry/serviceaccounts/${request.namespace}/${name}`);
       if (account === undefined) return { ok: false, status: missing(request, name) };
       return { ok: true, value: withField(request.object, "spec", withAccount(spec, account, name, suffix)) };
@@ -29,12 +38,12 @@ export function serviceAccount(lookup: Lookup, suffix: () => string): AdmissionP
       const addsContainers =
         operation === "UPDATE" && kind.definition === "core.v1.Pod" && subresource === "ephemeralcontainers";
       if (!isNew && !addsContainers) return undefined;
-      const spec = child(object, "spec");
-      const name = textAt(spec, "serviceAccountName");
+      const spec = childAt(object, "spec");
+      const name = stringAt(spec, "serviceAccountName");
       const account =
         name === "" ? undefined : await lookup.get(`/registry/serviceaccounts/${request.namespace}/${name}`);
       if (account === undefined) return undefined;
-      const checked = isNew ? spec : { ephemeralContainers: items(spec, "ephemeralContainers") };
+      const checked = isNew ? spec : { ephemeralContainers: objectsAt(spec, "ephemeralContainers") };
       const problem = mountableSecretsProblem(checked, account);
       return problem === undefined ? undefined : forbidden(kind, request.name, problem);
     },
@@ -48,7 +57,9 @@ function missing(request: AdmissionRequest, name: string): FailureStatus {
 
 function withAccount(spec: JsonObject, account: KubeObject, name: string, suffix: () => string): JsonObject {
   const pullSecrets =
-    items(spec, "imagePullSecrets").length > 0 ? items(spec, "imagePullSecrets") : items(account, "imagePullSecrets");
+    objectsAt(spec, "imagePullSecrets").length > 0
+      ? objectsAt(spec, "imagePullSecrets")
+      : objectsAt(account, "imagePullSecrets");
   const named: JsonObject = {
     ...spec,
     serviceAccountName: name,
@@ -60,21 +71,22 @@ function withAccount(spec: JsonObject, account: KubeObject, name: string, suffix
 }
 
 function withToken(spec: JsonObject, suffix: () => string): JsonObject {
-  const existing = items(spec, "volumes").find((volume) => textAt(volume, "name").startsWith("kube-api-access-"));
-  const volumeName = existing === undefined ? `kube-api-access-${suffix()}` : textAt(existing, "name");
+  const existing = objectsAt(spec, "volumes").find((volume) => stringAt(volume, "name").startsWith("kube-api-access-"));
+  const volumeName = existing === undefined ? `kube-api-access-${suffix()}` : stringAt(existing, "name");
   let mounted = false;
   const mount = (container: JsonObject): JsonObject => {
-    const mounts = items(container, "volumeMounts");
-    if (mounts.some((other) => textAt(other, "mountPath") === tokenMountPath)) return container;
+    const mounts = objectsAt(container, "volumeMounts");
+    if (mounts.some((other) => stringAt(other, "mountPath") === tokenMountPath)) return container;
     mounted = true;
     return { ...container, volumeMounts: [...mounts, { name: volumeName, readOnly: true, mountPath: tokenMountPath }] };
   };
   const next: Record<string, JsonObject[keyof JsonObject]> = {
     ...spec,
-    containers: items(spec, "containers").map(mount),
+    containers: objectsAt(spec, "containers").map(mount),
   };
-  if (items(spec, "initContainers").length > 0) next["initContainers"] = items(spec, "initContainers").map(mount);
-  if (mounted && existing === undefined) next["volumes"] = [...items(spec, "volumes"), tokenVolume(volumeName)];
+  if (objectsAt(spec, "initContainers").length > 0)
+    next["initContainers"] = objectsAt(spec, "initContainers").map(mount);
+  if (mounted && existing === undefined) next["volumes"] = [...objectsAt(spec, "volumes"), tokenVolume(volumeName)];
   return next;
 }
 

@@ -6,9 +6,9 @@ import {
   invalid,
   Problems,
   specialRangeOf,
+  stringsAt,
   validateEndpointAddresses,
 } from "@keelson/api";
-import { child, strings } from "@keelson/rest";
 import { type AdmissionPlugin, isCore } from "./admission.ts";
 
 /**
@@ -36,8 +36,8 @@ export const denyServiceExternalIps: AdmissionPlugin = {
   name: "DenyServiceExternalIPs",
   validate: (request) => {
     if (request.operation === "DELETE" || !isCore(request, "services")) return undefined;
-    const stored = strings(child(request.old, "spec"), "externalIPs");
-    if (strings(child(request.object, "spec"), "externalIPs").every((ip) => stored.includes(ip))) return undefined;
+    const stored = stringsAt(request.old, "spec", "externalIPs");
+    if (stringsAt(request.object, "spec", "externalIPs").every((ip) => stored.includes(ip))) return undefined;
     return forbidden(request.kind, request.name, "Use of external IPs is denied by admission control");
   },
 };

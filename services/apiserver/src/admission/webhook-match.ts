@@ -1,7 +1,6 @@
 // Which webhooks a request is sent to: rules, selectors and match conditions.
 import { compileConditions, type Conditions, isSelected, matchedKind, subjectValues } from "@keelson/admission";
-import { forbidden, type Kind, type MutatingWebhook, type ValidatingWebhook } from "@keelson/api";
-import { items } from "@keelson/rest";
+import { forbidden, type Kind, type MutatingWebhook, objectsAt, type ValidatingWebhook } from "@keelson/api";
 import type { Authorizer } from "../auth/authorizer.ts";
 import type { Outcome } from "../outcome.ts";
 import type { Lookup } from "../storage/lookup.ts";
@@ -22,7 +21,7 @@ export type Hook = { readonly id: string; readonly configuration: string; readon
 /** All webhooks, ordered by the name of their configuration. */
 export function hooksIn(lookup: Lookup, resource: string): readonly Hook[] {
   return lookup.all(resource).flatMap((entry) =>
-    items(entry, "webhooks").map((webhook, index) => ({
+    objectsAt(entry, "webhooks").map((webhook, index) => ({
       id: `${resource}/${entry.metadata.uid ?? ""}/${index}`,
       configuration: entry.metadata.name ?? "",
       webhook: webhook as unknown as Webhook,

@@ -1,9 +1,9 @@
 // Computes the Available condition of an APIService from its Service, its endpoints and its discovery response. The
 // reasons and messages are upstream's.
-import { formatTime, internalError, jsonEqual, parseJson } from "@keelson/api";
+import { childAt, formatTime, internalError, jsonEqual, numberAt, objectsAt, parseJson, stringAt } from "@keelson/api";
 import { AppError, messageOf, text } from "@keelson/base";
 import type { Clock, HttpClientResponse } from "@keelson/ports";
-import { child, items, numberAt, textAt, withField } from "@keelson/rest";
+import { withField } from "@keelson/rest";
 import { readResponseBody } from "../egress/response-body.ts";
 import { endpointsOf, type ServiceEndpoint } from "../egress/service-endpoints.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
@@ -67,11 +67,11 @@ export function endpointsOfApi(
   const place = `service/${name} in ${JSON.stringify(namespace)}`;
   const service = objects.cached(`/registry/services/specs/${namespace}/${name}`)?.object;
   if (service === undefined) return { reason: "ServiceNotFound", message: `${place} is not present` };
-  const spec = child(service, "spec");
-  if (textAt(spec, "type") === "ExternalName") return [];
-  const found = items(spec, "ports").find((one) => numberAt(one, "port") === port);
+  const spec = childAt(service, "spec");
+  if (stringAt(spec, "type") === "ExternalName") return [];
+  const found = objectsAt(spec, "ports").find((one) => numberAt(one, "port") === port);
   if (found === undefined) return { reason: "ServicePortError", message: `${place} is not listening on port ${port}` };
-  const portName = textAt(found, "name");
+  const portName = stringAt(found, "name");
   const ready = endpointsOf(objects, service, portName);
   if (ready.length > 0) return ready;
   const message = `endpoints for ${place} have no addresses with port name ${JSON.stringify(portName)}`;
@@ -100,11 +100,11 @@ export async function writeAvailability(
     { cause: systemCause, dryRun: false, missing: gone, exhausted: gone },
     ({ object }): Modification => {
       if (object.metadata.uid !== uid) return { kind: "keep" };
-      const status = child(object, "status");
-      const conditions = items(status, "conditions");
-      const before = conditions.find((condition) => textAt(condition, "type") === "Available");
+      const status = childAt(object, "status");
+      const conditions = objectsAt(status, "conditions");
+      const before = conditions.find((condition) => stringAt(condition, "type") === "Available");
       const holds = isAvailable ? "True" : "False";
-      const since = textAt(before, "status") === holds ? textAt(before, "lastTransitionTime") : "";
+      const since = stringAt(before, "status") === holds ? stringAt(before, "lastTransitionTime") : "";
       const condition = {
         type: "Available",
         status: holds,

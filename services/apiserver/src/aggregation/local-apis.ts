@@ -1,8 +1,7 @@
 // Registers an APIService for each locally served group version, as upstream does. Scripts wait for them, and an
 // aggregated server takes one over by setting its Service. The built-in metrics API has none: it is a fallback, and Helm
 // refuses to install metrics-server over an object that it does not own.
-import { formatTime, internalError, type KindTable, type KubeObject } from "@keelson/api";
-import { child } from "@keelson/rest";
+import { childAt, formatTime, internalError, type KindTable, type KubeObject } from "@keelson/api";
 import { metricsGroup } from "../catalog/metrics-kinds.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
@@ -60,7 +59,7 @@ export class LocalApis {
 }
 
 function isLocal(service: KubeObject): boolean {
-  return service.metadata.labels?.[automanaged] !== undefined && child(service, "spec")?.["service"] === undefined;
+  return service.metadata.labels?.[automanaged] !== undefined && childAt(service, "spec")?.["service"] === undefined;
 }
 
 /** Groups listed earlier in discovery get a higher priority. */

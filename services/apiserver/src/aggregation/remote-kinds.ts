@@ -1,7 +1,6 @@
 // The kinds of aggregated API servers, which discovery lists next to the local ones. A server's last response is kept
 // while it is unavailable, so that only requests for its own resources fail.
-import type { JsonObject, Kind, KindTable, Verb } from "@keelson/api";
-import { items, strings, textAt } from "@keelson/rest";
+import { type JsonObject, type Kind, type KindTable, objectsAt, stringAt, stringsAt, type Verb } from "@keelson/api";
 import type { RemoteApi } from "./remote-apis.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -36,30 +35,30 @@ export class RemoteKinds {
  * parent resource without verbs, which discovery shows and clients ignore.
  */
 function kindsOf({ group, version }: RemoteApi, list: Fields): readonly Kind[] {
-  const rows = items(list as JsonObject, "resources").filter((row) => textAt(row, "name") !== "");
-  const byResource = Map.groupBy(rows, (row) => textAt(row, "name").split("/", 1)[0] ?? "");
+  const rows = objectsAt(list as JsonObject, "resources").filter((row) => stringAt(row, "name") !== "");
+  const byResource = Map.groupBy(rows, (row) => stringAt(row, "name").split("/", 1)[0] ?? "");
   return [...byResource].map(([resource, parts]): Kind => {
-    const own = parts.find((part) => textAt(part, "name") === resource);
-    const kind = textAt(own ?? parts[0], "kind");
+    const own = parts.find((part) => stringAt(part, "name") === resource);
+    const kind = stringAt(own ?? parts[0], "kind");
     return {
       group,
       version,
       resource,
       kind,
       listKind: `${kind}List`,
-      singular: textAt(own, "singularName") || kind.toLowerCase(),
-      shortNames: strings(own, "shortNames"),
-      categories: strings(own, "categories"),
+      singular: stringAt(own, "singularName") || kind.toLowerCase(),
+      shortNames: stringsAt(own, "shortNames"),
+      categories: stringsAt(own, "categories"),
       namespaced: (own ?? parts[0])?.["namespaced"] === true,
-      verbs: strings(own, "verbs") as readonly Verb[],
+      verbs: stringsAt(own, "verbs") as readonly Verb[],
       subresources: parts
         .filter((part) => part !== own)
         .map((part) => ({
-          name: textAt(part, "name").slice(resource.length + 1),
-          kind: textAt(part, "kind"),
-          group: textAt(part, "group") || group,
-          version: textAt(part, "version") || version,
-          verbs: strings(part, "verbs") as readonly Verb[],
+          name: stringAt(part, "name").slice(resource.length + 1),
+          kind: stringAt(part, "kind"),
+          group: stringAt(part, "group") || group,
+          version: stringAt(part, "version") || version,
+          verbs: stringsAt(part, "verbs") as readonly Verb[],
           connect: false,
           definition: undefined,
         })),

@@ -1,8 +1,17 @@
 // The IPAddress objects of cluster IPs. Each allocated address has one that names its Service, and an IPAddress that a
 // user creates keeps its address from being allocated. Mutual exclusion between API servers rests on the reservation
 // keys instead (service-allocator.ts), because earlier releases know only those.
-import { canonicalAddress, formatTime, internalError, ipFamily, type KubeObject } from "@keelson/api";
-import { child, strings, textAt, withField } from "@keelson/rest";
+import {
+  canonicalAddress,
+  childAt,
+  formatTime,
+  internalError,
+  ipFamily,
+  type KubeObject,
+  stringAt,
+  stringsAt,
+} from "@keelson/api";
+import { withField } from "@keelson/rest";
 import { uuid } from "../ids.ts";
 import type { Modification } from "../storage/object-store.ts";
 import type { SystemWriteParts } from "../storage/system-writes.ts";
@@ -84,7 +93,7 @@ export class IpAddresses {
 
 /** In canonical form, as the names of IPAddress objects and the reservation keys have them. */
 export function clusterIpsOf(service: KubeObject | undefined): string[] {
-  return strings(child(service, "spec"), "clusterIPs")
+  return stringsAt(service, "spec", "clusterIPs")
     .filter((ip) => ip !== "None" && ip !== "")
     .map(canonicalAddress);
 }
@@ -95,9 +104,9 @@ function specFor({ metadata: { namespace = "", name = "" } }: KubeObject) {
 
 /** `namespace/name` of the Service that an IPAddress names; empty for another kind of parent. */
 function parentOf(address: KubeObject): string {
-  const parent = child(child(address, "spec"), "parentRef");
-  const isService = textAt(parent, "group") === "" && textAt(parent, "resource") === "services";
-  return isService ? `${textAt(parent, "namespace")}/${textAt(parent, "name")}` : "";
+  const parent = childAt(address, "spec", "parentRef");
+  const isService = stringAt(parent, "group") === "" && stringAt(parent, "resource") === "services";
+  return isService ? `${stringAt(parent, "namespace")}/${stringAt(parent, "name")}` : "";
 }
 
 function isFor(address: KubeObject, { metadata }: KubeObject): boolean {

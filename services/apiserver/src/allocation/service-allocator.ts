@@ -4,6 +4,7 @@
 import { equalBytes, toHex, utf8 } from "@keelson/base";
 import {
   canonicalAddress,
+  childAt,
   type CidrRange,
   type FailureStatus,
   type FieldProblem,
@@ -12,13 +13,17 @@ import {
   invalid,
   type JsonObject,
   type KubeObject,
+  numberAt,
+  objectsAt,
   prepareServiceAllocation,
   Problems,
   type Service,
+  stringAt,
+  stringsAt,
 } from "@keelson/api";
 import type { EtcdClient } from "@keelson/feeds";
 import type { Entropy, Telemetry } from "@keelson/ports";
-import { child, items, numberAt, strings, textAt, withField } from "@keelson/rest";
+import { withField } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Outcome } from "../outcome.ts";
 import { clusterIpsOf, type IpAddresses } from "./ip-addresses.ts";
@@ -133,8 +138,8 @@ export class ServiceAllocator {
   }
 
   async #fill(object: KubeObject, reserve: Reserve, mine: ReadonlySet<string>): Promise<Outcome<KubeObject>> {
-    const spec: Record<string, JsonObject[keyof JsonObject]> = { ...child(object, "spec") };
-    const type = textAt(spec, "type") || "ClusterIP";
+    const spec: Record<string, JsonObject[keyof JsonObject]> = { ...childAt(object, "spec") };
+    const type = stringAt(spec, "type") || "ClusterIP";
     const name = object.metadata.name ?? "";
     if (type !== "ExternalName") {
       const clusterIPs = await this.#clusterIps(spec, reserve, mine);
@@ -143,7 +148,7 @@ export class ServiceAllocator {
     }
     if (type === "NodePort" || type === "LoadBalancer") {
       const ports: JsonObject[] = [];
-      for (const [index, port] of items(spec, "ports").entries()) {
+      for (const [index, port] of objectsAt(spec, "ports").entries()) {
         const wanted = numberAt(port, "nodePort") ?? 0;
         if (wanted === 0 && spec["allocateLoadBalancerNodePorts"] === false) {
           ports.push(port);
@@ -172,9 +177,9 @@ export class ServiceAllocator {
 
   /** One address for each of the Service's families. */
   async #clusterIps(spec: JsonObject, reserve: Reserve, mine: ReadonlySet<string>): Promise<string[] | FieldProblem> {
-    const wanted = strings(spec, "clusterIPs");
+    const wanted = stringsAt(spec, "clusterIPs");
     if (wanted[0] === "None") return ["None"];
-    const families = strings(spec, "ipFamilies");
+    const families = stringsAt(spec, "ipFamilies");
     const ips: string[] = [];
     for (let index = 0; index < Math.max(1, wanted.length, families.length); index++) {
       const given = wanted[index] ?? "";
@@ -276,9 +281,9 @@ export class ServiceAllocator {
 
 /** Store keys of a Service's reservations. */
 export function reservationsOf(service: KubeObject): string[] {
-  const spec = child(service, "spec");
+  const spec = childAt(service, "spec");
   const ips = clusterIpsOf(service);
-  const ports = items(spec, "ports")
+  const ports = objectsAt(spec, "ports")
     .map((port) => numberAt(port, "nodePort") ?? 0)
     .concat(numberAt(spec, "healthCheckNodePort") ?? 0)
     .filter((port) => port > 0);

@@ -8,8 +8,9 @@ import {
   jsonEqual,
   type KubeObject,
   parseCidr,
+  stringsAt,
 } from "@keelson/api";
-import { child, strings, withField } from "@keelson/rest";
+import { withField } from "@keelson/rest";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
 import type { ServiceRanges } from "./ip-range.ts";
@@ -41,7 +42,7 @@ export async function ensureDefaultServiceCidr(parts: SystemWriteParts, flagRang
     status: {},
   });
   const lacksSecondary = (cidr: KubeObject | undefined): boolean =>
-    cidrs.length > 1 && jsonEqual(strings(child(cidr, "spec"), "cidrs"), cidrs.slice(0, 1));
+    cidrs.length > 1 && jsonEqual(stringsAt(cidr, "spec", "cidrs"), cidrs.slice(0, 1));
   if (!lacksSecondary(parts.objects.cached(key)?.object)) return;
   const changed = (): FailureStatus => internalError("the ServiceCIDR was deleted or keeps being modified");
   const options = { cause: systemCause, dryRun: false, missing: changed, exhausted: changed };
@@ -57,7 +58,7 @@ function isAmong(range: CidrRange, ranges: readonly CidrRange[]): boolean {
 }
 
 function rangesOf(cidr: KubeObject): CidrRange[] {
-  return strings(child(cidr, "spec"), "cidrs").flatMap((text) => parseCidr(text) ?? []);
+  return stringsAt(cidr, "spec", "cidrs").flatMap((text) => parseCidr(text) ?? []);
 }
 
 function isTerminating({ metadata }: KubeObject): boolean {

@@ -2,20 +2,25 @@
 // deny. Roles and bindings are read from the watch cache and decoded once per change.
 import { utf8 } from "@keelson/base";
 import type { Logger } from "@keelson/ports";
-import { type KubeObject, type LabelSelector, selectorMatches, selectorOf } from "@keelson/api";
+import {
+  childAt,
+  type KubeObject,
+  type LabelSelector,
+  objectsAt,
+  selectorMatches,
+  selectorOf,
+  stringAt,
+  stringsAt,
+} from "@keelson/api";
 import {
   type Attributes,
   type Binding,
-  child,
   type Decision,
-  items,
   type PolicyRule,
   rbacAuthorize,
   rbacAuthorizeAny,
   type RbacSource,
   rulesFor,
-  strings,
-  textAt,
   type UserInfo,
 } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
@@ -164,7 +169,7 @@ function createRbacSource(cache: WatchCache): RbacSource {
 function aggregatedRules(role: KubeObject, all: readonly KubeObject[], seen = new Set<KubeObject>()): PolicyRule[] {
   if (seen.has(role)) return [];
   seen.add(role);
-  const selectors = items(child(role, "aggregationRule"), "clusterRoleSelectors").map((selector) =>
+  const selectors = objectsAt(role, "aggregationRule", "clusterRoleSelectors").map((selector) =>
     selectorOf(selector as LabelSelector),
   );
   if (selectors.length === 0) return rulesIn(role);
@@ -186,27 +191,27 @@ function memo<T>(cache: WatchCache, resource: string, build: (objects: Iterable<
 }
 
 function bindingOf(object: KubeObject): Binding {
-  const ref = child(object, "roleRef");
+  const ref = childAt(object, "roleRef");
   return {
     name: object.metadata.name ?? "",
     namespace: object.metadata.namespace ?? "",
-    roleRef: { kind: textAt(ref, "kind"), name: textAt(ref, "name") },
-    subjects: items(object, "subjects").map((subject) => ({
-      kind: textAt(subject, "kind"),
-      name: textAt(subject, "name"),
-      ...(textAt(subject, "namespace") === "" ? {} : { namespace: textAt(subject, "namespace") }),
+    roleRef: { kind: stringAt(ref, "kind"), name: stringAt(ref, "name") },
+    subjects: objectsAt(object, "subjects").map((subject) => ({
+      kind: stringAt(subject, "kind"),
+      name: stringAt(subject, "name"),
+      ...(stringAt(subject, "namespace") === "" ? {} : { namespace: stringAt(subject, "namespace") }),
     })),
   };
 }
 
 /** The rules of a Role or ClusterRole object. */
 export function rulesIn(role: KubeObject): PolicyRule[] {
-  return items(role, "rules").map((rule) => ({
-    verbs: strings(rule, "verbs"),
-    apiGroups: strings(rule, "apiGroups"),
-    resources: strings(rule, "resources"),
-    resourceNames: strings(rule, "resourceNames"),
-    nonResourceURLs: strings(rule, "nonResourceURLs"),
+  return objectsAt(role, "rules").map((rule) => ({
+    verbs: stringsAt(rule, "verbs"),
+    apiGroups: stringsAt(rule, "apiGroups"),
+    resources: stringsAt(rule, "resources"),
+    resourceNames: stringsAt(rule, "resourceNames"),
+    nonResourceURLs: stringsAt(rule, "nonResourceURLs"),
   }));
 }
 

@@ -1,8 +1,8 @@
 // The Node authorizer. A kubelet has the permissions of the system:node role, limited to the Secrets, ConfigMaps,
 // claims, volumes and tokens used by pods bound to its node, and to its own pods, Node, Lease, CSINode and VolumeAttachments.
 import { startsWithBytes, utf8 } from "@keelson/base";
-import { type KubeObject, localPath } from "@keelson/api";
-import { type Attributes, bootstrapClusterRoles, child, type Decision, items, ruleAllows, textAt } from "@keelson/rest";
+import { childAt, type KubeObject, localPath, objectsAt, stringAt } from "@keelson/api";
+import { type Attributes, bootstrapClusterRoles, type Decision, ruleAllows } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
 
 const nodeUserPrefix = "system:node:";
@@ -71,7 +71,7 @@ function graphDenial(attributes: Attributes, node: string, cache: WatchCache): s
     }
     case "serviceaccounts.": {
       // Mirror pods, which nodes create, have no service account.
-      const hasIt = (pod: KubeObject): boolean => textAt(child(pod, "spec"), "serviceAccountName") === attributes.name;
+      const hasIt = (pod: KubeObject): boolean => stringAt(pod, "spec", "serviceAccountName") === attributes.name;
       const used = somePodOn(cache, node, attributes.namespace, hasIt);
       return used ? undefined : noRelationship(node, attributes.name);
     }
@@ -122,59 +122,59 @@ function isVolumeSecret(cache: WatchCache, node: string, { namespace, name }: At
     cache.collection(resource).objects.get(utf8(`/registry/${resource}/${key}`))?.object;
   const namesSecret = (claimKey: string): boolean => {
     const claim = stored("persistentvolumeclaims", claimKey);
-    const spec = child(stored("persistentvolumes", textAt(child(claim, "spec"), "volumeName")), "spec");
+    const spec = childAt(stored("persistentvolumes", stringAt(claim, "spec", "volumeName")), "spec");
     // A user can put any volume's name into a claim; only the volume's side shows the binding.
-    if (claim === undefined || textAt(child(spec, "claimRef"), "uid") !== claim.metadata.uid) return false;
+    if (claim === undefined || stringAt(spec, "claimRef", "uid") !== claim.metadata.uid) return false;
     return ["nodeStageSecretRef", "nodePublishSecretRef", "nodeExpandSecretRef"]
-      .map((field) => child(child(spec, "csi"), field))
-      .some((reference) => textAt(reference, "namespace") === namespace && textAt(reference, "name") === name);
+      .map((field) => childAt(spec, "csi", field))
+      .some((reference) => stringAt(reference, "namespace") === namespace && stringAt(reference, "name") === name);
   };
   const pods = cache.collection("pods").onNode(node);
   return pods.some(({ object: pod }) => isOn(pod, node) && claimKeysOf(pod).some(namesSecret));
 }
 
 function claimKeysOf(pod: KubeObject): readonly string[] {
-  return items(child(pod, "spec"), "volumes").flatMap((volume) => {
+  return objectsAt(pod, "spec", "volumes").flatMap((volume) => {
     const name =
-      child(volume, "ephemeral") === undefined
-        ? textAt(child(volume, "persistentVolumeClaim"), "claimName")
-        : `${pod.metadata.name ?? ""}-${textAt(volume, "name")}`;
+      childAt(volume, "ephemeral") === undefined
+        ? stringAt(volume, "persistentVolumeClaim", "claimName")
+        : `${pod.metadata.name ?? ""}-${stringAt(volume, "name")}`;
     return name === "" ? [] : `${pod.metadata.namespace ?? ""}/${name}`;
   });
 }
 
 function isOn(pod: KubeObject, node: string): boolean {
-  return textAt(child(pod, "spec"), "nodeName") === node;
+  return stringAt(pod, "spec", "nodeName") === node;
 }
 
 /** True when the pod refers to the secret, config map or claim; without a name, to any. */
 export function uses(pod: KubeObject, resource: string, name?: string): boolean {
-  const spec = child(pod, "spec");
+  const spec = childAt(pod, "spec");
   const is = (text: string): boolean => (name === undefined ? text !== "" : text === name);
-  for (const volume of items(spec, "volumes")) {
-    if (resource === "secrets" && is(textAt(child(child(volume, "csi"), "nodePublishSecretRef"), "name"))) return true;
-    const sources = [volume, ...items(child(volume, "projected"), "sources")];
+  for (const volume of objectsAt(spec, "volumes")) {
+    if (resource === "secrets" && is(stringAt(volume, "csi", "nodePublishSecretRef", "name"))) return true;
+    const sources = [volume, ...objectsAt(volume, "projected", "sources")];
     for (const source of sources) {
       if (
         resource === "secrets" &&
-        (is(textAt(child(source, "secret"), "secretName")) || is(textAt(child(source, "secret"), "name")))
+        (is(stringAt(source, "secret", "secretName")) || is(stringAt(source, "secret", "name")))
       )
         return true;
-      if (resource === "configmaps" && is(textAt(child(source, "configMap"), "name"))) return true;
-      if (resource === "persistentvolumeclaims" && is(textAt(child(source, "persistentVolumeClaim"), "claimName")))
+      if (resource === "configmaps" && is(stringAt(source, "configMap", "name"))) return true;
+      if (resource === "persistentvolumeclaims" && is(stringAt(source, "persistentVolumeClaim", "claimName")))
         return true;
       const ephemeral =
-        child(volume, "ephemeral") !== undefined && is(`${pod.metadata.name ?? ""}-${textAt(volume, "name")}`);
+        childAt(volume, "ephemeral") !== undefined && is(`${pod.metadata.name ?? ""}-${stringAt(volume, "name")}`);
       if (resource === "persistentvolumeclaims" && ephemeral) return true;
     }
   }
-  if (resource === "secrets" && items(spec, "imagePullSecrets").some((secret) => is(textAt(secret, "name"))))
+  if (resource === "secrets" && objectsAt(spec, "imagePullSecrets").some((secret) => is(stringAt(secret, "name"))))
     return true;
   const ref = resource === "secrets" ? "secret" : "configMap";
   for (const list of ["containers", "initContainers", "ephemeralContainers"]) {
-    for (const container of items(spec, list)) {
-      if (items(container, "envFrom").some((from) => is(textAt(child(from, `${ref}Ref`), "name")))) return true;
-      if (items(container, "env").some((env) => is(textAt(child(child(env, "valueFrom"), `${ref}KeyRef`), "name"))))
+    for (const container of objectsAt(spec, list)) {
+      if (objectsAt(container, "envFrom").some((from) => is(stringAt(from, `${ref}Ref`, "name")))) return true;
+      if (objectsAt(container, "env").some((env) => is(stringAt(env, "valueFrom", `${ref}KeyRef`, "name"))))
         return true;
     }
   }

@@ -1,8 +1,8 @@
 // Service account tokens: their claims, issuing by TokenRequest, and validation. A bound token becomes invalid when its
 // service account, pod, Secret or node is deleted; these are looked up on every use.
 import type { Clock, Entropy } from "@keelson/ports";
-import type { KubeObject } from "@keelson/api";
-import { child, textAt, type UserInfo } from "@keelson/rest";
+import { childAt, type KubeObject, stringAt } from "@keelson/api";
+import type { UserInfo } from "@keelson/rest";
 import { uuid } from "../ids.ts";
 import type { TokenKeys } from "../world.ts";
 import type { Authentication } from "./authentication.ts";
@@ -85,40 +85,40 @@ async function checkClaims(
 ): Promise<Authentication> {
   const refuse = (reason: string): Authentication => ({ ok: false, reason });
   const now = options.clock.wallMs() / 1000;
-  if (!options.issuers.includes(textAt(claims, "iss"))) return refuse("unknown issuer");
+  if (!options.issuers.includes(stringAt(claims, "iss"))) return refuse("unknown issuer");
   const { exp, nbf, aud } = claims;
   if (typeof exp !== "number" || now > exp + leewaySeconds) return refuse("the token has expired");
   if (typeof nbf === "number" && now + leewaySeconds < nbf) return refuse("the token is not valid yet");
   const given = Array.isArray(aud) ? aud : [aud];
   if (!audiences.some((audience) => given.includes(audience))) return refuse("the token is for another audience");
-  const own = child(claims, "kubernetes.io");
-  const account = child(own, "serviceaccount");
-  const namespace = textAt(own, "namespace");
-  const name = textAt(account, "name");
+  const own = childAt(claims, "kubernetes.io");
+  const account = childAt(own, "serviceaccount");
+  const namespace = stringAt(own, "namespace");
+  const name = stringAt(account, "name");
   if (claims["sub"] !== `system:serviceaccount:${namespace}:${name}` || name === "" || namespace === "")
     return refuse("malformed claims");
   const stored = await options.lookup("serviceaccounts", namespace, name);
-  if (stored === undefined || stored.metadata.uid !== textAt(account, "uid"))
+  if (stored === undefined || stored.metadata.uid !== stringAt(account, "uid"))
     return refuse("the service account no longer exists");
   const extra: Record<string, readonly string[]> = {};
   if (typeof claims["jti"] === "string") extra["authentication.kubernetes.io/credential-id"] = [`JTI=${claims["jti"]}`];
   for (const kind of ["pod", "secret", "node"] as const) {
-    const bound = child(own, kind);
+    const bound = childAt(own, kind);
     if (bound === undefined) continue;
-    const uid = textAt(bound, "uid");
+    const uid = stringAt(bound, "uid");
     // In a pod-bound token the node is informational and need not exist any more.
-    if (kind !== "node" || child(own, "pod") === undefined) {
-      const object = await options.lookup(`${kind}s`, kind === "node" ? "" : namespace, textAt(bound, "name"));
+    if (kind !== "node" || childAt(own, "pod") === undefined) {
+      const object = await options.lookup(`${kind}s`, kind === "node" ? "" : namespace, stringAt(bound, "name"));
       if (object === undefined || object.metadata.uid !== uid)
         return refuse(`the ${kind} the token is bound to no longer exists`);
     }
     if (kind === "secret") continue;
-    extra[`authentication.kubernetes.io/${kind}-name`] = [textAt(bound, "name")];
+    extra[`authentication.kubernetes.io/${kind}-name`] = [stringAt(bound, "name")];
     if (uid !== "") extra[`authentication.kubernetes.io/${kind}-uid`] = [uid];
   }
   return {
     ok: true,
-    user: serviceAccountUser(namespace, name, textAt(account, "uid"), extra),
+    user: serviceAccountUser(namespace, name, stringAt(account, "uid"), extra),
     audiences: audiences.filter((audience) => given.includes(audience)),
   };
 }

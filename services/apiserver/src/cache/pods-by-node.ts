@@ -1,15 +1,13 @@
 // An index of pods by node, so that a kubelet's request costs time in proportion to its own pods, not the cluster's.
+import { stringAt } from "@keelson/api";
 import { AppError, compareBytes } from "@keelson/base";
-import { child, textAt } from "@keelson/rest";
 import type { CachedObject } from "./cached-object.ts";
 
 /** Empty for an unscheduled pod; undefined if the value is unreadable or not a pod. */
 export function nodeOf(pod: CachedObject): string | undefined {
   try {
     const { outline } = pod;
-    return outline.kind === "Pod" && outline.apiVersion === "v1"
-      ? textAt(child(outline, "spec"), "nodeName")
-      : undefined;
+    return outline.kind === "Pod" && outline.apiVersion === "v1" ? stringAt(outline, "spec", "nodeName") : undefined;
   } catch (error) {
     if (error instanceof AppError) return undefined;
     throw error;

@@ -1,14 +1,15 @@
 // Builds the Scale object of a workload, for the scale subresource and for webhooks.
 import {
+  childAt,
   formatSelector,
   isJsonObject,
   type Kind,
   type KubeObject,
   type LabelSelector,
+  numberAt,
   selectorOf,
   selectorOfSet,
 } from "@keelson/api";
-import { child, numberAt } from "@keelson/rest";
 
 /** The Scale of a workload. A CRD specifies the paths of its fields. */
 export function scaleOf(object: KubeObject, { custom }: Kind): KubeObject {
@@ -27,8 +28,8 @@ export function scaleOf(object: KubeObject, { custom }: Kind): KubeObject {
       status: { replicas: current(object), ...(read === undefined ? {} : { selector: read(object) }) },
     };
   }
-  const spec = child(object, "spec");
-  const selector = child(spec, "selector");
+  const spec = childAt(object, "spec");
+  const selector = childAt(spec, "selector");
   const controller = object.kind === "ReplicationController";
   const text = controller
     ? formatSelector(selectorOfSet(selector as Record<string, string> | undefined))
@@ -37,7 +38,7 @@ export function scaleOf(object: KubeObject, { custom }: Kind): KubeObject {
     ...head,
     spec: { ...(numberAt(spec, "replicas") === undefined ? {} : { replicas: numberAt(spec, "replicas") }) },
     status: {
-      replicas: numberAt(child(object, "status"), "replicas") ?? 0,
+      replicas: numberAt(object, "status", "replicas") ?? 0,
       ...(isJsonObject(selector) ? { selector: text } : {}),
     },
   };

@@ -1,6 +1,14 @@
 // Resolves a node's kubelet address, and the container that a request refers to.
-import { child, items, numberAt, textAt } from "@keelson/rest";
-import { type JsonObject, type KubeObject, notFound, serviceUnavailable } from "@keelson/api";
+import {
+  childAt,
+  type JsonObject,
+  type KubeObject,
+  notFound,
+  numberAt,
+  objectsAt,
+  serviceUnavailable,
+  stringAt,
+} from "@keelson/api";
 import type { Outcome } from "../outcome.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 
@@ -10,13 +18,13 @@ const kubeletPort = 10250;
 export function kubeletOf(objects: ObjectStore, nodeName: string): Outcome<string> {
   const node = objects.cached(`/registry/minions/${nodeName}`)?.object;
   if (node === undefined) return { ok: false, status: notFound({ group: "", resource: "nodes" }, nodeName) };
-  const status = child(node, "status");
-  const addresses = items(status, "addresses");
+  const status = childAt(node, "status");
+  const addresses = objectsAt(status, "addresses");
   const wanted = ["InternalIP", "Hostname", "ExternalIP"];
-  const found = wanted.flatMap((type) => addresses.filter((address) => textAt(address, "type") === type))[0];
+  const found = wanted.flatMap((type) => addresses.filter((address) => stringAt(address, "type") === type))[0];
   if (found === undefined) return { ok: false, status: serviceUnavailable(`node ${nodeName} has no address`) };
-  const port = numberAt(child(child(status, "daemonEndpoints"), "kubeletEndpoint"), "Port") || kubeletPort;
-  const host = textAt(found, "address");
+  const port = numberAt(status, "daemonEndpoints", "kubeletEndpoint", "Port") || kubeletPort;
+  const host = stringAt(found, "address");
   return { ok: true, value: `https://${host.includes(":") ? `[${host}]` : host}:${port}` };
 }
 
@@ -26,9 +34,10 @@ export type ContainerChoice =
 
 /** The container that is named, or the only one. */
 export function containerOf(pod: KubeObject, wanted: string): ContainerChoice {
-  const spec = child(pod, "spec");
+  const spec = childAt(pod, "spec");
   const name = pod.metadata.name ?? "";
-  const names = (list: string): string[] => items(spec, list).map((container: JsonObject) => textAt(container, "name"));
+  const names = (list: string): string[] =>
+    objectsAt(spec, list).map((container: JsonObject) => stringAt(container, "name"));
   const [main, init, ephemeral] = [names("containers"), names("initContainers"), names("ephemeralContainers")];
   if (wanted !== "") {
     if ([...main, ...init, ...ephemeral].includes(wanted)) return { ok: true, name: wanted };

@@ -1,9 +1,8 @@
 // Calls admission webhooks over HTTPS and reuses connections. Each webhook has its own timeout and its own limit on
 // pending calls, so that a hanging or misbehaving webhook does not affect the others.
 import { AppError, decodeBase64, messageOf, text, utf8 } from "@keelson/base";
-import { parseJson, type WebhookClientConfig } from "@keelson/api";
+import { parseJson, stringAt, type WebhookClientConfig } from "@keelson/api";
 import type { Clock, HttpClient } from "@keelson/ports";
-import { textAt } from "@keelson/rest";
 import { webhookOriginsMax, webhookResponseBytesMax, webhookWaitsMax } from "../limits.ts";
 import { OriginPool } from "./origin-pool.ts";
 import { PendingLimiter } from "./pending-limiter.ts";
@@ -111,7 +110,7 @@ export function caOf(caBundle: string | undefined): string | undefined {
 /** client-go's error text for an unsuccessful response. If the body is a Status, its message is used. */
 function errorTextOf(status: number, body: string): string {
   const parsed = parseJson(body);
-  const said = parsed.ok ? textAt(parsed.value as Record<string, unknown> | undefined, "message") : "";
+  const said = parsed.ok ? stringAt(parsed.value as Record<string, unknown> | undefined, "message") : "";
   if (said !== "") return said;
   switch (status) {
     case 401:

@@ -1,8 +1,8 @@
 // Resolves a webhook to its URL or to a ready endpoint of its Service. A Service's certificate is verified against
 // <service>.<namespace>.svc, whichever address is dialed.
-import type { WebhookClientConfig } from "@keelson/api";
+import { childAt, numberAt, objectsAt, stringAt, type WebhookClientConfig } from "@keelson/api";
 import type { Entropy } from "@keelson/ports";
-import { child, items, mayProxyTo, numberAt, textAt } from "@keelson/rest";
+import { mayProxyTo } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { endpointsOf } from "./service-endpoints.ts";
@@ -51,13 +51,13 @@ export class WebhookResolver {
     const none = (problem: string): WebhookEndpoint => ({ ok: false, url, problem });
     const service = await this.#lookup.get(`/registry/services/specs/${namespace}/${name}`);
     if (service === undefined) return none(`service ${JSON.stringify(name)} not found`);
-    const spec = child(service, "spec");
-    const found = items(spec, "ports").find((one) => numberAt(one, "port") === port);
+    const spec = childAt(service, "spec");
+    const found = objectsAt(spec, "ports").find((one) => numberAt(one, "port") === port);
     if (found === undefined) return none(`no service port ${port} found for service ${JSON.stringify(name)}`);
     const there = { ok: true as const, url, target, host: `${host}:${port}` };
-    if (textAt(spec, "type") === "ExternalName")
-      return { ...there, connectTo: `https://${textAt(spec, "externalName")}:${port}` };
-    const endpoints = endpointsOf(this.#objects, service, textAt(found, "name")).filter((one) =>
+    if (stringAt(spec, "type") === "ExternalName")
+      return { ...there, connectTo: `https://${stringAt(spec, "externalName")}:${port}` };
+    const endpoints = endpointsOf(this.#objects, service, stringAt(found, "name")).filter((one) =>
       mayProxyTo(one.address),
     );
     const [dice = 0] = this.#entropy.bytes(1);

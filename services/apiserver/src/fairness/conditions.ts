@@ -2,9 +2,9 @@
 // condition.
 import { AppError, messageOf } from "@keelson/base";
 import { defaultFlowSchemas, defaultPriorityLevels, schemaOf } from "@keelson/fairness";
-import { formatTime, internalError, type KubeObject } from "@keelson/api";
+import { formatTime, internalError, type KubeObject, objectsAt, stringAt } from "@keelson/api";
 import type { Scope } from "@keelson/ports";
-import { child, items, textAt, withField } from "@keelson/rest";
+import { withField } from "@keelson/rest";
 import { flowStatusEveryMs } from "../limits.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
@@ -66,8 +66,8 @@ async function updateDanglingCondition(parts: FlowControlParts, schema: KubeObje
     message: `${what} ${isThere ? "and it exists" : "but there is no such object"}`,
   };
   const said = (object: KubeObject): boolean =>
-    items(child(object, "status"), "conditions").some(
-      (known) => known["type"] === "Dangling" && textAt(known, "message") === condition.message,
+    objectsAt(object, "status", "conditions").some(
+      (known) => known["type"] === "Dangling" && stringAt(known, "message") === condition.message,
     );
   if (said(schema)) return;
   await parts.objects.modify(
@@ -80,7 +80,7 @@ async function updateDanglingCondition(parts: FlowControlParts, schema: KubeObje
     },
     ({ object }): Modification => {
       if (said(object)) return { kind: "keep" };
-      const others = items(child(object, "status"), "conditions").filter(({ type }) => type !== "Dangling");
+      const others = objectsAt(object, "status", "conditions").filter(({ type }) => type !== "Dangling");
       return { kind: "write", object: withField(object, "status", { conditions: [...others, condition] }) };
     },
   );

@@ -1,6 +1,14 @@
 // `POST erasures`: overwrites the earlier versions of a Secret or a ConfigMap, and lists the other places that hold their
 // values.
-import { isJsonObject, type JsonObject, type KubeObject, modifiedConflict, notFound } from "@keelson/api";
+import {
+  isJsonObject,
+  type JsonObject,
+  type KubeObject,
+  modifiedConflict,
+  notFound,
+  objectAt,
+  textAt,
+} from "@keelson/api";
 import { AppError, encodeBase64, utf8 } from "@keelson/base";
 import {
   type Copies,
@@ -10,9 +18,7 @@ import {
   holdsData,
   keyOfRef,
   lastVersion,
-  objectAt,
   type ObjectRef,
-  textAt,
 } from "@keelson/history";
 import { causeOf } from "../request/request-context.ts";
 import { badParameter, type HistoryRequest } from "./history-request.ts";

@@ -1,8 +1,8 @@
 // Tags: names for revisions. Each is a hold in the store, which keeps its revision from expiring.
 import { AppError, text, utf8 } from "@keelson/base";
 import { type EtcdClient, prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
-import { isTagName, textAt } from "@keelson/history";
-import { decodeStored } from "@keelson/api";
+import { isTagName } from "@keelson/history";
+import { decodeStored, textAt } from "@keelson/api";
 import { heldRevision, holdsPrefix } from "@keelson/wire";
 import { tagsMax } from "../limits.ts";
 import { historyClientOf } from "./source.ts";

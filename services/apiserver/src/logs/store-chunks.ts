@@ -1,10 +1,10 @@
 // Takes chunks of container logs from a kubelet. A node can write only the logs of pods that are, or were, bound to it.
-import { isJsonObject, type KubeObject } from "@keelson/api";
+import { childAt, isJsonObject, type KubeObject, objectsAt, stringAt } from "@keelson/api";
 import { AppError, crc32c, utf8 } from "@keelson/base";
 import { answers, areValidLines, encodeChunk, firstTime, lastTime, type Owners, runKey } from "@keelson/logs";
 import { type SentChunk, subjectOf } from "@keelson/logs";
 import type { LogStore } from "@keelson/ports";
-import { child, items, parseRevision, textAt } from "@keelson/rest";
+import { parseRevision } from "@keelson/rest";
 import { currentNamespace, namespaceKey } from "../auth/namespace-scope.ts";
 import { nodeNameOf } from "../auth/node-authorizer.ts";
 import { logBatchBytesMax, logBatchChunksMax, logCopies, logLabelsLengthMax } from "../limits.ts";
@@ -87,22 +87,22 @@ async function sourceOf({ objects }: LogsParts, chunk: SentChunk): Promise<Sourc
 }
 
 function runs(pod: KubeObject, node: string, container: string): boolean {
-  const spec = child(pod, "spec");
-  const containers = ["containers", "initContainers", "ephemeralContainers"].flatMap((list) => items(spec, list));
-  return textAt(spec, "nodeName") === node && containers.some((one) => textAt(one, "name") === container);
+  const spec = childAt(pod, "spec");
+  const containers = ["containers", "initContainers", "ephemeralContainers"].flatMap((list) => objectsAt(spec, list));
+  return stringAt(spec, "nodeName") === node && containers.some((one) => stringAt(one, "name") === container);
 }
 
 function messageOf(parts: LogsParts, chunk: SentChunk, { pod, namespaceUid }: Source): Message {
   const { namespace = "", name = "", uid = "", labels = {}, annotations } = pod.metadata;
-  const spec = child(pod, "spec");
+  const spec = childAt(pod, "spec");
   const header = {
     ...{ namespace, pod: name, uid, container: chunk.container, restart: chunk.restart },
     namespaceUid,
-    node: textAt(spec, "nodeName"),
+    node: stringAt(spec, "nodeName"),
     labels: storedLabels(labels),
     defaultContainer:
       annotations?.["kubectl.kubernetes.io/default-container"]?.slice(0, 63) ??
-      textAt(items(spec, "containers")[0], "name"),
+      stringAt(objectsAt(spec, "containers")[0], "name"),
   };
   return {
     subject: subjectOf(header, ownersOf(parts, pod)),

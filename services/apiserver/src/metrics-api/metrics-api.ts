@@ -1,16 +1,20 @@
 // `metrics.k8s.io`: current node and pod usage for `kubectl top` and autoscalers. Each kubelet's summary is fetched on
 // demand and cached for a few seconds. An unresponsive node is omitted, as metrics-server does.
 import {
+  childAt,
   formatTime,
   type JsonObject,
   type Kind,
   type KindTable,
   type KubeObject,
   notFound,
+  numberAt,
+  objectsAt,
   parseTime,
   serviceUnavailable,
+  stringAt,
 } from "@keelson/api";
-import { child, items, numberAt, parseListOptions, textAt } from "@keelson/rest";
+import { parseListOptions } from "@keelson/rest";
 import type { ClientTls } from "@keelson/ports";
 import { kubeletOf } from "../egress/kubelet.ts";
 import { fetchJson } from "../egress/fetch-bytes.ts";
@@ -59,7 +63,7 @@ async function serveMetrics(parts: MetricsApiParts, context: RequestContext, kin
   if (!page.ok) return answerFailure(page.status);
   const objects = page.value.objects.map(({ object }) => object);
   const nodeOf = (object: KubeObject): string =>
-    kind.resource === "nodes" ? (object.metadata.name ?? "") : textAt(child(object, "spec"), "nodeName");
+    kind.resource === "nodes" ? (object.metadata.name ?? "") : stringAt(object, "spec", "nodeName");
   const summaries = await summariesOf(parts, new Set(objects.map(nodeOf).filter((name) => name !== "")));
   const found = objects.flatMap((object) => metricsOf(kind, object, summaries.get(nodeOf(object))) ?? []);
   if (info.verb === "list")
@@ -76,12 +80,12 @@ function metricsOf(kind: Kind, object: KubeObject, summary: JsonObject | undefin
   const shared = { kind: kind.kind, apiVersion: "metrics.k8s.io/v1beta1", metadata, window: windowText };
   if (summary === undefined) return undefined;
   if (kind.resource === "nodes") {
-    const measured = usageOf(child(summary, "node"));
+    const measured = usageOf(childAt(summary, "node"));
     return measured === undefined ? undefined : { ...shared, timestamp: measured.timestamp, usage: measured.usage };
   }
-  const stats = items(summary, "pods").find((pod) => textAt(child(pod, "podRef"), "uid") === object.metadata.uid);
-  const containers = items(stats, "containers").map((container) => ({
-    name: textAt(container, "name"),
+  const stats = objectsAt(summary, "pods").find((pod) => stringAt(pod, "podRef", "uid") === object.metadata.uid);
+  const containers = objectsAt(stats, "containers").map((container) => ({
+    name: stringAt(container, "name"),
     measured: usageOf(container),
   }));
   const [first] = containers;
@@ -97,10 +101,10 @@ function metricsOf(kind: Kind, object: KubeObject, summary: JsonObject | undefin
 type Measured = { readonly timestamp: string; readonly usage: { readonly cpu: string; readonly memory: string } };
 
 function usageOf(stats: JsonObject | undefined): Measured | undefined {
-  const [cpu, memory] = [child(stats, "cpu"), child(stats, "memory")];
+  const [cpu, memory] = [childAt(stats, "cpu"), childAt(stats, "memory")];
   const [nanoCores, bytes] = [numberAt(cpu, "usageNanoCores"), numberAt(memory, "workingSetBytes")];
   if (nanoCores === undefined || bytes === undefined) return undefined;
-  const timestamp = formatTime(parseTime(textAt(cpu, "time")) ?? 0);
+  const timestamp = formatTime(parseTime(stringAt(cpu, "time")) ?? 0);
   return { timestamp, usage: { cpu: `${nanoCores}n`, memory: `${Math.ceil(bytes / 1024)}Ki` } };
 }
 

@@ -1,10 +1,9 @@
 // Keeps the headless Services in kube-system through which Prometheus finds the components, with the labels and port names
 // that kube-prometheus selects. Each API server adds the components of its host. An address stays until its Node is deleted,
 // so that a component that is down is seen to be down.
-import type { KubeObject } from "@keelson/api";
+import { type KubeObject, numberAt, objectsAt, stringAt } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
-import { child, items, numberAt, textAt } from "@keelson/rest";
 import { type EndpointsParts, put } from "../bootstrap/endpoints.ts";
 import { cachedNodes } from "../cache/cached-nodes.ts";
 import { ensure } from "../storage/system-writes.ts";
@@ -45,8 +44,8 @@ export async function runComponentServices(
 
 export async function publishComponents(parts: EndpointsParts, { components, ip: ownIp }: Publication): Promise<void> {
   const nodeIps = cachedNodes(parts.cache).flatMap((node) => {
-    const address = items(child(node, "status"), "addresses").find((one) => textAt(one, "type") === "InternalIP");
-    return address === undefined ? [] : [textAt(address, "address")];
+    const address = objectsAt(node, "status", "addresses").find((one) => stringAt(one, "type") === "InternalIP");
+    return address === undefined ? [] : [stringAt(address, "address")];
   });
   const apiIps = targetsOf(parts.objects.cached("/registry/services/endpoints/default/kubernetes")?.object).map(
     ({ ip }) => ip,
@@ -84,9 +83,9 @@ export async function publishComponents(parts: EndpointsParts, { components, ip:
 }
 
 function targetsOf(endpoints: KubeObject | undefined): readonly Target[] {
-  return items(endpoints, "subsets").flatMap((subset) => {
-    const port = numberAt(items(subset, "ports")[0], "port") ?? 0;
-    return items(subset, "addresses").map((address) => ({ ip: textAt(address, "ip"), port }));
+  return objectsAt(endpoints, "subsets").flatMap((subset) => {
+    const port = numberAt(objectsAt(subset, "ports")[0], "port") ?? 0;
+    return objectsAt(subset, "addresses").map((address) => ({ ip: stringAt(address, "ip"), port }));
   });
 }
 

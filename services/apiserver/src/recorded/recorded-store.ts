@@ -1,7 +1,8 @@
 // A read-only store over an exported piece of history.
+import { textAt } from "@keelson/api";
 import { AppError, must, text, utf8 } from "@keelson/base";
 import type { EtcdClient, StoreEntry, StoreRange, StoreRangeOptions } from "@keelson/feeds";
-import { type ChangeRecord, keyOfRef, type StoredObject, textAt, withField } from "@keelson/history";
+import { type ChangeRecord, keyOfRef, type StoredObject, withField } from "@keelson/history";
 import { mvccpb, type storepb } from "@keelson/wire";
 
 /** The state at `revision`, and the changes after it in order. */

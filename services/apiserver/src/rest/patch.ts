@@ -2,6 +2,7 @@
 // to the newer object, unless it specifies a resource version.
 import {
   applyPatch,
+  childAt,
   invalid,
   isJsonObject,
   type Kind,
@@ -13,14 +14,7 @@ import {
   strategyOf,
   unsupportedMediaType,
 } from "@keelson/api";
-import {
-  checkIdentity,
-  checkPreconditions,
-  child,
-  parseWriteOptions,
-  withMeta,
-  type WriteOptions,
-} from "@keelson/rest";
+import { checkIdentity, checkPreconditions, parseWriteOptions, withMeta, type WriteOptions } from "@keelson/rest";
 import { patchAttemptsMax } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
@@ -93,7 +87,7 @@ function patchedStatus(target: ChangeTarget, old: KubeObject, patch: Patch): Out
   const outcome = applyPatch({ ...rest, metadata }, patch.bytes, patch.mediaType, target.kind.definition);
   if (!outcome.ok) return outcome;
   const result = isJsonObject(outcome.value) ? outcome.value : {};
-  if (Object.hasOwn(result, "spec") || child(result, "metadata")?.["managedFields"] !== undefined) return undefined;
+  if (Object.hasOwn(result, "spec") || childAt(result, "metadata")?.["managedFields"] !== undefined) return undefined;
   const patched = shaped(target.kind, outcome, patch.options);
   if (!patched.ok) return patched;
   const accepted = acceptPatched(target, patched.value.object, old);

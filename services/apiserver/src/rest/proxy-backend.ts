@@ -1,7 +1,7 @@
 // The backend of a `/proxy` request, from the address that its kind resolved. Messages follow upstream.
-import { badRequest, internalError } from "@keelson/api";
+import { badRequest, internalError, stringAt } from "@keelson/api";
 import type { ClientTls } from "@keelson/ports";
-import { child, mayProxyTo, type ProxyName, textAt } from "@keelson/rest";
+import { mayProxyTo, type ProxyName } from "@keelson/rest";
 import type { ServiceEndpoint } from "../egress/service-endpoints.ts";
 import type { Outcome } from "../outcome.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
@@ -20,7 +20,7 @@ export function backendAt(
   if (!mayProxyTo(address)) return { ok: false, status: badRequest("address not allowed") };
   if (port !== "" && !/^\d{1,5}$/.test(port)) return { ok: false, status: badRequest(`invalid port "${port}"`) };
   const node = objects.cached(`/registry/minions/${nodeName}`)?.object;
-  const runtime = textAt(child(child(node, "status"), "nodeInfo"), "containerRuntimeVersion");
+  const runtime = stringAt(node, "status", "nodeInfo", "containerRuntimeVersion");
   // The IPs of simulated pods are unreachable, or belong to something else.
   if (runtime.startsWith("hollow:"))
     return { ok: false, status: internalError(`pods of node ${nodeName} are simulated and cannot be proxied to`) };

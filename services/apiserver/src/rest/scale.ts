@@ -1,6 +1,7 @@
 // The scale subresource: a view of a workload that shows and sets only its replicas.
 import {
   applyPatch,
+  childAt,
   conflict,
   decodeBody,
   formatApiVersion,
@@ -9,6 +10,7 @@ import {
   type Kind,
   type KubeObject,
   modifiedConflict,
+  numberAt,
   parseYaml,
   patchMediaTypes,
   patchTypeOf,
@@ -18,15 +20,7 @@ import {
   unsupportedMediaType,
 } from "@keelson/api";
 import { text, utf8 } from "@keelson/base";
-import {
-  checkIdentity,
-  child,
-  numberAt,
-  parseWriteOptions,
-  type VerbTarget,
-  withField,
-  type WriteOptions,
-} from "@keelson/rest";
+import { checkIdentity, parseWriteOptions, type VerbTarget, withField, type WriteOptions } from "@keelson/rest";
 import { scaleOf } from "../catalog/scale-of.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import { patchAttemptsMax } from "../limits.ts";
@@ -122,7 +116,7 @@ async function applyScale(
 
 function hasReplicas(yaml: Uint8Array): boolean {
   const parsed = parseYaml(text(yaml));
-  return parsed.ok && isJsonObject(parsed.value) && numberAt(child(parsed.value, "spec"), "replicas") !== undefined;
+  return parsed.ok && isJsonObject(parsed.value) && numberAt(parsed.value, "spec", "replicas") !== undefined;
 }
 
 async function setScale(
@@ -156,12 +150,12 @@ function replicasOf(scale: KubeObject, workload: KubeObject, target: VerbTarget)
   const problems = scaleProblems(identified.object);
   if (problems.length > 0)
     return { ok: false, status: invalid({ group: "autoscaling", kind: "Scale" }, target.name, problems) };
-  return { ok: true, value: numberAt(child(scale, "spec"), "replicas") ?? 0 };
+  return { ok: true, value: numberAt(scale, "spec", "replicas") ?? 0 };
 }
 
 function withReplicas(workload: KubeObject, { custom }: Kind, replicas: number): KubeObject {
   return (
     custom?.scale?.withReplicas(workload, replicas) ??
-    withField(workload, "spec", { ...child(workload, "spec"), replicas })
+    withField(workload, "spec", { ...childAt(workload, "spec"), replicas })
   );
 }

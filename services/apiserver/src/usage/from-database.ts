@@ -1,7 +1,6 @@
 // Usage over time from Prometheus or VictoriaMetrics. The queries are fixed; only validated names enter them.
-import type { JsonObject } from "@keelson/api";
+import { childAt, type JsonObject, objectsAt, stringAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { child, items, textAt } from "@keelson/rest";
 import { fetchJson, type FetchWorld } from "../egress/fetch-bytes.ts";
 import { databaseTimeoutMs } from "./limits.ts";
 import { addTo, type UsageQuery, UsageTable } from "./usage-query.ts";
@@ -21,11 +20,11 @@ export async function usageFromDatabase(world: FetchWorld, url: string, query: U
     const target = `${base}/api/v1/query_range?query=${encodeURIComponent(queries[field])}&${range}`;
     const answer = (await fetchJson(world, { origin, target, timeoutMs: databaseTimeoutMs })) as JsonObject | null;
     if (answer?.["status"] !== "success") throw new AppError("metrics.answer", "the query failed");
-    for (const row of items(child(answer, "data"), "result")) {
-      const labels = child(row, "metric");
+    for (const row of objectsAt(answer, "data", "result")) {
+      const labels = childAt(row, "metric");
       const series = table.series(
-        textAt(labels, query.resource === "nodes" ? "node" : "pod"),
-        textAt(labels, "container"),
+        stringAt(labels, query.resource === "nodes" ? "node" : "pod"),
+        stringAt(labels, "container"),
       );
       const samples: unknown = row["values"];
       for (const sample of Array.isArray(samples) ? samples.filter((one) => Array.isArray(one)) : [])

@@ -1,9 +1,8 @@
 // Usage over the last minutes, from the samples that each kubelet keeps. Any node may have had a pod that is deleted now,
 // so every kubelet is asked.
-import type { JsonObject } from "@keelson/api";
+import { type JsonObject, objectsAt, stringAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ClientTls } from "@keelson/ports";
-import { items, textAt } from "@keelson/rest";
 import { fetchJson, type FetchWorld } from "../egress/fetch-bytes.ts";
 import { metricsKubeletsAtOnce } from "../limits.ts";
 import { recentNodesMax, usageStepMsMin } from "./limits.ts";
@@ -59,11 +58,11 @@ function addNode(
   { node, document }: { node: string; document: JsonObject },
 ): void {
   if (query.resource === "nodes") return addPoints(table.series(node, ""), query, document["node"]);
-  for (const container of items(document, "containers")) {
-    const [pod, workloads] = [textAt(container, "pod"), container["workloads"]];
+  for (const container of objectsAt(document, "containers")) {
+    const [pod, workloads] = [stringAt(container, "pod"), container["workloads"]];
     const isOwned = query.workload === "" || (Array.isArray(workloads) && workloads.includes(query.workload));
     if (isOwned && isNamed(query, pod))
-      addPoints(table.series(pod, textAt(container, "container")), query, container["points"]);
+      addPoints(table.series(pod, stringAt(container, "container")), query, container["points"]);
   }
 }
 

@@ -1,8 +1,8 @@
 // Serves `usage`, the CPU and memory of pods or nodes over time, and `scrapetargets`, the kubelets that the metrics database
 // scrapes. Every user may call the history API, so each is authorized here as the request that shows the same things today.
-import { type KindTable } from "@keelson/api";
+import { type KindTable, numberAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { type Attributes, child, first, forbiddenMessage, numberAt } from "@keelson/rest";
+import { type Attributes, first, forbiddenMessage } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { currentNamespace, holdsInAllNamespaces } from "../auth/namespace-scope.ts";
 import { cachedNodes } from "../cache/cached-nodes.ts";
@@ -73,7 +73,7 @@ async function requireList(
 function kubeletsOf(parts: UsageParts): readonly Kubelet[] {
   return cachedNodes(parts.cache).flatMap((object) => {
     const node = object.metadata.name ?? "";
-    const port = numberAt(child(child(child(object, "status"), "daemonEndpoints"), "kubeletEndpoint"), "Port");
+    const port = numberAt(object, "status", "daemonEndpoints", "kubeletEndpoint", "Port");
     const url = kubeletOf(parts.objects, node);
     return url.ok && port ? { node, url: url.value } : [];
   });

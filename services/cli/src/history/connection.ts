@@ -2,10 +2,10 @@
 import { randomUUID } from "node:crypto";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { productVersion } from "@keelson/adapters/node";
-import { isJsonObject, type JsonObject, parseExactJson } from "@keelson/api";
+import { isJsonObject, type JsonObject, parseExactJson, textAt } from "@keelson/api";
 import { AppError, concatBytes, text, utf8 } from "@keelson/base";
 import type { ClientConfig } from "@keelson/control";
-import { type ApiResponse, textAt } from "@keelson/history";
+import type { ApiResponse } from "@keelson/history";
 import type { HttpClientRequest, HttpClientResponse, HttpOrigin } from "@keelson/ports";
 
 export type Parameters = Readonly<Record<string, string | number | boolean | undefined>>;

@@ -1,7 +1,8 @@
 // Follows the changes of a cluster, and resumes where it stopped when the connection ends.
 import { setTimeout as sleep } from "node:timers/promises";
+import { textAt } from "@keelson/api";
 import { AppError, text } from "@keelson/base";
-import { type Change, textAt } from "@keelson/history";
+import type { Change } from "@keelson/history";
 import { bodyOf, type Connection, historyPath, objectIn, type Parameters, rejection } from "./connection.ts";
 import { linesOf } from "./lines.ts";
 

@@ -1,7 +1,7 @@
 // Decides what a fork gets of a cluster's objects. It leaves out everything through which the fork could reach the
 // original: addresses of its nodes and pods, webhooks, aggregated APIs and credentials.
-import type { JsonObject } from "@keelson/api";
-import { fieldAt, objectAt, resourceName, type StoredObject, textAt, withField, withoutFields } from "@keelson/history";
+import { fieldAt, type JsonObject, objectAt, textAt } from "@keelson/api";
+import { resourceName, type StoredObject, withField, withoutFields } from "@keelson/history";
 
 const omitted: ReadonlySet<string> = new Set([
   "mutatingwebhookconfigurations.admissionregistration.k8s.io",

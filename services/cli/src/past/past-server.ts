@@ -5,9 +5,8 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream/promises";
-import { failure, type FailureStatus, isJsonObject, type JsonObject } from "@keelson/api";
+import { failure, type FailureStatus, isJsonObject, type JsonObject, listAt, textAt } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
-import { listAt, textAt } from "@keelson/history";
 import type { Connection } from "../history/connection.ts";
 import { type PastRequest, pastRequestOf } from "./past-request.ts";
 

@@ -1,6 +1,5 @@
 // Deletes an object. The preview lists what goes with it: its dependents, a namespace's contents, a CRD's objects.
-import type { JsonObject, JsonValue } from "@keelson/api";
-import { listAt, textAt } from "@keelson/history";
+import { type JsonObject, type JsonValue, listAt, textAt } from "@keelson/api";
 import { orElse } from "../cluster/api.ts";
 import { type KindInfo, pathOf, type Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";

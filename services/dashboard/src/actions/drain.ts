@@ -1,7 +1,6 @@
 // Drains a node as kubectl does: cordons it, and evicts its pods within their disruption budgets.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { JsonObject } from "@keelson/api";
-import { controllerReference, fieldAt, listAt, textAt } from "@keelson/history";
+import { controllerReference, fieldAt, type JsonObject, listAt, textAt } from "@keelson/api";
 import type { Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { drainTimeoutMs, retryMs } from "../limits.ts";

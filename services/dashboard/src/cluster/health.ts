@@ -1,6 +1,5 @@
 // Classifies the state of an object, from its row in the server's table or from the whole object. Pure.
-import type { JsonObject } from "@keelson/api";
-import { conditionOf, fieldAt, isTerminating, listAt, textAt } from "@keelson/history";
+import { conditionOf, fieldAt, isTerminating, type JsonObject, listAt, textAt } from "@keelson/api";
 
 /** `none` is for kinds that report no state. */
 export type Health = "ok" | "pending" | "failed" | "done" | "none";

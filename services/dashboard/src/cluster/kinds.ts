@@ -1,6 +1,6 @@
 // The kinds that the cluster serves, from discovery, and the paths of their objects.
-import type { JsonValue } from "@keelson/api";
-import { listAt, type ObjectRef, resourceName, textAt } from "@keelson/history";
+import { type JsonValue, listAt, textAt } from "@keelson/api";
+import { type ObjectRef, resourceName } from "@keelson/history";
 import type { Api } from "./api.ts";
 
 export type KindInfo = {

@@ -1,6 +1,5 @@
 // The newest items of a list of the history API. On a busy cluster, a page can end before it is full.
-import type { JsonObject } from "@keelson/api";
-import { textAt } from "@keelson/history";
+import { type JsonObject, textAt } from "@keelson/api";
 import { latestPagesMax } from "../limits.ts";
 import type { Api } from "./api.ts";
 

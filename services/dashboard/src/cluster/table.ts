@@ -1,8 +1,7 @@
 // The rows of one kind as the API server prints them, listed page by page and then kept current by a watch. A table
 // of a past revision is only listed. Rows keep no spec and no annotations.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { JsonObject, JsonValue } from "@keelson/api";
-import { controllerReference, listAt, objectAt, textAt } from "@keelson/history";
+import { controllerReference, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
 import { firstPageRows, pageRows, retryMs, watchSeconds } from "../limits.ts";
 import { type Api, ApiError, hasStatus, withQuery } from "./api.ts";
 import { type Health, healthOfRow } from "./health.ts";

@@ -1,7 +1,6 @@
 // One user's view of the cluster, shared by their browser tabs and by nobody else: their client, kinds, tables and
 // permissions.
-import type { JsonObject } from "@keelson/api";
-import { fieldAt, listAt, textAt } from "@keelson/history";
+import { fieldAt, type JsonObject, listAt, textAt } from "@keelson/api";
 import { cachedRowsMax, tableIdleMs } from "../limits.ts";
 import { type Api, ApiError } from "./api.ts";
 import { atRevision, discoverKinds, type KindInfo, pathOf, type Target } from "./kinds.ts";

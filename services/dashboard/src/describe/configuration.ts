@@ -1,6 +1,5 @@
 // Describes ConfigMaps, Secrets, quotas and RBAC objects.
-import type { JsonObject } from "@keelson/api";
-import { fieldAt, listAt, objectAt, textAt } from "@keelson/history";
+import { fieldAt, type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
 import { type Describer, files, link, table, textOf } from "./detail.ts";
 
 export const configMap: Describer = {

@@ -1,6 +1,7 @@
 // What `kubectl describe` says of an object. Common kinds have sections of their own. Every field that those leave out
 // is listed as it is, so other kinds and custom resources need no code.
-import { objectAt, textAt, withoutFields } from "@keelson/history";
+import { objectAt, textAt } from "@keelson/api";
+import { withoutFields } from "@keelson/history";
 import { configMap, limitRange, resourceQuota, role, roleBinding, secret } from "./configuration.ts";
 import { type Described, type Describer, type Detail, facts, flatten, textOf } from "./detail.ts";
 import { endpointSlice, ingress, networkPolicy, service } from "./network.ts";

@@ -1,13 +1,14 @@
 // The sections of an object's summary, and how any value reads as text in them.
 import {
+  fieldAt,
   formatSelector,
   isJsonObject,
   type JsonObject,
   type JsonValue,
   type LabelSelector,
   selectorOf,
+  textAt,
 } from "@keelson/api";
-import { fieldAt, textAt } from "@keelson/history";
 import type { Target } from "../cluster/kinds.ts";
 import { detailRowsMax, detailTextLengthMax } from "../limits.ts";
 

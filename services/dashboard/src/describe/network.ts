@@ -1,6 +1,5 @@
 // Describes Services, EndpointSlices, Ingresses and NetworkPolicies.
-import { isJsonObject, type JsonObject, type JsonValue } from "@keelson/api";
-import { fieldAt, listAt, objectAt, textAt } from "@keelson/history";
+import { fieldAt, isJsonObject, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
 import { type Cell, type Describer, type Detail, facts, link, selectorText, table, textOf } from "./detail.ts";
 
 export const service: Describer = {

@@ -1,6 +1,14 @@
 // Describes a Node: its resources and how much of them is requested, its taints, its system and its pods.
-import { type JsonObject, type Pod, quantityMilliValue, quantityOf, quantityValue } from "@keelson/api";
-import { listAt, objectAt, textAt } from "@keelson/history";
+import {
+  type JsonObject,
+  listAt,
+  objectAt,
+  type Pod,
+  quantityMilliValue,
+  quantityOf,
+  quantityValue,
+  textAt,
+} from "@keelson/api";
 import { amountsOfPod, type ResourceAmounts } from "@keelson/pods";
 import { type Describer, type Detail, type Fact, facts, flatten, link, table } from "./detail.ts";
 

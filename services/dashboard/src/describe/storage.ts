@@ -1,5 +1,5 @@
 // Describes PersistentVolumeClaims and PersistentVolumes.
-import { listAt, textAt } from "@keelson/history";
+import { listAt, textAt } from "@keelson/api";
 import { type Describer, facts, link, table } from "./detail.ts";
 
 const classes = "storageclasses.storage.k8s.io";

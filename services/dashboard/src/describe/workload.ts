@@ -1,6 +1,6 @@
 // Describes a pod, or the pod template of a workload: each container's settings, the volumes, and the rest of its spec.
-import type { JsonObject, JsonValue } from "@keelson/api";
-import { fieldAt, listAt, objectAt, textAt, withoutFields } from "@keelson/history";
+import { fieldAt, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+import { withoutFields } from "@keelson/history";
 import { type Cell, type Describer, type Detail, type Fact, facts, flatten, link, table, textOf } from "./detail.ts";
 
 const containerLists = [

@@ -1,9 +1,8 @@
 // The server's half of OpenID Connect's authorization code flow with PKCE. The browser keeps the state, the verifier
 // and the tokens, so any replica can serve any step. The API server, not the dashboard, verifies the ID token.
 import { createNodeHttpClient } from "@keelson/adapters/http";
-import type { JsonObject } from "@keelson/api";
+import { type JsonObject, listAt, textAt } from "@keelson/api";
 import { concatBytes, text, utf8 } from "@keelson/base";
-import { listAt, textAt } from "@keelson/history";
 import { providerResponseBytesMax, requestTimeoutMs } from "../limits.ts";
 import type { Tokens } from "../protocol.ts";
 

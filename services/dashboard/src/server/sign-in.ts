@@ -1,6 +1,5 @@
 // The requests below /auth/, with which a browser gets the token for its WebSocket.
-import type { JsonObject } from "@keelson/api";
-import { textAt } from "@keelson/history";
+import { type JsonObject, textAt } from "@keelson/api";
 import type { OidcClient } from "./oidc.ts";
 import type { Users } from "./users.ts";
 

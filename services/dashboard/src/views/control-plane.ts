@@ -1,8 +1,7 @@
 // The control plane now: the store's members, the API servers, the leaders of the other components, certificates,
 // and the problems that machines report.
-import type { Node } from "@keelson/api";
+import { listAt, type Node, textAt } from "@keelson/api";
 import type { MemberStatus } from "@keelson/feeds";
-import { listAt, textAt } from "@keelson/history";
 import { clusterStatusOf } from "@keelson/machine/cluster-status";
 import { isTransient, orElse } from "../cluster/api.ts";
 import { type Operation, poll } from "../operation.ts";

@@ -1,6 +1,6 @@
 // Builds the rows of a timeline from the versions of objects. Pure.
-import type { JsonObject } from "@keelson/api";
-import { type Change, controllerReference, type PastEvent, textAt } from "@keelson/history";
+import { controllerReference, type JsonObject, textAt } from "@keelson/api";
+import type { Change, PastEvent } from "@keelson/history";
 import { type State, stateOf } from "../cluster/health.ts";
 import { type KindInfo, kindOfOwner, type Target, targetOf } from "../cluster/kinds.ts";
 import { type Mark, markOf, type Moment } from "./clock.ts";

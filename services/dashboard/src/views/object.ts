@@ -1,16 +1,6 @@
 // One object: its summary, its YAML with blame, its causes and its Events.
-import type { JsonObject, JsonValue } from "@keelson/api";
-import {
-  type Blame,
-  type Change,
-  type Explanation,
-  fieldAt,
-  listAt,
-  objectAt,
-  pageItemsDefault,
-  type PastEvent,
-  textAt,
-} from "@keelson/history";
+import { fieldAt, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+import { type Blame, type Change, type Explanation, pageItemsDefault, type PastEvent } from "@keelson/history";
 import { ApiError, orElse } from "../cluster/api.ts";
 import { latestItems } from "../cluster/latest-items.ts";
 import { type State, stateOf } from "../cluster/health.ts";

@@ -1,6 +1,7 @@
 // What is wrong: unhealthy objects, grouped by the change that caused them.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Change, conditionOf, type Explanation, textAt, type Wait, type WaitReason } from "@keelson/history";
+import { conditionOf, textAt } from "@keelson/api";
+import type { Change, Explanation, Wait, WaitReason } from "@keelson/history";
 import { hasStatus, orElse } from "../cluster/api.ts";
 import type { Health } from "../cluster/health.ts";
 import { historyScope, type Target } from "../cluster/kinds.ts";

@@ -1,6 +1,5 @@
 // The objects around one object: its owners, what it owns, and what it uses or selects.
-import type { JsonObject } from "@keelson/api";
-import { controllerReference, listAt, objectAt, textAt } from "@keelson/history";
+import { controllerReference, type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
 import { orElse } from "../cluster/api.ts";
 import { type Health, stateOf } from "../cluster/health.ts";
 import { kindOfOwner, type Target } from "../cluster/kinds.ts";

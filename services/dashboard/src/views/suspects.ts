@@ -1,5 +1,5 @@
 // Picks the objects that look unhealthy in the tables, with each pod counted under its workload. Pure.
-import { textAt } from "@keelson/history";
+import { textAt } from "@keelson/api";
 import { type KindInfo, kindOfOwner, type Target } from "../cluster/kinds.ts";
 import type { Row, Table } from "../cluster/table.ts";
 

@@ -2,8 +2,7 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
-import type { JsonObject } from "@keelson/api";
-import { textAt } from "@keelson/history";
+import { type JsonObject, textAt } from "@keelson/api";
 import { ApiError } from "../cluster/api.ts";
 import { pathSegment, type Target } from "../cluster/kinds.ts";
 import type { Operation } from "../operation.ts";

@@ -1,6 +1,6 @@
 // The states of workloads, pods and nodes over time, including those that are gone, with Events and people's changes.
-import type { JsonObject } from "@keelson/api";
-import { type Change, type ChangeRecord, listAt, type PastEvent, resourceName, textAt } from "@keelson/history";
+import { type JsonObject, listAt, textAt } from "@keelson/api";
+import { type Change, type ChangeRecord, type PastEvent, resourceName } from "@keelson/history";
 import { hasStatus, orElse } from "../cluster/api.ts";
 import { atRevision, type KindInfo, pathOf, type Target } from "../cluster/kinds.ts";
 import { latestItems } from "../cluster/latest-items.ts";

@@ -1,6 +1,6 @@
 // CPU and memory over time, with what the pods request and the changes that people made.
-import { type JsonObject, parseQuantity } from "@keelson/api";
-import { type Change, listAt, objectAt, textAt } from "@keelson/history";
+import { type JsonObject, listAt, objectAt, parseQuantity, textAt } from "@keelson/api";
+import type { Change } from "@keelson/history";
 import { historyScope } from "../cluster/kinds.ts";
 import { type Operation, poll } from "../operation.ts";
 import { type Mark, markOf, timeOf } from "./clock.ts";

@@ -1,8 +1,18 @@
 // Parses a webhook's response: decision, patch, warnings and audit annotations. An invalid response is a webhook
 // failure, with upstream's message.
 import { decodeBase64 } from "@keelson/base";
-import { failure, type FailureStatus, isJsonObject, type JsonObject, parseJson, type StatusReason } from "@keelson/api";
-import { child, numberAt, strings, textAt } from "@keelson/rest";
+import {
+  childAt,
+  failure,
+  type FailureStatus,
+  isJsonObject,
+  type JsonObject,
+  numberAt,
+  parseJson,
+  type StatusReason,
+  stringAt,
+  stringsAt,
+} from "@keelson/api";
 import type { ReviewVersion } from "./review.ts";
 
 export type Verdict = {
@@ -34,13 +44,13 @@ export function readVerdict(body: string, expected: Expected): VerdictResult {
       `failed to call webhook: couldn't get version/kind; json parse error: ${parsed.ok ? "not an object" : parsed.message}`,
     );
   const review = parsed.value;
-  const response = child(review, "response");
+  const response = childAt(review, "response");
   if (response === undefined) return invalidResponse("webhook response was absent");
   if (expected.version === "v1") {
-    const uid = textAt(response, "uid");
+    const uid = stringAt(response, "uid");
     if (uid !== expected.uid)
       return invalidResponse(`expected response.uid=${JSON.stringify(expected.uid)}, got ${JSON.stringify(uid)}`);
-    const [apiVersion, kind] = [textAt(review, "apiVersion"), textAt(review, "kind")];
+    const [apiVersion, kind] = [stringAt(review, "apiVersion"), stringAt(review, "kind")];
     if (apiVersion !== "admission.k8s.io/v1" || kind !== "AdmissionReview")
       return invalidResponse(
         `expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got ${apiVersion}, Kind=${kind}`,
@@ -53,10 +63,10 @@ export function readVerdict(body: string, expected: Expected): VerdictResult {
     ok: true,
     verdict: {
       allowed,
-      refusal: allowed ? undefined : denialOf(expected.webhook, child(response, "status")),
+      refusal: allowed ? undefined : denialOf(expected.webhook, childAt(response, "status")),
       patch: allowed ? patch.operations : [],
-      warnings: strings(response, "warnings"),
-      annotations: annotationsOf(child(response, "auditAnnotations")),
+      warnings: stringsAt(response, "warnings"),
+      annotations: annotationsOf(childAt(response, "auditAnnotations")),
     },
   };
 }
@@ -74,7 +84,7 @@ type PatchResult =
   | { readonly ok: false; readonly problem: string };
 
 function readPatch(response: JsonObject, { version, mutating }: Expected): PatchResult {
-  const text = textAt(response, "patch");
+  const text = stringAt(response, "patch");
   const type = response["patchType"] ?? undefined;
   if (!mutating) {
     if (version === "v1" && text !== "") return invalidResponse("validating webhook may not return response.patch");
@@ -100,12 +110,12 @@ function readPatch(response: JsonObject, { version, mutating }: Expected): Patch
 /** A denial always has an error code, whatever code the webhook returned. */
 function denialOf(webhook: string, status: JsonObject | undefined): FailureStatus {
   const denied = `admission webhook ${JSON.stringify(webhook)} denied the request`;
-  const reason = textAt(status, "reason");
-  const why = textAt(status, "message") || reason;
+  const reason = stringAt(status, "reason");
+  const why = stringAt(status, "message") || reason;
   const given = numberAt(status, "code") ?? 0;
   const code = Number.isInteger(given) && given >= 400 && given <= 599 ? given : 400;
   const message = why === "" ? `${denied} without explanation` : `${denied}: ${why}`;
-  const refused = failure(code, reason as StatusReason, message, child(status, "details"));
+  const refused = failure(code, reason as StatusReason, message, childAt(status, "details"));
   if (reason !== "") return refused;
   const { reason: _, ...rest } = refused;
   return rest as FailureStatus;

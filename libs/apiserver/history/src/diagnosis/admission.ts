@@ -21,12 +21,15 @@ import {
   type KubeObject,
   type Labels,
   type LimitRange,
+  listAt,
+  objectAt,
   type Pod,
   type ResourceQuota,
+  textAt,
   type ValidatingAdmissionPolicy,
   type ValidatingAdmissionPolicyBinding,
 } from "@keelson/api";
-import { listAt, objectAt, textAt, withField } from "../json.ts";
+import { withField } from "../json.ts";
 import { builtinRef, displayName, type ObjectRef, refOfKind } from "../object-ref.ts";
 import { touches } from "./edits.ts";
 import { timelineOf } from "./last-healthy.ts";

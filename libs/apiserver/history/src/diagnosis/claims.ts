@@ -1,7 +1,6 @@
 // The counterfactual test for a claim that is not bound: who removed or changed what it asks for, or made it ask for
 // that.
-import { jsonEqual } from "@keelson/api";
-import { fieldAt, listAt, textAt } from "../json.ts";
+import { fieldAt, jsonEqual, listAt, textAt } from "@keelson/api";
 import { builtinRef, displayName, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
 import { isCreation, isDeletion, touches } from "./edits.ts";

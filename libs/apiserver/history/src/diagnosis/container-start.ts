@@ -1,7 +1,6 @@
 // The counterfactual tests for a container that the kubelet cannot start. Its error names a field of the pod, so
 // whoever set that is the cause, unless another change could have made the same value wrong.
-import { jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
-import { fieldAt, listAt, textAt } from "../json.ts";
+import { fieldAt, jsonEqual, type JsonObject, type JsonValue, listAt, textAt } from "@keelson/api";
 import { builtinRef } from "../object-ref.ts";
 import { isCreation, touches } from "./edits.ts";
 import { timelineOf } from "./last-healthy.ts";

@@ -1,8 +1,8 @@
 // A change as a list of edited fields, each of which can be taken back alone.
-import { isJsonObject, jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
+import { fieldAt, isJsonObject, isList, jsonEqual, type JsonObject, type JsonValue, textAt } from "@keelson/api";
 import { pairsOf } from "../diff/field-changes.ts";
 import { type Path, valueAt } from "../diff/path.ts";
-import { fieldAt, isList, textAt, withField } from "../json.ts";
+import { withField } from "../json.ts";
 
 type Value = JsonValue | undefined;
 

@@ -1,7 +1,7 @@
 // Compares what a program said when it failed with what a change did. A match makes the change likelier, and proves
 // nothing: a program also prints settings that are not at fault.
+import { textAt } from "@keelson/api";
 import type { Path } from "../diff/path.ts";
-import { textAt } from "../json.ts";
 import { isSecret } from "../presentation.ts";
 import type { Edit } from "./edits.ts";
 import { settingsLengthMax } from "./limits.ts";

@@ -1,6 +1,5 @@
 // Why a finalizer is not removed. If a controller added it, the question is what became of that controller.
-import type { JsonObject } from "@keelson/api";
-import { isTerminating, listAt, objectAt } from "../json.ts";
+import { isTerminating, type JsonObject, listAt, objectAt } from "@keelson/api";
 import { builtinRef, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
 import { isDeletion } from "./edits.ts";

@@ -1,6 +1,5 @@
 // Finds a workload's last healthy pod, among its current and its deleted ones, and the beginning of its failure.
-import type { JsonObject } from "@keelson/api";
-import { isTerminating, textAt } from "../json.ts";
+import { isTerminating, type JsonObject, textAt } from "@keelson/api";
 import { relatedObjectsMax } from "../limits.ts";
 import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";

@@ -1,7 +1,7 @@
 // LimitRanges as a dependency of a pod, and the defaults that they gave it.
 import { withDefaultResources } from "@keelson/admission";
-import type { JsonObject, LimitRange, Pod } from "@keelson/api";
-import { listAt, textAt, withField } from "../json.ts";
+import { type JsonObject, type LimitRange, listAt, type Pod, textAt } from "@keelson/api";
+import { withField } from "../json.ts";
 import { builtinRef } from "../object-ref.ts";
 import { touches } from "./edits.ts";
 import type { Dependency } from "./steps.ts";

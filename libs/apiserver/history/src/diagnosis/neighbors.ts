@@ -1,5 +1,5 @@
 // The other workloads that compete with a pod for nodes or for a quota.
-import { textAt } from "../json.ts";
+import { textAt } from "@keelson/api";
 import { displayName, keyOfRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
 import { isCreation } from "./edits.ts";

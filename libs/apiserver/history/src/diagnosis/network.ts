@@ -1,16 +1,19 @@
 // Whether NetworkPolicies let a pod reach another one.
 import {
+  fieldAt,
   type JsonObject,
   type JsonValue,
   type Labels,
   type LabelSelector,
+  listAt,
   type NetworkPolicy,
   type NetworkPolicyPeer,
   type NetworkPolicyPort,
+  objectAt,
   selectorMatches,
   selectorOf,
+  textAt,
 } from "@keelson/api";
-import { fieldAt, listAt, objectAt, textAt } from "../json.ts";
 import { builtinRef } from "../object-ref.ts";
 import { labelsOfNamespace } from "./admission.ts";
 import { touches } from "./edits.ts";

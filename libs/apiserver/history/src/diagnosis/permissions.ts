@@ -1,7 +1,6 @@
 // The changes that took a permission away from a pod's ServiceAccount. Granting one breaks nothing.
-import type { JsonObject } from "@keelson/api";
+import { type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
 import { firstUncovered, type PolicyRule } from "@keelson/rest";
-import { listAt, objectAt, textAt } from "../json.ts";
 import { builtinRef, displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isDeletion, touches } from "./edits.ts";
 import { referencesMax } from "./limits.ts";

@@ -1,6 +1,5 @@
 // What the changes of one pod say about its health: whether it worked, for how long, and when it began to fail.
-import type { JsonObject, JsonValue } from "@keelson/api";
-import { conditionOf, isTerminating, listAt, objectAt, textAt } from "../json.ts";
+import { conditionOf, isTerminating, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
 import type { LoadedChange } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { settledMs, stableMs } from "./limits.ts";

@@ -1,7 +1,6 @@
 // The objects that a pod names, and the counterfactual test for one that is missing.
-import type { JsonObject, JsonValue } from "@keelson/api";
+import { fieldAt, isTerminating, type JsonObject, type JsonValue, listAt, textAt } from "@keelson/api";
 import { childrenOf, type PathStep } from "../diff/path.ts";
-import { fieldAt, isTerminating, listAt, textAt } from "../json.ts";
 import { builtinRef, displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isCreation, isDeletion, touches } from "./edits.ts";
 import { timelineOf } from "./last-healthy.ts";

@@ -1,6 +1,5 @@
 // What a running container depends on, and how well an edit of each of those things fits the way in which it fails.
-import { compareQuantity, type JsonObject, type JsonValue, parseQuantity } from "@keelson/api";
-import { textAt } from "../json.ts";
+import { compareQuantity, type JsonObject, type JsonValue, parseQuantity, textAt } from "@keelson/api";
 import { builtinRef, displayName, isResource, keyOfRef } from "../object-ref.ts";
 import { isRestart } from "./admission.ts";
 import { type Edit, isCreation, isDeletion, touches } from "./edits.ts";

@@ -1,16 +1,19 @@
 // The counterfactual test for a pod that fits no node: the scheduler's own filters decide.
 import {
+  isList,
   jsonEqual,
   type JsonObject,
   type JsonValue,
+  listAt,
   type Node,
   type PersistentVolume,
   type PersistentVolumeClaim,
   type Pod,
   type StorageClass,
+  textAt,
 } from "@keelson/api";
 import { type ClusterObjects, defaultProfile, explainScheduling } from "@keelson/scheduling";
-import { isList, listAt, textAt, withField } from "../json.ts";
+import { withField } from "../json.ts";
 import { builtinRef, isResource } from "../object-ref.ts";
 import { type Edit, isCreation, touches } from "./edits.ts";
 import { timelineOf } from "./last-healthy.ts";

@@ -1,7 +1,17 @@
 // The counterfactual tests for a Service that leads nowhere. Pods come and go, so its selector is tried on the
 // workloads' templates.
-import { hasLabels, type JsonObject, type JsonValue, type Labels } from "@keelson/api";
-import { controllerReference, fieldAt, isTerminating, listAt, objectAt, textAt } from "../json.ts";
+import {
+  controllerReference,
+  fieldAt,
+  hasLabels,
+  isTerminating,
+  type JsonObject,
+  type JsonValue,
+  type Labels,
+  listAt,
+  objectAt,
+  textAt,
+} from "@keelson/api";
 import { builtinRef, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
 import { isCreation, isDeletion, touches } from "./edits.ts";

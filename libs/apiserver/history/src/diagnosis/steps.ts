@@ -1,5 +1,5 @@
 // Collects the changes of the objects that a problem depends on, reduced to the fields that could matter.
-import { isTerminating } from "../json.ts";
+import { isTerminating } from "@keelson/api";
 import { keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { type Versions, withoutBookkeeping } from "../presentation.ts";
 import type { LoadedChange, Reader } from "../reader.ts";

@@ -1,8 +1,7 @@
 // Ranks the suspects for a container that started and then failed. No decision can be made again here, because what a
 // program makes of its settings is unknown. A change ranks by how well it fits the symptom, and by when it was made.
-import { jsonEqual, type JsonObject } from "@keelson/api";
+import { jsonEqual, type JsonObject, listAt, textAt } from "@keelson/api";
 import { formatPath, valueAt } from "../diff/path.ts";
-import { listAt, textAt } from "../json.ts";
 import { builtinRef, displayName } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
 import { namespaceLabelsDependency } from "./admission.ts";

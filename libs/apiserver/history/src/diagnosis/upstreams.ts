@@ -1,6 +1,5 @@
 // The Services that a pod may call: those that its settings or its error name, and then the others of its namespace.
-import type { JsonObject } from "@keelson/api";
-import { listAt, objectAt, textAt } from "../json.ts";
+import { type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
 import { builtinRef, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { referencesMax, settingsLengthMax, upstreamsMax } from "./limits.ts";
 import { namespaceOf } from "./network.ts";

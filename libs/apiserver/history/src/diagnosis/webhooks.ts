@@ -1,8 +1,16 @@
 // The counterfactual test for a pod that a webhook rejects, or cannot be asked about. What a webhook would answer is
 // unknown, so the test decides only whether it is called, and whether anything is there to answer.
 import { isSelected, ruleMatches } from "@keelson/admission";
-import { jsonEqual, type JsonObject, type JsonValue, type KubeObject, type ValidatingWebhook } from "@keelson/api";
-import { fieldAt, listAt, textAt } from "../json.ts";
+import {
+  fieldAt,
+  jsonEqual,
+  type JsonObject,
+  type JsonValue,
+  type KubeObject,
+  listAt,
+  textAt,
+  type ValidatingWebhook,
+} from "@keelson/api";
 import { builtinRef, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
 import {

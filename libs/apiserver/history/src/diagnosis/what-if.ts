@@ -1,6 +1,5 @@
 // The cluster as it would be without some changes: the present objects, with those changes' edits taken back.
-import type { JsonObject } from "@keelson/api";
-import { fieldAt, textAt } from "../json.ts";
+import { fieldAt, type JsonObject, textAt } from "@keelson/api";
 import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found, Reader } from "../reader.ts";

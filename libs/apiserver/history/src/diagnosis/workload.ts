@@ -1,7 +1,7 @@
 // The pod that has a problem, the workload whose template it comes from, and the edits of that template.
-import { jsonEqual, type JsonObject } from "@keelson/api";
+import { controllerReference, jsonEqual, type JsonObject, objectAt, textAt } from "@keelson/api";
 import { type Path, valueAt } from "../diff/path.ts";
-import { controllerReference, objectAt, textAt, withField } from "../json.ts";
+import { withField } from "../json.ts";
 import { waitDepthMax } from "../limits.ts";
 import { builtinRef, keyOfRef, type ObjectRef, type ResourceRef, resourceName } from "../object-ref.ts";
 import { ownerOf } from "../owners.ts";

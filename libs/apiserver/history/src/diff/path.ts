@@ -1,7 +1,6 @@
 // Paths of fields. An item of a list is addressed by its key where the list has one, so that it keeps its path when the
 // list is reordered.
-import { isJsonObject, type JsonValue } from "@keelson/api";
-import { fieldAt, isList, textAt } from "../json.ts";
+import { fieldAt, isJsonObject, isList, type JsonValue, textAt } from "@keelson/api";
 
 /** A field name, a list position, or the list item whose field `key` has `value`. */
 export type PathStep = string | number | { readonly key: string; readonly value: string };

@@ -1,7 +1,7 @@
 // Takes back one change in a later version of an object: a three-way merge. Fields that were changed since are kept,
 // and a field that both changed is a conflict.
-import { isJsonObject, jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
-import { fieldAt, fieldNames, isList } from "../json.ts";
+import { fieldAt, isJsonObject, isList, jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
+import { fieldNames } from "../json.ts";
 import { formatPath, itemsByKey, listKeyOf, type Path } from "./path.ts";
 
 type Value = JsonValue | undefined;

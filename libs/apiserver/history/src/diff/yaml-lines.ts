@@ -1,6 +1,5 @@
 // Writes a value as YAML, and says for each line which field it shows. A library cannot give that mapping.
-import { formatYaml, isJsonObject, type JsonValue } from "@keelson/api";
-import { isList } from "../json.ts";
+import { formatYaml, isJsonObject, isList, type JsonValue } from "@keelson/api";
 import { childrenOf, type Path } from "./path.ts";
 
 export type YamlLine = {

@@ -1,8 +1,16 @@
 // Argo CD's Applications. Before it applies, the controller copies the requested operation to `status.operationState`.
 // That may name a branch or no revision at all: the commit is in `syncResult`, which it writes after the first wave.
 // `status.sync.revision` is the newest commit, applied or not, and never counts.
-import { type JsonObject, type JsonValue, jsonEqual, parseApiVersion } from "@keelson/api";
-import { fieldAt, listAt, objectAt, textAt } from "../json.ts";
+import {
+  fieldAt,
+  jsonEqual,
+  type JsonObject,
+  type JsonValue,
+  listAt,
+  objectAt,
+  parseApiVersion,
+  textAt,
+} from "@keelson/api";
 import type { Found } from "../reader.ts";
 import { type GitOpsSource, type GitOpsTool, isCommit, type Listed, withoutCredentials, type Write } from "./tool.ts";
 

@@ -1,10 +1,10 @@
 // Finds the GitOps application and the commit behind a change. An object's labels only say where to look. The proof is
 // that the change has the same authenticated author as the application's last report of its progress, and the commit is
 // the one that the controller had announced by then.
+import { isTerminating, textAt } from "@keelson/api";
 import type { WriteCause } from "@keelson/feeds";
 import { mayBeReaction, toolOf } from "../cause.ts";
 import { fieldChanges } from "../diff/field-changes.ts";
-import { isTerminating, textAt } from "../json.ts";
 import { gitOpsDepthMax } from "../limits.ts";
 import { keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { withoutBookkeeping } from "../presentation.ts";

@@ -1,10 +1,9 @@
 // `keelson forget`: finds the places that also hold an object's earlier values. It searches the object's namespace, and
 // the Secrets and ConfigMaps of the others: first as they are, then their history.
-import type { JsonObject, JsonValue } from "@keelson/api";
+import { type JsonObject, type JsonValue, objectAt, textAt } from "@keelson/api";
 import { decodeBase64Loose, encodeBase64, text, utf8 } from "@keelson/base";
 import { plainRef } from "../change.ts";
 import { childrenOf, formatPath, type Path } from "../diff/path.ts";
-import { objectAt, textAt } from "../json.ts";
 import { copySearch, readBatch } from "../limits.ts";
 import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";

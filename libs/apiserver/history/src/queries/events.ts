@@ -1,5 +1,5 @@
 // `keelson events`: searches the Events of the whole history, including those that have expired.
-import { fieldAt, textAt } from "../json.ts";
+import { fieldAt, textAt } from "@keelson/api";
 import { isResource } from "../object-ref.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";

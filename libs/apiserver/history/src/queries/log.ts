@@ -1,7 +1,6 @@
 // `keelson log`: the changes in a scope and range.
-import { type Labels, type Selector, selectorMatches } from "@keelson/api";
+import { type Labels, objectAt, type Selector, selectorMatches } from "@keelson/api";
 import { type Change, changeOf } from "../change.ts";
-import { objectAt } from "../json.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { fillPage, type Page } from "./page.ts";

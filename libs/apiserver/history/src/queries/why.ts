@@ -1,11 +1,10 @@
 // `keelson why`: the changes that led to an object's state or to one of its fields, what followed from the last one,
 // and what the object waits for.
-import type { JsonObject } from "@keelson/api";
+import { isTerminating, type JsonObject } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { type Change, changeOf } from "../change.ts";
 import { findFields, formatPath } from "../diff/path.ts";
 import { lastAppliedBy } from "../gitops/last-applied.ts";
-import { isTerminating } from "../json.ts";
 import { ownChangesMax } from "../limits.ts";
 import { displayName, type ObjectRef } from "../object-ref.ts";
 import { withoutBookkeeping } from "../presentation.ts";

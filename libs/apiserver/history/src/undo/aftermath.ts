@@ -1,7 +1,16 @@
 // Predicts which objects the cluster's controllers delete after the steps of a plan: the contents of a namespace or
 // definition, the dependents of an owner, and the pods and claims of a workload that shrinks or rolls.
-import { isStored, jsonEqual, type JsonObject } from "@keelson/api";
-import { controllerReference, fieldAt, isTerminating, listAt, textAt, withField } from "../json.ts";
+import {
+  controllerReference,
+  fieldAt,
+  isStored,
+  isTerminating,
+  jsonEqual,
+  type JsonObject,
+  listAt,
+  textAt,
+} from "@keelson/api";
+import { withField } from "../json.ts";
 import { readBatch } from "../limits.ts";
 import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";

@@ -1,7 +1,16 @@
 // Carries out an undo with ordinary requests, so that authorization and admission apply as for any client.
-import { jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
+import {
+  fieldAt,
+  isTerminating,
+  jsonEqual,
+  type JsonObject,
+  type JsonValue,
+  listAt,
+  objectAt,
+  textAt,
+} from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { fieldAt, isTerminating, listAt, objectAt, textAt, withField } from "../json.ts";
+import { withField } from "../json.ts";
 import { isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { CreateStep, DeleteStep, Remark, UndoStep, UpdateStep } from "./plan.ts";

@@ -1,10 +1,9 @@
 // Warns that Flux or Argo CD will revert an undo, and says what to change in git instead.
-import type { JsonObject } from "@keelson/api";
+import { fieldAt, type JsonObject, textAt } from "@keelson/api";
 import type { Change } from "../change.ts";
 import { applicationOf } from "../gitops/applications.ts";
 import { applicationName } from "../gitops/describe.ts";
 import type { GitOpsApplication, GitOpsOrigin } from "../gitops/tool.ts";
-import { fieldAt, textAt } from "../json.ts";
 import { keyOfRef } from "../object-ref.ts";
 import type { Planner } from "./planner.ts";
 import { managersOf } from "./revert-object.ts";

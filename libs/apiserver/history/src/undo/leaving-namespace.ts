@@ -1,6 +1,6 @@
 // Nothing can be restored into a namespace that is still being deleted, and waiting for that would lose the data of its
 // volumes. So the plan only retains those, and a second undo restores the rest.
-import { isTerminating } from "../json.ts";
+import { isTerminating } from "@keelson/api";
 import { builtinRef, isResource } from "../object-ref.ts";
 import { listAll } from "./aftermath.ts";
 import type { Planner } from "./planner.ts";

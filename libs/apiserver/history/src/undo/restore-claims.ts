@@ -2,14 +2,17 @@
 // claim, after that has been created, so that no other claim of the same name can take it.
 import {
   hasKeptData,
+  isTerminating,
   type JsonObject,
   keepsDeletedData,
+  listAt,
   localPath,
   type Node,
   type PersistentVolume,
   restoredVolume,
+  textAt,
 } from "@keelson/api";
-import { isTerminating, listAt, textAt, withField, withoutFields } from "../json.ts";
+import { withField, withoutFields } from "../json.ts";
 import { builtinRef, displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found, Reader } from "../reader.ts";

@@ -1,7 +1,15 @@
 // Takes back edits in the current version of an object: its values, and who owns them.
-import { jsonEqual, type JsonObject, type JsonValue, type ManagedFieldsEntry, revertManagers } from "@keelson/api";
+import {
+  fieldAt,
+  jsonEqual,
+  type JsonObject,
+  type JsonValue,
+  listAt,
+  type ManagedFieldsEntry,
+  revertManagers,
+} from "@keelson/api";
 import { type Edit, revert, type Reverted } from "../diff/revert.ts";
-import { fieldAt, listAt, withField } from "../json.ts";
+import { withField } from "../json.ts";
 import type { ManagedEdit } from "./plan.ts";
 import { withoutServerFields } from "./restorable.ts";
 

@@ -1,7 +1,7 @@
 // An object can outlast its deleted owner: the garbage collector has not come to it yet, or cannot judge it because the
 // owner's definition is gone. It names the former UID, so it would be deleted after the undo. The plan first removes that
 // reference, and sets the new one at the end.
-import { isTerminating, listAt } from "../json.ts";
+import { isTerminating, listAt } from "@keelson/api";
 import { keyOfRef } from "../object-ref.ts";
 import { listAll, resourcesIn } from "./aftermath.ts";
 import { type Planner, uidIn, withOwners } from "./planner.ts";

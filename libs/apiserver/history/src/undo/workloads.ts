@@ -1,6 +1,5 @@
 // What a change to a workload does to its pods and claims.
-import { jsonEqual, type JsonObject } from "@keelson/api";
-import { fieldAt, listAt, objectAt, textAt } from "../json.ts";
+import { fieldAt, jsonEqual, type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
 
 /** Fields of workloads whose change can make the controller delete pods, or the Jobs that hold them. */
 const disruptiveFields = [

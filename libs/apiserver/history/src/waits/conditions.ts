@@ -1,12 +1,11 @@
 // Why an object of any other kind is stuck: its conditions, and for a custom resource the workloads that it owns or, as
 // a GitOps application, the objects in its inventory.
-import type { JsonObject } from "@keelson/api";
+import { type JsonObject, listAt, textAt } from "@keelson/api";
 import { touches } from "../diagnosis/edits.ts";
 import { stepsOf } from "../diagnosis/steps.ts";
 import { suspectsOf } from "../diagnosis/counterfactual.ts";
 import { causedBy, noVerdict, type Verdict } from "../diagnosis/verdict.ts";
 import { inventoryOf } from "../gitops/applications.ts";
-import { listAt, textAt } from "../json.ts";
 import { inferenceWindowMs, relatedObjectsMax, waitsPerObjectMax } from "../limits.ts";
 import { isCustom } from "../object-ref.ts";
 import type { Found } from "../reader.ts";

@@ -1,5 +1,5 @@
 // Why a container of a pod that has a node does not start, has failed, or is not ready.
-import type { JsonObject, JsonValue } from "@keelson/api";
+import { conditionOf, fieldAt, type JsonObject, type JsonValue, listAt, textAt } from "@keelson/api";
 import { containerIn, whyImageFails, whyStartFails } from "../diagnosis/container-start.ts";
 import { timelineOf } from "../diagnosis/last-healthy.ts";
 import { containerStatusesOf } from "../diagnosis/pod-life.ts";
@@ -7,7 +7,6 @@ import type { RunFailure } from "../diagnosis/run-dependencies.ts";
 import { rankSuspects } from "../diagnosis/suspects.ts";
 import type { Verdict } from "../diagnosis/verdict.ts";
 import type { Subject } from "../diagnosis/workload.ts";
-import { conditionOf, fieldAt, listAt, textAt } from "../json.ts";
 import type { Found } from "../reader.ts";
 import { changesIn, descendTo, type Wait, wait, type WaitContext } from "./wait.ts";
 import { warningsOf } from "./warnings.ts";

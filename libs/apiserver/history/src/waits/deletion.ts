@@ -1,9 +1,8 @@
 // Why an object whose deletion was requested is still there.
-import { isStored } from "@keelson/api";
+import { isStored, listAt, textAt } from "@keelson/api";
 import { whyFinalizerStays } from "../diagnosis/finalizers.ts";
 import { referencesOf } from "../diagnosis/references.ts";
 import { causedBy } from "../diagnosis/verdict.ts";
-import { listAt, textAt } from "../json.ts";
 import { relatedObjectsMax, waitsPerObjectMax } from "../limits.ts";
 import { builtinRef, displayName, isResource, keyOfRef, refOfKind } from "../object-ref.ts";
 import { isRoutine } from "../queries/scope.ts";

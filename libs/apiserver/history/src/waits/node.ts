@@ -1,5 +1,5 @@
 // Why a node takes no pods.
-import { conditionOf, fieldAt, textAt } from "../json.ts";
+import { conditionOf, fieldAt, textAt } from "@keelson/api";
 import { wait, type WaitRule, whoSet } from "./wait.ts";
 
 export const nodeWaits: WaitRule = async ({ reader }, { ref, object }) => {

@@ -1,5 +1,5 @@
 // Why a pod is not scheduled or does not start. `container.ts` explains one that has started.
-import { jsonEqual } from "@keelson/api";
+import { conditionOf, fieldAt, jsonEqual, listAt, textAt } from "@keelson/api";
 import { timelineOf } from "../diagnosis/last-healthy.ts";
 import { referencesMax } from "../diagnosis/limits.ts";
 import { satisfies, startNeedsOf, whyMissing } from "../diagnosis/references.ts";
@@ -7,7 +7,6 @@ import { whyUnschedulable } from "../diagnosis/scheduling.ts";
 import { findCause } from "../diagnosis/counterfactual.ts";
 import type { Verdict } from "../diagnosis/verdict.ts";
 import { type Subject, subjectOf, templateDependency } from "../diagnosis/workload.ts";
-import { conditionOf, fieldAt, listAt, textAt } from "../json.ts";
 import { waitsPerObjectMax } from "../limits.ts";
 import { builtinRef, isResource, keyOfRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";

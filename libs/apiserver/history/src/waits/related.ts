@@ -1,9 +1,8 @@
 // Finds the objects that belong to another, and reports the distinct problems among them.
-import type { JsonObject } from "@keelson/api";
+import { conditionOf, fieldAt, isTerminating, type JsonObject, textAt } from "@keelson/api";
 import { keptNameLength } from "../diagnosis/last-healthy.ts";
 import { containerStatusesOf } from "../diagnosis/pod-life.ts";
 import { noVerdict } from "../diagnosis/verdict.ts";
-import { conditionOf, fieldAt, isTerminating, textAt } from "../json.ts";
 import { relatedObjectsMax, waitsPerObjectMax } from "../limits.ts";
 import { builtinRef } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";

@@ -1,12 +1,11 @@
 // Why a Service, or an Ingress in front of it, leads nowhere.
-import type { JsonObject, JsonValue } from "@keelson/api";
+import { fieldAt, isTerminating, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
 import { admitsAnybody, networkPoliciesOf } from "../diagnosis/network.ts";
 import { existenceOf } from "../diagnosis/references.ts";
 import { backendsOf, hasTargetPort, selects, whyPortLeadsNowhere, whySelectsNothing } from "../diagnosis/services.ts";
 import { findCause } from "../diagnosis/counterfactual.ts";
 import { noVerdict } from "../diagnosis/verdict.ts";
 import { isFinished } from "../diagnosis/what-if.ts";
-import { fieldAt, isTerminating, listAt, objectAt, textAt } from "../json.ts";
 import { waitsPerObjectMax } from "../limits.ts";
 import { builtinRef, displayName } from "../object-ref.ts";
 import type { Found } from "../reader.ts";

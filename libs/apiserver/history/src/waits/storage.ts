@@ -1,6 +1,6 @@
 // Why a PersistentVolumeClaim is not bound.
+import { textAt } from "@keelson/api";
 import { whyClaimIsUnbound, whyClaimLacks } from "../diagnosis/claims.ts";
-import { textAt } from "../json.ts";
 import { builtinRef } from "../object-ref.ts";
 import { ifMissing, wait, type WaitRule } from "./wait.ts";
 import { warningsOf } from "./warnings.ts";

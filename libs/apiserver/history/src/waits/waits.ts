@@ -1,9 +1,9 @@
 // Explains a stuck object: picks the rule for its resource, and follows related objects down to the root cause.
+import { isTerminating } from "@keelson/api";
 import { diagnosesMax } from "../diagnosis/limits.ts";
 import { noVerdict } from "../diagnosis/verdict.ts";
 import { WhatIf } from "../diagnosis/what-if.ts";
 import { waitDepthMax } from "../limits.ts";
-import { isTerminating } from "../json.ts";
 import { keyOfRef, resourceName } from "../object-ref.ts";
 import type { Found, Reader } from "../reader.ts";
 import { conditionWaits } from "./conditions.ts";

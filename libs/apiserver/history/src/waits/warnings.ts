@@ -1,5 +1,5 @@
 // The Warning Events of an object.
-import { textAt } from "../json.ts";
+import { textAt } from "@keelson/api";
 import { builtinRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found, Reader } from "../reader.ts";

@@ -1,7 +1,6 @@
 // Why a workload does not have all its pods ready.
-import type { JsonObject } from "@keelson/api";
+import { conditionOf, fieldAt, isTerminating, type JsonObject, textAt } from "@keelson/api";
 import { isFinished } from "../diagnosis/what-if.ts";
-import { conditionOf, fieldAt, isTerminating, textAt } from "../json.ts";
 import { isResource } from "../object-ref.ts";
 import type { Found, Reader } from "../reader.ts";
 import { rejectionWait } from "./rejection.ts";

@@ -1,5 +1,6 @@
 // OpenAPI v2 in the protobuf format (gnostic's openapi.v2) that kubectl uses to validate Lists and look up patch
 // strategies. It is encoded from the JSON document, and covers only the constructs that Keelson emits.
+import { objectAt, objectsAt, stringAt, stringsAt } from "../object/fields.ts";
 import { isJsonObject, type JsonObject } from "../object/json.ts";
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
 
@@ -16,8 +17,8 @@ export function acceptsOpenApiV2Protobuf(accept: string): boolean {
 /** Bytes of openapi.v2.Document. Vendor extensions are carried as YAML text, which JSON is. */
 export function encodeOpenApiV2(document: Readonly<Record<string, unknown>>): Uint8Array {
   const info = new ProtoWriter();
-  info.text(1, textAt(objectAt(document, "info"), "title"));
-  info.text(2, textAt(objectAt(document, "info"), "version"));
+  info.text(1, stringAt(objectAt(document, "info"), "title"));
+  info.text(2, stringAt(objectAt(document, "info"), "version"));
   const out = new ProtoWriter();
   out.text(1, "2.0");
   out.bytes(2, info.finish());
@@ -61,13 +62,13 @@ function encodePathItem(item: JsonObject): Uint8Array {
 
 function encodeOperation(operation: JsonObject): Uint8Array {
   const out = new ProtoWriter();
-  for (const tag of textsAt(operation, "tags")) out.text(1, tag);
-  out.text(5, textAt(operation, "operationId"));
-  for (const type of textsAt(operation, "produces")) out.text(6, type);
-  for (const type of textsAt(operation, "consumes")) out.text(7, type);
+  for (const tag of stringsAt(operation, "tags")) out.text(1, tag);
+  out.text(5, stringAt(operation, "operationId"));
+  for (const type of stringsAt(operation, "produces")) out.text(6, type);
+  for (const type of stringsAt(operation, "consumes")) out.text(7, type);
   for (const parameter of objectsAt(operation, "parameters")) out.bytes(8, encodeParameter(parameter));
   out.bytes(9, named(objectAt(operation, "responses"), 1, encodeResponse));
-  for (const scheme of textsAt(operation, "schemes")) out.text(10, scheme);
+  for (const scheme of stringsAt(operation, "schemes")) out.text(10, scheme);
   writeExtensions(out, 13, operation);
   return out.finish();
 }
@@ -75,7 +76,7 @@ function encodeOperation(operation: JsonObject): Uint8Array {
 /** ResponseValue, its variant Response. */
 function encodeResponse(response: JsonObject): Uint8Array {
   const inner = new ProtoWriter();
-  inner.text(1, textAt(response, "description"));
+  inner.text(1, stringAt(response, "description"));
   const schema = response["schema"];
   if (isJsonObject(schema)) inner.bytes(2, wrap(1, encodeSchema(schema)));
   return wrap(1, inner.finish());
@@ -84,9 +85,9 @@ function encodeResponse(response: JsonObject): Uint8Array {
 /** ParametersItem, its variant Parameter. */
 function encodeParameter(parameter: JsonObject): Uint8Array {
   const out = new ProtoWriter();
-  const place = textAt(parameter, "in");
+  const place = stringAt(parameter, "in");
   if (place === "body") {
-    out.text(2, textAt(parameter, "name"));
+    out.text(2, stringAt(parameter, "name"));
     out.text(3, place);
     if (parameter["required"] === true) out.int(4, 1);
     out.bytes(5, encodeSchema(objectAt(parameter, "schema")));
@@ -95,8 +96,8 @@ function encodeParameter(parameter: JsonObject): Uint8Array {
   const query = place === "query";
   if (parameter["required"] === true) out.int(1, 1);
   out.text(2, place);
-  out.text(4, textAt(parameter, "name"));
-  out.text(query ? 6 : 5, textAt(parameter, "type"));
+  out.text(4, stringAt(parameter, "name"));
+  out.text(query ? 6 : 5, stringAt(parameter, "type"));
   return wrap(1, wrap(2, wrap(query ? 3 : 4, out.finish())));
 }
 
@@ -105,7 +106,7 @@ function encodeSchema(schema: JsonObject): Uint8Array {
   if (typeof schema["$ref"] === "string") out.text(1, schema["$ref"]);
   if (typeof schema["format"] === "string") out.text(2, schema["format"]);
   if (typeof schema["description"] === "string") out.text(4, schema["description"]);
-  for (const field of textsAt(schema, "required")) out.text(19, field);
+  for (const field of stringsAt(schema, "required")) out.text(19, field);
   const more = schema["additionalProperties"];
   if (isJsonObject(more)) out.bytes(21, wrap(1, encodeSchema(more)));
   if (typeof schema["type"] === "string") out.bytes(22, wrapText(schema["type"]));
@@ -139,24 +140,4 @@ function wrapText(text: string): Uint8Array {
   const out = new ProtoWriter();
   out.text(1, text);
   return out.finish();
-}
-
-function objectAt(value: Readonly<Record<string, unknown>>, field: string): JsonObject {
-  const inner = value[field];
-  return isJsonObject(inner) ? inner : {};
-}
-
-function objectsAt(value: JsonObject, field: string): readonly JsonObject[] {
-  const inner = value[field];
-  return Array.isArray(inner) ? inner.filter(isJsonObject) : [];
-}
-
-function textAt(value: JsonObject, field: string): string {
-  const inner = value[field];
-  return typeof inner === "string" ? inner : "";
-}
-
-function textsAt(value: JsonObject, field: string): readonly string[] {
-  const inner = value[field];
-  return Array.isArray(inner) ? inner.filter((item) => typeof item === "string") : [];
 }

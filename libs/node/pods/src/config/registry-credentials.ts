@@ -1,6 +1,6 @@
 // Selects registry credentials from a pod's image pull secrets. The secrets hold Docker configs, keyed by a host, a
 // URL, a host with a path, or a host name with wildcards.
-import type { Secret } from "@keelson/api";
+import { isJsonObject, type Secret } from "@keelson/api";
 import { decodeBase64Loose, text } from "@keelson/base";
 
 export type RegistryCredential = {
@@ -115,7 +115,7 @@ function partFits(wanted: string, pattern: string): boolean {
 }
 
 function loginIn(value: unknown): RegistryCredential | undefined {
-  const entry = isRecord(value) ? value : {};
+  const entry = isJsonObject(value) ? value : {};
   const field = (name: string): string => (typeof entry[name] === "string" ? entry[name] : "");
   const [username = "", ...password] = decoded(field("auth")).split(":");
   const login = {
@@ -129,7 +129,7 @@ function loginIn(value: unknown): RegistryCredential | undefined {
 function parse(base64: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(decoded(base64));
-    return isRecord(value) ? value : {};
+    return isJsonObject(value) ? value : {};
   } catch {
     return {}; // a malformed secret provides no credentials
   }
@@ -142,9 +142,5 @@ function decoded(base64: string): string {
 
 function recordIn(value: Readonly<Record<string, unknown>>, name: string): Readonly<Record<string, unknown>> {
   const inner = value[name];
-  return isRecord(inner) ? inner : {};
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+  return isJsonObject(inner) ? inner : {};
 }

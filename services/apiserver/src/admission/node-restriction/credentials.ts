@@ -1,6 +1,6 @@
 // The credentials that a node may request: tokens and certificates for the pods it runs, and certificates in its own name.
-import { type JsonObject, type KubeObject, notFound } from "@keelson/api";
-import { child, items, resourceAttributes, strings, textAt } from "@keelson/rest";
+import { childAt, type JsonObject, type KubeObject, notFound, objectsAt, stringAt, stringsAt } from "@keelson/api";
+import { resourceAttributes } from "@keelson/rest";
 import type { Lookup } from "../../storage/lookup.ts";
 import type { AdmissionRequest } from "../admission.ts";
 import { subjectValues } from "../certificate-approval.ts";
@@ -14,9 +14,9 @@ const kubeletSigners: ReadonlySet<string> = new Set([
 
 export async function checkTokenRequest(request: AdmissionRequest, context: CheckContext): Promise<Verdict> {
   if (request.operation !== "CREATE" || request.subresource !== "token") return undefined;
-  const ref = child(child(request.object, "spec"), "boundObjectRef");
-  const [name, uid] = [textAt(ref, "name"), textAt(ref, "uid")];
-  if (textAt(ref, "apiVersion") !== "v1" || textAt(ref, "kind") !== "Pod" || name === "")
+  const ref = childAt(request.object, "spec", "boundObjectRef");
+  const [name, uid] = [stringAt(ref, "name"), stringAt(ref, "uid")];
+  if (stringAt(ref, "apiVersion") !== "v1" || stringAt(ref, "kind") !== "Pod" || name === "")
     return "node requested token not bound to a pod";
   if (uid === "") return "node requested token with a pod binding without a uid";
   const pod = await context.lookup.get(`/registry/pods/${request.namespace}/${name}`);
@@ -30,10 +30,10 @@ export async function checkTokenRequest(request: AdmissionRequest, context: Chec
 /** A token for another audience would let the node impersonate the pod to services that the pod never uses. */
 async function checkAudience(request: AdmissionRequest, pod: KubeObject, context: CheckContext): Promise<Verdict> {
   const { user, namespace, name } = request;
-  const [audience = "", ...more] = strings(child(request.object, "spec"), "audiences");
+  const [audience = "", ...more] = stringsAt(request.object, "spec", "audiences");
   if (more.length > 0) return "node may only request 0 or 1 audiences";
-  for (const volume of items(child(pod, "spec"), "volumes"))
-    if ((await tokenRequestsOf(volume, pod, context.lookup)).some((one) => textAt(one, "audience") === audience))
+  for (const volume of objectsAt(pod, "spec", "volumes"))
+    if ((await tokenRequestsOf(volume, pod, context.lookup)).some((one) => stringAt(one, "audience") === audience))
       return undefined;
   const verb = "request-serviceaccounts-token-audience";
   const attributes = resourceAttributes({ user, verb, group: "", version: "v1", resource: audience, namespace, name });
@@ -43,26 +43,26 @@ async function checkAudience(request: AdmissionRequest, pod: KubeObject, context
 
 /** The tokens that a volume needs: projected ones, or those requested by its CSI driver. */
 async function tokenRequestsOf(volume: JsonObject, pod: KubeObject, lookup: Lookup): Promise<readonly JsonObject[]> {
-  const sources = items(child(volume, "projected"), "sources");
+  const sources = objectsAt(volume, "projected", "sources");
   if (sources.length > 0)
-    return sources.map((source) => child(source, "serviceAccountToken")).filter((token) => token !== undefined);
+    return sources.map((source) => childAt(source, "serviceAccountToken")).filter((token) => token !== undefined);
   const specOf = async (folder: string, name: string): Promise<JsonObject | undefined> =>
-    name === "" ? undefined : child(await lookup.get(`/registry/${folder}/${name}`), "spec");
+    name === "" ? undefined : childAt(await lookup.get(`/registry/${folder}/${name}`), "spec");
   const { name: podName = "", namespace = "" } = pod.metadata;
   const claimName =
-    child(volume, "ephemeral") === undefined
-      ? textAt(child(volume, "persistentVolumeClaim"), "claimName")
-      : `${podName}-${textAt(volume, "name")}`;
+    childAt(volume, "ephemeral") === undefined
+      ? stringAt(volume, "persistentVolumeClaim", "claimName")
+      : `${podName}-${stringAt(volume, "name")}`;
   const claim = await specOf(`persistentvolumeclaims/${namespace}`, claimName);
-  const source = (await specOf("persistentvolumes", textAt(claim, "volumeName"))) ?? volume;
-  return items(await specOf("csidrivers", textAt(child(source, "csi"), "driver")), "tokenRequests");
+  const source = (await specOf("persistentvolumes", stringAt(claim, "volumeName"))) ?? volume;
+  return objectsAt(await specOf("csidrivers", stringAt(source, "csi", "driver")), "tokenRequests");
 }
 
 export function checkCertificateRequest({ operation, object }: AdmissionRequest, { node }: CheckContext): Verdict {
-  const spec = child(object, "spec");
-  if (operation !== "CREATE" || !kubeletSigners.has(textAt(spec, "signerName"))) return undefined;
+  const spec = childAt(object, "spec");
+  if (operation !== "CREATE" || !kubeletSigners.has(stringAt(spec, "signerName"))) return undefined;
   const own = `system:node:${node}`;
-  const names = subjectValues(textAt(spec, "request"), "commonName");
+  const names = subjectValues(stringAt(spec, "request"), "commonName");
   return names.length > 0 && names.every((name) => name === own)
     ? undefined
     : `can only create a node CSR with CN=${own}`;
@@ -72,14 +72,14 @@ export async function checkPodCertificateRequest(request: AdmissionRequest, cont
   const { operation, subresource, namespace, object } = request;
   const { node, who, lookup } = context;
   if (operation !== "CREATE" || subresource !== "") return `${who} can only create PodCertificateRequests`;
-  const field = (name: string): string => textAt(child(object, "spec"), name);
+  const field = (name: string): string => stringAt(object, "spec", name);
   if (field("nodeName") !== node)
     return `PodCertificateRequest.Spec.NodeName=${JSON.stringify(field("nodeName"))}, which is not the requesting ${who}`;
   const pod = await lookup.get(`/registry/pods/${namespace}/${field("podName")}`);
   const podName = JSON.stringify(`${namespace}/${field("podName")}`);
   if (pod === undefined || nodeOf(pod) !== node) return `pod ${podName} is not running on ${who}`;
   if (pod.metadata.annotations?.[mirrorAnnotation] !== undefined) return `pod ${podName} is a mirror pod`;
-  const account = textAt(child(pod, "spec"), "serviceAccountName");
+  const account = stringAt(pod, "spec", "serviceAccountName");
   const actual = {
     podUID: pod.metadata.uid,
     nodeUID: (await lookup.get(`/registry/minions/${node}`))?.metadata.uid,

@@ -1,7 +1,6 @@
 // The objects that describe a node: its Node, Lease, CSINode and ResourceSlices. A node may modify only its own, and
 // not the fields that control scheduling.
-import { jsonEqual } from "@keelson/api";
-import { child, items } from "@keelson/rest";
+import { childAt, jsonEqual, objectsAt } from "@keelson/api";
 import type { AdmissionRequest } from "../admission.ts";
 import type { CheckContext, Verdict } from "./check.ts";
 import { nodeOf } from "./pods.ts";
@@ -11,8 +10,8 @@ export function checkNode(request: AdmissionRequest, { node, who }: CheckContext
   const name = nameOf(request);
   if (name !== node) return `${who} is not allowed to modify node ${JSON.stringify(name)}`;
   if (request.operation === "DELETE") return `${who} is not allowed to delete itself`;
-  const [spec, oldSpec] = [child(object, "spec"), child(old, "spec")];
-  const configSource = child(spec, "configSource");
+  const [spec, oldSpec] = [childAt(object, "spec"), childAt(old, "spec")];
+  const configSource = childAt(spec, "configSource");
   const [labels, before] = [object.metadata.labels ?? {}, old?.metadata.labels ?? {}];
   const reserved = Object.keys({ ...labels, ...before })
     .filter((key) => labels[key] !== before[key] && isReserved(key))
@@ -22,9 +21,10 @@ export function checkNode(request: AdmissionRequest, { node, who }: CheckContext
     return reserved === "" ? undefined : `${who} is not allowed to set the following labels: ${reserved}`;
   }
   // The strategy drops `configSource` unless the stored node has one.
-  if (configSource !== undefined && !jsonEqual(configSource, child(oldSpec, "configSource")))
+  if (configSource !== undefined && !jsonEqual(configSource, childAt(oldSpec, "configSource")))
     return `${who} is not allowed to update configSource to a new non-nil configSource`;
-  if (!jsonEqual(items(spec, "taints"), items(oldSpec, "taints"))) return `${who} is not allowed to modify taints`;
+  if (!jsonEqual(objectsAt(spec, "taints"), objectsAt(oldSpec, "taints")))
+    return `${who} is not allowed to modify taints`;
   if (!jsonEqual(object.metadata.ownerReferences ?? [], old.metadata.ownerReferences ?? []))
     return `${who} is not allowed to modify ownerReferences`;
   return reserved === "" ? undefined : `is not allowed to modify labels: ${reserved}`;

@@ -1,7 +1,6 @@
 // What a node may do to pods: create mirror pods that reference no API objects, and update the status of, evict and
 // delete its own pods.
-import { jsonEqual, type KubeObject, notFound } from "@keelson/api";
-import { child, items, textAt } from "@keelson/rest";
+import { childAt, jsonEqual, type KubeObject, notFound, objectsAt, stringAt } from "@keelson/api";
 import { uses } from "../../auth/node-authorizer.ts";
 import type { AdmissionRequest } from "../admission.ts";
 import type { CheckContext, Verdict } from "./check.ts";
@@ -22,7 +21,7 @@ export function checkPod(request: AdmissionRequest, context: CheckContext): Prom
 }
 
 export function nodeOf(object: KubeObject | undefined): string {
-  return textAt(child(object, "spec"), "nodeName");
+  return stringAt(object, "spec", "nodeName");
 }
 
 function checkStatus({ object, old }: AdmissionRequest, { node, who }: CheckContext): Verdict {
@@ -30,10 +29,10 @@ function checkStatus({ object, old }: AdmissionRequest, { node, who }: CheckCont
   // Labels decide which Services and policies a pod belongs to.
   if (!jsonEqual(object.metadata.labels ?? {}, old?.metadata.labels ?? {}))
     return `${who} cannot update labels through pod status`;
-  const [now, was] = [child(object, "status"), child(old, "status")];
-  if (!jsonEqual(items(now, "resourceClaimStatuses"), items(was, "resourceClaimStatuses")))
+  const [now, was] = [childAt(object, "status"), childAt(old, "status")];
+  if (!jsonEqual(objectsAt(now, "resourceClaimStatuses"), objectsAt(was, "resourceClaimStatuses")))
     return `${who} cannot update resource claim statuses`;
-  if (!jsonEqual(child(now, "extendedResourceClaimStatus"), child(was, "extendedResourceClaimStatus")))
+  if (!jsonEqual(childAt(now, "extendedResourceClaimStatus"), childAt(was, "extendedResourceClaimStatus")))
     return `${who} cannot update extended resource claim status`;
   return undefined;
 }
@@ -82,17 +81,20 @@ const referencingSources: Readonly<Record<string, string>> = {
 };
 
 function referencedResource(pod: KubeObject): string | undefined {
-  const spec = child(pod, "spec");
-  if (textAt(spec, "serviceAccountName") !== "") return "serviceaccounts";
+  const spec = childAt(pod, "spec");
+  if (stringAt(spec, "serviceAccountName") !== "") return "serviceaccounts";
   const used = ["secrets", "configmaps", "persistentvolumeclaims"].find((resource) => uses(pod, resource));
   if (used !== undefined) return used;
-  if (items(spec, "resourceClaims").length > 0) return "resourceclaims";
-  const sources = items(spec, "volumes").flatMap((volume) => [volume, ...items(child(volume, "projected"), "sources")]);
+  if (objectsAt(spec, "resourceClaims").length > 0) return "resourceclaims";
+  const sources = objectsAt(spec, "volumes").flatMap((volume) => [
+    volume,
+    ...objectsAt(volume, "projected", "sources"),
+  ]);
   for (const source of sources)
     for (const type of Object.keys(source)) {
-      const settings = child(source, type);
+      const settings = childAt(source, type);
       if (settings === undefined) continue;
-      const resource = child(settings, "secretRef") === undefined ? referencingSources[type] : "secrets";
+      const resource = childAt(settings, "secretRef") === undefined ? referencingSources[type] : "secrets";
       if (resource !== undefined) return resource;
     }
   return undefined;

@@ -1,6 +1,5 @@
 // What a node may change about storage: the progress of a claim's expansion, and the finalizer of a local volume.
-import { type JsonObject, jsonEqual, type KubeObject, localPath } from "@keelson/api";
-import { child } from "@keelson/rest";
+import { jsonEqual, type JsonObject, type KubeObject, localPath, objectAt } from "@keelson/api";
 import type { AdmissionRequest } from "../admission.ts";
 import type { CheckContext, Verdict } from "./check.ts";
 
@@ -15,7 +14,7 @@ export function checkClaim({ subresource, object, old }: AdmissionRequest, { who
   if (subresource !== "status" || old === undefined) return "may only update PVC status";
   const fixedPart = (claim: KubeObject): JsonObject => {
     const { managedFields: _fields, resourceVersion: _version, ...metadata } = claim.metadata;
-    const status = Object.entries(child(claim, "status") ?? {}).filter(([field]) => !expansionFields.has(field));
+    const status = Object.entries(objectAt(claim, "status")).filter(([field]) => !expansionFields.has(field));
     return { ...claim, metadata, status: Object.fromEntries(status) } as JsonObject;
   };
   if (jsonEqual(fixedPart(object), fixedPart(old))) return undefined;

@@ -1,9 +1,8 @@
 // An issuer's JWKS. It is fetched for the first token, and again when no key verifies a token. Refetching is
 // rate-limited, because anyone can send tokens.
 import { AppError, text } from "@keelson/base";
-import { isJsonObject, parseJson } from "@keelson/api";
+import { isJsonObject, objectsAt, parseJson, stringAt } from "@keelson/api";
 import type { Clock, HttpClient } from "@keelson/ports";
-import { items, textAt } from "@keelson/rest";
 import { readResponseBody } from "../../egress/response-body.ts";
 import { hookResponseBytesMax, issuerKeysEveryMs, issuerTimeoutMs } from "../../limits.ts";
 import type { Issuer } from "./config.ts";
@@ -41,9 +40,9 @@ export class IssuerKeys {
     const { url, discoveryUrl } = this.#issuer;
     const place = discoveryUrl ?? `${url.replace(/\/$/, "")}/.well-known/openid-configuration`;
     const document = await this.#get(place);
-    if (textAt(document, "issuer") !== url)
+    if (stringAt(document, "issuer") !== url)
       throw new AppError("hook.refused", `oidc: issuer did not match the issuer returned by provider, expected ${url}`);
-    this.#keys = items(await this.#get(textAt(document, "jwks_uri")), "keys");
+    this.#keys = objectsAt(await this.#get(stringAt(document, "jwks_uri")), "keys");
   }
 
   async #get(url: string): Promise<Key> {

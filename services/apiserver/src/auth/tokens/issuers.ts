@@ -1,8 +1,7 @@
 // Authenticates JWTs of external issuers. The token's `iss` claim selects the keys that verify it.
 import { AppError, decodeBase64Loose, messageOf, text } from "@keelson/base";
-import { parseJson } from "@keelson/api";
+import { parseJson, stringAt } from "@keelson/api";
 import type { Clock, HttpClient } from "@keelson/ports";
-import { textAt } from "@keelson/rest";
 import type { VerifyJwt } from "../../world.ts";
 import type { Authentication } from "../authentication.ts";
 import { userOfClaims } from "./claims.ts";
@@ -41,5 +40,5 @@ function issuerNamedIn(token: string): string {
   if (signature === undefined) return "";
   const bytes = decodeBase64Loose(payload.replaceAll("-", "+").replaceAll("_", "/"));
   const parsed = parseJson(bytes === undefined ? "" : text(bytes));
-  return parsed.ok ? textAt(parsed.value as Readonly<Record<string, unknown>>, "iss") : "";
+  return parsed.ok ? stringAt(parsed.value as Readonly<Record<string, unknown>>, "iss") : "";
 }

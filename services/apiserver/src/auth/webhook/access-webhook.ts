@@ -1,10 +1,10 @@
 // The webhook authorizer: sends a SubjectAccessReview for requests that meet its match conditions. Responses are
 // cached, which also makes them available to synchronous callers.
 import { AppError } from "@keelson/base";
-import { isJsonObject, parseJson } from "@keelson/api";
+import { childAt, isJsonObject, parseJson, stringAt } from "@keelson/api";
 import { Cel, type CelProgram, type CelType } from "@keelson/cel";
 import type { Logger } from "@keelson/ports";
-import { type Attributes, child, textAt } from "@keelson/rest";
+import type { Attributes } from "@keelson/rest";
 import {
   callHookWithRetries,
   describeHook,
@@ -108,9 +108,9 @@ export class AccessWebhook {
     const outcome = await callHookWithRetries(this.#hook, review, { timeoutMs, retries: this.#retries });
     if (outcome instanceof AppError || outcome.status >= 300) return this.#failure(describeHook(outcome));
     const parsed = parseJson(outcome.body);
-    const status = parsed.ok && isJsonObject(parsed.value) ? child(parsed.value, "status") : undefined;
+    const status = parsed.ok && isJsonObject(parsed.value) ? childAt(parsed.value, "status") : undefined;
     if (status === undefined) return this.#failure("the response has no status");
-    const reason = textAt(status, "reason");
+    const reason = stringAt(status, "reason");
     if (status["allowed"] === true && status["denied"] === true)
       return this.#failure("webhook subject access review returned both allow and deny response");
     return { verdict: status["allowed"] === true ? "allow" : status["denied"] === true ? "deny" : "nothing", reason };

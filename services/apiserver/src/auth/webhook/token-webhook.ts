@@ -1,7 +1,6 @@
 // Webhook token authentication (--authentication-token-webhook-config-file).
 import { AppError } from "@keelson/base";
-import { isJsonObject, parseJson } from "@keelson/api";
-import { child, strings, textAt } from "@keelson/rest";
+import { childAt, isJsonObject, objectAt, parseJson, stringAt, stringsAt } from "@keelson/api";
 import {
   callHookWithRetries,
   describeHook,
@@ -50,21 +49,21 @@ export function createTokenWebhook(
 
 function read(body: string, audiences: readonly string[]): Authentication {
   const parsed = parseJson(body);
-  const status = parsed.ok && isJsonObject(parsed.value) ? child(parsed.value, "status") : undefined;
+  const status = parsed.ok && isJsonObject(parsed.value) ? childAt(parsed.value, "status") : undefined;
   if (status?.["authenticated"] !== true) {
-    const reason = textAt(status, "error");
+    const reason = stringAt(status, "error");
     return { ok: false, reason: reason === "" ? "invalid bearer token" : reason };
   }
-  const user = child(status, "user");
-  const given = child(user, "extra") ?? {};
-  const extra = Object.fromEntries(Object.keys(given).map((key) => [key, strings(given, key)]));
-  const named = strings(status, "audiences");
+  const user = childAt(status, "user");
+  const given = objectAt(user, "extra");
+  const extra = Object.fromEntries(Object.keys(given).map((key) => [key, stringsAt(given, key)]));
+  const named = stringsAt(status, "audiences");
   // A response without audiences is valid for the API server's own.
   const fitting = named.length === 0 ? audiences : audiences.filter((audience) => named.includes(audience));
   if (fitting.length === 0) return { ok: false, reason: "the token is for another audience" };
   return {
     ok: true,
-    user: { name: textAt(user, "username"), uid: textAt(user, "uid"), groups: strings(user, "groups"), extra },
+    user: { name: stringAt(user, "username"), uid: stringAt(user, "uid"), groups: stringsAt(user, "groups"), extra },
     audiences: fitting,
   };
 }

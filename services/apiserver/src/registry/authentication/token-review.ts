@@ -1,6 +1,6 @@
 // TokenReview: authenticates a bearer token for another server.
-import { badRequest, type KubeObject } from "@keelson/api";
-import { child, strings, textAt, withField } from "@keelson/rest";
+import { badRequest, childAt, type KubeObject, stringAt, stringsAt } from "@keelson/api";
+import { withField } from "@keelson/rest";
 import { authenticated, authenticateToken, type AuthenticatorOptions } from "../../auth/authenticate.ts";
 import type { TokenAuthenticator } from "../../auth/service-account-tokens.ts";
 import { type Answer, answerFailure, answerObject } from "../../request/answer.ts";
@@ -17,10 +17,10 @@ export type TokenReviewParts = {
 export const tokenReviewHandlers = reviewHandlers(tokenAnswer);
 
 async function tokenAnswer(parts: TokenReviewParts, _context: RequestContext, asked: KubeObject): Promise<Answer> {
-  const spec = child(asked, "spec");
-  const token = textAt(spec, "token");
+  const spec = childAt(asked, "spec");
+  const token = stringAt(spec, "token");
   if (token === "") return answerFailure(badRequest("token is required for TokenReview in authentication"));
-  const audiences = strings(spec, "audiences");
+  const audiences = stringsAt(spec, "audiences");
   const result =
     audiences.length > 0
       ? await parts.tokens.authenticate(token, audiences)

@@ -1,6 +1,6 @@
 // SelfSubjectRulesReview: what the client may do in a namespace.
-import { badRequest, type KubeObject } from "@keelson/api";
-import { child, type PolicyRule, textAt, withField } from "@keelson/rest";
+import { badRequest, type KubeObject, stringAt } from "@keelson/api";
+import { type PolicyRule, withField } from "@keelson/rest";
 import type { Authorizer } from "../../auth/authorizer.ts";
 import { type Answer, answerFailure, answerObject } from "../../request/answer.ts";
 import type { RequestContext } from "../../request/request-context.ts";
@@ -11,7 +11,7 @@ export type SelfSubjectRulesReviewParts = { readonly authorizer: Authorizer };
 export const selfSubjectRulesReviewHandlers = reviewHandlers(rulesAnswer);
 
 function rulesAnswer(parts: SelfSubjectRulesReviewParts, context: RequestContext, asked: KubeObject): Answer {
-  const namespace = textAt(child(asked, "spec"), "namespace");
+  const namespace = stringAt(asked, "spec", "namespace");
   if (namespace === "") return answerFailure(badRequest("no namespace on request"));
   const master = context.user.groups.includes("system:masters");
   const everything: PolicyRule[] = [

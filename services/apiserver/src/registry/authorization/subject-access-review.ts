@@ -1,6 +1,17 @@
 // SubjectAccessReview, and its variants for one namespace and for the client itself.
-import { invalid, type Kind, type KubeObject, Problems, validateAccessReview } from "@keelson/api";
-import { type Attributes, bindToPath, child, strings, textAt, type UserInfo, withField } from "@keelson/rest";
+import {
+  childAt,
+  invalid,
+  type JsonObject,
+  type Kind,
+  type KubeObject,
+  objectAt,
+  Problems,
+  stringAt,
+  stringsAt,
+  validateAccessReview,
+} from "@keelson/api";
+import { type Attributes, bindToPath, type UserInfo, withField } from "@keelson/rest";
 import type { Authorizer } from "../../auth/authorizer.ts";
 import { type Answer, answerFailure, answerObject } from "../../request/answer.ts";
 import type { RequestContext } from "../../request/request-context.ts";
@@ -26,36 +37,36 @@ async function reviewAnswer(
   return accessAnswer(
     parts,
     bound.object,
-    kind.kind === "SelfSubjectAccessReview" ? user : userOf(child(body, "spec")),
+    kind.kind === "SelfSubjectAccessReview" ? user : userOf(childAt(body, "spec")),
   );
 }
 
 async function accessAnswer(parts: SubjectAccessReviewParts, asked: KubeObject, user: UserInfo): Promise<Answer> {
-  const decision = await parts.authorizer.ask(attributesOfSpec(child(asked, "spec"), user));
+  const decision = await parts.authorizer.ask(attributesOfSpec(childAt(asked, "spec"), user));
   const status = { allowed: decision.allowed, ...(decision.reason === "" ? {} : { reason: decision.reason }) };
   return answerObject(withField(asked, "status", status), 201);
 }
 
-function attributesOfSpec(spec: ReturnType<typeof child>, user: UserInfo): Attributes {
-  const resource = child(spec, "resourceAttributes");
-  const path = child(spec, "nonResourceAttributes");
+function attributesOfSpec(spec: JsonObject | undefined, user: UserInfo): Attributes {
+  const resource = childAt(spec, "resourceAttributes");
+  const path = childAt(spec, "nonResourceAttributes");
   return {
     user,
-    verb: textAt(resource ?? path, "verb"),
+    verb: stringAt(resource ?? path, "verb"),
     isResource: resource !== undefined,
-    group: textAt(resource, "group"),
-    version: textAt(resource, "version"),
-    resource: textAt(resource, "resource"),
-    subresource: textAt(resource, "subresource"),
-    namespace: textAt(resource, "namespace"),
-    name: textAt(resource, "name"),
-    path: textAt(path, "path"),
+    group: stringAt(resource, "group"),
+    version: stringAt(resource, "version"),
+    resource: stringAt(resource, "resource"),
+    subresource: stringAt(resource, "subresource"),
+    namespace: stringAt(resource, "namespace"),
+    name: stringAt(resource, "name"),
+    path: stringAt(path, "path"),
   };
 }
 
-function userOf(spec: ReturnType<typeof child>): UserInfo {
+function userOf(spec: JsonObject | undefined): UserInfo {
   const extra: Record<string, readonly string[]> = Object.create(null) as Record<string, readonly string[]>;
-  const given = child(spec, "extra") ?? {};
-  for (const key of Object.keys(given)) extra[key.toLowerCase()] = strings(given, key);
-  return { name: textAt(spec, "user"), uid: textAt(spec, "uid"), groups: strings(spec, "groups"), extra };
+  const given = objectAt(spec, "extra");
+  for (const key of Object.keys(given)) extra[key.toLowerCase()] = stringsAt(given, key);
+  return { name: stringAt(spec, "user"), uid: stringAt(spec, "uid"), groups: stringsAt(spec, "groups"), extra };
 }

@@ -1,6 +1,6 @@
 // The CSR fields that the server sets: the requester's identity and the timestamps of conditions.
-import { type CertificateSigningRequest, formatTime, type KubeObject } from "@keelson/api";
-import { child, type UserInfo, withField } from "@keelson/rest";
+import { type CertificateSigningRequest, formatTime, type KubeObject, objectAt } from "@keelson/api";
+import { type UserInfo, withField } from "@keelson/rest";
 import type { KindHooks } from "../../rest/kind-hooks.ts";
 
 export const certificateSigningRequestHooks: KindHooks = {
@@ -10,7 +10,7 @@ export const certificateSigningRequestHooks: KindHooks = {
 
 /** Approvers rely on the requester's identity, so the server always sets it and ignores the client's values. */
 function requestedBy({ name, uid, groups, extra }: UserInfo, object: KubeObject): KubeObject {
-  const { uid: _uid, extra: _extra, ...spec } = child(object, "spec") ?? {};
+  const { uid: _uid, extra: _extra, ...spec } = objectAt(object, "spec");
   const more = { ...(uid === "" ? {} : { uid }), ...(Object.keys(extra).length === 0 ? {} : { extra }) };
   return withField(object, "spec", { ...spec, username: name, groups, ...more });
 }

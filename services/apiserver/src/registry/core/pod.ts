@@ -1,6 +1,6 @@
 // Pods: their subresources, and the reduced pods that pod networks see.
-import { badRequest, type KubeObject } from "@keelson/api";
-import { child, first, items, numberAt, type ProxyName, textAt } from "@keelson/rest";
+import { badRequest, childAt, type KubeObject, numberAt, objectsAt, stringAt } from "@keelson/api";
+import { first, type ProxyName } from "@keelson/rest";
 import { outlineForKubectlLogs, storedPodLog } from "../../logs/stored-pod-log.ts";
 import type { Outcome } from "../../outcome.ts";
 import { type Answer, answerFailure } from "../../request/answer.ts";
@@ -56,11 +56,11 @@ function withPod(
 }
 
 function podBackend({ objects }: ProxyParts, pod: KubeObject, { scheme, port }: ProxyName): Outcome<Backend> {
-  const spec = child(pod, "spec");
-  const ports = items(spec, "containers").flatMap((container) => items(container, "ports"));
+  const spec = childAt(pod, "spec");
+  const ports = objectsAt(spec, "containers").flatMap((container) => objectsAt(container, "ports"));
   const first = numberAt(ports[0], "containerPort");
-  const address = textAt(child(pod, "status"), "podIP");
+  const address = stringAt(pod, "status", "podIP");
   if (address === "") return { ok: false, status: badRequest("address not allowed") };
-  const where = { address, port: port === "" ? String(first ?? "") : port, nodeName: textAt(spec, "nodeName") };
+  const where = { address, port: port === "" ? String(first ?? "") : port, nodeName: stringAt(spec, "nodeName") };
   return backendAt(objects, scheme, where);
 }

@@ -1,8 +1,8 @@
 // Secrets of type kubernetes.io/service-account-token get a token that is valid as long as the Secret exists.
 // Upstream's token controller adds it asynchronously; here it is added on creation.
 import { encodeBase64, utf8 } from "@keelson/base";
-import { isJsonObject, type KubeObject } from "@keelson/api";
-import { child, textAt, withField, withMeta } from "@keelson/rest";
+import { isJsonObject, type KubeObject, objectAt, stringAt } from "@keelson/api";
+import { withField, withMeta } from "@keelson/rest";
 import type { TokenAuthenticator } from "../../auth/service-account-tokens.ts";
 import { tokenSecondsMax } from "../../limits.ts";
 import type { KindHooks } from "../../rest/kind-hooks.ts";
@@ -23,8 +23,8 @@ export function secretHooks(parts: SecretParts): KindHooks {
 
 async function withToken(parts: SecretParts, secret: KubeObject): Promise<KubeObject> {
   const isWanted = secret["type"] === "kubernetes.io/service-account-token";
-  const data = child(secret, "data") ?? {};
-  if (!isWanted || textAt(data, "token") !== "") return secret;
+  const data = objectAt(secret, "data");
+  if (!isWanted || stringAt(data, "token") !== "") return secret;
   const { namespace = "", name = "", uid = "", annotations = {} } = secret.metadata;
   const accountName = annotations[accountAnnotation] ?? "";
   const key = `/registry/serviceaccounts/${namespace}/${accountName}`;
@@ -40,7 +40,7 @@ async function withToken(parts: SecretParts, secret: KubeObject): Promise<KubeOb
     node: undefined,
   });
   const published = parts.objects.cached(`/registry/configmaps/${namespace}/kube-root-ca.crt`)?.object["data"];
-  const ca = isJsonObject(published) ? textAt(published, "ca.crt") : "";
+  const ca = isJsonObject(published) ? stringAt(published, "ca.crt") : "";
   const filled = { "ca.crt": ca, namespace, token };
   const encoded = Object.fromEntries(Object.entries(filled).map(([field, text]) => [field, encodeBase64(utf8(text))]));
   return withMeta(withField(secret, "data", { ...data, ...encoded }), {

@@ -1,15 +1,20 @@
 // serviceaccounts/token: a bound token, made for one audience and one pod.
 import {
   badRequest,
+  childAt,
   conflict,
   type FieldProblem,
   forbidden,
   formatTime,
   invalid,
+  type JsonObject,
   type Kind,
   notFound,
+  numberAt,
+  stringAt,
+  stringsAt,
 } from "@keelson/api";
-import { child, numberAt, parseWriteOptions, strings, textAt, withField } from "@keelson/rest";
+import { parseWriteOptions, withField } from "@keelson/rest";
 import { nodeNameOf } from "../../auth/node-authorizer.ts";
 import type { BoundObject, TokenAuthenticator } from "../../auth/service-account-tokens.ts";
 import { tokenSecondsMax, tokenSecondsMin } from "../../limits.ts";
@@ -51,20 +56,20 @@ async function requestToken(parts: ServiceAccountParts, context: RequestContext,
   if (!admitted.ok) return answerFailure(admitted.status);
   const account = await readObjectOf(parts, context, accounts);
   if (!account.ok) return answerFailure(account.status);
-  const spec = child(body.value, "spec");
+  const spec = childAt(body.value, "spec");
   const seconds = numberAt(spec, "expirationSeconds") ?? 3600;
   const problem = lifetimeProblem(seconds);
   if (problem !== undefined)
     return answerFailure(invalid({ group: "authentication.k8s.io", kind: "TokenRequest" }, "", [problem]));
   const namespace = context.info.namespace;
   const owner = { namespace, account: context.info.name };
-  const bound = await boundObjectOf(parts, owner, child(spec, "boundObjectRef"));
+  const bound = await boundObjectOf(parts, owner, childAt(spec, "boundObjectRef"));
   if (!bound.ok) return answerFailure(bound.status);
   const node = nodeNameOf(context.user);
   const own = bound.value.bound?.kind === "Pod" && bound.value.node?.name === node;
-  if (node !== undefined && (!own || textAt(child(spec, "boundObjectRef"), "uid") === ""))
+  if (node !== undefined && (!own || stringAt(spec, "boundObjectRef", "uid") === ""))
     return answerFailure(forbidden(accounts, context.info.name, "node requested token not bound to a pod on it"));
-  const audiences = strings(spec, "audiences").length > 0 ? strings(spec, "audiences") : parts.config.apiAudiences;
+  const audiences = stringsAt(spec, "audiences").length > 0 ? stringsAt(spec, "audiences") : parts.config.apiAudiences;
   const { name = "", uid = "" } = account.value.metadata;
   const issued = await parts.tokens.issue({ namespace, account: { name, uid }, audiences, seconds, ...bound.value });
   const answer = withField(
@@ -109,11 +114,11 @@ type Bound = {
 async function boundObjectOf(
   parts: ServiceAccountParts,
   { namespace, account }: { readonly namespace: string; readonly account: string },
-  ref: Parameters<typeof textAt>[0],
+  ref: JsonObject | undefined,
 ): Promise<Outcome<Bound>> {
   if (ref === undefined) return { ok: true, value: { bound: undefined, node: undefined } };
-  const kind = textAt(ref, "kind");
-  const name = textAt(ref, "name");
+  const kind = stringAt(ref, "kind");
+  const name = stringAt(ref, "name");
   const resource = boundResources[kind];
   if (resource === undefined)
     return { ok: false, status: badRequest(`cannot bind token for serviceaccount to object of type ${kind}`) };
@@ -122,7 +127,7 @@ async function boundObjectOf(
   if (found === undefined)
     return { ok: false, status: notFound({ group: "", resource: kind === "Node" ? "nodes" : resource }, name) };
   const uid = found.object.metadata.uid ?? "";
-  const wanted = textAt(ref, "uid");
+  const wanted = stringAt(ref, "uid");
   if (wanted !== "" && wanted !== uid) {
     return {
       ok: false,
@@ -133,11 +138,11 @@ async function boundObjectOf(
       ),
     };
   }
-  if (kind === "Pod" && textAt(child(found.object, "spec"), "serviceAccountName") !== account) {
+  if (kind === "Pod" && stringAt(found.object, "spec", "serviceAccountName") !== account) {
     const what = `cannot bind token for serviceaccount ${JSON.stringify(account)}`;
     return { ok: false, status: badRequest(`${what} to pod running with different serviceaccount name.`) };
   }
-  const nodeName = kind === "Pod" ? textAt(child(found.object, "spec"), "nodeName") : "";
+  const nodeName = kind === "Pod" ? stringAt(found.object, "spec", "nodeName") : "";
   const node = nodeName === "" ? undefined : parts.objects.cached(`/registry/minions/${nodeName}`);
   return {
     ok: true,

@@ -1,6 +1,6 @@
 // Services: allocation of cluster IPs and node ports, and the `proxy` subresource.
-import { type KubeObject, serviceUnavailable } from "@keelson/api";
-import { child, items, numberAt, type ProxyName, textAt } from "@keelson/rest";
+import { type KubeObject, numberAt, objectsAt, serviceUnavailable, stringAt } from "@keelson/api";
+import type { ProxyName } from "@keelson/rest";
 import type { ServiceAllocator } from "../../allocation/service-allocator.ts";
 import { endpointsOf, type ServiceEndpoint } from "../../egress/service-endpoints.ts";
 import type { Outcome } from "../../outcome.ts";
@@ -25,12 +25,12 @@ export const serviceHandlers: KindHandlers<ServiceParts & ProxyParts> = {
 };
 
 function serviceBackend(parts: ServiceParts, service: KubeObject, { scheme, name, port }: ProxyName): Outcome<Backend> {
-  const ports = items(child(service, "spec"), "ports");
+  const ports = objectsAt(service, "spec", "ports");
   const byNumber = /^\d+$/.test(port) ? ports.find((own) => numberAt(own, "port") === Number(port)) : undefined;
   if (/^\d+$/.test(port) && byNumber === undefined)
     return { ok: false, status: serviceUnavailable(`no service port ${port} found for service "${name}"`) };
   const only = port === "" && ports.length === 1 ? ports[0] : undefined;
-  const portName = textAt(byNumber ?? only, "name") || (byNumber === undefined ? port : "");
+  const portName = stringAt(byNumber ?? only, "name") || (byNumber === undefined ? port : "");
   const found = endpointsOf(parts.objects, service, portName);
   if (found.length === 0)
     return { ok: false, status: serviceUnavailable(`no endpoints available for service "${name}"`) };

@@ -1,7 +1,7 @@
 // `keelson replay POD`: runs a past scheduling decision again, and shows each node's filters and scores.
-import type { JsonObject, Pod } from "@keelson/api";
+import { fieldAt, type JsonObject, type Pod, textAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { type Change, fieldAt, type StoredObject, textAt } from "@keelson/history";
+import type { Change, StoredObject } from "@keelson/history";
 import {
   type ClusterObjects,
   defaultProfile,

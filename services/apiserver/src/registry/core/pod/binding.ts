@@ -1,14 +1,18 @@
 // Binds a pod to a node, the only way to set spec.nodeName after creation. A second binding gets a conflict.
 import {
   badRequest,
+  childAt,
   conflict,
   type FailureStatus,
   formatTime,
   type Kind,
   type KubeObject,
+  objectAt,
+  objectsAt,
+  stringAt,
   successStatus,
 } from "@keelson/api";
-import { checkIdentity, child, items, parseWriteOptions, textAt, withField, withMeta } from "@keelson/rest";
+import { checkIdentity, parseWriteOptions, withField, withMeta } from "@keelson/rest";
 import { type Answer, answerFailure, answerObject } from "../../../request/answer.ts";
 import { readObject } from "../../../request/body.ts";
 import type { RequestContext } from "../../../request/request-context.ts";
@@ -40,8 +44,8 @@ export async function bind(parts: BindingParts, context: RequestContext, pods: K
     return answerFailure(badRequest("name in URL does not match name in Binding object"));
   const identified = checkIdentity(binding, target);
   if (!identified.ok) return answerFailure(identified.status);
-  const node = textAt(child(binding, "target"), "name");
-  const kind = textAt(child(binding, "target"), "kind");
+  const node = stringAt(binding, "target", "name");
+  const kind = stringAt(binding, "target", "kind");
   if (node === "") return answerFailure(badRequest("target.name: Required value"));
   if (kind !== "" && kind !== "Node")
     return answerFailure(
@@ -68,16 +72,16 @@ function refusal(pod: KubeObject, binding: KubeObject, name: string): FailureSta
     return refuse("the object has been modified; please apply your changes to the latest version and try again");
   if (pod.metadata.deletionTimestamp !== undefined && pod.metadata.deletionTimestamp !== null)
     return refuse(`pod ${name} is being deleted, cannot be assigned to a host`);
-  const spec = child(pod, "spec");
-  const current = textAt(spec, "nodeName");
+  const spec = childAt(pod, "spec");
+  const current = stringAt(spec, "nodeName");
   if (current !== "") return refuse(`pod ${name} is already assigned to node ${JSON.stringify(current)}`);
-  if (items(spec, "schedulingGates").length > 0) return refuse(`pod ${name} has non-empty .spec.schedulingGates`);
+  if (objectsAt(spec, "schedulingGates").length > 0) return refuse(`pod ${name} has non-empty .spec.schedulingGates`);
   return undefined;
 }
 
 function boundPod(pod: KubeObject, binding: KubeObject, node: string, nowMs: number): KubeObject {
-  const { nominatedNodeName: _nominated, ...status } = child(pod, "status") ?? {};
-  const others = items(status, "conditions").filter((condition) => textAt(condition, "type") !== "PodScheduled");
+  const { nominatedNodeName: _nominated, ...status } = objectAt(pod, "status");
+  const others = objectsAt(status, "conditions").filter((condition) => stringAt(condition, "type") !== "PodScheduled");
   const scheduled = {
     type: "PodScheduled",
     status: "True",
@@ -89,7 +93,7 @@ function boundPod(pod: KubeObject, binding: KubeObject, node: string, nowMs: num
     ...(annotations === undefined ? {} : { annotations: { ...pod.metadata.annotations, ...annotations } }),
     ...(labels === undefined ? {} : { labels: { ...pod.metadata.labels, ...labels } }),
   });
-  return withField(withField(described, "spec", { ...child(pod, "spec"), nodeName: node }), "status", {
+  return withField(withField(described, "spec", { ...childAt(pod, "spec"), nodeName: node }), "status", {
     ...status,
     conditions: [...others, scheduled],
   });

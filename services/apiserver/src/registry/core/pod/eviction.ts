@@ -1,28 +1,23 @@
 // Eviction: a delete that must first be allowed by, and is charged to, the pod's disruption budget.
 import {
   badRequest,
+  childAt,
   type FailureStatus,
   formatTime,
   internalError,
   type Kind,
   type KubeObject,
   type LabelSelector,
+  numberAt,
+  objectAt,
+  objectsAt,
   selectorMatches,
   selectorOf,
+  stringAt,
   successStatus,
   tooManyRequests,
 } from "@keelson/api";
-import {
-  child,
-  type DeleteOptions,
-  items,
-  numberAt,
-  parseDeleteOptions,
-  parseWriteOptions,
-  textAt,
-  type VerbTarget,
-  withField,
-} from "@keelson/rest";
+import { type DeleteOptions, parseDeleteOptions, parseWriteOptions, type VerbTarget, withField } from "@keelson/rest";
 import { utf8 } from "@keelson/base";
 import type { WatchCache } from "../../../cache/watch-cache.ts";
 import { updateAttemptsMax } from "../../../limits.ts";
@@ -56,7 +51,7 @@ export async function evict(parts: EvictionParts, context: RequestContext, pods:
   if (!body.ok) return answerFailure(body.status);
   if (body.value.metadata.name !== context.info.name)
     return answerFailure(badRequest("name in URL does not match name in Eviction object"));
-  const deletion = parseDeleteOptions(context.query, child(body.value, "deleteOptions") ?? {});
+  const deletion = parseDeleteOptions(context.query, objectAt(body.value, "deleteOptions"));
   if (!deletion.ok) return answerFailure(deletion.status);
   const other = { operation: "CREATE" as const, subresource: "eviction", object: body.value };
   const admitted = await admitOther(parts, context, pods, other, options.value);
@@ -106,8 +101,8 @@ async function addDisruptionCondition(
         ["", metadata.uid].includes(uid) && ["", metadata.resourceVersion].includes(resourceVersion);
       // The preconditions do not match this pod; the delete reports the conflict.
       if (!matchesPreconditions) return { kind: "keep" };
-      const status = child(object, "status");
-      const others = items(status, "conditions").filter((one) => textAt(one, "type") !== condition.type);
+      const status = childAt(object, "status");
+      const others = objectsAt(status, "conditions").filter((one) => stringAt(one, "type") !== condition.type);
       return { kind: "write", object: withField(object, "status", { ...status, conditions: [...others, condition] }) };
     },
   );
@@ -119,7 +114,7 @@ async function addDisruptionCondition(
 
 /** A finished, pending or terminating pod does not consume budget. */
 function canIgnoreBudget(pod: KubeObject): boolean {
-  const phase = textAt(child(pod, "status"), "phase");
+  const phase = stringAt(pod, "status", "phase");
   return (
     phase === "Succeeded" ||
     phase === "Failed" ||
@@ -129,8 +124,8 @@ function canIgnoreBudget(pod: KubeObject): boolean {
 }
 
 function isReady(pod: KubeObject): boolean {
-  const conditions = items(child(pod, "status"), "conditions");
-  return conditions.some((one) => textAt(one, "type") === "Ready" && textAt(one, "status") === "True");
+  const conditions = objectsAt(pod, "status", "conditions");
+  return conditions.some((one) => stringAt(one, "type") === "Ready" && stringAt(one, "status") === "True");
 }
 
 async function takeFromBudget(
@@ -159,10 +154,10 @@ async function takeFromBudget(
       attempts: updateAttemptsMax,
     },
     (stored): Modification => {
-      const status = child(stored.object, "status");
+      const status = childAt(stored.object, "status");
       const allowed = numberAt(status, "disruptionsAllowed") ?? 0;
       const [healthy, desired] = [numberAt(status, "currentHealthy") ?? 0, numberAt(status, "desiredHealthy") ?? 0];
-      const always = textAt(child(stored.object, "spec"), "unhealthyPodEvictionPolicy") === "AlwaysAllow";
+      const always = stringAt(stored.object, "spec", "unhealthyPodEvictionPolicy") === "AlwaysAllow";
       if (!isReady(pod) && (always || (desired > 0 && healthy >= desired))) return { kind: "keep" };
       if ((numberAt(status, "observedGeneration") ?? 0) < (stored.object.metadata.generation ?? 0))
         return { kind: "fail", status: notReady(name) };
@@ -172,7 +167,7 @@ async function takeFromBudget(
           status: wouldViolate(name, numberAt(status, "desiredHealthy") ?? 0, numberAt(status, "currentHealthy") ?? 0),
         };
       const disrupted = {
-        ...child(status, "disruptedPods"),
+        ...childAt(status, "disruptedPods"),
         [pod.metadata.name ?? ""]: formatTime(parts.world.clock.wallMs()),
       };
       return {
@@ -196,7 +191,7 @@ function budgetsOf(parts: EvictionParts, pod: KubeObject): KubeObject[] {
     utf8(`/registry/poddisruptionbudgets/${namespace}/`),
     utf8(`/registry/poddisruptionbudgets/${namespace}0`),
   )) {
-    const selector = child(child(cached.object, "spec"), "selector") as LabelSelector | undefined;
+    const selector = childAt(cached.object, "spec", "selector") as LabelSelector | undefined;
     if (selector !== undefined && selectorMatches(selectorOf(selector), pod.metadata.labels)) found.push(cached.object);
   }
   return found;

@@ -1,7 +1,7 @@
 // The `log` subresource: a container's log from its kubelet, over HTTP or WebSocket, or else from the log store.
 import { messageOf } from "@keelson/base";
-import { badRequest, internalError, type KubeObject } from "@keelson/api";
-import { child, first, items, textAt } from "@keelson/rest";
+import { badRequest, internalError, type KubeObject, objectsAt, stringAt } from "@keelson/api";
+import { first } from "@keelson/rest";
 import type { ByteStream, ClientTls, HttpClientResponse } from "@keelson/ports";
 import { proxyResponse, translate } from "@keelson/relay";
 import { readingProtocols, ReadingTranslator } from "@keelson/streams";
@@ -30,7 +30,7 @@ function readOnly(answer: HttpClientResponse): ByteStream {
 export async function sendLogs(parts: LogParts, context: RequestContext, pod: KubeObject): Promise<Answer> {
   const container = containerOf(pod, first(context.query, "container"));
   if (!container.ok) return answerFailure(badRequest(container.problem));
-  const nodeName = textAt(child(pod, "spec"), "nodeName");
+  const nodeName = stringAt(pod, "spec", "nodeName");
   if (nodeName === "") return { kind: "bytes", code: 200, contentType: "text/plain", bytes: new Uint8Array(0) };
   const kubelet = kubeletOf(parts.objects, nodeName);
   const wanted = {
@@ -69,6 +69,6 @@ export async function sendLogs(parts: LogParts, context: RequestContext, pod: Ku
 }
 
 function isUnready(objects: ObjectStore, nodeName: string): boolean {
-  const conditions = items(child(objects.cached(`/registry/minions/${nodeName}`)?.object, "status"), "conditions");
-  return conditions.some((one) => textAt(one, "type") === "Ready" && textAt(one, "status") === "Unknown");
+  const conditions = objectsAt(objects.cached(`/registry/minions/${nodeName}`)?.object, "status", "conditions");
+  return conditions.some((one) => stringAt(one, "type") === "Ready" && stringAt(one, "status") === "Unknown");
 }

@@ -1,8 +1,7 @@
 // Pods as the pod network sees them. Every node enforces NetworkPolicies and so has to know every pod, but RBAC cannot grant
 // part of an object. Lists and watches therefore show these readers only labels, addresses and ports: no environment,
 // command, image, volume or annotation.
-import type { KubeObject } from "@keelson/api";
-import { child, items, textAt } from "@keelson/rest";
+import { childAt, type KubeObject, objectsAt, stringAt } from "@keelson/api";
 import { nodeNameOf } from "../../../auth/node-authorizer.ts";
 import { isPodNetwork } from "../../../auth/redacted-readers.ts";
 import { CachedObject, encodeStored } from "../../../cache/cached-object.ts";
@@ -16,7 +15,7 @@ export function redactionFor({ user, info }: RequestContext): Redaction | undefi
   // Workers of earlier releases run their pod network with the kubelet's credential.
   const node = nodeNameOf(user);
   if (node === undefined || info.nodeName === node) return undefined;
-  return (pod) => (textAt(child(pod.object, "spec"), "nodeName") === node ? pod : redact(pod));
+  return (pod) => (stringAt(pod.object, "spec", "nodeName") === node ? pod : redact(pod));
 }
 
 /** One copy for all readers, so that their watches share the encoded events. */
@@ -33,9 +32,9 @@ function redact(pod: CachedObject): CachedObject {
 }
 
 function networkFields(pod: KubeObject): KubeObject {
-  const spec = child(pod, "spec");
+  const spec = childAt(pod, "spec");
   const containers = (field: string): readonly object[] =>
-    items(spec, field).map((container) => pick(container, "name", "ports", "restartPolicy"));
+    objectsAt(spec, field).map((container) => pick(container, "name", "ports", "restartPolicy"));
   const identity = pick(pod.metadata, "name", "namespace", "uid", "resourceVersion", "labels");
   return {
     apiVersion: "v1",
@@ -46,7 +45,7 @@ function networkFields(pod: KubeObject): KubeObject {
       containers: containers("containers"),
       initContainers: containers("initContainers"),
     },
-    status: pick(child(pod, "status"), "phase", "podIP", "podIPs", "hostIP", "hostIPs"),
+    status: pick(childAt(pod, "status"), "phase", "podIP", "podIPs", "hostIP", "hostIPs"),
   };
 }
 

@@ -1,9 +1,8 @@
 // exec, attach and portforward. A client that uses a protocol supported by container runtimes (SPDY, WebSocket up to
 // v4) is proxied to the kubelet unchanged. kubectl's newer protocols are translated to SPDY here.
 import { messageOf } from "@keelson/base";
-import { badRequest, internalError, type KubeObject } from "@keelson/api";
+import { badRequest, internalError, type KubeObject, stringAt } from "@keelson/api";
 import type { ClientTls, HttpUpgrade } from "@keelson/ports";
-import { child, textAt } from "@keelson/rest";
 import { proxyResponse, proxyUpgrade, translate } from "@keelson/relay";
 import { ExecTranslator, kubeletQuery, streamsOfApi, type Translator, TunnelTranslator } from "@keelson/streams";
 import { containerOf, kubeletOf } from "../../../egress/kubelet.ts";
@@ -27,7 +26,7 @@ export async function connectStreams(
   kind: StreamSubresource,
 ): Promise<Answer> {
   const { namespace = "", name = "" } = pod.metadata;
-  const nodeName = textAt(child(pod, "spec"), "nodeName");
+  const nodeName = stringAt(pod, "spec", "nodeName");
   if (nodeName === "") return answerFailure(badRequest(`pod ${name} does not have a host assigned`));
   const path = pathAtKubelet(context, pod, kind);
   if (!path.ok) return answerFailure(badRequest(path.problem));
