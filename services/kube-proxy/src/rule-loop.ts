@@ -1,6 +1,6 @@
 // Syncs the node's rules with the API: batches changes, writes them in one transaction, retries on failure, and
 // periodically checks that the rules are intact.
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, messageOf, nextBackoffMs } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ProxyConfig } from "./config.ts";
 import type { Departures } from "./departures.ts";
@@ -65,7 +65,7 @@ export class RuleLoop {
         await this.#check();
         checkedMs = clock.monoMs();
       }
-      pauseMs = (await this.#step()) ? batchMs : Math.min(retryMaxMs, Math.max(retryBaseMs, pauseMs * 2));
+      pauseMs = (await this.#step()) ? batchMs : nextBackoffMs(pauseMs, retryBaseMs, retryMaxMs);
       if (this.#problem === undefined && !scope.stopped) {
         const timer = clock.after(checkPeriodMs, () => this.#wake());
         await woken;

@@ -58,6 +58,7 @@ export function createKubeletService(world: KubeletWorld, config: KubeletConfig)
 class Kubelet implements KubeletService {
   readonly #world: KubeletWorld;
   readonly #config: KubeletConfig;
+  readonly #jitter: Prng;
   readonly #nodeName: string;
   readonly #hostIps: readonly string[];
   readonly #client: ApiClient;
@@ -85,6 +86,7 @@ class Kubelet implements KubeletService {
     const randomness = createPrng(toHex(world.entropy.bytes(8)));
     this.#world = world;
     this.#config = config;
+    this.#jitter = randomness.fork("jitter");
     this.#nodeName = nodeNameOf(config, world.machine);
     this.#hostIps = config.nodeIps.length > 0 ? config.nodeIps : ["127.0.0.1"];
     this.#client = createApiClient({
@@ -118,6 +120,7 @@ class Kubelet implements KubeletService {
       client: this.#client,
       clock,
       logger,
+      prng: this.#jitter,
       frequencyMs: config.statusFrequencyMs,
       describe: () => this.#describe(),
       onNode: (node) => this.#onNode(node),
@@ -189,6 +192,7 @@ class Kubelet implements KubeletService {
     const lease = {
       client: this.#client,
       clock,
+      prng: this.#jitter,
       logger: telemetry.logger,
       nodeName: this.#nodeName,
       durationSeconds: this.#config.leaseDurationSeconds,
@@ -205,7 +209,7 @@ class Kubelet implements KubeletService {
       logRoot: this.#config.podLogsDir,
     };
     this.#shippers = shipLogs(
-      { ...this.#world, ...logs, apiPod: (key) => this.#pods.get(key) },
+      { ...this.#world, ...logs, prng: this.#jitter, apiPod: (key) => this.#pods.get(key) },
       this.#config.logShipping,
     );
     this.informers.start(scope);
@@ -260,6 +264,7 @@ class Kubelet implements KubeletService {
       runtime: this.#runtime,
       client,
       clock,
+      prng: this.#jitter,
       disk,
       telemetry,
       events,

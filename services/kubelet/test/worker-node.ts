@@ -1,5 +1,6 @@
 // Runs one pod's worker on virtual time, against an in-memory runtime and an API that stores the pod's status.
 import type { Pod, PodSpec, PodStatus } from "@keelson/api";
+import { createPrng } from "@keelson/base";
 import type { Clock, Telemetry } from "@keelson/ports";
 import {
   containerHashAnnotation,
@@ -154,6 +155,7 @@ export class WorkerNode {
       telemetry: this.#telemetry,
       metrics: new KubeletMetrics(this.#telemetry.metrics, this.clock),
       events: { record: nothing },
+      prng: createPrng(1),
       scope,
       work: new Semaphore(1),
       devices: noDevices,

@@ -1,6 +1,6 @@
 // A reconcile loop for one part of the machine's network. It runs after each change, every few seconds to correct
 // drift, and with backoff after a failure.
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, messageOf, nextBackoffMs } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import { Wakeup } from "./wakeup.ts";
 import { batchMs, resyncMs, retryMinMs } from "./limits.ts";
@@ -47,7 +47,7 @@ export class Reconciler {
       const before = this.problem;
       this.problem = await this.#attempt();
       if (this.problem !== before) this.#report();
-      retryMs = this.problem === undefined ? retryMinMs : Math.min(resyncMs, retryMs * 2);
+      retryMs = this.problem === undefined ? retryMinMs : nextBackoffMs(retryMs, retryMinMs, resyncMs);
       await this.#wakeup.wait(scope, this.problem === undefined ? (this.#options.everyMs ?? resyncMs) : retryMs);
       await scope.sleep(batchMs);
     }

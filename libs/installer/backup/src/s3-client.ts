@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Http1Pool } from "@keelson/adapters/http1-pool";
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, backoffMs, messageOf } from "@keelson/base";
 import { AwsV4Signer } from "aws4fetch";
 import { ChunkReader } from "./chunks.ts";
 import { s3AttemptsMax, s3DocumentBytesMax, s3IdleMs, s3RetryDelayMs } from "./limits.ts";
@@ -98,7 +98,7 @@ export class S3Client {
     signal?.throwIfAborted();
     const failure = error instanceof AppError ? error : this.#unreachable(error);
     if (!failure.retryable || attempt >= s3AttemptsMax) throw failure;
-    await sleep(s3RetryDelayMs * 2 ** (attempt - 1));
+    await sleep(backoffMs(attempt, s3RetryDelayMs, Infinity));
   }
 
   async #send({ method, key, query = {}, headers = {}, body, signal }: S3Request): Promise<IncomingMessage> {

@@ -2,6 +2,7 @@
 // results. It is plain data with one function per transition. A kubelet restart loses it, which resets the backoffs.
 // Its times are monotonic, so that no backoff or deadline changes when the wall clock is set.
 import type { Container, Pod } from "@keelson/api";
+import { nextBackoffMs } from "@keelson/base";
 import {
   crashBackoffResetMs,
   crashBackoffMaxMs,
@@ -171,7 +172,7 @@ export function pullFailed(
   const before = imageState(memory, container);
   if (before === undefined) return memory;
   const pulling = before?.kind === "pulling" ? before : undefined;
-  const delayMs = Math.min(pullBackoffMaxMs, Math.max(pullBackoffMinMs, (pulling?.lastDelayMs ?? 0) * 2));
+  const delayMs = nextBackoffMs(pulling?.lastDelayMs ?? 0, pullBackoffMinMs, pullBackoffMaxMs);
   const failures = (pulling?.failures ?? 0) + 1;
   const { reason, message, nowMs } = failure;
   return {
@@ -194,7 +195,7 @@ export function containerStarted(
   if (replacedFinishedMs === undefined) return next;
   const before = memory.restarts.get(container);
   const forgotten = before === undefined || replacedFinishedMs - before.finishedMs > crashBackoffResetMs;
-  const delayMs = forgotten ? crashBackoffMinMs : Math.min(crashBackoffMaxMs, before.delayMs * 2);
+  const delayMs = nextBackoffMs(forgotten ? 0 : before.delayMs, crashBackoffMinMs, crashBackoffMaxMs);
   return { ...next, restarts: set(memory.restarts, container, { delayMs, finishedMs: replacedFinishedMs }) };
 }
 
@@ -342,7 +343,7 @@ function setupFailure(
   before: SetupFailure | undefined,
   failure: { readonly reason: string; readonly message: string; readonly nowMs: number },
 ): SetupFailure {
-  const delayMs = before === undefined ? setupRetryMinMs : Math.min(setupRetryMaxMs, before.delayMs * 2);
+  const delayMs = nextBackoffMs(before?.delayMs ?? 0, setupRetryMinMs, setupRetryMaxMs);
   return { reason: failure.reason, message: failure.message, sinceMs: failure.nowMs, delayMs };
 }
 

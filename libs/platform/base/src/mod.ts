@@ -1,5 +1,6 @@
 // The bottom layer, which every other package may import. It has no clock, randomness or I/O.
 export { assert, AssertionFailure, must, unreachable } from "./assert.ts";
+export { backoffMs, nextBackoffMs, withJitter } from "./backoff.ts";
 export type { Base64Result } from "./base64.ts";
 export { decodeBase64, decodeBase64Loose, encodeBase64, encodeBase64Url } from "./base64.ts";
 export type { Brand, LogIndex, Revision, Term } from "./brand.ts";

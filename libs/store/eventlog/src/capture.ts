@@ -3,6 +3,7 @@
 // live in one synchronous turn. Errors, timeouts and reconnects all lead to the same resync. Invariants: only
 // acknowledgements of the current epoch count, and during a resync live messages carry a fence that cannot match, so
 // only the backfill appends to the stream.
+import { backoffMs } from "@keelson/base";
 import type { PublishAck, StreamState } from "@keelson/ports";
 import type { RevisionRecord } from "@keelson/wire";
 import { decodeEnvelope } from "@keelson/wire";
@@ -286,7 +287,7 @@ export class Capture {
   #backoff(): number {
     if (this.#attempts === 0) return 0;
     const { streamRetryMinMs, streamRetryMaxMs } = this.#limits;
-    return Math.min(streamRetryMaxMs, streamRetryMinMs * 2 ** Math.min(this.#attempts - 1, 10));
+    return backoffMs(this.#attempts, streamRetryMinMs, streamRetryMaxMs);
   }
 
   #ask(now: number): void {

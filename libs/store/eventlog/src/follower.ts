@@ -2,7 +2,7 @@
 // messages, answers and time are arguments, effects are taken out. A full follower has one chain over all
 // revisions, a filtered one has a chain per resource (a message of several resources carries no values, so
 // every chain stands alone). Called by the loops in libs/store/feeds and by the simulator.
-import { assert, must } from "@keelson/base";
+import { assert, backoffMs, must, withJitter } from "@keelson/base";
 import type { Beacon, Envelope, RevisionRecord } from "@keelson/wire";
 import { decodeBeacon, decodeEnvelope, peekRevision } from "@keelson/wire";
 import { BusHealth } from "./bus-health.ts";
@@ -385,9 +385,8 @@ export class EventFollower {
     this.#close(reader);
     this.counts.repairFailures++;
     const { repairBackoffMinMs, repairBackoffMaxMs } = this.#limits;
-    const wait = Math.min(repairBackoffMaxMs, repairBackoffMinMs * 2 ** Math.min(reader.failures, 10));
-    reader.failures++;
-    reader.way = { kind: "pause", untilMs: now + wait * (0.5 + this.#options.prng.float() / 2) };
+    const wait = backoffMs(++reader.failures, repairBackoffMinMs, repairBackoffMaxMs);
+    reader.way = { kind: "pause", untilMs: now + withJitter(wait, this.#options.prng) };
     this.#isPressed = true;
   }
 

@@ -1,7 +1,7 @@
 // The outbound connection to one peer: handshake, frames and reconnects. When it breaks, the peer's port is probed to
 // find out whether the process is dead, and then dialled again. A false positive is harmless, because members that
 // still hear from their leader do not vote for another.
-import { messageOf } from "@keelson/base";
+import { messageOf, nextBackoffMs } from "@keelson/base";
 import {
   type NetProbe,
   type OwnedScope,
@@ -163,7 +163,7 @@ export class PeerLink {
         await this.#pause.sleep(pauseMs);
         await this.#pause.stop();
       }
-      pauseMs = Math.min(reconnectMaxMs, Math.max(reconnectMinMs, pauseMs * 2));
+      pauseMs = nextBackoffMs(pauseMs, reconnectMinMs, reconnectMaxMs);
     }
     off();
   }

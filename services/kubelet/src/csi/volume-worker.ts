@@ -1,6 +1,6 @@
 // The loop of one CSI volume on this node. It makes one call at a time, as the CSI specification asks, so a driver that hangs
 // delays only the pods of that volume. It ends when no pod needs the volume and it is unstaged.
-import { AppError } from "@keelson/base";
+import { AppError, nextBackoffMs } from "@keelson/base";
 import type { VolumeStats, VolumeUsage } from "@keelson/pods";
 import type { Scope } from "@keelson/ports";
 import { csi } from "@keelson/wire/plugins";
@@ -111,7 +111,7 @@ export class VolumeWorker {
         if (this.#consumers.size > 0) continue;
         if (isUnstaged) return onEnd();
         await this.#wait(pauseMs, scope);
-        pauseMs = Math.min(pauseMs * 2, retryMaxMs);
+        pauseMs = nextBackoffMs(pauseMs, retryMinMs, retryMaxMs);
         continue;
       }
       for (const [uid, consumer] of this.#consumers) if (!scope.stopped) await this.#step(uid, consumer);
@@ -216,7 +216,7 @@ export class VolumeWorker {
 
   #pause(consumer: Consumer, maxMs: number): void {
     consumer.publishAtMs = this.#world.clock.monoMs() + Math.min(consumer.pauseMs, maxMs);
-    consumer.pauseMs = Math.min(consumer.pauseMs * 2, retryMaxMs);
+    consumer.pauseMs = nextBackoffMs(consumer.pauseMs, retryMinMs, retryMaxMs);
   }
 
   async #wait(delayMs: number, scope: Scope): Promise<void> {

@@ -1,5 +1,5 @@
 // Proves that every line reaches the sink: through an outage, a rotation, a restart and the deletion of its pod.
-import { AppError, utf8 } from "@keelson/base";
+import { AppError, createPrng, utf8 } from "@keelson/base";
 import { parseLines } from "@keelson/logs";
 import type { RuntimeContainer, RuntimePod } from "@keelson/pods";
 import { createScope } from "@keelson/process";
@@ -40,6 +40,7 @@ async function node(fault?: "fails" | "is rejected") {
     const scope = createScope("test", { clock, onFailure: (_, error) => expect.unreachable(String(error)) });
     const shipper = new LogShipper({
       ...{ clock, disk, sink, telemetry: silentTelemetry, logRoot: "/logs", podBytesPerSecond: 0 },
+      prng: createPrng(1),
       runtime: { uids: () => (state.exists ? ["u1"] : []), get: () => pod },
       apiPod: () => (state.exists ? { metadata: { uid: "u1", resourceVersion: "7" } } : undefined),
     });

@@ -2,7 +2,7 @@
 // the log files are the queue: a run holds at most one pass of lines in memory. When a batch fails, each of its runs tries
 // again alone, in turn with the others, so a run whose lines always fail delays nobody for long.
 import type { Pod } from "@keelson/api";
-import { AppError, messageOf, must } from "@keelson/base";
+import { AppError, backoffMs, messageOf, must, type Prng, withJitter } from "@keelson/base";
 import { countLines, lastTime, RateLimit, runKey, type SentChunk } from "@keelson/logs";
 import { containerLogPath, podLogDirectory, type RuntimePod } from "@keelson/pods";
 import type { Clock, Counter, Disk, Scope, Telemetry } from "@keelson/ports";
@@ -13,6 +13,7 @@ import type { LogSink } from "./sinks.ts";
 
 export type LogShipperOptions = {
   readonly clock: Clock;
+  readonly prng: Prng;
   readonly disk: Disk;
   readonly telemetry: Pick<Telemetry, "logger" | "metrics">;
   readonly sink: LogSink;
@@ -81,7 +82,8 @@ export class LogShipper {
         await scope.sleep(isBehind ? logShipping.busyPauseMs : logShipping.passEveryMs);
       } else {
         this.#warnOfFailure(error);
-        await scope.sleep(Math.min(logShipping.passEveryMs * 2 ** failures++, logShipping.retryMsMax));
+        const pauseMs = backoffMs(++failures, logShipping.passEveryMs, logShipping.retryMsMax);
+        await scope.sleep(withJitter(pauseMs, this.#options.prng));
       }
     }
     await this.#save(0);

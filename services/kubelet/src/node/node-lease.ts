@@ -1,7 +1,7 @@
 // The node's heartbeat: a Lease in kube-node-lease, renewed at a quarter of its duration. The Node owns it, so it is
 // garbage collected with the Node.
 import { formatMicroTime, resources, type Lease, type Node } from "@keelson/api";
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, messageOf, type Prng, withJitter } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { apiRetryMinMs } from "../limits.ts";
@@ -9,6 +9,7 @@ import { apiRetryMinMs } from "../limits.ts";
 export type NodeLeaseOptions = {
   readonly client: ApiClient;
   readonly clock: Clock;
+  readonly prng: Prng;
   readonly logger: Logger;
   readonly nodeName: string;
   readonly durationSeconds: number;
@@ -20,7 +21,7 @@ const namespace = "kube-node-lease";
 
 /** Renews until the scope stops. */
 export async function keepNodeLease(options: NodeLeaseOptions, scope: Scope): Promise<void> {
-  const { clock, durationSeconds, logger } = options;
+  const { clock, durationSeconds, logger, prng } = options;
   const periodMs = (durationSeconds * 1000) / 4;
   let lease: Lease | undefined;
   while (!scope.stopped) {
@@ -32,7 +33,7 @@ export async function keepNodeLease(options: NodeLeaseOptions, scope: Scope): Pr
       logger.log("warn", "node lease not renewed", { reason: messageOf(error) });
       lease = undefined;
     }
-    const restMs = lease === undefined ? apiRetryMinMs * 5 : periodMs - (clock.monoMs() - startedMs);
+    const restMs = lease === undefined ? withJitter(apiRetryMinMs * 5, prng) : periodMs - (clock.monoMs() - startedMs);
     await scope.sleep(Math.max(apiRetryMinMs, restMs));
   }
 }

@@ -1,4 +1,5 @@
 // Tests the node status that the kubelet reports, and how often it is written.
+import { AppError, createPrng } from "@keelson/base";
 import { expect, test } from "vitest";
 import { resources, type Node } from "@keelson/api";
 import { createScope } from "@keelson/process";
@@ -6,6 +7,7 @@ import { createMemoryApi, createVirtualClock, silentTelemetry } from "@keelson/s
 import { newNode, nodeStatus, statusDiffers, statusPatch, type NodeDescription } from "@keelson/pods";
 import { NodeReporter } from "./node-reporter.ts";
 
+const prng = createPrng(1);
 const description: NodeDescription = {
   name: "one",
   addresses: ["172.30.0.11"],
@@ -86,7 +88,9 @@ test("a status is written when it changed, and every five minutes all the same",
   let seen = description;
   const { logger } = silentTelemetry;
   const describe = async (): Promise<NodeDescription> => seen;
-  new NodeReporter({ client, clock, logger, frequencyMs: 10_000, describe, onNode: () => undefined }).start(scope);
+  new NodeReporter({ client, clock, prng, logger, frequencyMs: 10_000, describe, onNode: () => undefined }).start(
+    scope,
+  );
   await clock.advance(15_000);
   const before = client.revision;
   await clock.advance(3_600_000);
@@ -100,6 +104,30 @@ test("a status is written when it changed, and every five minutes all the same",
   expect(failures).toEqual([]);
 });
 
+test("kubelets that lose the API server together do not retry together", async () => {
+  const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
+  const scope = createScope("kubelet", { clock, onFailure: (_path, error) => expect.unreachable(String(error)) });
+  const attemptsMs: number[] = [];
+  const describe = (): Promise<NodeDescription> => {
+    attemptsMs.push(clock.monoMs());
+    return Promise.reject(new AppError("api.unreachable", "no API server answered"));
+  };
+  const options = {
+    client: createMemoryApi(clock),
+    clock,
+    logger: silentTelemetry.logger,
+    frequencyMs: 10_000,
+    describe,
+  };
+  for (const seed of [1, 2, 3])
+    new NodeReporter({ ...options, prng: createPrng(seed), onNode: () => undefined }).start(scope);
+  await clock.advance(20_000);
+  const retriesMs = attemptsMs.slice(3);
+  expect(retriesMs.length).toBeGreaterThan(15);
+  expect(new Set(retriesMs).size).toBe(retriesMs.length);
+  await scope.stop();
+});
+
 test("a new node learns the range of its pods a moment after the cluster gave it one", async () => {
   const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   const client = createMemoryApi(clock);
@@ -108,7 +136,7 @@ test("a new node learns the range of its pods a moment after the cluster gave it
   let known: Node | undefined;
   const describe = async (): Promise<NodeDescription> => description;
   const onNode = (node: Node): void => void (known = node);
-  new NodeReporter({ client, clock, logger, frequencyMs: 10_000, describe, onNode }).start(scope);
+  new NodeReporter({ client, clock, prng, logger, frequencyMs: 10_000, describe, onNode }).start(scope);
   await clock.advance(100);
   await client.patch(resources.nodes, "one", { spec: { podCIDR: "10.244.0.0/24" } }, { type: "merge" });
   await clock.advance(1_000);
@@ -123,7 +151,9 @@ test("a new node is ready a moment after its network is up", async () => {
   const { logger } = silentTelemetry;
   let health: NodeDescription["health"] = { ...description.health, problem: "network not ready" };
   const describe = async (): Promise<NodeDescription> => ({ ...description, health });
-  new NodeReporter({ client, clock, logger, frequencyMs: 10_000, describe, onNode: () => undefined }).start(scope);
+  new NodeReporter({ client, clock, prng, logger, frequencyMs: 10_000, describe, onNode: () => undefined }).start(
+    scope,
+  );
   await clock.advance(100);
   await client.patch(resources.nodes, "one", { spec: { podCIDR: "10.244.0.0/24" } }, { type: "merge" });
   await clock.advance(1_000);

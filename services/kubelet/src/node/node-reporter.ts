@@ -1,7 +1,7 @@
 // Maintains the Node object: registers it, recreates it if it is deleted, and reports its status on change and every
 // few minutes.
 import { resources, type Node } from "@keelson/api";
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, backoffMs, messageOf, type Prng, withJitter } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { apiRetryMaxMs, apiRetryMinMs, newNodePollMs, newNodeMs, nodeStatusReportMs } from "../limits.ts";
@@ -19,6 +19,7 @@ import {
 export type NodeReporterOptions = {
   readonly client: ApiClient;
   readonly clock: Clock;
+  readonly prng: Prng;
   readonly logger: Logger;
   /** Interval at which the status is computed. */
   readonly frequencyMs: number;
@@ -51,21 +52,20 @@ export class NodeReporter {
   }
 
   async #loop(scope: Scope): Promise<void> {
-    const { clock, frequencyMs, logger } = this.#options;
-    let waitMs = apiRetryMinMs;
+    const { clock, frequencyMs, logger, prng } = this.#options;
+    let failures = 0;
     while (!scope.stopped) {
       let pauseMs = frequencyMs;
       try {
         this.#isWoken = false;
         await this.#report();
-        waitMs = apiRetryMinMs;
+        failures = 0;
         if (this.#isWoken) continue;
         if (this.#isNewlyRegistered()) pauseMs = Math.min(pauseMs, newNodePollMs);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         logger.log("warn", "failed to update node status", { reason: messageOf(error) });
-        pauseMs = waitMs;
-        waitMs = Math.min(apiRetryMaxMs, waitMs * 2);
+        pauseMs = withJitter(backoffMs(++failures, apiRetryMinMs, apiRetryMaxMs), prng);
       }
       await new Promise<void>((resolve) => {
         const timer = clock.after(pauseMs, finish);

@@ -1,7 +1,7 @@
 // Plug-in registration. A driver puts a socket into `plugins_registry/`; the registry asks it what it is, passes it to the
 // handler of its type, and tells it the result. A socket that disappears deregisters the driver. Several sockets may name one
 // driver, as during a rolling update: the newest is used, and the one before it takes over when that goes.
-import { AppError } from "@keelson/base";
+import { AppError, nextBackoffMs } from "@keelson/base";
 import { RpcError, type FileTree, type Logger, type RpcClient, type Scope } from "@keelson/ports";
 import { pluginregistration } from "@keelson/wire/plugins";
 import { describeFailure } from "../cri/rpc-errors.ts";
@@ -88,7 +88,7 @@ export class PluginRegistry {
         this.#world.logger.log("warn", "failed to register a plug-in", { socket: socket.path, reason: problem });
       reported = problem;
       await scope.sleep(pauseMs);
-      pauseMs = Math.min(pauseMs * 2, registrationRetryMaxMs);
+      pauseMs = nextBackoffMs(pauseMs, registryPollMs, registrationRetryMaxMs);
     }
   }
 

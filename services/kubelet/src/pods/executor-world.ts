@@ -1,5 +1,6 @@
 // The dependencies of a pod's actions: those shared by all pods on the node, and those of the pod's worker.
 import type { Pod, Service } from "@keelson/api";
+import type { Prng } from "@keelson/base";
 import type { Clock, Disk, Scope, Telemetry } from "@keelson/ports";
 import type {
   Allocatable,
@@ -27,6 +28,7 @@ export type ExecutorWorld = {
   readonly runtime: RuntimeClient;
   readonly client: ApiClient;
   readonly clock: Clock;
+  readonly prng: Prng;
   readonly disk: Disk;
   readonly telemetry: Telemetry;
   readonly metrics: KubeletMetrics;

@@ -101,8 +101,8 @@ export class PodWorker implements ExecutorHost {
   }
 
   #createWriter(): StatusWriter {
-    const { client, scope, telemetry } = this.#world.executor;
-    return new StatusWriter({ client, scope, logger: telemetry.logger });
+    const { client, scope, prng, telemetry } = this.#world.executor;
+    return new StatusWriter({ client, scope, prng, logger: telemetry.logger });
   }
 
   /** Takes the pod's current API state; undefined if no pod has this UID. */

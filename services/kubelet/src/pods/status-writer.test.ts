@@ -1,7 +1,7 @@
 // Tests that only changes are written, the newest status wins, other writers' conditions are untouched, rejections are
 // final and failures are retried.
 import { strategicMergePatch, type Pod, type PodStatus } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, createPrng } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { describe, expect, it } from "vitest";
@@ -36,7 +36,7 @@ function writer(
   } as unknown as ApiClient;
   const scope = { stopped: false, sleep } as unknown as Scope;
   const logger = { log: () => undefined, with: () => logger };
-  return { writer: new StatusWriter({ client, scope, logger }), patches };
+  return { writer: new StatusWriter({ client, scope, prng: createPrng(1), logger }), patches };
 }
 
 describe("reports of a pod's status", () => {

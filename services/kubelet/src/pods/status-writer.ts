@@ -2,7 +2,7 @@
 // the pod is gone. The patch contains only the kubelet's own conditions. Each write has a resourceVersion precondition,
 // so that a timed-out write that is still in flight cannot undo a later one.
 import { jsonEqual, keyOf, resources, type Pod, type PodCondition, type PodStatus } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, backoffMs, type Prng, withJitter } from "@keelson/base";
 import { isTerminalPhase, resizeConditionTypes } from "@keelson/pods";
 import type { Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
@@ -11,6 +11,7 @@ import { apiRetryMaxMs, apiRetryMinMs, transitionalStatusMs } from "../limits.ts
 export type StatusWriterOptions = {
   readonly client: ApiClient;
   readonly scope: Scope;
+  readonly prng: Prng;
   readonly logger: Logger;
 };
 
@@ -114,8 +115,8 @@ export class StatusWriter {
   }
 
   async #write(): Promise<void> {
-    const { scope } = this.#options;
-    let waitMs = apiRetryMinMs;
+    const { scope, prng } = this.#options;
+    let failures = 0;
     while (this.#wanted !== undefined && !scope.stopped) {
       if (isTransitional(this.#wanted.status)) await this.#waitForNewerStatus();
       const { pod, status, traceparent } = this.#wanted;
@@ -125,10 +126,9 @@ export class StatusWriter {
         const again = answer === "written" && this.#isOverwritten(status);
         if (this.#wanted.status === status)
           this.#wanted = again ? { ...this.#wanted, pod: this.#latest ?? pod } : undefined;
-        waitMs = apiRetryMinMs;
+        failures = 0;
       } else if (answer === "failed" || (await this.#attempt(() => this.#readLatest(pod))) === "failed") {
-        await scope.sleep(waitMs);
-        waitMs = Math.min(apiRetryMaxMs, waitMs * 2);
+        await scope.sleep(withJitter(backoffMs(++failures, apiRetryMinMs, apiRetryMaxMs), prng));
       }
     }
   }

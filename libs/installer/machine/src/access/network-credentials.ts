@@ -4,6 +4,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { resources } from "@keelson/api";
+import { backoffMs } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { type KeyPair, renderKubeconfig } from "@keelson/pki";
 import { apiOf, refused } from "../api/api-access.ts";
@@ -70,7 +71,7 @@ export class NetworkCredentials {
       (process) =>
         `the certificate request of ${process} is pending: upgrade the control planes, or see kubectl get csr`,
     );
-    return { againMs: Math.min(checkEveryMs, pauseMinMs * 2 ** this.#waits++), warnings };
+    return { againMs: backoffMs(++this.#waits, pauseMinMs, checkEveryMs), warnings };
   }
 
   /** Returns false while a request is pending. */

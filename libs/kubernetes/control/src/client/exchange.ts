@@ -1,7 +1,7 @@
 // Sends one request, with failover between API servers. A request that was never sent, or is idempotent, is retried on
 // the next server. A write whose response was lost throws `api.uncertain`, because only the caller can find out whether
 // it was applied.
-import { AppError } from "@keelson/base";
+import { AppError, nextBackoffMs } from "@keelson/base";
 import type { Clock, HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
 import { failureOf, readJson } from "./body.ts";
 import type { ApiOutcome, CallOptions } from "./contract.ts";
@@ -112,7 +112,7 @@ async function withRetries<T>(
     }
     if (clock.monoMs() + pauseMs >= deadline) break;
     await sleep(clock, pauseMs);
-    pauseMs = Math.min(pauseMs * 2, retryMaxMs);
+    pauseMs = nextBackoffMs(pauseMs, retryBaseMs, retryMaxMs);
   }
   const why = last instanceof AppError ? last.message : "no server answered in time";
   throw givenUp(call, `no API server answered (${why})`, last);

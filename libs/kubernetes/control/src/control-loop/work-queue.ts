@@ -1,7 +1,7 @@
 // A work queue for level-triggered loops. A key added twice is processed once, and a key added while it is being
 // processed is processed again afterwards. Keys can be delayed, and failures back off exponentially.
 import type { ObjectKey } from "@keelson/api";
-import { Deque, MinHeap, type Prng } from "@keelson/base";
+import { backoffMs, Deque, MinHeap, type Prng } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
 import { queueKeysMax } from "./limits.ts";
 
@@ -86,7 +86,7 @@ export class WorkQueue {
   retry(key: ObjectKey, terms: BackoffTerms, cause?: KeyCause): void {
     const failures = (this.#failures.get(key) ?? 0) + 1;
     this.#failures.set(key, failures);
-    const pauseMs = Math.min(terms.maxMs, terms.baseMs * 2 ** Math.min(failures - 1, 30));
+    const pauseMs = backoffMs(failures, terms.baseMs, terms.maxMs);
     this.addAfter(key, pauseMs * (1 + this.#prng.float() / 2), cause);
   }
 

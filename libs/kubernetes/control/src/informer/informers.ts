@@ -2,7 +2,7 @@
 // Changes come from the event log's resource feed if there is one (gaps are filled from the API server's watch),
 // otherwise from that watch directly. An informer relists only when the history it needs has been compacted.
 import { resourceId, type ObjectKey, type ObjectLike, type ResourceType } from "@keelson/api";
-import { AppError, assert, type Prng } from "@keelson/base";
+import { AppError, assert, nextBackoffMs, type Prng } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "../client/contract.ts";
 import { type RepairSource, type ResourceEvent, type ResourceFeed, undelivered } from "@keelson/feeds";
@@ -202,7 +202,7 @@ class SharedInformers implements Informers {
       if (fed === undefined) await this.#followWatch(scope, informer, revision);
       else await this.#followFeed(scope, fed, { informer, revision });
       // Back off, in case the server keeps reporting expired history right after its own list.
-      pauseMs = clock.monoMs() - startedMs > retryMaxMs ? 0 : Math.min(retryMaxMs, Math.max(retryBaseMs, pauseMs * 2));
+      pauseMs = clock.monoMs() - startedMs > retryMaxMs ? 0 : nextBackoffMs(pauseMs, retryBaseMs, retryMaxMs);
     }
   }
 
@@ -247,7 +247,7 @@ class SharedInformers implements Informers {
         this.#world.logger.log("warn", "list failed", { resource: resourceId(informer.type), reason: error.message });
       }
       await scope.sleep(pauseMs + this.#world.prng.below(retryBaseMs));
-      pauseMs = pauseMs === unservedRetryMs ? retryMaxMs : Math.min(pauseMs * 2, retryMaxMs);
+      pauseMs = pauseMs === unservedRetryMs ? retryMaxMs : nextBackoffMs(pauseMs, retryBaseMs, retryMaxMs);
     }
     return undefined;
   }

@@ -1,7 +1,7 @@
 // A self-resuming watch of one resource. When the stream ends or breaks it is reopened after the last delivered event.
 // It ends permanently only if the history has expired or the resource is no longer served.
 import { keyOf, type ObjectKey, type ObjectLike, type ResourceType } from "@keelson/api";
-import { AppError, type Prng } from "@keelson/base";
+import { AppError, nextBackoffMs, type Prng } from "@keelson/base";
 import type { Clock, Logger, Timer } from "@keelson/ports";
 import type { ApiClient, ApiWatch, WatchEvent } from "../client/contract.ts";
 import {
@@ -125,7 +125,7 @@ class WatchStream<T extends ObjectLike> {
       const moved = this.#revision > before || (this.#reopening && pauseMs === 0);
       this.#reopening = false;
       // Jitter avoids a thundering herd when a server dies.
-      pauseMs = moved ? this.#world.prng.below(retryBaseMs) : Math.min(retryMaxMs, Math.max(retryBaseMs, pauseMs * 2));
+      pauseMs = moved ? this.#world.prng.below(retryBaseMs) : nextBackoffMs(pauseMs, retryBaseMs, retryMaxMs);
     }
   }
 

@@ -1,5 +1,6 @@
 // Applies the files of a manifests folder. Each version of a file is applied once: a restart does not undo what was
 // changed in the cluster since, and an old copy on another machine does not come back. Nothing is ever deleted.
+import { nextBackoffMs } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { ApiClient } from "../client/contract.ts";
 import { type AppliedFiles, readApplied, writeApplied } from "./applied-files.ts";
@@ -77,7 +78,7 @@ export class ManifestApplier {
     for (const [name] of done) this.#pending.delete(name);
     const isChanged = listingOf(files) !== this.#listing;
     this.#listing = listingOf(files);
-    this.#retryMs = isChanged ? retryBaseMs : Math.min(2 * this.#retryMs, retryMaxMs);
+    this.#retryMs = isChanged ? retryBaseMs : nextBackoffMs(this.#retryMs, retryBaseMs, retryMaxMs);
     this.#retryAtMs = [...this.#pending.values()].some(({ left }) => left.size > 0)
       ? clock.monoMs() + this.#retryMs
       : Infinity;

@@ -1,5 +1,6 @@
 // The backoff before a Job replaces a failed pod.
 import { parseTime, type Job, type Pod } from "@keelson/api";
+import { backoffMs } from "@keelson/base";
 import { createdMs, isTerminating, podCondition } from "../shared/pods.ts";
 import { hasFailed, isTracked } from "./tally.ts";
 
@@ -40,7 +41,7 @@ export function retryAtMs({ failures }: Backoff): number | undefined {
 
 /** 10 s after the first failure, doubled with each further one, ten minutes at most. */
 export function retryDelayMs(failures: number): number {
-  return Math.min(retryMaxMs, retryBaseMs * 2 ** Math.min(failures - 1, 10));
+  return backoffMs(failures, retryBaseMs, retryMaxMs);
 }
 
 /** The first that is known of: the last container's exit, the loss of readiness, the deletion, the creation. */

@@ -1,6 +1,7 @@
 // Backoff for pods that kubelet admission rejected. An immediate replacement would be rejected too, so a workload that
 // sets nodeName would otherwise create pods in a hot loop.
 import type { Pod } from "@keelson/api";
+import { backoffMs } from "@keelson/base";
 import { createdMs } from "./pods.ts";
 
 const firstPauseMs = 1_000;
@@ -21,7 +22,7 @@ export function isRejected({ status }: Pod): boolean {
 export function rejectionBackoffEndMs(pods: readonly Pod[]): number | undefined {
   const refused = pods.filter(isRejected);
   if (refused.length === 0) return undefined;
-  const pauseMs = Math.min(longestPauseMs, firstPauseMs * 2 ** Math.min(refused.length - 1, 10));
+  const pauseMs = backoffMs(refused.length, firstPauseMs, longestPauseMs);
   return refused.reduce((latest, pod) => Math.max(latest, createdMs(pod)), 0) + pauseMs;
 }
 

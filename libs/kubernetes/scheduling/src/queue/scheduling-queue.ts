@@ -2,7 +2,7 @@
 // (retried at a known time), unschedulable (retried after a relevant cluster event) or expecting (assumed on a node and
 // waiting for its volumes). Synchronous; time is an argument. Invariant: a pod is in at most one sub-queue, and in none
 // during its scheduling cycle.
-import { MinHeap, assert } from "@keelson/base";
+import { assert, backoffMs, MinHeap } from "@keelson/base";
 import type { ObjectKey } from "@keelson/api";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import type { ClusterEvent } from "../framework.ts";
@@ -141,7 +141,10 @@ export class SchedulingQueue {
     const entry = this.#entryOf(pod);
     if (entry?.place.kind !== "deciding") return;
     entry.queuedMs = nowMs;
-    this.#move(entry, { kind: "backoff", dueMs: nowMs + backoffMs(entry.attempts, this.#backoff) });
+    this.#move(entry, {
+      kind: "backoff",
+      dueMs: nowMs + backoffMs(entry.attempts, this.#backoff.minMs, this.#backoff.maxMs),
+    });
   }
 
   /** Parks a pod that is assumed on a node and waits for its volumes, until one of its claims changes. */
@@ -177,7 +180,7 @@ export class SchedulingQueue {
 
   /** Requeues the pod after its remaining backoff. */
   #requeue(entry: Entry, sinceMs: number, nowMs: number): void {
-    const dueMs = sinceMs + backoffMs(entry.attempts, this.#backoff);
+    const dueMs = sinceMs + backoffMs(entry.attempts, this.#backoff.minMs, this.#backoff.maxMs);
     this.#move(entry, dueMs <= nowMs ? { kind: "active" } : { kind: "backoff", dueMs });
   }
 
@@ -246,10 +249,6 @@ export class SchedulingQueue {
 
 function dueOf(place: SubQueue): number | undefined {
   return "dueMs" in place ? place.dueMs : undefined;
-}
-
-function backoffMs(attempts: number, { minMs, maxMs }: Backoff): number {
-  return Math.min(maxMs, minMs * 2 ** Math.max(0, attempts - 1));
 }
 
 function byPriority(a: Entry, b: Entry): number {

@@ -1,6 +1,6 @@
 // The RpcClient port over @keelson/http2: one connection per channel, opened by the first call and again after each
 // loss. Calls fail with RpcError; while the server cannot be reached they fail at once with UNAVAILABLE.
-import { InFlightMap } from "@keelson/base";
+import { InFlightMap, nextBackoffMs } from "@keelson/base";
 import type { Init } from "@keelson/base";
 import { HeaderList } from "@keelson/http2";
 import {
@@ -162,7 +162,7 @@ class GrpcChannel implements RpcChannel, CallOwner {
 
   #backOff(problem: string): void {
     this.#problem = problem;
-    this.#backoffMs = Math.min(Math.max(2 * this.#backoffMs, reconnectBackoffMinMs), reconnectBackoffMaxMs);
+    this.#backoffMs = nextBackoffMs(this.#backoffMs, reconnectBackoffMinMs, reconnectBackoffMaxMs);
     this.#retryAtMs = performance.now() + this.#backoffMs;
   }
 

@@ -1,7 +1,7 @@
 // Failover between the endpoints of one store. A call goes to the current endpoint, and moves to the next if that one
 // is unavailable or too slow, until its time budget is spent. The first endpoint is the nearest, and is preferred again
 // once it recovers. Reads can always be retried; the caller must make writes idempotent through their compare.
-import { AppError, messageOf, must } from "@keelson/base";
+import { AppError, messageOf, must, nextBackoffMs } from "@keelson/base";
 import {
   type Clock,
   type NetProbe,
@@ -139,7 +139,7 @@ export class Endpoints {
       }
       if (tried % this.#members.length === 0) {
         await new Promise<void>((resolve) => void this.#clock.after(backoff, resolve));
-        backoff = Math.min(backoff * 2, backoffMaxMs);
+        backoff = nextBackoffMs(backoff, backoffMinMs, backoffMaxMs);
       }
     }
   }

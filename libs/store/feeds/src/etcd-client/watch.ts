@@ -1,6 +1,6 @@
 // A store watch that survives its connection: it reopens at the revision after the last one delivered, on the next
 // endpoint, so that consumers see every revision once and in order. Only compaction ends it.
-import { messageOf } from "@keelson/base";
+import { messageOf, nextBackoffMs } from "@keelson/base";
 import type { Clock, Scope, Telemetry, Timer } from "@keelson/ports";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { compactedText, type Endpoints, storeError } from "./endpoints.ts";
@@ -81,7 +81,7 @@ export async function runStoreWatch(
     if (owner.scope.stopped) break; // not a member failure
     endpoints.leave(index);
     await owner.scope.sleep(backoff);
-    backoff = Math.min(backoff * 2, backoffMaxMs);
+    backoff = nextBackoffMs(backoff, backoffMinMs, backoffMaxMs);
   }
   return { kind: "stopped" };
 }

@@ -1,5 +1,5 @@
 // A full follower: every revision of the store, in order and each once. API servers feed their watch cache with it.
-import { assert, messageOf } from "@keelson/base";
+import { assert, messageOf, nextBackoffMs } from "@keelson/base";
 import { eventLogLimits } from "@keelson/eventlog";
 import type { RevisionRecord } from "@keelson/wire";
 import type { Follower, FollowerStatus } from "./contract.ts";
@@ -89,7 +89,7 @@ class FullFollower implements Follower {
         this.#wanted ??= reason;
         telemetry.logger.log("warn", "event log: snapshot failed", { reason, error: messageOf(error) });
         await scope.sleep(wait);
-        wait = Math.min(eventLogLimits.repairBackoffMaxMs, wait * 2);
+        wait = nextBackoffMs(wait, eventLogLimits.repairBackoffMinMs, eventLogLimits.repairBackoffMaxMs);
       }
     }
     this.#snapshotting = undefined;

@@ -1,4 +1,5 @@
 // Tracks one member's health from its responses: whether to use it, and when to probe it again. Pure.
+import { backoffMs } from "@keelson/base";
 import { retryMaxMs, retryMinMs, silentMs } from "./limits.ts";
 
 export class MemberHealth {
@@ -41,8 +42,7 @@ export class MemberHealth {
   }
 
   failed(nowMs: number): void {
-    this.#retryAtMs = nowMs + Math.min(retryMaxMs, retryMinMs * 2 ** this.#failures);
-    this.#failures++;
+    this.#retryAtMs = nowMs + backoffMs(++this.#failures, retryMinMs, retryMaxMs);
   }
 
   /** True once each time a probe is due. */
