@@ -33,7 +33,7 @@ test("imports between the API server's folders point down", () => {
 
 test("the generic verbs, routes and filters name no kind", () => {
   const folders = ["rest", "routes", "filters", "request"].map((folder) => `${root}${folder}/`);
-  const generic = readSources().filter(
+  const generic = readSources(root).filter(
     ({ path }) => folders.some((folder) => path.startsWith(folder)) && !isTest(path),
   );
   const comparison = /\.(kind [!=]== "[A-Z]|resource [!=]== "[a-z])/;

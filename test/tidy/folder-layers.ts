@@ -6,7 +6,7 @@ export type FolderLayers = readonly (readonly string[])[];
 
 /** Names without a layer, layers' names without a file, and imports that do not point down. `root` ends with a slash. */
 export function layerViolations(root: string, layers: FolderLayers): readonly string[] {
-  const sources = readSources().filter(({ path }) => path.startsWith(root) && !isTest(path));
+  const sources = readSources(root).filter(({ path }) => !isTest(path));
   const unitOf = (path: string): string => path.slice(root.length).split("/")[0] ?? "";
   const layerOf = (path: string): number => layers.findIndex((layer) => layer.includes(unitOf(path)));
   const units = new Set(sources.map(({ path }) => unitOf(path)));

@@ -15,15 +15,17 @@ export type Source = {
   readonly imports: readonly string[];
 };
 
-/** Every TypeScript file that git knows or would add. */
-export function readSources(): readonly Source[] {
+/** Every TypeScript file that git knows or would add, in `folder` if one is given. */
+export function readSources(folder = ""): readonly Source[] {
   const listed = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts", "*.tsx"], {
     cwd: repository,
     encoding: "utf8",
   });
   return listed
     .split("\n")
-    .filter((path) => path !== "" && !path.endsWith(".d.ts") && existsSync(join(repository, path)))
+    .filter(
+      (path) => path !== "" && path.startsWith(folder) && !path.endsWith(".d.ts") && existsSync(join(repository, path)),
+    )
     .map((path) => {
       const text = readFileSync(join(repository, path), "utf8");
       return { path, text, lines: text.split("\n").length, imports: importsOf(text) };

@@ -2,19 +2,26 @@
 // exchanges generations with every machine within reach. One that hears of a newer generation stops for good, then or
 // later. One that finds an older generation running waits until that has stopped.
 import { isSuperseded, type MachineFacts } from "./facts.ts";
+import type { ApiView, GenerationExchange, Send } from "./generation-exchange.ts";
+import { exchangeTickMs, roundTicks } from "./limits.ts";
 import { superseded, unfinished } from "./plans/rejections.ts";
 import type { Operation } from "./settings.ts";
 
 export type FencePorts = {
   readonly machine: () => Promise<MachineFacts>;
-  /**
-   * Announces this machine's generation, and listens for a while. Resolves with the addresses at which a store of an
-   * older generation still runs.
-   */
+  /** One round: see `findOlderStores`. */
   readonly exchange: () => Promise<readonly string[]>;
   /** Why the machine has not started yet. */
   readonly onWait: (reason: string) => void;
   readonly isStopped: () => boolean;
+};
+
+export type RoundPorts = {
+  readonly api: ApiView;
+  readonly send: (send: Send) => void;
+  readonly sleep: (ms: number) => Promise<void>;
+  /** Those of `hosts` at which a store member of this cluster runs, with or without quorum. */
+  readonly hostsWithStore: (hosts: readonly string[]) => Promise<readonly string[]>;
 };
 
 export type Clearance =
@@ -44,4 +51,18 @@ export async function awaitClearance(ports: FencePorts): Promise<Clearance> {
     );
   }
   return { run: "nothing", reason: "the agent is stopping" };
+}
+
+/**
+ * Announces this machine's generation, and listens for a while. Resolves with the addresses at which a store of an older
+ * generation still runs.
+ */
+export async function findOlderStores(exchange: GenerationExchange, ports: RoundPorts): Promise<readonly string[]> {
+  exchange.beginRound();
+  for (let tick = 0; tick < roundTicks; tick++) {
+    ports.send(exchange.question(ports.api));
+    await ports.sleep(exchangeTickMs);
+  }
+  const suspects = exchange.suspects(ports.api);
+  return suspects.length === 0 ? [] : ports.hostsWithStore(suspects);
 }

@@ -8,6 +8,14 @@ export type Generation = {
   readonly token: string;
 };
 
+/** A generation as machines pass it on. It can stop control planes, so it is signed. */
+export type GenerationRecord = Generation & {
+  /** The cluster's ID: clusters that share a CA do not stop each other. */
+  readonly cluster: string;
+  /** Base64. */
+  readonly signature: string;
+};
+
 /** A cluster that was never restored. */
 export const firstGeneration: Generation = { number: 0, token: "" };
 

@@ -1,8 +1,17 @@
 // Join, leave, reset, restore, upgrade and reconfigure a machine: pure plans, run through ports.
 export { join, leave, reconfigure, reset, restore, upgrade } from "./commands.ts";
 export type { MachineFacts, Member, NodeFacts } from "./facts.ts";
-export { awaitClearance, type Clearance, clearanceOf, type FencePorts } from "./fence.ts";
-export { firstGeneration, type Generation, generationOf, isNewer } from "./generation.ts";
+export { awaitClearance, type Clearance, clearanceOf, type FencePorts, findOlderStores } from "./fence.ts";
+export { firstGeneration, type Generation, generationOf, type GenerationRecord, isNewer } from "./generation.ts";
+export {
+  type Announcement,
+  type ApiView,
+  type ExchangeEffect,
+  GenerationExchange,
+  type Send,
+  type Signatures,
+} from "./generation-exchange.ts";
+export { exchangeTickMs, peersMax } from "./limits.ts";
 export { type ApiStep, type MachineStep, rollBack, type Step, type StoreStep } from "./plan.ts";
 export type { RestoreSource } from "./plans/restore.ts";
 export type { LifecyclePorts, LockAttempt, Survey } from "./ports.ts";

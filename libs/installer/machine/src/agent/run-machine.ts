@@ -17,6 +17,7 @@ import {
   type Supervisor,
 } from "@keelson/supervisor";
 import { apiOf } from "../api/api-access.ts";
+import { DiscoveryService } from "../discovery/discovery-service.ts";
 import type { MachineFiles } from "../files.ts";
 import { tolerateFullDisk, unlessDiskIsFull } from "../full-disk.ts";
 import { stopLeftRuntime, writeRuntimeConfig } from "../host/own-runtime.ts";
@@ -24,6 +25,7 @@ import { isHere } from "../host/processes-here.ts";
 import type { MachineReport } from "../host/service.ts";
 import { machineFacts } from "../lifecycle/machine-facts.ts";
 import { machinePorts, ownAddress } from "../listeners.ts";
+import { ApiServerTracker } from "../load-balancer/api-server-tracker.ts";
 import type { Problem } from "../problem.ts";
 import { writeNatsConfig } from "../processes/event-log.ts";
 import type { MachineInput } from "../processes/home.ts";
@@ -37,7 +39,6 @@ import { withoutIgnored } from "../status/host-problems.ts";
 import type { RunningTask } from "../task.ts";
 import { describeMachine } from "./describe-machine.ts";
 import { maintenanceProcesses } from "./maintenance.ts";
-import { Neighbours } from "./neighbours.ts";
 import { awaitOwnAddress } from "./own-address.ts";
 import { agentTasks } from "./tasks.ts";
 
@@ -94,7 +95,8 @@ type AgentOptions = {
 class Agent {
   readonly supervisor: Supervisor;
   readonly #options: AgentOptions;
-  readonly #neighbours: Neighbours;
+  readonly #apiServers: ApiServerTracker;
+  readonly #discovery: DiscoveryService;
   readonly #specs: readonly ProcessSpec[];
   readonly #servers: { close(): unknown }[] = [];
   #tasks: readonly RunningTask[] = [];
@@ -105,31 +107,33 @@ class Agent {
   constructor(options: AgentOptions) {
     const { files, settings, input } = options;
     this.#options = options;
-    this.#neighbours = new Neighbours({
+    const reroute = (): void => {
+      this.#writeRoutes();
+      reloadNatsServers(this.supervisor);
+    };
+    this.#apiServers = new ApiServerTracker(files, settings, reroute);
+    this.#discovery = new DiscoveryService({
       files,
       settings,
-      client: () => clientOf(files),
-      onChange: () => {
-        this.#writeRoutes();
-        reloadNatsServers(this.supervisor);
-      },
-      onNewGeneration: () => this.#haltIf(clearanceOf(this.#facts())),
+      apiServers: this.#apiServers,
+      onMove: reroute,
+      onSuperseded: () => this.#haltIf(clearanceOf(this.#facts())),
     });
     this.#writeRoutes();
     // Every control plane has a store member. This machine's own is asked first.
-    const specs = input === undefined ? [] : machineProcesses(input, [settings.address, ...this.#neighbours.hosts]);
+    const specs = input === undefined ? [] : machineProcesses(input, [settings.address, ...this.#apiServers.hosts]);
     this.#specs = this.#isInMaintenance() ? maintenanceProcesses(specs, settings) : specs;
     this.supervisor = createSupervisor(this.#specs, files.layout.processesFile);
   }
 
   async start(onDown: () => void): Promise<void> {
     const { files, settings } = this.#options;
-    const { servers } = this.#neighbours;
+    const { servers } = this.#apiServers;
     const loopback = ownAddress(settings.address);
     this.#servers.push(await serveFront(machinePorts.front, () => servers.backends(), loopback));
     // A restore can still be rolled back, so no other machine may hear of its generation.
     if (settings.operation?.kind === "restore") servers.set([`${loopback}:${settings.apiPort}`]);
-    else await this.#neighbours.listen();
+    else await this.#discovery.listen();
     this.#servers.push(
       await serveControl(files.layout.controlSocket, {
         supervisor: this.supervisor,
@@ -144,7 +148,8 @@ class Agent {
 
   async stop(): Promise<void> {
     await this.#end();
-    this.#neighbours.close();
+    this.#discovery.close();
+    this.#apiServers.close();
     for (const server of this.#servers) server.close();
     rmSync(this.#options.files.layout.controlSocket, { force: true });
   }
@@ -153,7 +158,7 @@ class Agent {
     const { files, settings, say } = this.#options;
     const clearance = await awaitClearance({
       machine: () => Promise.resolve(this.#facts()),
-      exchange: () => this.#neighbours.exchange(),
+      exchange: () => this.#discovery.findOlderStores(),
       isStopped: () => this.#ended !== undefined,
       onWait: (reason) => {
         if (reason !== this.#waitsFor) say(reason);
@@ -166,14 +171,14 @@ class Agent {
     if (this.#ended !== undefined) return;
     this.supervisor.start();
     if (clearance.run !== "everything") return;
-    this.#neighbours.follow();
+    void this.#apiServers.follow(() => clientOf(files));
     const context = {
       files,
       settings,
       supervisor: this.supervisor,
       describe: () => this.#describe(),
       problems: () => this.#problems(),
-      apiServers: () => this.#neighbours.servers.addresses,
+      apiServers: () => this.#apiServers.servers.addresses,
     };
     this.#tasks = agentTasks.flatMap((start) => start(context) ?? []);
   }
@@ -194,7 +199,7 @@ class Agent {
   }
 
   #facts(): MachineFacts {
-    return { ...this.#options.facts, newestGeneration: this.#neighbours.newestGeneration };
+    return { ...this.#options.facts, newestGeneration: this.#discovery.newestGeneration };
   }
 
   #isInMaintenance(): boolean {
@@ -212,7 +217,7 @@ class Agent {
       settings,
       specs: this.#specs,
       states: this.supervisor.states(),
-      apiServers: this.#neighbours.servers.addresses,
+      apiServers: this.#apiServers.servers.addresses,
       warnings: [this.#halted ?? [], this.#waitsFor ?? [], restoring, ofTasks].flat(),
       problems: this.#problems(),
       isHalted: this.#halted !== undefined,
@@ -231,8 +236,8 @@ class Agent {
     const { input } = this.#options;
     if (input?.natsServer === undefined) return;
     unlessDiskIsFull(() => {
-      writeNatsConfig(input, this.#neighbours.hosts);
-      writeLogStoreFiles(input, this.#neighbours.hosts);
+      writeNatsConfig(input, this.#apiServers.hosts);
+      writeLogStoreFiles(input, this.#apiServers.hosts);
     });
   }
 }

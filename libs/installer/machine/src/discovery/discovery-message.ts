@@ -1,7 +1,8 @@
 // The datagrams of peer discovery. Anyone can send one, so nothing in them is trusted: an address is only used over
 // TLS, and a generation only with its signature.
 import { isIPv4 } from "node:net";
-import { type GenerationRecord, isGenerationRecord } from "./generation-record.ts";
+import type { Announcement, GenerationRecord, MachineSettings } from "@keelson/lifecycle";
+import { isGenerationRecord } from "./generation-record.ts";
 
 const formatVersion = 1;
 const messageBytesMax = 1_400;
@@ -22,6 +23,17 @@ export type DiscoveryMessage = {
   /** A control plane that may run sends its own generation. Any other machine sends the newest that it has seen. */
   readonly generation?: GenerationRecord | undefined;
 };
+
+/** The part of a message that describes its sender. */
+export type Sender = Pick<DiscoveryMessage, "machine" | "generation">;
+
+export function senderOf({ address, servesApi, generation }: Announcement, { name, apiPort }: MachineSettings): Sender {
+  return { machine: { name, address, ...(servesApi && { apiServer: `${address}:${apiPort}` }) }, generation };
+}
+
+export function announcementOf({ machine, generation }: Sender): Announcement {
+  return { address: machine.address, servesApi: machine.apiServer !== undefined, generation };
+}
 
 export function encodeMessage(message: DiscoveryMessage): Buffer {
   return Buffer.from(JSON.stringify({ v: formatVersion, ...message }));

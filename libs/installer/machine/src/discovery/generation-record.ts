@@ -3,16 +3,23 @@
 import { createPublicKey, sign, verify } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
-import { clusterIdOf, type ClusterSettings, firstGeneration, type Generation, generationOf } from "@keelson/lifecycle";
+import {
+  clusterIdOf,
+  type ClusterSettings,
+  generationOf,
+  type GenerationRecord,
+  type MachineSettings,
+  type Signatures,
+} from "@keelson/lifecycle";
 import { certificatesIn } from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
 
-export type GenerationRecord = Generation & {
-  /** The cluster's ID: clusters that share a CA do not stop each other. */
-  readonly cluster: string;
-  /** Base64. */
-  readonly signature: string;
-};
+export function signaturesOf(files: MachineFiles, { cluster }: MachineSettings): Signatures {
+  return {
+    sign: () => signGeneration(files, cluster),
+    isAuthentic: (record) => isAuthentic(record, verifyingKeys(files)),
+  };
+}
 
 /** Undefined for a cluster that was never restored. */
 export function signGeneration(files: MachineFiles, settings: ClusterSettings): GenerationRecord | undefined {
@@ -54,8 +61,4 @@ export function loadGenerationRecord(files: MachineFiles): GenerationRecord | un
 
 export function saveGenerationRecord(files: MachineFiles, record: GenerationRecord): void {
   writeWhole(generationFile(files), `${JSON.stringify(record)}\n`);
-}
-
-export function generationIn(record: GenerationRecord | undefined): Generation {
-  return record ?? firstGeneration;
 }

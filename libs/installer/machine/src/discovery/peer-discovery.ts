@@ -6,7 +6,7 @@ import { AppError, messageOf } from "@keelson/base";
 import { certificatesIn } from "@keelson/pki";
 import { isLoopback, machinePorts, openAddress } from "../listeners.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
-import { decodeMessage, type DiscoveryMessage, encodeMessage } from "./discovery-message.ts";
+import { decodeMessage, type DiscoveryMessage, encodeMessage, type Sender } from "./discovery-message.ts";
 
 export type PeerDiscoveryOptions = {
   /** This machine's address. */
@@ -15,7 +15,7 @@ export type PeerDiscoveryOptions = {
   readonly isAgent: boolean;
   /** The CA certificates (PEM) of the cluster. */
   readonly ca: () => string;
-  readonly self: () => Pick<DiscoveryMessage, "machine" | "generation">;
+  readonly self: () => Sender;
   readonly onMessage: (message: DiscoveryMessage) => void;
 };
 

@@ -11,7 +11,7 @@ import { entriesOf, removeIfEmpty } from "../host/empty-folders.ts";
 import { removeDropIns } from "../host/protection.ts";
 import { removePodLogs, removePods } from "../host/remove-pods.ts";
 import { hasSystemd, removeService } from "../host/service.ts";
-import { apiServersFile } from "../load-balancer/follow-api-servers.ts";
+import { apiServersFile } from "../load-balancer/api-server-tracker.ts";
 import { saveSettings } from "../settings/machine-settings.ts";
 
 const everything = { recursive: true, force: true } as const;

@@ -2,13 +2,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { join } from "node:path";
-import type { MachineFacts, MachineSettings } from "@keelson/lifecycle";
+import { firstGeneration, type MachineFacts, type MachineSettings } from "@keelson/lifecycle";
 import { identityFile } from "@keelson/service-store/member";
 import { otherHostsOf } from "../api/server-addresses.ts";
-import { generationIn, loadGenerationRecord } from "../discovery/generation-record.ts";
+import { loadGenerationRecord } from "../discovery/generation-record.ts";
 import type { MachineFiles } from "../files.ts";
 import { isServiceRunning, processStates } from "../host/service.ts";
-import { apiServersFile, rememberedServers } from "../load-balancer/follow-api-servers.ts";
+import { knownApiServers } from "../load-balancer/api-server-tracker.ts";
 import { findSettings } from "../settings/machine-settings.ts";
 
 export async function machineFacts(files: MachineFiles): Promise<MachineFacts> {
@@ -21,13 +21,8 @@ export async function machineFacts(files: MachineFiles): Promise<MachineFacts> {
     failing: states.filter(({ ready, stopped }) => !ready && !stopped).map(({ name }) => name),
     memberId: memberIdOf(files),
     otherControlPlanes: settings === undefined ? [] : otherControlPlanes(files, settings),
-    newestGeneration: generationIn(loadGenerationRecord(files)),
+    newestGeneration: loadGenerationRecord(files) ?? firstGeneration,
   };
-}
-
-/** `host:port` of every API server that this machine knows. */
-export function knownApiServers(files: MachineFiles, { apiServers }: MachineSettings): readonly string[] {
-  return [...new Set([...rememberedServers(apiServersFile(files)), ...apiServers])];
 }
 
 export function otherControlPlanes(files: MachineFiles, settings: MachineSettings): readonly string[] {

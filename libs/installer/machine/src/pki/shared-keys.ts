@@ -1,6 +1,6 @@
 // The CAs and the other keys that all control-plane machines share, under kubeadm's file names. `keelson init` creates them; a
 // control-plane machine that joins gets them from the Secret kube-system/kubeadm-certs.
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createNatsUserKey } from "@keelson/adapters/nkey";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError } from "@keelson/base";
@@ -40,6 +40,11 @@ export function machinePki({ pki }: MachineFiles): PkiFiles {
 
 export function caFiles(files: MachineFiles, role: CaRole): CaFiles {
   return machinePki(files).ca(role);
+}
+
+/** The cluster's CA certificates (PEM). Empty when a join that is rolled back has removed them while the agent stops. */
+export function trustedCas({ pki }: MachineFiles): string {
+  return existsSync(pki("ca.crt")) ? readFileSync(pki("ca.crt"), "utf8") : "";
 }
 
 /** Creates the shared files that are missing. Returns the names of new CAs, and `sa` for a new service-account key. */

@@ -1,0 +1,133 @@
+// One machine's part in the exchange of generations, as a pure state machine: what it announces and to whom, which
+// records it accepts, and what it does about them. Messages can be lost, late, repeated or forged, so the newest
+// generation only ever rises, and only by a signed record. The README says what this guarantees.
+import { firstGeneration, type Generation, generationOf, type GenerationRecord, isNewer } from "./generation.ts";
+import { broadcastEveryTicks, peersMax } from "./limits.ts";
+import { clusterIdOf, type MachineSettings } from "./settings.ts";
+
+/** What a machine says of itself in every message. */
+export type Announcement = {
+  readonly address: string;
+  /** It is a control plane, and knows of no newer generation than its own. */
+  readonly servesApi: boolean;
+  /** With `servesApi` its own generation, otherwise the newest that it has heard of. Undefined for the first. */
+  readonly generation: GenerationRecord | undefined;
+};
+
+export type Signatures = {
+  /** Signs this control plane's generation. Undefined for the first. */
+  readonly sign: () => GenerationRecord | undefined;
+  readonly isAuthentic: (record: GenerationRecord) => boolean;
+};
+
+/** What the machine knows from the API. */
+export type ApiView = {
+  /** Addresses of the other control planes. */
+  readonly hosts: readonly string[];
+  readonly isUnreachable: boolean;
+};
+
+/** With `asks` it also goes to the local networks' broadcast addresses, and every receiver replies. */
+export type Send = { readonly to: readonly string[]; readonly asks: boolean };
+
+/** To be carried out in order. */
+export type ExchangeEffect =
+  | { readonly kind: "save"; readonly record: GenerationRecord }
+  /** This control plane is superseded. */
+  | { readonly kind: "halt" }
+  /** Whatever answers at the API servers that this worker knows is the cluster from before the restore. */
+  | { readonly kind: "drop-api-servers" }
+  /** The sender is a control plane of this machine's generation, or of a newer one. */
+  | { readonly kind: "use-api-server" };
+
+export class GenerationExchange {
+  readonly #settings: MachineSettings;
+  readonly #signatures: Signatures;
+  readonly #own: Generation;
+  readonly #former: readonly string[];
+  /** Whether the control plane at an address is of an older generation, as it has said since `beginRound`. */
+  readonly #isOlder = new Map<string, boolean>();
+  #record: GenerationRecord | undefined;
+  #ticks = 0;
+
+  /** `saved`: the record of the last `save` effect. */
+  constructor(settings: MachineSettings, saved: GenerationRecord | undefined, signatures: Signatures) {
+    this.#settings = settings;
+    this.#signatures = signatures;
+    this.#own = generationOf(settings.cluster);
+    this.#former = (settings.cluster.formerControlPlanes ?? []).filter((host) => host !== settings.address);
+    this.#record = saved;
+  }
+
+  /** The newest generation that this machine has heard of. */
+  get newest(): Generation {
+    return this.#record ?? firstGeneration;
+  }
+
+  announcement(): Announcement {
+    const servesApi = this.#servesApi();
+    const generation = servesApi ? this.#signatures.sign() : this.#record;
+    return { address: this.#settings.address, servesApi, generation };
+  }
+
+  /** Called every `exchangeTickMs`. */
+  tick({ hosts, isUnreachable }: ApiView): readonly Send[] {
+    const isRestored = this.#servesApi() && this.#settings.cluster.generation !== undefined;
+    const isBroadcastDue = isRestored && ++this.#ticks % broadcastEveryTicks === 0;
+    const sends: Send[] = isUnreachable || isBroadcastDue ? [{ to: hosts, asks: true }] : [];
+    // A former address that the API lists belongs to a machine that has joined since.
+    const former = isRestored ? this.#former.filter((host) => isUnreachable || !hosts.includes(host)) : [];
+    if (former.length > 0) sends.push({ to: former, asks: false });
+    return sends;
+  }
+
+  receive({ address, servesApi, generation }: Announcement): readonly ExchangeEffect[] {
+    const effects = generation === undefined ? [] : this.#accept(generation);
+    if (effects === undefined) return [];
+    const current = this.#settings.role === "worker" ? this.newest : this.#own;
+    const isOlder = isNewer(current, generation ?? firstGeneration);
+    if (servesApi && this.#isOlder.size < peersMax) this.#isOlder.set(address, isOlder);
+    return servesApi && !isOlder ? [...effects, { kind: "use-api-server" }] : effects;
+  }
+
+  /** A round precedes the start of the store: `question` at each of its ticks, then `suspects`. */
+  beginRound(): void {
+    this.#isOlder.clear();
+  }
+
+  question({ hosts }: ApiView): Send {
+    return { to: [...hosts, ...this.#former], asks: true };
+  }
+
+  /** The addresses at which a store of an older generation may run. */
+  suspects({ hosts }: ApiView): readonly string[] {
+    if (this.#settings.cluster.generation === undefined) return [];
+    const candidates = new Set([...this.#former, ...this.#isOlder.keys()]);
+    // For a former address that has not answered, the API's last word counts.
+    return [...candidates].filter((host) => this.#isOlder.get(host) ?? !hosts.includes(host));
+  }
+
+  #servesApi(): boolean {
+    return this.#settings.role === "control-plane" && !isNewer(this.newest, this.#own);
+  }
+
+  /** Undefined for a record that is forged, or of another cluster. */
+  #accept(record: GenerationRecord): readonly ExchangeEffect[] | undefined {
+    const { role, cluster } = this.#settings;
+    const { isAuthentic } = this.#signatures;
+    const kept = this.#record;
+    // A cluster without an ID goes by its store token, and a worker does not learn the token of a later restore.
+    const knowsId = role === "control-plane" || cluster.id !== undefined;
+    if (knowsId && record.cluster !== clusterIdOf(cluster)) return undefined;
+    if (record.signature === kept?.signature) return isNewer(record, kept) ? undefined : [];
+    if (!isAuthentic(record)) return undefined;
+    if (isNewer(this.newest, record)) return [];
+    const isNews = isNewer(record, this.newest);
+    // The same generation replaces a record from before a CA rotation, which would convince no other machine.
+    if (!isNews && (kept === undefined || isAuthentic(kept))) return [];
+    this.#record = record;
+    const save = { kind: "save", record } as const;
+    if (!isNews || !isNewer(record, this.#own)) return [save];
+    return [save, { kind: role === "worker" ? "drop-api-servers" : "halt" }];
+  }
+}
