@@ -137,6 +137,19 @@ describe("a round before the store starts", () => {
     expect(exchange.suspects(api)).toEqual([former]);
   });
 
+  test("an old control plane that the question itself has superseded is a suspect, and a worker is not", () => {
+    const exchange = machine("control-plane", restored);
+    const replyOf = (role: MachineRole): Announcement => {
+      const other = machine(role);
+      other.receive(exchange.announcement());
+      return { ...other.announcement(), address: stranger };
+    };
+    exchange.receive(replyOf("worker"));
+    expect(exchange.suspects(api)).toEqual([former]);
+    exchange.receive(replyOf("control-plane"));
+    expect(exchange.suspects(api)).toEqual([former, stranger]);
+  });
+
   test("senders cannot make the list of suspects grow without bound", () => {
     const exchange = machine("control-plane", { generation: 5 });
     for (let i = 0; i < 2 * peersMax; i++) exchange.receive(controlPlane(undefined, `10.0.1.${i}`));

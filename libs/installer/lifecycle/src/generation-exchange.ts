@@ -10,6 +10,8 @@ export type Announcement = {
   readonly address: string;
   /** It is a control plane, and knows of no newer generation than its own. */
   readonly servesApi: boolean;
+  /** It is a control plane that knows of a newer one. Its store may still be stopping. */
+  readonly isSuperseded?: boolean;
   /** With `servesApi` its own generation, otherwise the newest that it has heard of. Undefined for the first. */
   readonly generation: GenerationRecord | undefined;
 };
@@ -66,8 +68,9 @@ export class GenerationExchange {
 
   announcement(): Announcement {
     const servesApi = this.#servesApi();
+    const { address, role } = this.#settings;
     const generation = servesApi ? this.#signatures.sign() : this.#record;
-    return { address: this.#settings.address, servesApi, generation };
+    return { address, servesApi, isSuperseded: role === "control-plane" && !servesApi, generation };
   }
 
   /** Called every `exchangeTickMs`. */
@@ -81,12 +84,12 @@ export class GenerationExchange {
     return sends;
   }
 
-  receive({ address, servesApi, generation }: Announcement): readonly ExchangeEffect[] {
+  receive({ address, servesApi, isSuperseded = false, generation }: Announcement): readonly ExchangeEffect[] {
     const effects = generation === undefined ? [] : this.#accept(generation);
     if (effects === undefined) return [];
     const current = this.#settings.role === "worker" ? this.newest : this.#own;
-    const isOlder = isNewer(current, generation ?? firstGeneration);
-    if (servesApi && this.#isOlder.size < peersMax) this.#isOlder.set(address, isOlder);
+    const isOlder = isSuperseded || isNewer(current, generation ?? firstGeneration);
+    if ((servesApi || isSuperseded) && this.#isOlder.size < peersMax) this.#isOlder.set(address, isOlder);
     return servesApi && !isOlder ? [...effects, { kind: "use-api-server" }] : effects;
   }
 

@@ -1,5 +1,5 @@
 // The ports of a machine, those of Kubernetes and etcd where they have one. `listeners` is the one source for the preflight
-// checks, the firewall commands and the port table of docs/machines.md.
+// checks, the firewall commands and the port table of docs/reference/ports.md.
 import { disabledPartsOf, type MachineSettings } from "@keelson/lifecycle";
 
 export const machinePorts = {

@@ -20,19 +20,23 @@ export type DiscoveryMessage = {
   /** The sender requests a reply. */
   readonly asks?: boolean;
   readonly machine: Peer;
+  /** The sender is a control plane that has heard of a newer generation. Releases up to 0.4.0 neither send nor read it. */
+  readonly superseded?: boolean;
   /** A control plane that may run sends its own generation. Any other machine sends the newest that it has seen. */
   readonly generation?: GenerationRecord | undefined;
 };
 
 /** The part of a message that describes its sender. */
-export type Sender = Pick<DiscoveryMessage, "machine" | "generation">;
+export type Sender = Pick<DiscoveryMessage, "machine" | "superseded" | "generation">;
 
-export function senderOf({ address, servesApi, generation }: Announcement, { name, apiPort }: MachineSettings): Sender {
-  return { machine: { name, address, ...(servesApi && { apiServer: `${address}:${apiPort}` }) }, generation };
+export function senderOf(announcement: Announcement, { name, apiPort }: MachineSettings): Sender {
+  const { address, servesApi, isSuperseded, generation } = announcement;
+  const machine = { name, address, ...(servesApi && { apiServer: `${address}:${apiPort}` }) };
+  return { machine, ...(isSuperseded === true && { superseded: true }), generation };
 }
 
-export function announcementOf({ machine, generation }: Sender): Announcement {
-  return { address: machine.address, servesApi: machine.apiServer !== undefined, generation };
+export function announcementOf({ machine, superseded = false, generation }: Sender): Announcement {
+  return { address: machine.address, servesApi: machine.apiServer !== undefined, isSuperseded: superseded, generation };
 }
 
 export function encodeMessage(message: DiscoveryMessage): Buffer {
@@ -48,10 +52,16 @@ export function decodeMessage(bytes: Uint8Array): DiscoveryMessage | undefined {
   } catch {
     return undefined;
   }
-  const { v, cluster, asks, machine, generation } = fields ?? {};
+  const { v, cluster, asks, machine, superseded, generation } = fields ?? {};
   if (v !== formatVersion || !Array.isArray(cluster) || !isPeer(machine)) return undefined;
   if (generation !== undefined && !isGenerationRecord(generation)) return undefined;
-  return { cluster, machine, ...(asks === true && { asks }), ...(generation && { generation }) };
+  return {
+    cluster,
+    machine,
+    ...(asks === true && { asks }),
+    ...(superseded === true && { superseded }),
+    ...(generation && { generation }),
+  };
 }
 
 /** The name ends up in a hosts file, and the addresses in configuration files. */
