@@ -1,6 +1,7 @@
 // Proves that every lifecycle command survives every fault at every one of its steps, and that random commands on
-// machines with wrong clocks never leave two clusters accepting writes.
+// machines with wrong clocks and a faulty network keep the guarantees of the fence.
 import { expect, test } from "vitest";
+import { networkFaults } from "./network.ts";
 import { faultKinds } from "./operator.ts";
 import { generateLifecycleOptions, runLifecycleModel } from "./run-model.ts";
 import { scenarios } from "./scenarios.ts";
@@ -28,5 +29,6 @@ test("random commands, several at once", async () => {
   }
   const commands = ["join", "leave", "reset", "upgrade", "reconfigure", "restore", "force-new-cluster"];
   const wanted = commands.flatMap((command) => ["done", "failed", "killed"].map((end) => `${command} ${end}`));
-  expect([...wanted, ...faultKinds].filter((name) => !seen.has(name))).toEqual([]);
+  const ofFence = [...networkFaults, "two clusters in a partition", "waits for an older store", "converged"];
+  expect([...wanted, ...faultKinds, ...ofFence].filter((name) => !seen.has(name))).toEqual([]);
 }, 120_000);

@@ -1,6 +1,7 @@
 // Types lifecycle commands on simulated machines, injects faults into them, and checks what must always hold.
 import { AppError, must, type Prng } from "@keelson/base";
 import * as lifecycle from "@keelson/lifecycle";
+import type { NetworkFault } from "./network.ts";
 import { type Process, simPorts } from "./sim-ports.ts";
 import { emptyDisk, type Machine, type Store, type World } from "./world.ts";
 
@@ -19,6 +20,9 @@ export type Outcome =
   | { readonly kind: "done" | "killed"; readonly wasFaulted: boolean }
   | { readonly kind: "failed"; readonly wasFaulted: boolean; readonly error: AppError };
 
+/** After this long in a whole network, only one cluster is left. */
+export const convergenceMs = 30_000;
+
 export class Operator {
   readonly violations: string[] = [];
   readonly counts = new Map<string, number>();
@@ -33,8 +37,10 @@ export class Operator {
   constructor(world: World, prng: Prng) {
     this.#world = world;
     this.#prng = prng;
-    world.onChange = () =>
-      this.check(world.stores.filter((store) => world.acceptsWrites(store)).length <= 1, "two clusters accept writes");
+  }
+
+  count(name: string): void {
+    this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
   }
 
   check(holds: boolean, violation: string): void {
@@ -66,6 +72,13 @@ export class Operator {
     this.#world.powerOff(machine);
   }
 
+  disturb(fault: NetworkFault, side: readonly Machine[]): void {
+    this.#faults++;
+    this.count(fault);
+    const addresses = side.map(({ address }) => address);
+    this.#world.network.disturb(fault, addresses);
+  }
+
   isBusy(machine: Machine): boolean {
     return this.#running.has(machine);
   }
@@ -73,8 +86,11 @@ export class Operator {
   async type(machine: Machine, command: Command, fault?: Fault): Promise<Outcome> {
     const world = this.#world;
     const isForced = command.kind === "reset" && command.force === true;
+    const isRestore = command.kind === "restore" || command.kind === "force-new-cluster";
     if (isForced) this.#faults++;
     const before = { faults: this.#faults, commands: ++this.#commands, state: this.#stateOf(machine) };
+    // What a command observes in a broken network, or of two clusters, may be stale or of the other one.
+    if (!world.network.wasWholeFor(convergenceMs)) this.#faults++;
     const wasAlone = this.#running.size === 0;
     const hadOperation = machine.disk.settings?.operation !== undefined;
     const wasNew = machine.disk.settings === undefined;
@@ -103,7 +119,6 @@ export class Operator {
       },
       afterStep: () => (inject("after"), void steps++),
       aroundAttempt: (step, attempt) => {
-        const isRestore = command.kind === "restore" || command.kind === "force-new-cluster";
         const isExcused = isForced || isRestore || this.#faults !== before.faults || world.live !== liveAtStart;
         return this.#guarded(machine, isExcused ? undefined : `${command.kind}, step ${step.kind},`, attempt);
       },
@@ -114,10 +129,12 @@ export class Operator {
     this.#running.delete(machine);
     const outcome: Outcome =
       ended instanceof AppError ? { kind: "failed", error: ended, wasFaulted } : { kind: ended, wasFaulted };
-    const label = `${command.kind} ${outcome.kind}`;
-    this.counts.set(label, (this.counts.get(label) ?? 0) + 1);
+    this.count(`${command.kind} ${outcome.kind}`);
     const isUndisturbed = wasAlone && this.#commands === before.commands && this.#faults === before.faults;
-    if (outcome.kind === "failed" && steps > 0 && isUndisturbed && !hadOperation && !wasFaulted)
+    // A restore that is in effect can lose to one that only machines which were off knew of.
+    const { agent, disk } = machine;
+    const hasLost = isRestore && agent !== undefined && lifecycle.isNewer(disk.delivered, agent.generation);
+    if (outcome.kind === "failed" && steps > 0 && isUndisturbed && !hadOperation && !wasFaulted && !hasLost)
       this.check(this.#stateOf(machine) === before.state, `${command.kind} failed, and changed something`);
     if (outcome.kind === "failed" && wasNew && /as it was|Nothing was/.test(outcome.error.message))
       this.check(!machine.disk.hasKeys && machine.disk.settings === undefined, `${command.kind} failed, and left keys`);
@@ -131,7 +148,7 @@ export class Operator {
     const voters = live?.members.filter(({ isLearner }) => !isLearner) ?? [];
     const { data } = machine.disk;
     const result = attempt();
-    world.onChange();
+    world.observer.onChange();
     if (blame === undefined || live === undefined) return result;
     this.check(voters.length < 3 || world.acceptsWrites(live), `${blame} cost the cluster its quorum`);
     const wasVoter = data?.store === live && voters.length > 1 && voters.some(({ id }) => id === data.memberId);
@@ -141,7 +158,7 @@ export class Operator {
 
   #inject({ kind }: Fault, machine: Machine, kill: () => void): void {
     const others = this.#world.machines.filter((other) => other !== machine);
-    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
+    this.count(kind);
     // No excuse: the rollback has to keep the quorum too.
     if (kind === "step-fails") throw new AppError("disk.full", "the step failed");
     this.#faults++;
@@ -169,7 +186,7 @@ export class Operator {
         // As on a real machine, a member with data needs no API to go on.
         const { settings, data } = machine.disk;
         const resumed = settings?.operation?.kind === "join" && data !== undefined ? settings : undefined;
-        const store = this.#world.live;
+        const store = this.#world.liveAt(machine);
         const cluster = resumed?.cluster ?? store?.published;
         if (cluster === undefined) throw new AppError("machine.not-found", "no cluster answers");
         const apiServers = store?.members.map(({ address }) => `${address}:6443`) ?? [];

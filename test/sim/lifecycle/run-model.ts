@@ -1,16 +1,22 @@
 // One run of the lifecycle model: a scenario with one fault, the command typed again until it has finished, and then a
-// time of random commands on several machines at once, with power cuts. All clocks are wrong.
+// time of random commands on several machines at once, with power cuts and network faults. At last the network
+// heals, and the newest generation must win. All clocks are wrong.
 import { createPrng, must, type Prng } from "@keelson/base";
-import { type Command, type Fault, faultKinds, Operator, type Outcome } from "./operator.ts";
+import { recordOf, signed } from "./agent.ts";
+import { FenceChecks } from "./fence-checks.ts";
+import { networkFaults } from "./network.ts";
+import { type Command, convergenceMs, type Fault, faultKinds, Operator, type Outcome } from "./operator.ts";
 import { type Scenario, scenarios } from "./scenarios.ts";
 import { lockLeaseMs } from "./sim-ports.ts";
-import { World } from "./world.ts";
+import { type Machine, World } from "./world.ts";
 
 export type LifecycleOptions = {
   readonly scenario: string;
   readonly fault: Fault | undefined;
   /** Random commands and faults afterwards. */
   readonly events: number;
+  /** Whether they include network faults and forged datagrams. */
+  readonly hasNetworkFaults?: boolean;
 };
 
 export type LifecycleOutcome = {
@@ -28,7 +34,8 @@ const stepsMax = 14;
 
 export function generateLifecycleOptions(seed: number): LifecycleOptions {
   const prng = createPrng(seed).fork("options");
-  return { scenario: prng.pick(Object.keys(scenarios)), fault: generateFault(prng), events: 40 };
+  const scenario = prng.pick(Object.keys(scenarios));
+  return { scenario, fault: generateFault(prng), events: 40, hasNetworkFaults: prng.chance(0.5) };
 }
 
 function generateFault(prng: Prng): Fault {
@@ -40,12 +47,19 @@ export async function runLifecycleModel(seed: number, options: LifecycleOptions)
   const clocks = names.map((name) => [name, Math.round((prng.float() * 2 - 1) * clockErrorMsMax)] as const);
   const world = new World(prng.fork("world"), Object.fromEntries(clocks));
   const operator = new Operator(world, prng.fork("operator"));
+  const checks = new FenceChecks(world, operator);
+  world.observer = checks;
   let isOver = false;
   let wasFaulted = false;
   const story = (async (): Promise<void> => {
     await install(operator, world);
     wasFaulted = await runScenario(operator, world, must(scenarios[options.scenario], "a scenario"), options.fault);
-    await runRandomEvents(operator, world, prng.fork("events"), options.events);
+    await runRandomEvents(operator, world, prng.fork("events"), options);
+    if (options.events === 0) return;
+    world.network.heal();
+    for (const machine of world.machines) world.boot(machine);
+    await world.sleep(convergenceMs);
+    checks.checkConverged();
   })().finally(() => (isOver = true));
   story.catch(() => undefined); // thrown below
   operator.check(await world.clock.until(() => isOver, runLimitMs), "a command never ended");
@@ -138,18 +152,38 @@ async function bringBack(
   if (members !== undefined) operator.check(found === members.join(), `with all machines on, the members are ${found}`);
 }
 
-async function runRandomEvents(operator: Operator, world: World, prng: Prng, events: number): Promise<void> {
+async function runRandomEvents(operator: Operator, world: World, prng: Prng, options: LifecycleOptions): Promise<void> {
   const typed: Promise<unknown>[] = [];
-  for (let event = 0; event < events; event++) {
+  for (let event = 0; event < options.events; event++) {
     await world.sleep(prng.below(prng.chance(0.5) ? 2_000 : 20_000));
     const machine = prng.pick(world.machines);
+    const isFaulty = options.hasNetworkFaults === true;
+    if (isFaulty && prng.chance(0.3)) changeNetwork(operator, world, prng, machine);
+    if (isFaulty && prng.chance(0.1)) forge(machine, prng);
     if (!machine.isOn) world.boot(machine);
     else if (prng.chance(0.2)) operator.powerOff(machine);
     else if (prng.chance(0.1)) operator.takeBackup();
-    else if (!operator.isBusy(machine))
-      typed.push(operator.type(machine, generateCommand(prng), prng.chance(0.4) ? generateFault(prng) : undefined));
+    else if (!operator.isBusy(machine)) {
+      // A partition is when operators restore a cluster that still runs.
+      const command = isFaulty && prng.chance(0.3) ? ({ kind: "restore" } as const) : generateCommand(prng);
+      typed.push(operator.type(machine, command, prng.chance(0.4) ? generateFault(prng) : undefined));
+    }
   }
   await Promise.all(typed);
+}
+
+function changeNetwork(operator: Operator, world: World, prng: Prng, machine: Machine): void {
+  if (prng.chance(0.4)) return world.network.heal();
+  const side = world.machines.filter((other) => other === machine || prng.chance(0.2));
+  operator.disturb(prng.pick(networkFaults), side);
+}
+
+/** A very new generation: with the signature of another one, or of another cluster that has the same CA. */
+function forge({ agent }: Machine, prng: Prng): void {
+  if (agent === undefined) return;
+  const newer = { ...recordOf(agent.settings.cluster), number: Number.MAX_SAFE_INTEGER };
+  const generation = prng.pick([newer, signed({ ...newer, cluster: "another" })]);
+  agent.receive({ address: "10.0.0.99", servesApi: true, generation }, false);
 }
 
 function generateCommand(prng: Prng): Command {

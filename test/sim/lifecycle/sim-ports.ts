@@ -28,13 +28,13 @@ export function simPorts(site: Site, process: Process, prng: Prng): LifecyclePor
   };
   const call = async <T>(read: () => T): Promise<T> => (await pause(), read());
   /** The store that this machine's keys and addresses lead to, with or without quorum. */
-  const reachable = (): Store | undefined => world.live ?? world.served(machine)?.store;
+  const reachable = (): Store | undefined => world.liveAt(machine) ?? world.served(machine)?.store;
   return {
     machine: () => call(() => world.factsOf(machine)),
     preflight: () => pause(),
     tryLock: (holder) =>
       call((): LockAttempt => {
-        const store = world.live;
+        const store = world.liveAt(machine);
         if (store === undefined) return { kind: "no-quorum" };
         const { lock } = store;
         if (lock !== undefined && lock.holder !== holder && lock.expiresMs() > world.clock.monoMs())
@@ -50,21 +50,27 @@ export function simPorts(site: Site, process: Process, prng: Prng): LifecyclePor
       }),
     node: (name) =>
       call(() => {
-        if (world.live === undefined) throw new AppError("api.unreachable", "no API server answers");
-        const node = world.live.nodes.get(name);
+        const store = world.liveAt(machine);
+        if (store === undefined) throw new AppError("api.unreachable", "no API server answers");
+        const node = store.nodes.get(name);
         const isReady = world.machines.some(
           ({ address, agent }) => address === node?.address && agent?.state === "running",
         );
         return node && { ...node, isReady };
       }),
     nodeDeletionProblem: () => call(() => undefined),
-    survey: () =>
-      call(() => ({
-        runningControlPlanes: world.machines
-          .filter((other) => other !== machine && world.served(other) !== undefined)
-          .map(({ address }) => address),
-        generations: world.listeners().map((other) => world.announced(other)),
-      })),
+    survey: (known) =>
+      call(() => {
+        const { network } = world;
+        const asked = network.addresses
+          .filter((host) => host !== machine.address && network.connects(machine.address, host))
+          .filter((host) => network.hasBroadcasts || known.includes(host));
+        const answering = world.listeners().filter((agent) => asked.includes(agent.machine.address));
+        return {
+          runningControlPlanes: world.hostsWithStore(machine, asked),
+          generations: answering.flatMap(({ exchange }) => exchange.announcement().generation ?? []),
+        };
+      }),
     perform: async (step) => {
       await pause();
       process.beforeStep(step);

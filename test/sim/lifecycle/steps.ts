@@ -1,7 +1,16 @@
 // What each step of a plan does to the simulated world. The store guards its quorum as the real one does.
 import { AppError, must } from "@keelson/base";
-import { firstGeneration, type MachineSettings, type Operation, type Step } from "@keelson/lifecycle";
-import { type Disk, emptyDisk, type Machine, register, type Store, type StoredMember, type World } from "./world.ts";
+import { type MachineSettings, type Operation, type Step } from "@keelson/lifecycle";
+import {
+  type Disk,
+  emptyDisk,
+  type Machine,
+  noPeers,
+  register,
+  type Store,
+  type StoredMember,
+  type World,
+} from "./world.ts";
 
 /** Where a command runs. */
 export type Site = {
@@ -15,15 +24,15 @@ export type Site = {
 export function attemptStep({ world, machine, backup }: Site, step: Step): boolean {
   const { disk, agent } = machine;
   const write = (change: Partial<Disk>): true => ((machine.disk = { ...disk, ...change }), true);
-  const store = agent?.state === "maintenance" ? disk.data?.store : world.live;
+  const store = agent?.state === "maintenance" ? disk.data?.store : world.liveAt(machine);
   const isServing = agent?.state === "running" || agent?.state === "maintenance";
   switch (step.kind) {
     case "save-settings":
     case "disable":
       return write({ settings: step.settings });
     case "checkpoint": {
-      const { hasKeys, peers, newest } = disk;
-      return write({ checkpoints: { ...disk.checkpoints, [step.name]: { hasKeys, peers, newest } } });
+      const { hasKeys, peers, newest, delivered } = disk;
+      return write({ checkpoints: { ...disk.checkpoints, [step.name]: { hasKeys, peers, newest, delivered } } });
     }
     case "discard-checkpoint":
       return write({ checkpoints: without(disk.checkpoints, step.name) });
@@ -53,8 +62,7 @@ export function attemptStep({ world, machine, backup }: Site, step: Step): boole
         data: must(disk.staged, "a staged store"),
         staged: undefined,
         checkpoints,
-        peers: [],
-        newest: firstGeneration,
+        ...noPeers,
       });
     }
     case "discard-store":
@@ -70,8 +78,11 @@ export function attemptStep({ world, machine, backup }: Site, step: Step): boole
       return true;
     case "await-processes":
     case "await-api":
-    case "notify-nodes":
       return isServing && store !== undefined;
+    case "notify-nodes":
+      if (!isServing || store === undefined) return false;
+      agent.send({ to: [...store.nodes.values()].map(({ address }) => address), asks: false });
+      return true;
     case "await-node-ready":
       return isServing && store?.nodes.get(step.name)?.address === machine.address;
     case "await-voter":

@@ -1,20 +1,21 @@
 // Machines and stores in memory, for the real lifecycle plans and the real fence. A store is its member list and its
-// Nodes: it accepts writes while a majority of its voters run. Machines that are on can all reach each other.
+// Nodes: it accepts writes while a majority of its voters run. A partition cuts machines off from a store and from
+// each other's datagrams, but never costs a store its quorum: that is the worst case for the fence.
 import { setImmediate } from "node:timers/promises";
 import type { Prng } from "@keelson/base";
 import {
-  awaitClearance,
-  clearanceOf,
   type ClusterSettings,
+  exchangeTickMs,
   firstGeneration,
   type Generation,
-  generationOf,
-  isNewer,
+  type GenerationRecord,
   type MachineFacts,
   type MachineSettings,
   type Member,
 } from "@keelson/lifecycle";
 import { createVirtualClock } from "@keelson/sim";
+import { Agent } from "./agent.ts";
+import { Network } from "./network.ts";
 
 export type StoredMember = Omit<Member, "isUp">;
 
@@ -32,7 +33,9 @@ export type StoreData = { readonly store: Store; readonly memberId: string };
 export type Files = {
   readonly hasKeys: boolean;
   readonly peers: readonly string[];
-  readonly newest: Generation;
+  readonly newest: GenerationRecord | undefined;
+  /** For the checks: the newest generation that was delivered to an agent here, whatever it did with it. */
+  readonly delivered: Generation;
 };
 
 export type Disk = Files & {
@@ -42,10 +45,9 @@ export type Disk = Files & {
   readonly checkpoints: Readonly<Record<string, Files & { readonly data?: StoreData | undefined }>>;
 };
 
-export const emptyDisk: Disk = { hasKeys: false, peers: [], newest: firstGeneration, checkpoints: {} };
-
-/** `waiting`: at the fence. `halted`: it runs nothing, but still passes on what it has heard. */
-type Agent = { readonly settings: MachineSettings; state: "waiting" | "maintenance" | "running" | "halted" };
+/** The files of a machine that knows of no other. */
+export const noPeers = { peers: [], newest: undefined, delivered: firstGeneration } as const;
+export const emptyDisk: Disk = { hasKeys: false, ...noPeers, checkpoints: {} };
 
 export type Machine = {
   readonly name: string;
@@ -56,19 +58,23 @@ export type Machine = {
   agent: Agent | undefined;
 };
 
-const tickMs = 500;
-const exchangeTicks = 3;
-/** A store that is told to stop may take this long. */
-const stopMsMax = 6_000;
+export type Observer = {
+  /** After whatever may have changed who accepts writes. */
+  onChange(): void;
+  onTick(): void;
+  onStoreStart(agent: Agent): void;
+  onWait(): void;
+};
 
 export class World {
   readonly clock = createVirtualClock(() => setImmediate());
   readonly machines: readonly Machine[];
+  readonly network: Network;
   readonly stores: Store[] = [];
   readonly #prng: Prng;
   #ids = 0;
-  /** Called after whatever may have changed who accepts writes. */
-  onChange: () => void = () => undefined;
+  /** Set before the clock first moves. */
+  observer!: Observer;
 
   constructor(prng: Prng, clockOffsetsMs: Readonly<Record<string, number>>) {
     this.#prng = prng;
@@ -80,6 +86,8 @@ export class World {
       disk: emptyDisk,
       agent: undefined,
     }));
+    const addresses = this.machines.map(({ address }) => address);
+    this.network = new Network(addresses, this.clock, prng.fork("network"));
     void this.#tickForever();
   }
 
@@ -97,6 +105,10 @@ export class World {
     return new Promise((resolve) => this.clock.after(ms, resolve));
   }
 
+  afterAtMost(ms: number, callback: () => void): void {
+    this.clock.after(this.#prng.below(ms), callback);
+  }
+
   factsOf({ disk, agent }: Machine): MachineFacts {
     const former =
       disk.settings?.operation?.kind === "restore" ? (disk.settings.cluster.formerControlPlanes ?? []) : [];
@@ -105,7 +117,7 @@ export class World {
       isRunning: agent !== undefined,
       memberId: disk.data?.memberId,
       otherControlPlanes: [...disk.peers, ...former],
-      newestGeneration: disk.newest,
+      newestGeneration: disk.newest ?? firstGeneration,
     };
   }
 
@@ -128,6 +140,23 @@ export class World {
     return this.stores.find((store) => this.acceptsWrites(store));
   }
 
+  /** The store that accepts writes at the first of `hosts` that `from` can connect to. */
+  liveAt(from: Machine, hosts = [from.address, ...this.network.addresses]): Store | undefined {
+    for (const host of hosts) {
+      const store = this.#storeAt(from, host);
+      if (store !== undefined && this.acceptsWrites(store)) return store;
+    }
+    return undefined;
+  }
+
+  hostsWithStore(from: Machine, hosts: readonly string[]): readonly string[] {
+    return hosts.filter((host) => this.#storeAt(from, host) !== undefined);
+  }
+
+  agentAt(address: string): Agent | undefined {
+    return this.machines[this.network.addresses.indexOf(address)]?.agent;
+  }
+
   powerOff(machine: Machine): void {
     machine.isOn = false;
     machine.agent = undefined;
@@ -141,76 +170,35 @@ export class World {
   startAgent(machine: Machine): void {
     const { settings } = machine.disk;
     if (settings === undefined || machine.agent !== undefined) return;
-    machine.agent = { settings, state: "waiting" };
-    void this.#runAgent(machine, machine.agent);
+    machine.agent = new Agent(this, machine, settings);
+    void machine.agent.run();
   }
 
-  /** The machines that answer peer discovery. */
-  listeners(): readonly Machine[] {
-    return this.machines.filter(({ agent }) => agent !== undefined && agent.settings.operation?.kind !== "restore");
+  /** The agents that take part in peer discovery. */
+  listeners(): readonly Agent[] {
+    return this.machines.map(({ agent }) => agent).filter((agent): agent is Agent => agent?.isListening === true);
   }
 
-  /** The generation in a machine's messages. */
-  announced({ agent, disk }: Machine): Generation {
-    const own = agent?.settings.role === "control-plane" ? generationOf(agent.settings.cluster) : firstGeneration;
-    return isNewer(disk.newest, own) ? disk.newest : own;
-  }
-
-  async #runAgent(machine: Machine, agent: Agent): Promise<void> {
-    const { run } = await awaitClearance({
-      machine: () => Promise.resolve({ ...this.factsOf(machine), settings: agent.settings }),
-      exchange: () => this.#exchange(machine, agent),
-      onWait: () => undefined,
-      isStopped: () => machine.agent !== agent,
-    });
-    if (machine.agent !== agent) return;
-    agent.state = ({ nothing: "halted", maintenance: "maintenance", everything: "running" } as const)[run];
-    const { data } = machine.disk;
-    if (run === "maintenance" && agent.settings.operation?.forcesNewCluster === true && data !== undefined)
-      data.store.members = data.store.members.filter(({ id }) => id === data.memberId);
-    this.onChange();
-  }
-
-  async #exchange(machine: Machine, agent: Agent): Promise<readonly string[]> {
-    for (let tick = 0; tick < exchangeTicks && machine.agent === agent; tick++) {
-      for (const other of this.listeners()) {
-        this.#hear(other, this.announced(machine));
-        this.#hear(machine, this.announced(other));
-      }
-      await this.sleep(tickMs);
-    }
-    const own = generationOf(agent.settings.cluster);
-    const isOlder = (other: Machine): boolean =>
-      other.agent !== undefined &&
-      this.served(other) !== undefined &&
-      isNewer(own, generationOf(other.agent.settings.cluster));
-    return this.machines.filter(isOlder).map(({ address }) => address);
-  }
-
-  #hear(machine: Machine, generation: Generation): void {
-    if (!isNewer(generation, machine.disk.newest)) return;
-    machine.disk = { ...machine.disk, newest: generation };
-    const { agent } = machine;
-    if (agent?.state !== "running") return;
-    if (clearanceOf({ ...this.factsOf(machine), settings: agent.settings }).run !== "nothing") return;
-    this.clock.after(this.#prng.below(stopMsMax), () => (agent.state = "halted"));
+  #storeAt(from: Machine, host: string): Store | undefined {
+    const agent = this.agentAt(host);
+    return agent && this.network.connects(from.address, host) ? this.served(agent.machine)?.store : undefined;
   }
 
   /** What running machines do by themselves. */
   async #tickForever(): Promise<void> {
     for (;;) {
-      await this.sleep(tickMs);
+      await this.sleep(exchangeTickMs);
+      for (const agent of this.listeners()) agent.tick();
       for (const machine of this.machines) {
         const { agent } = machine;
         if (agent?.state !== "running") continue;
-        for (const other of this.listeners()) this.#hear(other, this.announced(machine));
-        const store = this.live;
+        const store = this.liveAt(machine);
         if (store === undefined || !machine.disk.hasKeys) continue;
         if (agent.settings.role === "control-plane") this.#runMember(machine, agent.settings, store);
         const isMember = store.members.some(({ id }) => id === this.served(machine)?.memberId);
         if (agent.settings.role === "worker" || isMember) register(store, agent.settings);
       }
-      this.onChange();
+      this.observer.onTick();
     }
   }
 
