@@ -11,10 +11,7 @@ import { unknownFlags } from "./flags.ts";
 const blocks = shellBlocks();
 
 test("every shell block is valid bash", () => {
-  const invalid = blocks.filter(({ text }) => {
-    const input = text.replaceAll("<this repository>", "URL");
-    return spawnSync("bash", ["-n"], { input }).status !== 0;
-  });
+  const invalid = blocks.filter(({ text }) => spawnSync("bash", ["-n"], { input: text }).status !== 0);
   expect(blocks.length).toBeGreaterThan(30);
   expect(invalid.map(({ place }) => place)).toEqual([]);
 });

@@ -16,12 +16,7 @@ export type ShellBlock = {
   readonly text: string;
 };
 
-const firstPages = [
-  "docs/start/quick-start.md",
-  "docs/history/history.md",
-  "docs/cluster/local.md",
-  "docs/start/install.md",
-];
+const firstPages = ["docs/start/quick-start.md", "docs/history/history.md", "docs/cluster/local.md"];
 
 export function shellBlocks(): readonly ShellBlock[] {
   const pages = readDocuments().map(({ path }) => path);

@@ -20,7 +20,7 @@ function section(): string {
     const items = differences[area as keyof typeof differences].map(({ reason }) => `- ${reason}\n`);
     return items.length === 0 ? [] : `\n### ${title}\n\n${items.join("")}`;
   });
-  return `[The same scenarios](../../test/parity/workloads/README.md) run on Keelson and on upstream Kubernetes 1.34 with real containers. These are
-all the differences that they show. \`npm run docs\` generates this section.
+  return `[The same scenarios](../../test/parity/workloads/README.md) run on Keelson and on upstream Kubernetes 1.34 with real containers. Any
+difference that is not listed here fails that comparison. \`npm run docs\` generates this section.
 ${lists.join("")}`;
 }

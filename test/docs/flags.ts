@@ -1,10 +1,22 @@
-// Looks up the flags of Keelson's programs, for tests of the command lines in documents and deployment files.
+// Looks up Keelson's commands and flags in the generated reference pages, for tests of the command lines in documents and
+// deployment files.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { commands } from "@keelson/service-cli/catalogue";
 import { repository } from "./documents.ts";
 
-const sections = readFileSync(join(repository, "docs/reference/flags.md"), "utf8").split(/^## /m);
+const sections = sectionsOf("docs/reference/flags.md");
+
+/** The section of each sub-command, by its name, such as `store up`. */
+export const commandSections: ReadonlyMap<string, string> = new Map(
+  sectionsOf("docs/reference/commands.md").flatMap((section) => {
+    const name = /^keelson (.*)/.exec(section)?.[1];
+    return name === undefined ? [] : [[name, section]];
+  }),
+);
+
+function sectionsOf(page: string): readonly string[] {
+  return readFileSync(join(repository, page), "utf8").split(/^## /m);
+}
 
 /** The flags that docs/reference/flags.md lists for a program such as `keelson-store`. Empty for an unknown program. */
 export function flagsOfProgram(program: string): ReadonlySet<string> {
@@ -28,9 +40,9 @@ export function unknownFlags(commandLine: string): readonly string[] {
 
 /** Undefined for a wrapper, whose flags belong to the other program. */
 function flagsOfSubcommand(words: string): ReadonlySet<string> | undefined {
-  const [command] = commands
-    .filter(({ name }) => `${words} `.startsWith(`${name} `))
-    .toSorted((a, b) => b.name.length - a.name.length);
-  if (command === undefined) return new Set(["--version"]);
-  return wrappers.has(command.name) ? undefined : new Set(command.help.match(/--[a-z][a-z0-9-]*/g));
+  const [name] = [...commandSections.keys()]
+    .filter((one) => `${words} `.startsWith(`${one} `))
+    .sort((a, b) => b.length - a.length);
+  if (name === undefined) return new Set(["--version"]);
+  return wrappers.has(name) ? undefined : new Set(commandSections.get(name)?.match(/--[a-z][a-z0-9-]*/g));
 }

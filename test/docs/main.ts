@@ -1,16 +1,26 @@
-// `npm run docs`: regenerates the pages and sections of the manual that come from the sources.
+// `npm run docs`: regenerates the pages and sections of the manual that come from the sources, and prints those that change.
+// With `--check` it only prints them.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { configurationPage } from "./configuration.ts";
+import { commandReference } from "./command-reference.ts";
 import { withDifferences } from "./differences.ts";
 import { repository } from "./documents.ts";
-import { withKinds } from "./kinds.ts";
+import { flagReference } from "./flag-reference.ts";
 import { withPorts } from "./ports.ts";
+import { unsupportedPage } from "./unsupported.ts";
 
-writeFileSync(join(repository, "docs/reference/flags.md"), configurationPage());
-const compatibility = join(repository, "docs/reference/unsupported.md");
-writeFileSync(compatibility, withKinds(readFileSync(compatibility, "utf8")));
-const machines = join(repository, "docs/reference/ports.md");
-writeFileSync(machines, withPorts(readFileSync(machines, "utf8")));
-const differences = join(repository, "docs/start/differences.md");
-writeFileSync(differences, withDifferences(readFileSync(differences, "utf8")));
+const generators: Readonly<Record<string, (page: string) => string | Promise<string>>> = {
+  "docs/reference/commands.md": commandReference,
+  "docs/reference/flags.md": flagReference,
+  "docs/reference/ports.md": withPorts,
+  "docs/reference/unsupported.md": unsupportedPage,
+  "docs/start/differences.md": withDifferences,
+};
+
+for (const [path, generate] of Object.entries(generators)) {
+  const page = readFileSync(join(repository, path), "utf8");
+  const generated = await generate(page);
+  if (generated === page) continue;
+  process.stdout.write(`${path}\n`);
+  if (!process.argv.includes("--check")) writeFileSync(join(repository, path), generated);
+}

@@ -1,10 +1,10 @@
 // Checks that the npm scripts, `keelson` sub-commands, files and link targets in every Markdown file exist, and that every
 // package has a README.
-import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { readdirSync, readFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { isFile, namesPath, packages, pathExists, readDocuments, repository } from "./documents.ts";
+import { commandSections } from "./flags.ts";
 
 const documents = readDocuments();
 const manifest = JSON.parse(readFileSync(join(repository, "package.json"), "utf8")) as {
@@ -32,7 +32,7 @@ test("every npm script leads to a program that exists", () => {
 });
 
 test("every keelson sub-command that is named exists", () => {
-  const known = commandsOfTheCli();
+  const known = [...commandSections.keys()];
   const named = documents.flatMap(({ path, spans, lines }) =>
     [...spans, ...lines].flatMap((code) => commandsIn(code).map((words) => ({ path, words }))),
   );
@@ -46,7 +46,7 @@ test("every keelson sub-command that is named exists", () => {
 /** Folders of a data directory, and placeholders of task guides. */
 const notInTheRepository: ReadonlySet<string> = new Set([
   ...["wal/", "data/", "pki/", "fixtures/"],
-  ...["yourkind/plan.ts", "yourkind/controller.ts", "format-N/"],
+  ...["yourkind/plan.ts", "yourkind/controller.ts", "format-N/", "release-VERSION/"],
 ]);
 
 test("every file and folder that is named exists", () => {
@@ -78,6 +78,23 @@ test("every package has a README", () => {
   expect(packages().filter((path) => !isFile(`${path}/README.md`))).toEqual([]);
 });
 
+test("the README of each subsystem links to all of its packages", () => {
+  const isLinked = (path: string): boolean =>
+    documents.some(
+      (document) =>
+        document.path === `${dirname(path)}/README.md` && document.links.includes(`${basename(path)}/README.md`),
+    );
+  expect(packages().filter((path) => path.startsWith("libs/") && !isLinked(path))).toEqual([]);
+});
+
+test("test/README.md names every folder of test/", () => {
+  const named = documents.find(({ path }) => path === "test/README.md")?.spans ?? [];
+  const folders = readdirSync(join(repository, "test"), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && entry.name !== "node_modules")
+    .map(({ name }) => `${name}/`);
+  expect(folders.filter((folder) => !named.includes(folder))).toEqual([]);
+});
+
 /** `npm start` and `npm test` are short for their scripts. */
 function scriptsIn(code: string): string[] {
   const found = [...code.matchAll(/\bnpm (?:run (?:--silent )?([a-z][\w:-]*)|(start|test)\b)/g)];
@@ -96,13 +113,4 @@ function alternatives(code: string): string[] {
   const words = code.split(" ").filter((word) => /^[a-z][a-z|-]*$/.test(word));
   const [first = "", ...rest] = words;
   return first.split("|").map((word) => [word, ...rest].join(" "));
-}
-
-function commandsOfTheCli(): string[] {
-  const result = spawnSync(process.execPath, [join(repository, "services/cli/src/main.ts"), "--help"], {
-    encoding: "utf8",
-    timeout: 20_000,
-  });
-  expect(result.status, result.stderr).toBe(0);
-  return [...result.stdout.matchAll(/^ {2}([a-z]+(?: [a-z-]+)*) {2,}\S/gm)].map((match) => match[1] ?? "");
 }
