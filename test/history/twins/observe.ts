@@ -28,11 +28,12 @@ export function directoryOf(volume: JsonObject | undefined): string {
   return textAt(volume, "spec", "hostPath", "path");
 }
 
-/** Writes `mark` to each volume that is still empty. */
+/** Writes `mark` to each empty volume. The pods of a ReplicaSet write the same, since it is chance which one stays. */
 export async function writeVolumes(cluster: Cluster, disk: Disk, mark: string): Promise<void> {
-  for (const volume of await volumesOf(cluster))
-    if (!disk.has(directoryOf(volume)))
-      disk.set(directoryOf(volume), `${mark} ${textAt(volume, "spec", "claimRef", "name")}`);
+  for (const volume of await volumesOf(cluster)) {
+    const claim = textAt(volume, "spec", "claimRef", "name").replace(/-\w{5}(?=-scratch$)/, "");
+    if (!disk.has(directoryOf(volume))) disk.set(directoryOf(volume), `${mark} ${claim}`);
+  }
 }
 
 export async function observe(cluster: Cluster, disk: Disk): Promise<Observation> {

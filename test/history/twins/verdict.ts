@@ -1,7 +1,7 @@
 // Compares two clusters. A difference is excused only by an entry of the plan whose type covers that kind of
 // difference, and that names that object.
 import { isJsonObject, jsonEqual, type JsonValue } from "@keelson/api";
-import type { Note, NoteType, ObjectRef, UndoPlan } from "@keelson/history";
+import type { Loss, Note, NoteType, ObjectRef, UndoPlan } from "@keelson/history";
 import { applicationOf, type Aspect, type Observation } from "./observe.ts";
 
 /** An object is `missing` or `surplus` in the cluster with the undo. */
@@ -37,6 +37,7 @@ type Excuse = readonly [key: string, ...aspects: Difference["aspect"][]];
 const excuses: Partial<
   Record<NoteType, (note: Note, claimOfVolume: ReadonlyMap<string, string>) => readonly Excuse[]>
 > = {
+  adopted: ({ ref }) => [[applicationOf(ref.name), "pods", "ephemeral"]],
   "data-gone": ({ ref }) => [[keyOf(ref), "contents"]],
   "ephemeral-data": ({ ref }) => [[applicationOf(ref.name), "ephemeral"]],
   finished: ({ ref }) => [[keyOf(ref), "missing"]],
@@ -49,6 +50,11 @@ const excuses: Partial<
   orphans: ({ ref }) => [[applicationOf(ref.name), "pods"]],
 };
 
+function excuseOfLoss({ ref, type }: Loss): Excuse {
+  if (ref.resource === "pods" || ref.resource === "replicasets") return [applicationOf(ref.name), "pods", "ephemeral"];
+  return type === "data" ? [keyOf(ref), "missing", "contents"] : [keyOf(ref), "missing"];
+}
+
 /** The type of the plan's entry that names this difference. `claimOfVolume` has the names of both. */
 export function excuseFor(
   { key, aspect }: Difference,
@@ -57,8 +63,6 @@ export function excuseFor(
 ): string | undefined {
   const covers = ([excused, ...aspects]: Excuse): boolean => excused === key && aspects.includes(aspect);
   const note = plan.notes.find((one) => excuses[one.type]?.(one, claimOfVolume).some(covers));
-  const loss = plan.destroys.find(({ ref, type }) =>
-    covers(type === "data" ? [keyOf(ref), "missing", "contents"] : [keyOf(ref), "missing"]),
-  );
+  const loss = plan.destroys.find((one) => covers(excuseOfLoss(one)));
   return note?.type ?? (loss && `destroys ${loss.type}`);
 }

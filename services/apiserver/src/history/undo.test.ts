@@ -18,6 +18,7 @@ const controller = named("system:kube-controller-manager");
 const core = (resource: string): string => `/api/v1/namespaces/default/${resource}`;
 const apps = (resource: string): string => `/apis/apps/v1/namespaces/default/${resource}`;
 const [claims, volumes] = [core("persistentvolumeclaims"), "/api/v1/persistentvolumes"];
+const jobs = "/apis/batch/v1/namespaces/default/jobs";
 const widgets = "/apis/example.com/v1/namespaces/default/widgets";
 const widget = { apiVersion: "example.com/v1", kind: "Widget" };
 const claimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
@@ -64,6 +65,10 @@ async function bind(name: string, policy = "Delete", metadata: object = {}): Pro
 function workload(more: object, spec: object = podSpec): { spec: object } {
   const labels = { app: "a" };
   return { spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec }, ...more } };
+}
+
+function job(image: string): { spec: object } {
+  return { spec: { template: { spec: { containers: [{ name: "c", image }], restartPolicy: "Never" } } } };
 }
 
 async function scaleUp(): Promise<number> {
@@ -259,4 +264,115 @@ it("a return to an earlier time says why it deletes, and rejects a name that nev
   const { steps } = await askHistory<UndoPlan>(test, "undoplans?object=ns/shop&to=10");
   expect(steps).toMatchObject([{ why: `it did not exist at revision 10: ada created it in revision ${creation}` }]);
   await expect(askHistory(test, "undoplans?object=ns/shpo&to=10")).rejects.toThrow("404: there is no namespace/shpo");
+});
+
+describe("a field that has the command's value again", () => {
+  const path = `${core("configmaps")}/m`;
+  const set = (a: string, who?: Who): Promise<number> => write("PATCH", path, { data: { a } }, who);
+  const setFor = (reason: string, a: string): Promise<number> =>
+    set(a, { ...named("ada"), headers: { "keelson-why": reason } });
+  let command: number;
+  beforeEach(async () => {
+    await create(core("configmaps"), "m", { data: { a: "1" } });
+    command = await set("2");
+  });
+
+  it("is a conflict if somebody chose it again, also behind a later undo", async () => {
+    await write("PATCH", path, { data: { b: "other" } });
+    expect((await planOf(command)).conflicts).toEqual([]);
+    await set("3");
+    const again = await set("2", named("bob"));
+    const message = `data.a was changed, and set to this value again in revision ${again}, by bob`;
+    expect((await planOf(command)).conflicts).toMatchObject([{ message, isForceable: true }]);
+    await setFor(`undo of ${await set("4")}`, "2");
+    expect((await planOf(command)).conflicts).toMatchObject([{ message }]);
+  });
+
+  it("is none if an undo or a rollback brought it back", async () => {
+    await setFor(`undo of ${await set("3")}: a mistake`, "2");
+    await set("4");
+    await setFor(`undo of configmap/m to revision ${command}`, "2");
+    await setFor(`undo of ${command}`, "1");
+    await setFor(`rollback of a failed undo of ${command}`, "2");
+    expect(await planOf(command)).toMatchObject({ conflicts: [], steps: [{ action: "update" }] });
+  });
+});
+
+it("restores an object that has gone with its other owner since", async () => {
+  const referenceTo = async (name: string): Promise<object> => {
+    const { uid } = (await read(`${core("configmaps")}/${name}`)).metadata;
+    return { apiVersion: "v1", kind: "ConfigMap", name, uid };
+  };
+  for (const name of ["a", "b"]) await create(core("configmaps"), name);
+  const [a, b] = [await referenceTo("a"), await referenceTo("b")];
+  for (const name of ["collected", "deleted"])
+    await create(core("secrets"), name, { metadata: { ownerReferences: [a, b] } });
+  const deletion = await write("DELETE", `${core("configmaps")}/a`);
+  for (const name of ["collected", "deleted"])
+    await write("PATCH", `${core("secrets")}/${name}`, { metadata: { ownerReferences: [b] } }, controller);
+  await write("DELETE", `${core("secrets")}/deleted`);
+  await write("DELETE", `${core("configmaps")}/b`);
+  await write("DELETE", `${core("secrets")}/collected`, undefined, controller);
+  expect((await undo(test, `revision=${deletion}`, "1")).notes).toMatchObject([
+    { type: "incomplete", object: "secret/deleted" },
+    { type: "no-owner", object: "secret/collected" },
+  ]);
+  const { metadata } = await read(`${core("secrets")}/collected`);
+  expect(metadata).toMatchObject({ ownerReferences: [await referenceTo("a")] });
+});
+
+it("names what a workload has adopted before it deletes the workload", async () => {
+  for (const name of ["db-0", "db-1"]) await create(core("pods"), name, { spec: podSpec });
+  for (const name of ["data-db-0", "data-db-1"]) await bind(name, "Retain");
+  const creation = await create(apps("statefulsets"), "db", workload({}));
+  const metadata = await ownedBy(`${apps("statefulsets")}/db`);
+  for (const path of [`${core("pods")}/db-0`, `${core("pods")}/db-1`, `${claims}/data-db-0`])
+    await write("PATCH", path, { metadata }, controller);
+  await create(core("pods"), "db-2", { spec: podSpec, metadata }, controller);
+  await write("PATCH", `${claims}/data-db-1`, { metadata: await ownedBy(`${core("pods")}/db-1`) }, controller);
+  for (const path of [`${core("pods")}/db-1`, `${claims}/data-db-1`])
+    await write("DELETE", path, undefined, controller);
+  expect(await destroyed(creation)).toEqual(["object pod/db-0", "object persistentvolumeclaim/data-db-0"]);
+  const { notes, steps } = await planOf(creation);
+  expect(notes).toContainEqual(expect.objectContaining({ type: "adopted", object: "pod/db-1" }));
+  expect(steps).toContainEqual(
+    expect.objectContaining({ action: "create", object: "persistentvolumeclaim/data-db-1" }),
+  );
+});
+
+describe.each(["a command", "a return to an earlier time"])("the plan for %s says", (kind) => {
+  const notesOf = async (revision: number): Promise<string[]> => {
+    const query = kind === "a command" ? `revision=${revision}` : `object=ns/default&to=${revision - 1}`;
+    const { notes } = await askHistory<UndoPlan>(test, `undoplans?${query}`);
+    return notes.map(({ type, object }) => `${type} ${object}`);
+  };
+
+  it("that the ephemeral volumes of a deleted pod are gone", async () => {
+    const spec = { ...podSpec, volumes: [{ name: "tmp", ephemeral: { volumeClaimTemplate: { spec: claimSpec } } }] };
+    await create(apps("statefulsets"), "db", workload({}, spec));
+    const pod = { spec, metadata: await ownedBy(`${apps("statefulsets")}/db`) };
+    await create(core("pods"), "db-0", pod, controller);
+    const deletion = await write("DELETE", `${core("pods")}/db-0`);
+    await create(core("pods"), "db-0", pod, controller);
+    expect(await notesOf(deletion)).toContain("ephemeral-data statefulset/db");
+  });
+
+  it("that a Job cannot adopt its orphans", async () => {
+    await create(jobs, "j", job("i"));
+    const deletion = await write("DELETE", `${jobs}/j?propagationPolicy=Orphan`);
+    await write("PATCH", `${jobs}/j`, { metadata: { finalizers: null } }, controller);
+    expect(await notesOf(deletion)).toContain("orphans job/j");
+  });
+});
+
+it("a return to an earlier time leaves another run of a Job as it is, and restores the rest", async () => {
+  const metadata = { annotations: { "helm.sh/hook": "pre-upgrade" } };
+  await create(jobs, "migrate", { ...job("v1"), metadata });
+  const then = await create(core("configmaps"), "m", { data: { v: "1" } });
+  await write("DELETE", `${jobs}/migrate?propagationPolicy=Background`);
+  await create(jobs, "migrate", { ...job("v2"), metadata });
+  await write("PATCH", `${core("configmaps")}/m`, { data: { v: "2" } });
+  const { notes } = await undo(test, `object=ns/default&to=${then}`, "1");
+  expect(notes.map(({ type }) => type)).toEqual(["hook", "exists-again"]);
+  expect((await read(`${core("configmaps")}/m`)).data).toEqual({ v: "1" });
 });

@@ -25,7 +25,7 @@ export async function undo(test: TestServer, query: string, session: string): Pr
       method,
       path,
       body,
-      headers: { "content-type": type, "keelson-session": session },
+      headers: { "content-type": type, "keelson-session": session, "keelson-why": plan.reason },
     });
     return { code: answer.code, body: answer.json() as JsonObject };
   };

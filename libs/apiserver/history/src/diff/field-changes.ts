@@ -9,11 +9,18 @@ type Value = JsonValue | undefined;
 export type FieldChange = { readonly path: string; readonly before?: Value; readonly after?: Value };
 
 export function fieldChanges(before: Value, after: Value, path: Path = []): FieldChange[] {
+  return differences(before, after, path).map((one) => ({ ...one, path: formatPath(one.path) }));
+}
+
+export function changedPaths(before: Value, after: Value): Path[] {
+  return differences(before, after, []).map(({ path }) => path);
+}
+
+function differences(before: Value, after: Value, path: Path): { path: Path; before: Value; after: Value }[] {
   if (jsonEqual(before, after)) return [];
   const pairs = pairsOf(before ?? emptyLike(after), after ?? emptyLike(before));
-  if (pairs === undefined || pairs.length === 0 || isItem(path, before, after))
-    return [{ path: formatPath(path), before, after }];
-  return pairs.flatMap((pair) => fieldChanges(pair.before, pair.after, [...path, pair.step]));
+  if (pairs === undefined || pairs.length === 0 || isItem(path, before, after)) return [{ path, before, after }];
+  return pairs.flatMap((pair) => differences(pair.before, pair.after, [...path, pair.step]));
 }
 
 /** An added or removed list item is one change, and not one for each of its fields. */

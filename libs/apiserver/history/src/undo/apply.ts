@@ -4,6 +4,7 @@ import type { Change } from "../change.ts";
 import { keyOfRef } from "../object-ref.ts";
 import { executeUndo, type UndoClient } from "./execute.ts";
 import type { Loss, Remark, UndoPlan } from "./plan.ts";
+import { reasonOfRollback } from "./reason.ts";
 
 export type UndoSession = {
   /** The command that is recorded with the session's writes. */
@@ -68,6 +69,6 @@ async function rollBack(session: UndoSession, revision: number | undefined, reas
   const { steps, destroys } = await session.planOf(revision);
   if (destroys.length > 0)
     return `the earlier steps stay, because taking them back could destroy data: see keelson undo ${revision}`;
-  await executeUndo(session.clientFor(`rollback of a failed ${reason}`), steps, { isDryRun: false, isForced: false });
+  await executeUndo(session.clientFor(reasonOfRollback(reason)), steps, { isDryRun: false, isForced: false });
   return "the earlier steps were taken back";
 }

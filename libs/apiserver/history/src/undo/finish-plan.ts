@@ -1,7 +1,9 @@
 // Completes a plan once every object has been considered: volumes, what will differ, what is destroyed, and the order.
 import type { Change } from "../change.ts";
-import { textAt } from "../json.ts";
+import { listAt, textAt } from "../json.ts";
 import { isResource } from "../object-ref.ts";
+import { planAdoptions } from "./adoptions.ts";
+import { deletionOf } from "./deletion.ts";
 import { noteGitOps } from "./gitops-notes.ts";
 import { saveLeavingNamespaces } from "./leaving-namespace.ts";
 import { lossesOf } from "./losses.ts";
@@ -16,12 +18,14 @@ export async function finishPlan(
   planner: Planner,
   { reason, changes, mayDeleteData }: PlanOptions & { readonly reason: string; readonly changes: readonly Change[] },
 ): Promise<UndoPlan> {
+  const adoptions = await planAdoptions(planner);
   await saveLeavingNamespaces(planner);
   await restoreClaims(planner);
   await keepStaleDependents(planner);
   noteDifferences(planner);
+  await noteOrphans(planner);
   await noteGitOps(planner, changes);
-  const destroys = await lossesOf(planner);
+  const destroys = await lossesOf(planner, adoptions);
   const { conflicts, notes } = planner;
   const plan = { reason, changes, steps: inOrder(planner.planned), conflicts, notes, destroys };
   if (destroys.length === 0 || mayDeleteData === true) return plan;
@@ -48,6 +52,17 @@ function noteDifferences(planner: Planner): void {
       planner.note(step.ref, "ephemeral-data", "the ephemeral volumes of its new pods start empty");
     if (step.action === "create" && isResource(step.ref, "jobs.batch"))
       planner.note(step.ref, "job-resumes", describeResumption(step.progress));
+  }
+}
+
+/** The selector of a Job names its UID, so the restored one does not match the pods of the deleted one. */
+async function noteOrphans(planner: Planner): Promise<void> {
+  for (const { step } of planner.planned) {
+    if (step.action !== "create" || !isResource(step.ref, "jobs.batch")) continue;
+    const deletion = await deletionOf(planner.reader, step.ref, step.formerUid);
+    const message = "cannot adopt the pods that its deletion orphaned: they go on beside its new ones";
+    if (listAt(deletion?.after, "metadata", "finalizers").includes("orphan"))
+      planner.note(step.ref, "orphans", message);
   }
 }
 

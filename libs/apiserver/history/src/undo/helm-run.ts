@@ -9,6 +9,7 @@ import { isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import type { Planner } from "./planner.ts";
+import { runsOnce } from "./restorable.ts";
 
 const recordName = /^sh\.helm\.release\.v1\.(.+)\.v(\d+)$/;
 
@@ -100,20 +101,27 @@ function isPending(record: JsonObject | undefined): boolean {
 }
 
 function isHook({ before, after }: LoadedChange): boolean {
-  return fieldAt(after ?? before, "metadata", "annotations", "helm.sh/hook") !== undefined;
+  return hasHookAnnotation(after ?? before);
+}
+
+export function hasHookAnnotation(object: JsonObject | undefined): boolean {
+  return fieldAt(object, "metadata", "annotations", "helm.sh/hook") !== undefined;
 }
 
 /** True if the change starts a hook's Job or pod. */
 export function isHookRun(change: LoadedChange): boolean {
   const { ref, type } = change.row;
-  return type === "create" && isHook(change) && (isResource(ref, "jobs.batch") || isResource(ref, "pods"));
+  return type === "create" && isHook(change) && runsOnce(ref);
+}
+
+export function noteHook(planner: Planner, ref: ObjectRef): void {
+  planner.note(ref, "hook", "ran as a Helm hook. What it did, such as a migration, is not taken back");
 }
 
 /** Reports what would leave Helm's records at odds with the cluster. */
 export async function checkHelmRun(planner: Planner, changes: readonly LoadedChange[]): Promise<void> {
   const { reader } = planner;
-  for (const { row } of changes.filter(isHookRun))
-    planner.note(row.ref, "hook", "ran as a Helm hook. What it did, such as a migration, is not taken back");
+  for (const { row } of changes.filter(isHookRun)) noteHook(planner, row.ref);
   const record = changes.findLast(({ row }) => isRecord(row.ref));
   if (record === undefined) {
     const orphan = changes.find((change) => toolOf(change.cause) === "Helm" && releaseOf(change) !== undefined);

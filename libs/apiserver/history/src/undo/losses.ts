@@ -6,6 +6,7 @@ import { controllerReference, isTerminating, listAt, textAt } from "../json.ts";
 import { builtinRef, displayName, isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found } from "../reader.ts";
+import type { Adoption } from "./adoptions.ts";
 import { Aftermath, type Effect, evictsPods, resourcesIn } from "./aftermath.ts";
 import type { Loss } from "./plan.ts";
 import type { Planner } from "./planner.ts";
@@ -14,7 +15,7 @@ import { isKeptByNode, isRetained, volumeOf } from "./restore-claims.ts";
 import { deletesClaims, hasEphemeralVolumes, hasOrdinal, ordinalOfClaim, replacesPods } from "./workloads.ts";
 
 /** Also notes the claims and volumes that the plan leaves behind. */
-export async function lossesOf(planner: Planner): Promise<readonly Loss[]> {
+export async function lossesOf(planner: Planner, adoptions: readonly Adoption[]): Promise<readonly Loss[]> {
   const aftermath = await Aftermath.of(planner.reader, planner.planned);
   const steps = new Map(planner.planned.map(({ step }) => [keyOfRef(step.ref), step]));
   const losses: Loss[] = [];
@@ -30,6 +31,14 @@ export async function lossesOf(planner: Planner): Promise<readonly Loss[]> {
     if (loss !== undefined) losses.push(loss);
     else if (step?.action !== "delete" && !isMadeAgain && !isTerminating(object))
       losses.push(lossOf(ref, "object", `is deleted too, because ${cause}`));
+  }
+  const named = new Set(losses.map(({ ref }) => keyOfRef(ref)));
+  for (const { workload, ...found } of adoptions) {
+    const key = keyOfRef(found.ref);
+    if (named.has(key) || steps.get(key)?.action === "delete" || (await aftermath.causeOf(found)) === undefined)
+      continue;
+    const message = `is deleted too, because ${displayName(workload)} has adopted it. To keep it, delete that with --cascade=orphan instead`;
+    losses.push(lossOf(found.ref, "object", message));
   }
   for (const effect of aftermath.effects) {
     const step = steps.get(keyOfRef(effect.ref));

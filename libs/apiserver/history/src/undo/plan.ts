@@ -57,8 +57,9 @@ export type UndoStep = CreateStep | UpdateStep | DeleteStep;
 
 export type Remark = { readonly object: string; readonly message: string };
 
-/** docs/undo.md describes each. */
+/** docs/history/undo.md describes each. */
 export type NoteType =
+  | "adopted"
   | "data-gone"
   | "ephemeral-data"
   | "exists-again"

@@ -46,6 +46,15 @@ export class Planner {
     this.conflicts.push({ object: displayName(ref), ref: plainRef(ref), message, isForceable });
   }
 
+  hasConflict(ref: ObjectRef): boolean {
+    return this.conflicts.some((one) => isSameRef(one.ref, ref));
+  }
+
+  /** The object's last step. */
+  plannedFor(ref: ObjectRef): Planned | undefined {
+    return this.planned.findLast(({ step }) => isSameRef(step.ref, ref));
+  }
+
   /** Forgets all that was planned or said about these objects. */
   discard(isDiscarded: (ref: ObjectRef) => boolean): void {
     this.planned = this.planned.filter(({ step }) => !isDiscarded(step.ref));
@@ -203,6 +212,10 @@ export class Planner {
     if (problem !== undefined) this.conflict(ref, problem, { isForceable: false });
     return problem === undefined;
   }
+}
+
+function isSameRef(a: ObjectRef, b: ObjectRef): boolean {
+  return a.name === b.name && keyOfRef(a) === keyOfRef(b);
 }
 
 export function tooLarge(): AppError {

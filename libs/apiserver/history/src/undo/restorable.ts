@@ -73,6 +73,11 @@ export function isDefaultAccount(ref: ObjectRef): boolean {
   return isResource(ref, "serviceaccounts") && ref.name === "default";
 }
 
+/** A pod or a Job is one run. What it runs cannot be changed. */
+export function runsOnce(ref: ObjectRef): boolean {
+  return isResource(ref, "pods") || isResource(ref, "jobs.batch");
+}
+
 /** Creating a finished pod or Job again would run it again. */
 export function hasFinished(ref: ObjectRef, object: JsonObject): boolean {
   if (isResource(ref, "pods")) return /^(?:Succeeded|Failed)$/.test(textAt(object, "status", "phase"));

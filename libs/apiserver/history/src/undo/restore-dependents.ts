@@ -3,15 +3,18 @@
 import type { JsonObject } from "@keelson/api";
 import { controllerReference, isTerminating, listAt, textAt } from "../json.ts";
 import { commandGapMs } from "../limits.ts";
-import { isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { builtinRef, isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";
 import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
 import { isRoutine, rowsForward } from "../queries/scope.ts";
 import { startsDeletion } from "../queries/why.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
+import { deletionOf } from "./deletion.ts";
+import { noteEphemeralData } from "./ephemeral-data.ts";
 import { type Planner, referredBy, uidIn } from "./planner.ts";
 import { contentsOf, isDerived, isReplaceable } from "./restorable.ts";
+import { managedEdit, revertObject } from "./revert-object.ts";
 import { deletesClaims, hasOrdinal, ordinalOfClaim } from "./workloads.ts";
 
 /** `deleted` are the command's deletions, oldest first, each with the object as it was before the command. */
@@ -24,13 +27,7 @@ export async function restoreDeleted(planner: Planner, deleted: readonly LoadedC
     await restoreOrLeave(planner, { ref, object, isNamed });
   };
   for (const { row, before } of deleted) if (before !== undefined) await restore(row.ref, before, { isNamed: true });
-  for (const { row, after } of deleted) {
-    if (isResource(row.ref, "jobs.batch") && listAt(after, "metadata", "finalizers").includes("orphan"))
-      planner.note(
-        row.ref,
-        "orphans",
-        "cannot adopt the pods that its deletion orphaned: they go on beside its new ones",
-      );
+  for (const { row } of deleted) {
     const scope = contentsOf(row.ref);
     if (scope === undefined) continue;
     const range = { after: row.revision, until: removalOf(reader, row)?.revision ?? reader.revision };
@@ -65,6 +62,7 @@ async function restoreOrLeave(
   const isOperators = controller !== undefined && (owner === undefined || isCustom(owner));
   if (isNamed || isOperators || isCustom(ref) || isResource(ref, "jobs.batch"))
     planner.note(ref, "left-to-controller", "is not restored: its controller replaces it if it is needed");
+  if (isNamed) noteEphemeralData(planner, ref, object);
 }
 
 function removalOf(reader: Reader, deletion: Row): Row | undefined {
@@ -103,12 +101,26 @@ async function restoreOwners(
   if (first === undefined || restored.has(uidOf(first.before))) return;
   const { ref } = first.row;
   const current = await planner.reader.get(ref);
-  if (uidOf(current) !== uidOf(first.before) || isTerminating(current))
+  const edits = changes.flatMap(({ before, after }) => (before && after ? { before, after } : []));
+  if (uidOf(current) === uidOf(first.before) && !isTerminating(current)) return planner.update(ref, edits);
+  const last = await collectedVersion(planner.reader, changes.at(-1) ?? first);
+  if (last === undefined)
     return planner.note(ref, "incomplete", "outlived its owner, but has been deleted since, and is not restored");
-  await planner.update(
-    ref,
-    changes.flatMap(({ before, after }) => (before && after ? { before, after } : [])),
-  );
+  await restoreOrLeave(planner, { ref, object: revertObject(last, edits.map(managedEdit)).object, isNamed: false });
+}
+
+/** The object's last version, if it went with the owners that `release` left it. One more owner would have kept it. */
+async function collectedVersion(
+  reader: Reader,
+  { row: { ref }, after }: LoadedChange,
+): Promise<JsonObject | undefined> {
+  const deletion = await deletionOf(reader, ref, uidOf(after));
+  const remaining = new Set(listAt(after, "metadata", "ownerReferences").map(uidIn));
+  if (deletion?.row.isByComponent !== true || !isOwnedBy(deletion.before, remaining)) return undefined;
+  const namespace = builtinRef("namespaces", "", ref.namespace);
+  if (ref.namespace === "" || !(await reader.mayGet(namespace))) return deletion.before;
+  const stored = await reader.get(namespace);
+  return stored === undefined || isTerminating(stored) ? undefined : deletion.before;
 }
 
 /** Restores the claims that `whenScaled: Delete` removed after this update of a StatefulSet. */

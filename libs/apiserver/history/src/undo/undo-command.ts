@@ -11,8 +11,10 @@ import { startsDeletion } from "../queries/why.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import { finishPlan } from "./finish-plan.ts";
 import { checkHelmRun, isHookRun } from "./helm-run.ts";
+import { checkLaterWrites } from "./later-writes.ts";
 import type { PlanOptions, UndoPlan } from "./plan.ts";
 import { Planner, tooLarge } from "./planner.ts";
+import { reasonOfUndo } from "./reason.ts";
 import { isDefaultAccount, withoutServerFields } from "./restorable.ts";
 import { restoreDeleted, restoreScaledClaims } from "./restore-dependents.ts";
 
@@ -27,7 +29,10 @@ export async function planUndoCommand(reader: Reader, revision: number, options:
     const isRecreated = own.findLast(({ row }) => row.type !== "update")?.row.type === "create";
     if (first.before === undefined || (isRecreated && isTerminating(first.before))) await undoCreation(planner, own);
     else if (deletion !== undefined && !isRecreated) deleted.push({ ...deletion, before: first.before });
-    else if (!own.some(isHookRun)) await planner.update(first.row.ref, editsOf(own));
+    else if (!own.some(isHookRun)) {
+      await planner.update(first.row.ref, editsOf(own));
+      await checkLaterWrites(planner, (own.at(-1) ?? first).row);
+    }
   }
   await restoreDeleted(
     planner,
@@ -36,7 +41,7 @@ export async function planUndoCommand(reader: Reader, revision: number, options:
   for (const change of changes) await restoreScaledClaims(planner, change);
   await checkHelmRun(planner, changes);
   const described = await Promise.all(changes.map((change) => changeOf(reader, change)));
-  const reason = `undo of ${changes[0]?.row.revision ?? revision}`;
+  const reason = reasonOfUndo(changes[0]?.row.revision ?? revision);
   return finishPlan(planner, { ...options, reason, changes: described });
 }
 

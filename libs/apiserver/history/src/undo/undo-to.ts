@@ -8,10 +8,13 @@ import { uidOf } from "../owners.ts";
 import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
 import { isRoutine, rowsForward, withContents } from "../queries/scope.ts";
 import type { Reader } from "../reader.ts";
+import { noteEphemeralData } from "./ephemeral-data.ts";
 import { finishPlan } from "./finish-plan.ts";
+import { hasHookAnnotation, noteHook } from "./helm-run.ts";
 import type { PlanOptions, UndoPlan } from "./plan.ts";
 import { Planner, tooLarge, withOwners } from "./planner.ts";
-import { assignedFields, isDefaultAccount, isDerived } from "./restorable.ts";
+import { reasonOfReturn } from "./reason.ts";
+import { assignedFields, isDefaultAccount, isDerived, runsOnce } from "./restorable.ts";
 
 /** Throws AppError `history.not-found` if no such object exists, or has existed since. */
 export async function planUndoTo(
@@ -33,20 +36,27 @@ export async function planUndoTo(
   if (spans.length > undoObjectsMax) throw tooLarge();
   for (const { ref, before, after } of await loadSpans(reader, spans)) {
     const earlier = isTerminating(before) ? undefined : before;
-    if (!isTarget(ref) && (isDerived(ref, earlier ?? after ?? {}) || (earlier === undefined && isDefaultAccount(ref))))
+    const isSame = uidOf(earlier) === uidOf(after);
+    if (!isTarget(ref) && isDerived(ref, earlier ?? after ?? {})) {
+      if (earlier !== undefined && (!isSame || isTerminating(after))) noteEphemeralData(planner, ref, earlier);
       continue;
+    }
+    if (!isTarget(ref) && earlier === undefined && isDefaultAccount(ref)) continue;
+    if (!isSame && runsOnce(ref) && hasHookAnnotation(after)) noteHook(planner, ref);
     if (earlier === undefined) {
       if (after !== undefined) planner.delete(ref, after, { why: await whyDeleted(reader, ref, revision) });
     } else if (after === undefined || isTerminating(after)) await planner.restore(ref, earlier);
+    else if (!isSame && runsOnce(ref))
+      planner.note(ref, "exists-again", "is another run of the same name, and is left as it is");
     else {
-      if (uidOf(earlier) !== uidOf(after) && !isDefaultAccount(ref))
+      if (!isSame && !isDefaultAccount(ref))
         planner.note(ref, "replaced", "is another object of the same name, which gets the earlier one's fields");
       await planner.update(ref, [{ before: withAssignedFields(earlier, after), after }]);
     }
   }
   if (isResource(target, "namespaces") && !(await reader.mayReadEverything()))
     planner.note(target, "incomplete", "only objects that you may read are restored");
-  const reason = `undo of ${displayName(target)} to revision ${revision}`;
+  const reason = reasonOfReturn(target, revision);
   return finishPlan(planner, { ...options, reason, changes: [] });
 }
 

@@ -1,0 +1,79 @@
+// A new workload takes over the pods, ReplicaSets and claims that an earlier one left behind. Deleting it again deletes
+// these too, and they cannot be released first, because its controller would adopt them again at once.
+import { isTerminating, listAt } from "../json.ts";
+import { displayName, isResource, keyOfRef, type ObjectRef, resourceName } from "../object-ref.ts";
+import { uidOf } from "../owners.ts";
+import type { Found, Reader } from "../reader.ts";
+import type { Row } from "../revision-index.ts";
+import { deletionOf } from "./deletion.ts";
+import { type Planner, uidIn } from "./planner.ts";
+
+const adopters: ReadonlySet<string> = new Set([
+  ...["deployments", "statefulsets", "daemonsets", "replicasets"].map((name) => `${name}.apps`),
+  ...["replicationcontrollers", "jobs.batch"],
+]);
+const adoptable: ReadonlySet<string> = new Set(["pods", "replicasets.apps", "persistentvolumeclaims"]);
+
+/** An object that a workload did not create, but came to own. */
+export type Adoption = Found & { readonly workload: ObjectRef };
+
+/**
+ * Returns what the workloads that the plan deletes have adopted, as it is now. Of what their controllers have deleted
+ * already, claims are restored, and the rest is noted.
+ */
+export async function planAdoptions(planner: Planner): Promise<readonly Adoption[]> {
+  const present: Adoption[] = [];
+  for (const { ref, object, workload } of await adoptionsOf(planner)) {
+    const current = await planner.reader.get(ref);
+    if (current !== undefined && uidOf(current) === uidOf(object) && !isTerminating(current)) {
+      present.push({ ref, object: current, workload });
+      continue;
+    }
+    if ((await deletionOf(planner.reader, ref, uidOf(object)))?.row.isByComponent !== true) continue;
+    if (isResource(ref, "persistentvolumeclaims")) await planner.restore(ref, object);
+    else planner.note(ref, "adopted", `was adopted and then deleted by ${displayName(workload)}, and is not restored`);
+  }
+  return present;
+}
+
+/** Each with the object as it was before. */
+async function adoptionsOf({ reader, planned }: Planner): Promise<readonly Adoption[]> {
+  const deleted = planned.flatMap(({ step }) =>
+    step.action === "delete" && adopters.has(resourceName(step.ref)) ? step : [],
+  );
+  const workloads = new Map(deleted.map(({ uid, ref }) => [uid, ref]));
+  const adoptions = new Map<string, Adoption>();
+  for (const { row, before, after } of await reader.load(
+    await updatesOfOlderObjects(reader, [...workloads.values()]),
+  )) {
+    const owners = listAt(after, "metadata", "ownerReferences").map(uidIn);
+    const workload = owners.map((uid) => workloads.get(uid)).find((one) => one !== undefined);
+    if (before === undefined || workload === undefined || adoptions.has(uidOf(before))) continue;
+    adoptions.set(uidOf(before), { ref: row.ref, object: before, workload });
+    // A StatefulSet hands the claims of a surplus replica to its pod.
+    workloads.set(uidOf(before), workload);
+  }
+  return [...adoptions.values()];
+}
+
+/** What controllers have written since the workloads exist, to objects that they have not created in that time. */
+async function updatesOfOlderObjects(reader: Reader, workloads: readonly ObjectRef[]): Promise<readonly Row[]> {
+  const namespaces = new Set(workloads.map(({ namespace }) => namespace));
+  const since = workloads.reduce((oldest, ref) => {
+    const creation = reader.changesOf(keyOfRef(ref)).find(({ type }) => type === "create");
+    return Math.min(oldest, creation?.revision ?? oldest);
+  }, reader.revision);
+  const rows = reader.index
+    .forward(since, reader.revision)
+    .filter(
+      ({ ref, isByComponent, isStatus }) =>
+        isByComponent && !isStatus && namespaces.has(ref.namespace) && adoptable.has(resourceName(ref)),
+    );
+  const created = new Set<string>();
+  const updates: Row[] = [];
+  for (const row of await reader.visible(rows)) {
+    if (row.type === "create") created.add(row.key);
+    else if (row.type === "update" && !created.has(row.key)) updates.push(row);
+  }
+  return updates;
+}

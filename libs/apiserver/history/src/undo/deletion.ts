@@ -1,0 +1,17 @@
+// Finds out how an object was deleted.
+import { readBatch, relatedObjectsMax } from "../limits.ts";
+import { keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { uidOf } from "../owners.ts";
+import { batchesOf } from "../queries/page.ts";
+import { startsDeletion } from "../queries/why.ts";
+import type { LoadedChange, Reader } from "../reader.ts";
+
+/** The change that started the deletion of the object with this UID, if it is among the latest changes of that name. */
+export async function deletionOf(reader: Reader, ref: ObjectRef, uid: string): Promise<LoadedChange | undefined> {
+  const rows = reader.changesOf(keyOfRef(ref)).filter(({ type, isStatus }) => type !== "create" && !isStatus);
+  for (const batch of batchesOf(rows.take(relatedObjectsMax), readBatch)) {
+    const deletion = (await reader.load(batch)).find((one) => startsDeletion(one) && uidOf(one.before) === uid);
+    if (deletion !== undefined) return deletion;
+  }
+  return undefined;
+}
