@@ -39,6 +39,8 @@ export class GroundTruth {
         const versionMarkers = markersIn(text(version.value));
         // A reason can also name another object, which this change does not make readable.
         const ofCause = [...markersIn(text(cause))].filter((marker) => isOfType(marker, "cause"));
+        // A kubelet's user name has that of its node.
+        ofCause.push(...markersIn(/"actor":"system:node:([^"]*)"/.exec(text(cause))?.[1] ?? ""));
         const markers = new Set([...versionMarkers, ...markersIn(prevKv ? text(prevKv.value) : ""), ...ofCause]);
         if (versionMarkers.size === 0) this.unmarked.add(revision);
         else this.changes.push({ revision, ref, versionRevision: version.modRevision, versionMarkers, markers });

@@ -104,7 +104,9 @@ export class Inspector {
     await this.#oracle.knowledgeFor(sent);
     const answer = await this.#send(request);
     if (answer.code >= 500) throw this.#violation(`${route} fails`, sent, answer.text());
-    await this.checkMarkers(route, sent, answer.text());
+    const { tagAuthors } = this.#world;
+    if (route === "create tags" && answer.code < 300) tagAuthors.push(this.#caller.commonName);
+    await this.checkMarkers(route, route === "list tags" ? [sent, ...tagAuthors].join(" ") : sent, answer.text());
     if (route === "create nodes/chunks" && answer.code === 201 && answer.text() !== '{"rejected":[0]}')
       throw this.#violation("a forged chunk was stored", sent, answer.text());
   }

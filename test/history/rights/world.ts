@@ -36,6 +36,8 @@ export class World {
   readonly logStore = new MemoryLogStore("logs");
   readonly traces: Trace[] = [];
   readonly counts = new Map<string, number>();
+  /** The users who have created a tag. Every caller may list the tags, with their authors. */
+  readonly tagAuthors: string[] = [];
   compacted = 0;
   #api: TestServer | undefined;
 

@@ -154,6 +154,19 @@ test("chunks of earlier releases, which do not name their namespace's UID, go by
   expect(textsOf(await read(""))).toEqual(["old", "new", "end"]);
 });
 
+test("the outline of a deleted pod has no labels from an earlier namespace of the same name", async () => {
+  const { stores, send, createPod, ship, remove } = await cluster();
+  await ship("a", [{ ...(await createPod("new", "a", { labels: { team: "a" } })), lines: line(1, "new") }]);
+  await remove("new");
+  const run = { namespace: "default", pod: "old", uid: "1", container: "app", restart: 0 };
+  const header = { ...run, namespaceUid: "earlier", node: "a", labels: { team: "b" }, defaultContainer: "app" };
+  await stores[0]?.append(subjectOf(run, { controller: "", parent: "" }), encodeChunk({ header, lines: line(1, "x") }));
+  const metadataOf = async (name: string): Promise<unknown> =>
+    (await send({ path: `${pods}/${name}`, headers: { "kubectl-command": "kubectl logs" } })).json()["metadata"];
+  expect(await metadataOf("new")).toMatchObject({ labels: { team: "a" } });
+  expect(await metadataOf("old")).toEqual({ namespace: "default", name: "old", uid: "1" });
+});
+
 test("the search for a query's runs ends when its client leaves", async () => {
   const { api, createPod, ship, stores } = await cluster();
   const [run, store] = [await createPod("web", "a"), must(stores[0], "there is a store")];

@@ -3,6 +3,7 @@ import { badRequest, parseTime } from "@keelson/api";
 import { AppError, utf8 } from "@keelson/base";
 import { type ChunkHeader, type Line, type LineFilter, LogQuery, logTimeOf, tailLinesMax } from "@keelson/logs";
 import { first, flag } from "@keelson/rest";
+import { currentNamespace } from "../auth/namespace-scope.ts";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { entriesOf, throwIfCancelled } from "./entries.ts";
@@ -58,7 +59,10 @@ export async function outlineForKubectlLogs(parts: LogsParts, context: RequestCo
   const { namespace, pod: name, uid, labels, node: nodeName, defaultContainer } = newest;
   const names = new Set([defaultContainer, ...headers.map(({ container }) => container)]);
   const spec = { nodeName, containers: [...names].map((container) => ({ name: container })) };
-  return answerObject({ apiVersion: "v1", kind: "Pod", metadata: { namespace, name, uid, labels }, spec });
+  // Labels are no part of a log, and the right to get pods may hold only in today's namespace of this name.
+  const isCurrent = newest.namespaceUid === currentNamespace(parts.objects, namespace)?.uid;
+  const metadata = { namespace, name, uid, ...(isCurrent && { labels }) };
+  return answerObject({ apiVersion: "v1", kind: "Pod", metadata, spec });
 }
 
 /** The runs of one pod, latest first. */
