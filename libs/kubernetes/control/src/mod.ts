@@ -21,7 +21,7 @@ export { createApiClient } from "./client/api-client.ts";
 export type { EventRecorder, EventRecorderOptions } from "./client/event-recorder.ts";
 export { createEventRecorder } from "./client/event-recorder.ts";
 export type { ClientConfig, ReadFile } from "./client/kubeconfig.ts";
-export { parseKubeconfig } from "./client/kubeconfig.ts";
+export { loadKubeconfig, loadUserKubeconfig, parseKubeconfig } from "./client/kubeconfig.ts";
 export type { KubeconfigWorld } from "./client/live-kubeconfig.ts";
 export { followKubeconfig, LiveKubeconfig } from "./client/live-kubeconfig.ts";
 export type { Informer, InformerOptions, InformerSource, Informers } from "./informer/contract.ts";

@@ -23,3 +23,21 @@ export interface Programs {
    */
   run(command: string, args: readonly string[], options?: ProgramOptions): Promise<ProgramResult>;
 }
+
+export type TerminalOptions = {
+  /** Variables beside those of the command line. */
+  readonly env: Readonly<Record<string, string>>;
+  /** It may read the user's input. */
+  readonly interactive: boolean;
+};
+
+/** The terminal of a command line, for a program that may ask the user something, such as a login. */
+export interface Terminal {
+  /** Standard input is a terminal. */
+  readonly isInteractive: boolean;
+  /**
+   * Blocks until the program ends, and returns its standard output. The user sees its standard error. Throws AppError
+   * `program.failed` if it cannot start or does not succeed.
+   */
+  run(command: string, args: readonly string[], options: TerminalOptions): string;
+}

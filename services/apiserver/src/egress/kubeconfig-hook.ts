@@ -1,7 +1,7 @@
 // A client for a webhook configured by a kubeconfig file: audit, token authentication or authorization. The kubeconfig
 // and the files it references are read once, at startup.
 import { AppError, messageOf, text, utf8 } from "@keelson/base";
-import { type ClientConfig, parseKubeconfig } from "@keelson/control";
+import { type ClientConfig, loadKubeconfig } from "@keelson/control";
 import type { Clock, HttpClient, HttpOrigin } from "@keelson/ports";
 import { hookResponseBytesMax } from "../limits.ts";
 import { readResponseBody } from "./response-body.ts";
@@ -23,12 +23,8 @@ export class KubeconfigHook {
   /** Throws AppError `kubeconfig.invalid` or `file.unreadable`. */
   constructor(path: string, world: HookWorld) {
     this.#world = world;
-    const directory = path.includes("/") ? path.slice(0, path.lastIndexOf("/") + 1) : "";
-    const read = (named: string): string => world.readFile(named.startsWith("/") ? named : `${directory}${named}`);
-    this.#config = parseKubeconfig(world.readFile(path), read);
-    const [, origin, target = ""] = /^(https?:\/\/[^/?#]+)([^#]*)$/i.exec(this.#config.servers[0] ?? "") ?? [];
-    if (origin === undefined)
-      throw new AppError("kubeconfig.invalid", `${path}: the server address is not a valid URL`);
+    this.#config = loadKubeconfig(path, world.readFile);
+    const [, origin = "", target = ""] = /^(https?:\/\/[^/?#]+)([^#]*)/i.exec(this.#config.servers[0] ?? "") ?? [];
     const { ca, certificate, key, serverName, proxy = "environment" } = this.#config;
     this.#origin = world.httpClient.origin(origin, { ca, certificate, key, serverName }, { proxy, isThirdParty: true });
     this.#target = target === "" ? "/" : target;

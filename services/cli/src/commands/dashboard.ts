@@ -79,8 +79,7 @@ function personalOptions(values: Values, { env }: CommandContext, newKey: () => 
   const key = readOptional(values["key-file"])?.trim() ?? newKey();
   if (!/^[\w-]{16,}$/.test(key)) throw usage("--key-file must hold at least 16 letters, digits, dashes or underscores");
   const choice = { dataDir: values["data-dir"], kubeconfig: values.kubeconfig, context: values.context };
-  if (!URL.canParse(loadKubeconfig(choice, env).servers[0] ?? ""))
-    throw new AppError("kubeconfig.invalid", "kubeconfig: the server is not a URL");
+  loadKubeconfig(choice, env); // a fault in it is reported before the dashboard starts
   const access = { mode: "personal", key, loadKubeconfig: () => loadKubeconfig(choice, env) } as const;
   return { access, host: "127.0.0.1", port: values.port };
 }

@@ -42,7 +42,7 @@ test("several files are merged, paths are relative to their file, and a credenti
 
 test.each([
   ["broken", "the credential plug-in false failed"],
-  ["typo", 'user "nobody" is not defined'],
+  ["typo", 'user "nobody" of context "typo" is not defined'],
   ["absent", 'context "absent" is not defined'],
 ])("the context %s is an error, and never anonymous", (context, message) => {
   expect(() => load(context)).toThrow(message);

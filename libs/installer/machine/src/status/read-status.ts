@@ -1,11 +1,10 @@
 // Reads the status of all machines through the API alone, within seconds whatever is down.
 import { createNodeHttpClient } from "@keelson/adapters/http";
-import { createNodeClock, productVersion } from "@keelson/adapters/node";
+import { createNodeClock, createNodeTerminal, productVersion, readTextFile } from "@keelson/adapters/node";
 import { type Node, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { type ApiClient, type ApiOutcome, createApiClient } from "@keelson/control";
+import { type ApiClient, type ApiOutcome, createApiClient, loadUserKubeconfig } from "@keelson/control";
 import { type ClusterStatus, clusterStatusOf, isControlPlane } from "./cluster-status.ts";
-import { readUserKubeconfig } from "./user-kubeconfig.ts";
 
 const timeoutMs = 3_000;
 /** An API server that has not listed even its cache by then is given this long before it counts as down. */
@@ -14,9 +13,9 @@ const slowdownMax = 10;
 /** Beyond this many machines (control planes first), only the Ready condition is used. */
 const probesMax = 100;
 
-/** Throws AppError `kubeconfig.invalid`, `machine.refused` or `machine.not-found`. */
+/** Throws AppError `file.unreadable`, `kubeconfig.invalid`, `machine.refused` or `machine.not-found`. */
 export async function readClusterStatus(kubeconfigs: readonly string[]): Promise<ClusterStatus> {
-  const config = readUserKubeconfig(kubeconfigs);
+  const config = loadUserKubeconfig(kubeconfigs, { readFile: readTextFile, terminal: createNodeTerminal() });
   const [server = ""] = config.servers;
   const userAgent = `keelson/${productVersion}`;
   const client = createApiClient({ http: createNodeHttpClient(), clock: createNodeClock(), config, userAgent });

@@ -1,7 +1,8 @@
 // Tests that a kubeconfig yields the servers, credentials and namespace that kubectl would use, that other clusters
 // with the same CA become failover addresses, and that each defect is reported.
+import type { Terminal } from "@keelson/ports";
 import { describe, expect, it } from "vitest";
-import { parseKubeconfig } from "./kubeconfig.ts";
+import { loadUserKubeconfig, parseKubeconfig } from "./kubeconfig.ts";
 
 const noFiles = (path: string): string => {
   throw new Error(`unexpected read of ${path}`);
@@ -113,6 +114,8 @@ users: [{name: u, user: {client-certificate: c.pem, client-key: k.pem, token: ol
       config("clusters: [{name: one, cluster: {server: s, certificate-authority-data: '***'}}]"),
       "certificate-authority-data is not base64",
     ],
+    ["a name twice", config("users: [{name: u}, {name: u}]"), 'the file defines user "u" twice'],
+    ["no URL", config("clusters: [{name: one, cluster: {server: 'a:6443'}}]"), 'the server of cluster "one" is not'],
     ["not YAML", "a: [", "not YAML"],
   ])("names the defect: %s", (_name, text, problem) => {
     expect(() => parseKubeconfig(text, noFiles)).toThrow(`kubeconfig: ${problem}`);
@@ -124,4 +127,45 @@ it("an undefined user and a YAML error are named", () => {
     "clusters: [{name: c, cluster: {server: 'https://a'}}]\ncontexts: [{name: x, context: {cluster: c, user: ada}}]\n";
   expect(() => parseKubeconfig(file, () => "")).toThrow('user "ada" of context "x" is not defined');
   expect(() => parseKubeconfig(`${file}users: a: b\n`, () => "")).toThrow(/not YAML: .* at line 3, column 8$/);
+});
+
+describe("loadUserKubeconfig", () => {
+  const load = (files: Readonly<Record<string, string>>, terminal?: Terminal) =>
+    loadUserKubeconfig(Object.keys(files), { readFile: (path) => files[path] ?? `<${path}>`, terminal });
+  const own = (user: string): string => `current-context: default
+contexts: [{name: default, context: {cluster: a, user: u}}]
+clusters: [{name: a, cluster: {server: "https://a", certificate-authority-data: Q0E=}}]
+users: [{name: u, user: ${user}}]`;
+
+  it("takes each entry whole from the first file that has it, with paths relative to that file", () => {
+    const first = "users: [{name: u, user: {client-certificate: c, client-key: /k, exec: null, as-user-extra: {}}}]";
+    const files = { empty: "", "x/first": first, second: own("{token: t}"), third: "current-context: other" };
+    expect(load(files)).toMatchObject({ servers: ["https://a"], certificate: "<x/c>", key: "</k>", token: undefined });
+  });
+
+  it("does not fail over to the cluster of another file, even if its context is hidden by one of the same name", () => {
+    const other = own("{}").replace("cluster: a", "cluster: b").replace("name: a", "name: b").replace("//a", "//b");
+    expect(load({ first: own("{}"), other }).servers).toEqual(["https://a"]);
+    expect(load({ first: own("{}"), other: other.replace(/contexts.*/, "") }).servers).toEqual(["https://a"]);
+  });
+
+  it("chooses no context by itself, and names a damaged file", () => {
+    expect(() => load({ one: own("{}").replace(/.*/, "") })).toThrow("current-context is not set");
+    expect(() => load({ one: own("{}"), bad: "a: [" })).toThrow("bad is not YAML");
+  });
+
+  it("tells a plug-in of the cluster if it asks, and runs none for a user with a token", () => {
+    const terminal: Terminal = {
+      isInteractive: false,
+      run: (command, _, { env }) => JSON.stringify({ status: { token: `${command} ${env["KUBERNETES_EXEC_INFO"]}` } }),
+    };
+    const tokenOf = (user: string) => load({ "x/config": own(user) }, terminal).token;
+    const cluster = { server: "https://a", "certificate-authority-data": "Q0E=" };
+    const info = JSON.stringify({ kind: "ExecCredential", spec: { interactive: false, cluster } });
+    expect(tokenOf("{exec: {command: bin/login, provideClusterInfo: true}}")).toBe(`x/bin/login ${info}`);
+    expect(tokenOf("{token: t, exec: {command: login}}")).toBe("t");
+    expect(() => tokenOf("{exec: {command: login, interactiveMode: Always}}")).toThrow("it needs a terminal");
+    const silent = { ...terminal, run: () => '{"status": {"expirationTimestamp": "2030-01-01T00:00:00Z"}}' };
+    expect(() => load({ config: own("{exec: {command: login}}") }, silent)).toThrow("it printed no credential");
+  });
 });

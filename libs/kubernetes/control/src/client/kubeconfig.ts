@@ -1,9 +1,19 @@
-// Kubeconfig files, read the way kubectl reads them, with one addition: a cluster entry can be another address of the
-// context's cluster, to fail over to (see `otherAddresses`). Pure: files that the configuration points to come in
-// through `readFile`.
-import { AppError, decodeBase64Loose, messageOf, text as decodeText } from "@keelson/base";
-import type { ProxyChoice } from "@keelson/ports";
-import { parseYaml } from "@keelson/process/yaml";
+// The one loader of kubeconfigs. It reads them as kubectl does, with one addition: a cluster entry can be another address
+// of the context's cluster, to fail over to (see `otherAddresses`). Files and plug-ins are reached through the arguments.
+// Every function throws AppError `kubeconfig.invalid` with what is wrong, or what `readFile` throws.
+import { isJsonObject, type JsonValue } from "@keelson/api";
+import { decodeBase64Loose, text as decodeText } from "@keelson/base";
+import type { ProxyChoice, Terminal } from "@keelson/ports";
+import { type Credentials, type PluginCluster, runCredentialPlugin } from "./credential-plugin.ts";
+import {
+  type Entry,
+  findEntry,
+  invalid,
+  type KubeconfigFile,
+  parseFile,
+  resolvePath,
+  setting,
+} from "./kubeconfig-files.ts";
 
 /**
  * API server addresses and credentials. Read the PEM fields on each use, since they may be rotated. `servers` has at
@@ -23,78 +33,96 @@ export type ClientConfig = {
   readonly proxy?: ProxyChoice | undefined;
 };
 
-/** Reads a file the kubeconfig names; relative paths are relative to the kubeconfig. */
 export type ReadFile = (path: string) => string;
 
-/** Throws AppError `kubeconfig.invalid` with what is wrong. */
+export type KubeconfigOptions = {
+  readonly readFile: ReadFile;
+  /** By default the current context. */
+  readonly context?: string | undefined;
+  /** Runs `exec` credential plug-ins. Without it, they are rejected. */
+  readonly terminal?: Terminal | undefined;
+};
+
+/** A component's kubeconfig. Without a current context, the first is used. */
+export function loadKubeconfig(path: string, readFile: ReadFile): ClientConfig {
+  return componentConfig(parseFile(readFile(path), path), readFile);
+}
+
+/** Like `loadKubeconfig`. Paths in the text are passed to `readFile` as they are. */
 export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig {
-  const root = record(parseFile(text), "the file");
-  const contexts = named(root, "contexts", "context");
-  const clusters = named(root, "clusters", "cluster");
-  const users = named(root, "users", "user");
-  const contextName = string(root["current-context"]) ?? [...contexts.keys()][0];
-  const context = contextName === undefined ? undefined : contexts.get(contextName);
-  if (context === undefined) throw invalid(`context "${contextName ?? ""}" is not defined`);
-  const clusterName = string(context["cluster"]) ?? "";
-  const cluster = clusters.get(clusterName);
-  if (cluster === undefined) throw invalid(`cluster "${clusterName}" is not defined`);
-  const server = string(cluster["server"]);
-  if (server === undefined) throw invalid(`cluster "${clusterName}" has no server`);
-  rejectUnsupported(cluster, `cluster "${clusterName}"`, ["insecure-skip-tls-verify"]);
-  const ca = material(cluster, "certificate-authority", readFile);
-  const servers = [...new Set([server, ...otherAddresses(cluster, { clusters, contexts })])];
-  const userName = string(context["user"]);
-  const user = userName === undefined ? {} : users.get(userName);
-  if (user === undefined) throw invalid(`user "${userName ?? ""}" of context "${contextName ?? ""}" is not defined`);
-  rejectUnsupported(user, `user "${userName ?? ""}"`, [
-    "exec",
-    "auth-provider",
-    "username",
-    "password",
-    "as",
-    "as-groups",
-    "as-uid",
-    "as-user-extra",
-  ]);
-  const [certificate, key] = [material(user, "client-certificate", readFile), material(user, "client-key", readFile)];
-  if ((certificate === undefined) !== (key === undefined))
-    throw invalid(`user "${userName ?? ""}" needs both client-certificate and client-key`);
-  const tokenFile = string(user["tokenFile"]);
+  return componentConfig(parseFile(text), readFile);
+}
+
+/** A person's kubeconfigs, merged in order. Without a `proxy-url`, the environment chooses the proxy. */
+export function loadUserKubeconfig(paths: readonly string[], options: KubeconfigOptions): ClientConfig {
+  const files = paths.map((path) => parseFile(options.readFile(path), path));
+  const config = configOf(files, options);
+  return { ...config, proxy: config.proxy ?? "environment" };
+}
+
+function componentConfig(file: KubeconfigFile, readFile: ReadFile): ClientConfig {
+  return configOf([file], { readFile, context: file.currentContext ?? [...file.context.keys()][0] });
+}
+
+function configOf(files: readonly KubeconfigFile[], options: KubeconfigOptions): ClientConfig {
+  const name = options.context ?? files.find((file) => file.currentContext !== undefined)?.currentContext;
+  if (name === undefined) throw invalid("current-context is not set");
+  const context = findEntry(files, "context", name);
+  const cluster = findEntry(files, "cluster", setting(context.fields, "cluster") ?? "");
+  const server = setting(cluster.fields, "server");
+  if (server === undefined) throw invalid(`${cluster.title} has no server`);
+  rejectUnsupported(cluster, ["insecure-skip-tls-verify"]);
+  const ca = material(cluster, "certificate-authority", options.readFile);
+  if (!isServerUrl(server)) throw invalid(`the server of ${cluster.title} is not an http:// or https:// URL`);
+  const userName = setting(context.fields, "user");
+  const user = userName === undefined ? { ...context, fields: {} } : findEntry(files, "user", userName, context);
   return {
-    servers: servers.map((address) => address.replace(/\/+$/, "")),
+    servers: [...new Set([server, ...otherAddresses(cluster, files)])].map((address) => address.replace(/\/+$/, "")),
     ca,
-    certificate,
-    key,
-    token: tokenFile === undefined ? string(user["token"]) : readFile(tokenFile).trim(),
-    namespace: string(context["namespace"]),
-    serverName: string(cluster["tls-server-name"]),
-    proxy: proxyOf(cluster, clusterName),
+    namespace: setting(context.fields, "namespace"),
+    serverName: setting(cluster.fields, "tls-server-name"),
+    proxy: proxyOf(cluster),
+    ...credentialsOf(user, { fields: cluster.fields, ca }, options),
   };
 }
 
-function proxyOf(cluster: Fields, name: string): ProxyChoice | undefined {
-  const url = string(cluster["proxy-url"]);
+function credentialsOf(user: Entry, cluster: PluginCluster, { readFile, terminal }: KubeconfigOptions): Credentials {
+  rejectUnsupported(user, terminal === undefined ? ["exec", ...unsupportedLogins] : unsupportedLogins);
+  const tokenFile = setting(user.fields, "tokenFile");
+  const stored = {
+    certificate: material(user, "client-certificate", readFile),
+    key: material(user, "client-key", readFile),
+    token: tokenFile === undefined ? setting(user.fields, "token") : readFile(resolvePath(user, tokenFile)).trim(),
+  };
+  // As in kubectl, a stored credential takes precedence over the plug-in.
+  const needsPlugin = isSet(user.fields["exec"]) && stored.token === undefined && stored.certificate === undefined;
+  const credentials = needsPlugin && terminal !== undefined ? runCredentialPlugin(terminal, user, cluster) : stored;
+  if ((credentials.certificate === undefined) !== (credentials.key === undefined))
+    throw invalid(`${user.title} needs both client-certificate and client-key`);
+  return credentials;
+}
+
+const unsupportedLogins = ["auth-provider", "username", "password", "as", "as-groups", "as-uid", "as-user-extra"];
+
+function proxyOf({ fields, title }: Entry): ProxyChoice | undefined {
+  const url = setting(fields, "proxy-url");
   if (url === undefined) return undefined;
   if (/^(https?|socks5):\/\/[^/]/i.test(url)) return { url };
-  throw invalid(`the proxy-url of cluster "${name}" must start with http://, https:// or socks5://`);
+  throw invalid(`the proxy-url of ${title} must start with http://, https:// or socks5://`);
 }
 
 /**
- * The servers of the entries that differ from `own` only in their address, and that no context uses. Credentials are
- * sent to these, so a common CA alone is not enough: several clusters may have certificates of one company's CA. Without
- * a CA, nothing shows that two entries are the same cluster.
+ * The servers of the entries in the same file that differ from `own` only in their address, and that no context of any
+ * file uses. Credentials are sent to these, so a common CA alone is not enough: several clusters may have certificates
+ * of one company's CA. Without a CA, nothing shows that two entries are the same cluster.
  */
-function otherAddresses(
-  own: Fields,
-  { clusters, contexts }: Readonly<Record<"clusters" | "contexts", ReadonlyMap<string, Fields>>>,
-): readonly string[] {
-  if (string(own["certificate-authority-data"]) === undefined && string(own["certificate-authority"]) === undefined)
-    return [];
-  const used = new Set([...contexts.values()].map((context) => context["cluster"]));
-  return [...clusters].flatMap(([name, other]) => {
-    const address = string(other["server"]) ?? "";
+function otherAddresses({ fields: own, file }: Entry, files: readonly KubeconfigFile[]): readonly string[] {
+  if ((setting(own, "certificate-authority-data") ?? setting(own, "certificate-authority")) === undefined) return [];
+  const used = new Set(files.flatMap(({ context }) => [...context.values()].map((fields) => fields["cluster"])));
+  return [...file.cluster].flatMap(([name, other]) => {
+    const address = setting(other, "server") ?? "";
     const isSame = connectionFields.every((field) => other[field] === own[field]);
-    return isSame && !used.has(name) && address.startsWith("https://") ? [address] : [];
+    return isSame && !used.has(name) && address.startsWith("https://") && isServerUrl(address) ? [address] : [];
   });
 }
 
@@ -106,57 +134,28 @@ const connectionFields = [
   "tls-server-name",
 ];
 
+function isServerUrl(address: string): boolean {
+  const parts = /^https?:\/\/(?:[^/@]*@)?(?:[^\s/?#:[\]]+|\[[\da-f:.]+\])(?::(\d*))?(?:[/?#]|$)/i.exec(address);
+  return parts !== null && Number(parts[1] ?? 0) <= 65_535;
+}
+
 /** Rejects unsupported settings that would change the client's identity or connection, rather than ignoring them. */
-function rejectUnsupported(fields: Fields, owner: string, names: readonly string[]): void {
-  const unsupported = names.filter(
-    (name) => fields[name] !== undefined && fields[name] !== false && fields[name] !== "",
-  );
-  if (unsupported.length > 0) throw invalid(`${owner} uses unsupported settings: ${unsupported.join(", ")}`);
+function rejectUnsupported({ fields, title }: Entry, names: readonly string[]): void {
+  const unsupported = names.filter((name) => isSet(fields[name]));
+  if (unsupported.length > 0) throw invalid(`${title} uses unsupported settings: ${unsupported.join(", ")}`);
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
-function parseFile(text: string): unknown {
-  try {
-    return parseYaml(text);
-  } catch (error) {
-    // The first line has the position. The others quote the file, which holds credentials.
-    throw invalid(`not YAML: ${messageOf(error).split("\n", 1).join("").replace(/:$/, "")}`);
-  }
+function isSet(value: JsonValue | undefined): boolean {
+  return isJsonObject(value) || Array.isArray(value) ? Object.keys(value).length > 0 : Boolean(value);
 }
 
-function named(root: Fields, list: string, field: string): Map<string, Fields> {
-  const entries = root[list];
-  const found = new Map<string, Fields>();
-  if (!Array.isArray(entries)) return found;
-  for (const entry of entries) {
-    const fields = record(entry, list);
-    const name = string(fields["name"]);
-    if (name !== undefined) found.set(name, record(fields[field] ?? {}, `${list}/${name}`));
-  }
-  return found;
-}
-
-function material(fields: Fields, name: string, readFile: ReadFile): string | undefined {
-  const data = string(fields[`${name}-data`]);
+function material(entry: Entry, name: string, readFile: ReadFile): string | undefined {
+  const data = setting(entry.fields, `${name}-data`);
   if (data !== undefined) {
     const bytes = decodeBase64Loose(data);
     if (bytes === undefined) throw invalid(`${name}-data is not base64`);
     return decodeText(bytes);
   }
-  const path = string(fields[name]);
-  return path === undefined ? undefined : readFile(path);
-}
-
-function record(value: unknown, what: string): Fields {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) throw invalid(`${what} is not a mapping`);
-  return value as Fields;
-}
-
-function string(value: unknown): string | undefined {
-  return typeof value === "string" && value !== "" ? value : undefined;
-}
-
-function invalid(problem: string): AppError {
-  return new AppError("kubeconfig.invalid", `kubeconfig: ${problem}`);
+  const path = setting(entry.fields, name);
+  return path === undefined ? undefined : readFile(resolvePath(entry, path));
 }

@@ -2,7 +2,7 @@
 import { AppError } from "@keelson/base";
 import type { ProxyChoice, Secrets } from "@keelson/ports";
 import { LiveFiles, type TlsWatchOptions, watchCertificates } from "@keelson/process";
-import { type ClientConfig, parseKubeconfig, type ReadFile } from "./kubeconfig.ts";
+import { type ClientConfig, loadKubeconfig, type ReadFile } from "./kubeconfig.ts";
 
 type Credentials = Pick<ClientConfig, "ca" | "certificate" | "key" | "token">;
 
@@ -15,10 +15,7 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
 
   /** Throws AppError `kubeconfig.invalid` or `file.unreadable`. */
   constructor(path: string, readFile: ReadFile, secrets: Pick<Secrets, "isPair">) {
-    const folder = path.slice(0, path.lastIndexOf("/") + 1);
-    const read = memoizedOnFiles(readFile, (readNew) =>
-      parseKubeconfig(readNew(path), (name) => readNew(name.startsWith("/") ? name : `${folder}${name}`)),
-    );
+    const read = memoizedOnFiles(readFile, (readNew) => loadKubeconfig(path, readNew));
     const { servers, namespace, serverName, proxy } = read();
     super(() => {
       const { ca, certificate, key, token } = read();

@@ -13,7 +13,7 @@ export { serveHealth, splitAddress } from "./health-server.ts";
 export { createNodeLifelines } from "./lifelines.ts";
 export { createNodeNames } from "./names.ts";
 export { createNodeNetProbe } from "./net-probe.ts";
-export { createNodePrograms } from "./programs.ts";
+export { createNodePrograms, createNodeTerminal } from "./programs.ts";
 export type { BaseWorld, MainOptions, ParsedConfig } from "./run-main.ts";
 export { productVersion, runMain } from "./run-main.ts";
 export { createNodeSecrets } from "./secrets.ts";

@@ -1,8 +1,9 @@
-// The Programs port over child processes.
-import { spawn } from "node:child_process";
+// The Programs and Terminal ports over child processes.
+import { spawn, spawnSync } from "node:child_process";
 import { constants } from "node:os";
+import { isatty } from "node:tty";
 import { AppError, messageOf } from "@keelson/base";
-import type { Programs } from "@keelson/ports";
+import type { Programs, Terminal } from "@keelson/ports";
 
 const timeoutDefaultMs = 30_000;
 /** What is kept of each output stream; the rest is read and dropped. */
@@ -38,5 +39,20 @@ export function createNodePrograms(): Programs {
         child.stdin.on("error", () => undefined);
         child.stdin.end(input);
       }),
+  };
+}
+
+export function createNodeTerminal(inherited: NodeJS.ProcessEnv = process.env): Terminal {
+  return {
+    isInteractive: isatty(0),
+    run: (command, args, { env, interactive }) => {
+      const { error, status, signal, stdout } = spawnSync(command, args, {
+        env: { ...inherited, ...env },
+        stdio: [interactive ? "inherit" : "ignore", "pipe", "inherit"],
+        encoding: "utf8",
+      });
+      if (status === 0) return stdout;
+      throw new AppError("program.failed", error?.message ?? signal ?? `exit code ${status}`, { cause: error });
+    },
   };
 }
