@@ -7,7 +7,7 @@ import type { Programs } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createMemoryApi, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { parseCloudControllerManagerConfig } from "./config.ts";
-import { runCloudController } from "./controllers/loop.ts";
+import { runCloudController } from "./controllers/cloud-controller.ts";
 import { type LocalCloudConfig, localProvider } from "./local/provider.ts";
 import type { CloudProvider } from "./provider.ts";
 import { createCloudControllers } from "./service.ts";

@@ -2,7 +2,7 @@
 import { productVersion } from "@keelson/base";
 import { createLeaderService, type LeaderService, type LeaderWorld } from "@keelson/control";
 import type { CloudControllerManagerConfig, ControllerName } from "./config.ts";
-import { type CloudController, type CloudWorld, runCloudController } from "./controllers/loop.ts";
+import { type CloudController, type CloudWorld, runCloudController } from "./controllers/cloud-controller.ts";
 import { lifecycleController } from "./controllers/node-lifecycle.ts";
 import { nodeController } from "./controllers/node.ts";
 import { routeController } from "./controllers/route.ts";

@@ -212,6 +212,8 @@ class IngressServer implements IngressService {
     const statuses = writeStatuses(
       {
         client,
+        clock: this.#world.clock,
+        prng: createPrng(toHex(this.#world.entropy.bytes(8))),
         logger: telemetry.logger,
         ingresses: this.#ingresses,
         isOurs: (ingress) => isOurs(ingress, this.#classes.list()),

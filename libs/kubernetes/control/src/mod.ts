@@ -38,6 +38,8 @@ export type { DecisionLog } from "./control-loop/decisions.ts";
 export { createDecisionLog } from "./control-loop/decisions.ts";
 export type { ActionResult, Executor } from "./control-loop/execute.ts";
 export { execute, executeStep, isRace } from "./control-loop/execute.ts";
+export type { Reconciler, ReconcilerWorld } from "./control-loop/reconciler.ts";
+export { runReconciler } from "./control-loop/reconciler.ts";
 export type { BackoffTerms, KeyCause, QueueItem } from "./control-loop/work-queue.ts";
 export { WorkQueue } from "./control-loop/work-queue.ts";
 export type { Lead, Leadership, LeadershipOptions } from "./leadership/contract.ts";

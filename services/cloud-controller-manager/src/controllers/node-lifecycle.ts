@@ -2,7 +2,7 @@
 // off. It asks only about Nodes that are not Ready, so a cloud that answers wrongly cannot remove a working node.
 import { cloudNode, type Node, resources } from "@keelson/api";
 import type { CloudProvider } from "../provider.ts";
-import { accepted, type CloudController, type CloudWorld, recorderOf, write } from "./loop.ts";
+import { accepted, type CloudController, type CloudWorld, recorderOf, write } from "./cloud-controller.ts";
 import { belongsTo } from "./node.ts";
 
 const name = "cloud-node-lifecycle-controller";

@@ -3,7 +3,7 @@
 import { cloudNode, isSameAddress, jsonEqual, type Node, type NodeAddress, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { CloudProvider, Instance } from "../provider.ts";
-import { type CloudController, type CloudWorld, recorderOf, write } from "./loop.ts";
+import { type CloudController, type CloudWorld, recorderOf, write } from "./cloud-controller.ts";
 
 const name = "cloud-node-controller";
 const type = resources.nodes;

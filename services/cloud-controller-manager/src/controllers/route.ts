@@ -3,7 +3,7 @@
 import { formatTime, ipFamily, isCidr, isStrictlyWithin, jsonEqual, type Node, resources } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import type { Route, Routes } from "../provider.ts";
-import { type CloudController, type CloudWorld, recorderOf, write } from "./loop.ts";
+import { type CloudController, type CloudWorld, recorderOf, write } from "./cloud-controller.ts";
 
 export type RouteOptions = { readonly clusterCidrs: readonly string[]; readonly periodMs: number };
 

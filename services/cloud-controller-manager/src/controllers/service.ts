@@ -4,7 +4,7 @@ import { jsonEqual, keyOf, type Node, resources, type Service, takesLoadBalancer
 import { serviceStatusWith } from "@keelson/controllers";
 import { loadBalancerResyncMs } from "../limits.ts";
 import type { LoadBalancer, LoadBalancers } from "../provider.ts";
-import { type CloudController, type CloudWorld, recorderOf, write } from "./loop.ts";
+import { type CloudController, type CloudWorld, recorderOf, write } from "./cloud-controller.ts";
 
 const name = "service-controller";
 const type = resources.services;

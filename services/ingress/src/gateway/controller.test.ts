@@ -3,6 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createNodeClock, createNodeEntropy, createNodeHttpRelay } from "@keelson/adapters";
 import { type EndpointSlice, type ObjectLike, resources, type ResourceType } from "@keelson/api";
+import { AppError } from "@keelson/base";
 import { createScope } from "@keelson/process";
 import { createMemoryApi, type MemoryApi, silentTelemetry } from "@keelson/sim";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -16,7 +17,7 @@ const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 20_000 
 const merge = { type: "merge" } as const;
 const metadata = (name: string) => ({ name, namespace: "default" });
 
-async function startIngress(api: MemoryApi, instance: string): Promise<IngressService> {
+async function startIngress(api: MemoryApi, instance: string, telemetry = silentTelemetry): Promise<IngressService> {
   const parsed = parseIngressConfig(
     ["--kubeconfig=none", "--http-port=0", "--https-port=0", "--advertise-address=127.0.0.1"],
     {},
@@ -28,7 +29,7 @@ async function startIngress(api: MemoryApi, instance: string): Promise<IngressSe
   });
   const [relay, entropy] = [createNodeHttpRelay(), createNodeEntropy()];
   const service = createIngressService(
-    { clock, entropy, scope, telemetry: silentTelemetry, relay, client: api, instance, defaultCertificate: undefined },
+    { clock, entropy, scope, telemetry, relay, client: api, instance, defaultCertificate: undefined },
     parsed.config,
   );
   await service.start();
@@ -143,4 +144,19 @@ test("another's Service of the same name is left alone", async () => {
   expect(await slicesOf(api)).toEqual([]);
   await api.delete(resources.services, "default/gw-gateway");
   await poll(() => programmed(api)).toBe("AddressNotAssigned");
+});
+
+test("a write names the change that caused it, and is logged if it gets no response", async () => {
+  const api = createMemoryApi(clock);
+  await Promise.all([installDefinitions(api), createSite(api)]);
+  const parentRevision = Number((await read(api, gateways, "gw"))?.metadata.resourceVersion);
+  const create = vi.spyOn(api, "create");
+  api.fault = (verb, { kind }) =>
+    verb === "create" && kind === "Service" ? new AppError("api.unreachable", "no route") : undefined;
+  const log = vi.fn<typeof silentTelemetry.logger.log>();
+  await startIngress(api, "one", { ...silentTelemetry, logger: { ...silentTelemetry.logger, log } });
+  const lost = { kind: "Service", key: "default/gw-gateway", reason: "no route" };
+  await poll(async () => log.mock.calls).toContainEqual(["warn", "a write got no response", lost]);
+  const [, , options] = create.mock.calls.find(([, object]) => object.metadata?.name === "gw-gateway") ?? [];
+  expect(options?.cause).toEqual({ why: "the Gateway has no Service", parentRevision });
 });

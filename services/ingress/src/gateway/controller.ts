@@ -1,9 +1,17 @@
 // Serves Gateways: keeps this instance's sockets in line with the model, and makes the writes that `plan` returns.
 // This module and all that it imports are loaded only once Gateway API's CRDs exist.
-import { type EndpointSlice, formatTime, keyOf, resources } from "@keelson/api";
-import { AppError, type Prng } from "@keelson/base";
-import { type ApiClient, type ApiOutcome, createInformers, type EventRecorder, type Informer } from "@keelson/control";
+import { type EndpointSlice, formatTime, keyOf, resources, splitKey } from "@keelson/api";
+import type { Prng } from "@keelson/base";
+import {
+  type ApiClient,
+  createInformers,
+  type EventRecorder,
+  execute,
+  type Informer,
+  runReconciler,
+} from "@keelson/control";
 import type { Clock, HttpRelay, Logger, OwnedScope, Scope } from "@keelson/ports";
+import { untilStopped } from "@keelson/process";
 import { gatewayPauseMs, gatewayWritesMax, statusRetryMs, withdrawTimeoutMs } from "../limits.ts";
 import { notFound, type RequestProxy } from "../request-proxy.ts";
 import { byService } from "../routes/endpoints.ts";
@@ -33,7 +41,7 @@ export type GatewayOptions = SocketsOptions & {
   readonly nodeName: string | undefined;
 };
 
-const fieldManager = "keelson-ingress";
+const component = "keelson-ingress";
 
 export class GatewayController {
   readonly #world: GatewayWorld;
@@ -44,8 +52,6 @@ export class GatewayController {
   readonly #state: ClusterState;
   readonly #sockets: Sockets;
   #hasClass = false;
-  #isDue = true;
-  #resume: () => void = () => undefined;
 
   constructor(world: GatewayWorld, options: GatewayOptions, parent: Scope) {
     const { address, httpPort, nodeName } = options;
@@ -58,11 +64,24 @@ export class GatewayController {
     const { client, clock, prng, logger } = world;
     const informers = createInformers({ client, clock, prng, logger });
     this.#state = new ClusterState(world, informers);
-    this.#follow();
+    const enqueue = runReconciler(world, this.#writing, {
+      name: "gateway",
+      backoff: { baseMs: statusRetryMs, maxMs: statusRetryMs },
+      reconcile: async () => {
+        const isDone = await this.#reconcile(this.#writing);
+        // The informers catch up with the writes meanwhile, and instances that disagree cause no tight loop.
+        await this.#writing.sleep(gatewayPauseMs);
+        return isDone ? undefined : statusRetryMs;
+      },
+    });
+    let isSynced = false;
+    const wake = (): void => (isSynced ? enqueue("all") : undefined);
+    this.#follow(wake);
     informers.start(this.#scope);
-    this.#writing.run("reconcile", async (scope) => {
-      await Promise.race([informers.synced(), new Promise<void>((resolve) => void scope.onStop(resolve))]);
-      await this.#run(scope);
+    this.#writing.run("sync", async (scope) => {
+      await untilStopped(scope, informers.synced());
+      isSynced = true;
+      wake();
     });
   }
 
@@ -83,14 +102,9 @@ export class GatewayController {
     await this.#scope.stop();
   }
 
-  #follow(): void {
+  #follow(wake: () => void): void {
     const { services, slices } = this.#world;
     const scope = this.#scope;
-    const wake = (): void => {
-      this.#isDue = true;
-      this.#resume();
-    };
-    this.#writing.onStop(wake);
     this.#state.follow(scope, wake);
     scope.onStop(
       services.onChange(({ key }) => {
@@ -106,21 +120,6 @@ export class GatewayController {
     );
   }
 
-  async #run(scope: Scope): Promise<void> {
-    while (!scope.stopped) {
-      this.#isDue = false;
-      const isDone = await this.#reconcile(scope);
-      // The informers catch up with the writes meanwhile, and instances that disagree cause no tight loop.
-      await scope.sleep(gatewayPauseMs);
-      if (this.#isDue) continue;
-      const { promise, resolve } = Promise.withResolvers<void>();
-      this.#resume = resolve;
-      const retry = isDone ? undefined : this.#world.clock.after(statusRetryMs, resolve);
-      await promise;
-      retry?.cancel();
-    }
-  }
-
   /** False if something has to be tried again. */
   async #reconcile(scope: Scope): Promise<boolean> {
     const { clock, services, slices } = this.#world;
@@ -131,7 +130,10 @@ export class GatewayController {
       metadata: { name: this.#className },
       spec,
     };
-    this.#hasClass ||= await this.#write({ verb: "create", type: gatewayClasses, object: gatewayClass });
+    this.#hasClass ||= await this.#write({
+      action: { verb: "create", type: gatewayClasses, object: gatewayClass },
+      why: "the ingress controller provides this class",
+    });
     let isDone = (await this.#updateSockets()) && this.#hasClass;
     const writes = plan({
       state: this.#state,
@@ -181,51 +183,28 @@ export class GatewayController {
   }
 
   /** True if it succeeded, or lost a race: then the informers bring the change, and with it the next pass. */
-  async #write(write: Write): Promise<boolean> {
-    const { type, object, gateway } = write;
-    try {
-      const outcome = await this.#send(write);
-      if (outcome.ok) return true;
-      const { code, message } = outcome.status;
-      if (code === 409 || (code === 404 && write.verb !== "create")) return true;
-      if (gateway !== undefined)
-        this.#warn(
-          gateway,
-          "FailedToExpose",
-          `failed to ${write.verb} ${type.kind} ${object.metadata?.name}: ${message}`,
-        );
-      else
-        this.#world.logger.log("warn", "a write was rejected", {
-          kind: type.kind,
-          key: keyOf(object),
-          reason: message,
-        });
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
+  async #write({ action, why, source, gateway }: Write): Promise<boolean> {
+    const { client, recorder, logger } = this.#world;
+    const parentRevision = source && Number(source.metadata?.resourceVersion);
+    const result = await execute({ client, recorder, component }, action, { why, parentRevision });
+    if (result.kind === "done") return true;
+    const { kind } = action.type;
+    const key = action.verb === "create" ? keyOf(action.object) : action.key;
+    if (result.kind === "lost") {
+      logger.log("warn", "a write got no response", { kind, key, reason: result.error.message });
+      return false;
     }
+    const { code, message } = result.failure;
+    if (code === 409 || (code === 404 && action.verb !== "create")) return true;
+    if (gateway === undefined) logger.log("warn", "a write was rejected", { kind, key, reason: message });
+    else this.#warn(gateway, "FailedToExpose", `failed to ${action.verb} ${kind} ${splitKey(key).name}: ${message}`);
     return false;
-  }
-
-  #send(write: Write): Promise<ApiOutcome<unknown>> {
-    const { client } = this.#world;
-    const { type, object } = write;
-    const { uid, resourceVersion } = object.metadata ?? {};
-    switch (write.verb) {
-      case "create":
-        return client.create(type, object, { fieldManager });
-      case "delete":
-        return client.delete(type, keyOf(object), { uid, resourceVersion });
-      case "patch":
-        return client.patch(type, keyOf(object), write.patch, { type: "merge", fieldManager });
-      case "patch-status":
-        return client.patch(type, keyOf(object), write.patch, { type: "merge", subresource: "status", fieldManager });
-    }
   }
 
   #warn({ metadata }: Gateway, reason: string, message: string): void {
     const { namespace, name = "", uid, resourceVersion } = metadata;
     const subject = { apiVersion: `${gatewayGroup}/v1`, kind: "Gateway", namespace, name, uid, resourceVersion };
-    this.#world.recorder.record({ subject, type: "Warning", reason, message }, "keelson-ingress");
+    this.#world.recorder.record({ subject, type: "Warning", reason, message }, component);
   }
 }
 
