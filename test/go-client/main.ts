@@ -40,7 +40,8 @@ async function runAgainstServer(): Promise<boolean> {
 }
 
 function kinds(): readonly object[] {
-  return builtinKinds.all.map((kind) => ({
+  const upstream = builtinKinds.all.filter(({ group }) => !group.endsWith(".keelson.io"));
+  return upstream.map((kind) => ({
     group: kind.group,
     version: kind.version,
     kind: kind.kind,

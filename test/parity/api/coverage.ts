@@ -25,8 +25,8 @@ export class Coverage {
         visit(field.type);
       }
     };
-    for (const { verbs, definition = "" } of builtinKinds.all)
-      if (verbs.includes("create")) visit({ of: "definition", name: definition });
+    for (const { group, verbs, definition = "" } of builtinKinds.all)
+      if (verbs.includes("create") && !group.endsWith(".keelson.io")) visit({ of: "definition", name: definition });
     return { all: [...all], unreached: [...all].filter((field) => !this.#reached.has(field)).sort() };
   }
 }

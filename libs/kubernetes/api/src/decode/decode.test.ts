@@ -230,7 +230,8 @@ describe("the parser", () => {
 
 describe("every built-in kind", () => {
   const named = [...allDefinitions()].filter(
-    (entry) => entry.gvk !== undefined && !entry.name.startsWith("apiregistration") && entry.fields !== undefined,
+    ({ gvk, fields }) =>
+      gvk !== undefined && !/^apiregistration|\.keelson\.io$/.test(gvk.group) && fields !== undefined,
   );
   it("survives the round trip through protobuf", () => {
     for (const { name } of named)

@@ -1,23 +1,10 @@
-// The built-in kinds of the target release as table rows: data/kinds.json joined with names, prefixes and schema.
-import rows from "../../data/kinds.json" with { type: "json" };
+// The built-in kinds: the rows of tables.ts, joined with names, prefixes and schema.
 import { qualifiedResource } from "../object/kube-object.ts";
 import { definitionOfKind } from "../schema/schema.ts";
 import { storePrefixes } from "./kind-names.ts";
 import type { Kind, Subresource, Verb } from "./kind.ts";
 import { createKindTable, type KindTable } from "./kind-table.ts";
-
-type SubresourceRow = { readonly name: string; readonly kind: string; readonly verbs: readonly string[] };
-type KindRow = {
-  readonly group: string;
-  readonly version: string;
-  readonly resource: string;
-  readonly kind: string;
-  readonly namespaced: boolean;
-  readonly shortNames?: readonly string[];
-  readonly categories?: readonly string[];
-  readonly verbs: readonly string[];
-  readonly subresources: readonly SubresourceRow[];
-};
+import { type KindRow, type SubresourceRow, tables } from "./tables.ts";
 
 const actionVerbs: Readonly<Record<string, readonly Verb[]>> = {
   post: ["create"],
@@ -38,7 +25,7 @@ const foreignKinds: Readonly<Record<string, readonly [group: string, version: st
 };
 
 /** Every kind the server has without custom resources. */
-export const builtinKinds: KindTable = createKindTable((rows as readonly KindRow[]).map(kindOfRow));
+export const builtinKinds: KindTable = createKindTable(tables.kinds.map(kindOfRow));
 
 function kindOfRow(row: KindRow): Kind {
   const id = qualifiedResource(row);

@@ -1,7 +1,7 @@
-// The field tables of every built-in definition, from data/schema.json, in a form that is quick to walk: decoding,
+// The field tables of every built-in definition, from kinds/tables.ts, in a form that is quick to walk: decoding,
 // pruning, patching, apply and OpenAPI all read the same tables.
-import raw from "../../data/schema.json" with { type: "json" };
 import { must } from "@keelson/base";
+import { type RawDefinition, type RawExtra, type RawField, tables } from "../kinds/tables.ts";
 import type { GroupVersionKind } from "../object/kube-object.ts";
 
 export type ScalarType =
@@ -58,25 +58,6 @@ export type Definition = {
   readonly everywhere: string | undefined;
 };
 
-type RawExtra = {
-  list?: ListType;
-  keys?: string[];
-  map?: "atomic" | "granular";
-  merge?: string;
-  patch?: string;
-  gate?: string;
-};
-type RawField = string | [string, RawExtra];
-type RawDefinition = {
-  gvk?: [string, string, string];
-  everywhere?: string;
-  map?: "atomic" | "granular";
-  required?: string[];
-  type?: string;
-  format?: string;
-  fields?: Record<string, RawField>;
-};
-
 const scalars: ReadonlySet<string> = new Set([
   "string",
   "bytes",
@@ -89,10 +70,7 @@ const scalars: ReadonlySet<string> = new Set([
   "object",
 ]);
 const definitions: ReadonlyMap<string, Definition> = new Map(
-  Object.entries(raw as unknown as Record<string, RawDefinition>).map(([name, value]) => [
-    name,
-    parseDefinition(name, value),
-  ]),
+  Object.entries(tables.definitions).map(([name, value]) => [name, parseDefinition(name, value)]),
 );
 const byKind: ReadonlyMap<string, string> = new Map(
   [...definitions.values()].flatMap(({ name, gvk }) =>
