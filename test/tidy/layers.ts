@@ -58,7 +58,8 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/store/replication": { layer: 3, sameLayer: ["@keelson/process"] },
   "libs/store/feeds": { layer: 3, sameLayer: ["@keelson/process"] },
   "libs/kubernetes/control": { layer: 3, sameLayer: ["@keelson/process", "@keelson/process/yaml", "@keelson/feeds"] },
-  "libs/apiserver/history": { layer: 3, sameLayer: ["@keelson/feeds"] },
+  // The client of its API is built on the API client.
+  "libs/apiserver/history": { layer: 3, sameLayer: ["@keelson/feeds", "@keelson/control"] },
   "libs/platform/adapters": {
     layer: 4,
     libraries: [

@@ -94,10 +94,10 @@ Run keelson COMMAND --help for details. A local cluster keeps its files in a dat
 
 main(process.argv.slice(2)).then(exit, (error: unknown) => {
   // The CLI's own messages include the next step. Other errors get their code, which docs/reference/errors.md explains.
-  const code = error instanceof AppError && !error.code.startsWith("cli.") ? ` (${error.code})` : "";
+  const code = error instanceof AppError && !/^cli\.|^api\.rejected$/.test(error.code) ? ` (${error.code})` : "";
   const message = messageOf(error);
   // These quote the cluster, whose text must not control the terminal.
-  const isQuoted = error instanceof AppError && /^cli\.(?:history|undo|export)$/.test(error.code);
+  const isQuoted = error instanceof AppError && /^(?:cli\.(?:history|undo|export)|api\.rejected)$/.test(error.code);
   context.problem(`${isQuoted ? printable(message) : message}${code}`);
   if (!(error instanceof AppError) && error instanceof Error) context.err(`${namingSources(error.stack)}\n`);
   return exit(1);

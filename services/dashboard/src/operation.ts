@@ -1,6 +1,7 @@
 // What a browser can ask of the server. An operation sends results until it ends or the browser cancels it.
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasStatus, isTransient } from "./cluster/api.ts";
+import { hasStatus } from "@keelson/control";
+import { isTransient } from "./cluster/api.ts";
 import type { User } from "./cluster/user.ts";
 
 export type Context<Result, Input = never> = {

@@ -18,6 +18,10 @@ export type {
 export { clientFlags, parseClientFlags } from "./client/client-flags.ts";
 export type { ApiClientOptions } from "./client/api-client.ts";
 export { createApiClient } from "./client/api-client.ts";
+export { lineBatches, linesOf } from "./client/lines.ts";
+export type { Query } from "./client/paths.ts";
+export { withQuery } from "./client/paths.ts";
+export { ApiError, ApiTransport, hasStatus } from "./client/transport.ts";
 export type { EventRecorder, EventRecorderOptions } from "./client/event-recorder.ts";
 export { createEventRecorder } from "./client/event-recorder.ts";
 export type { ClientConfig, ReadFile } from "./client/kubeconfig.ts";

@@ -1,12 +1,12 @@
 // `keelson logs`: the stored logs of a pod, a workload or a namespace, merged by time.
 import { setTimeout as sleep } from "node:timers/promises";
-import { AppError, text } from "@keelson/base";
+import { AppError } from "@keelson/base";
+import { hasStatus, linesOf, withQuery } from "@keelson/control";
 import { parseMoment } from "@keelson/history";
 import { logTimeOf, tailLinesMax, toLogTime } from "@keelson/logs";
-import { bodyOf, type Connection, objectIn } from "../history/connection.ts";
+import type { Connection } from "../history/connection.ts";
 import { historyCommand, namespaceFlag, onlyObject } from "../history/history-command.ts";
 import { requireKnown } from "../history/known-names.ts";
-import { linesOf } from "../history/lines.ts";
 import type { Output, Span } from "../history/output.ts";
 
 type Origin = Record<"time" | "pod" | "uid" | "container", string> & { readonly restart: number };
@@ -111,17 +111,11 @@ function print(output: Output, event: Logged, hasTimestamps: boolean): void {
 
 /** One request. An answer that is incomplete throws a retryable AppError. */
 async function* read(connection: Connection, namespace: string, parameters: Parameters): AsyncGenerator<LogEvent> {
-  const query = new URLSearchParams(
-    Object.entries(parameters).filter((pair): pair is [string, string] => Boolean(pair[1])),
-  );
-  const target = `/apis/logs.keelson.io/v1/namespaces/${encodeURIComponent(namespace)}/lines?${query.toString()}`;
-  const response = await connection.request({ method: "GET", target });
-  if (response.status !== 200) {
-    const message = objectIn(text(await bodyOf(response)))?.["message"];
-    const said = typeof message === "string" ? message : `the server answered ${response.status}`;
-    const reason = response.status === 404 ? "this API server has no logs API: use kubectl logs" : said;
-    throw new AppError("cli.logs", reason, { retryable: response.status >= 500 || response.status === 429 });
-  }
+  const target = withQuery(`/apis/logs.keelson.io/v1/namespaces/${encodeURIComponent(namespace)}/lines`, parameters);
+  const response = await connection.api.stream(target).catch((error: unknown) => {
+    if (!hasStatus(error, 404)) throw error;
+    throw new AppError("cli.logs", "this API server has no logs API: use kubectl logs");
+  });
   for await (const line of linesOf(response.body)) {
     const event = JSON.parse(line) as LogEvent;
     if (event.type === "end") return;

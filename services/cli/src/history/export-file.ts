@@ -7,10 +7,10 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
 import { fieldAt, isJsonObject, type JsonObject, textAt } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
+import { linesOf } from "@keelson/control";
 import type { ChangeRecord, StoredObject } from "@keelson/history";
 import type { Recording } from "@keelson/service-apiserver";
-import { objectIn } from "./connection.ts";
-import { linesOf } from "./lines.ts";
+import { objectIn } from "./json-line.ts";
 
 const format = "keelson-history";
 /** A file is held in memory while it is open. */
@@ -50,7 +50,7 @@ export async function readExport(path: string): Promise<Recording> {
       let bytes = 0;
       for await (const line of linesOf(pieces)) {
         if ((bytes += line.length) > exportBytesMax) throw tooLarge();
-        if (line.trim() !== "") entries.push(objectIn(line) ?? {});
+        if (line.trim() !== "") entries.push(objectIn(line));
       }
     });
   } catch (error) {

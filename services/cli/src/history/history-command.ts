@@ -1,9 +1,10 @@
 // What the history commands share: their common flags, how they find the cluster, and how they name an object.
 import { AppError } from "@keelson/base";
+import { hasStatus, type Query } from "@keelson/control";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
 import { withLongFlags, withWholeTimes } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
-import { Connection, isNotFound, type Parameters } from "./connection.ts";
+import { Connection } from "./connection.ts";
 import { requireKnown } from "./known-names.ts";
 import { loadKubeconfig } from "./kubeconfig.ts";
 import { Output } from "./output.ts";
@@ -88,7 +89,8 @@ export function historyCommand<const Spec extends FlagSpec>(command: HistoryComm
         const output = new Output(context, common);
         return await command.run({ values: parsed.values, args: parsed.positional, connection, output, context });
       } catch (error) {
-        if (isNotFound(error)) await requireKnown(connection, namedIn(parsed.positional, parsed.values, connection));
+        if (hasStatus(error, 404))
+          await requireKnown(connection, namedIn(parsed.positional, parsed.values, connection));
         throw error;
       } finally {
         await connection.close();
@@ -98,11 +100,7 @@ export function historyCommand<const Spec extends FlagSpec>(command: HistoryComm
 }
 
 /** The object at the start of the arguments, if there is one. */
-function namedIn(
-  args: readonly string[],
-  values: Readonly<Record<string, unknown>>,
-  connection: Connection,
-): Parameters {
+function namedIn(args: readonly string[], values: Readonly<Record<string, unknown>>, connection: Connection): Query {
   const { namespace } = values;
   const { object } = takeObject(args);
   if (!object.includes("/")) return {};
@@ -146,7 +144,7 @@ export function scopeOf(
   connection: Connection,
   object: string,
   flags: { readonly namespace: string | undefined; readonly "all-namespaces"?: boolean },
-): Parameters {
+): Query {
   const isNamed = object.includes("/");
   if (flags["all-namespaces"] === true && (isNamed || flags.namespace !== undefined))
     throw new AppError("cli.usage", "--all-namespaces cannot be combined with --namespace or an object's name");

@@ -1,8 +1,10 @@
 // Tells a misspelt name from an object without changes, and says which name was probably meant.
 import { AppError } from "@keelson/base";
+import { ApiError, type Query } from "@keelson/control";
 import { type Change, displayName, type ObjectRef, type StoredObject } from "@keelson/history";
+import type { Page } from "@keelson/history/client";
 import { closest } from "../closest.ts";
-import { type Connection, historyPath, type Parameters, rejection } from "./connection.ts";
+import type { Connection } from "./connection.ts";
 import { qualified } from "./render.ts";
 
 /** Objects and changes among which a similar name is looked for. */
@@ -12,19 +14,24 @@ const candidatesMax = 1_000;
  * For a query that found nothing. Throws AppError `cli.history` if its object or namespace does not exist and did not
  * within the history. What the caller may not read passes.
  */
-export async function requireKnown(connection: Connection, { object = "", namespace = "" }: Parameters): Promise<void> {
+export async function requireKnown(connection: Connection, { object = "", namespace = "" }: Query): Promise<void> {
   const named = [
     ...(String(object).includes("/") ? [String(object)] : []),
     ...(namespace === "" ? [] : [`namespace/${namespace}`]),
   ];
   for (const one of named) {
-    const { code, body } = await connection.send("GET", historyPath("blames", { object: one, namespace }));
-    if (code < 300) return;
-    if (code !== 404) continue;
+    const error = await connection.get("blames", { object: one, namespace }).then(() => undefined, asRejection);
+    if (error === undefined) return;
+    if (error.status !== 404) continue;
     const meant = await similarObject(connection, one, String(namespace));
     const hint = meant === undefined ? "" : `; did you mean ${qualified({ object: displayName(meant), ref: meant })}?`;
-    throw new AppError("cli.history", rejection(code, body).message + hint);
+    throw new AppError("cli.history", error.message + hint);
   }
+}
+
+function asRejection(error: unknown): ApiError {
+  if (error instanceof ApiError) return error;
+  throw error;
 }
 
 /** One of that name in another namespace, or else one with a similar name. */
@@ -51,11 +58,7 @@ export async function similarUser(connection: Connection, user: string): Promise
 }
 
 /** Empty if the request is rejected: a suggestion is optional. */
-async function firstPage<Item>(
-  connection: Connection,
-  resource: string,
-  parameters: Parameters,
-): Promise<readonly Item[]> {
-  const { code, body } = await connection.send("GET", historyPath(resource, { ...parameters, limit: candidatesMax }));
-  return code < 300 ? (body["items"] as readonly Item[]) : [];
+async function firstPage<Item>(connection: Connection, resource: string, parameters: Query): Promise<readonly Item[]> {
+  const page = await connection.get<Page<Item>>(resource, { ...parameters, limit: candidatesMax }).catch(asRejection);
+  return page instanceof ApiError ? [] : page.items;
 }

@@ -65,7 +65,7 @@ async function serve(exchange: Exchange, url: string): Promise<void> {
 async function forward({ connection, request, response }: Exchange, target: string): Promise<void> {
   const { method = "GET", headers } = request;
   const accept = headers.accept ?? json;
-  const upstream = await connection.request(
+  const upstream = await connection.api.request(
     method === "GET"
       ? { method, target, headers: { accept } }
       : { method, target, headers: { accept, "content-type": headers["content-type"] ?? json }, pieces: request },
@@ -99,7 +99,7 @@ async function watch(exchange: Exchange, { target, hasBookmark }: PastRequest & 
 async function readList({ connection, request, response }: Exchange, target: string): Promise<JsonObject | undefined> {
   const accepted = (request.headers.accept ?? "").split(",").filter((type) => type.trim().startsWith(json));
   const accept = accepted.join(",").replaceAll(/as=PartialObjectMetadata\b/g, "as=PartialObjectMetadataList") || json;
-  const { code, body } = await connection.send("GET", target, undefined, { accept });
+  const { code, body } = await connection.api.send("GET", target, undefined, { accept });
   if (code === 200) return body;
   response.writeHead(code, { "content-type": json }).end(JSON.stringify(body));
   return undefined;

@@ -48,7 +48,7 @@ async function firstWrite(user: User, run: Run, since: number): Promise<number |
   const { api } = user;
   const by = await user.name();
   const until = (await resolveWhen(api, "now")).revision;
-  for await (const { command, revision } of api.historyItems<Change>("changes", {
+  for await (const { command, revision } of api.history.items<Change>("changes", {
     since,
     until,
     by,

@@ -1,8 +1,9 @@
 // Edits an object as YAML. The user's changes are merged into the current version, so that a change of another field
 // in the meantime is kept, and a change of the same field is a conflict.
 import { formatYaml, isJsonObject, type JsonObject, parseYaml } from "@keelson/api";
+import { ApiError } from "@keelson/control";
 import { revert, withoutBookkeeping } from "@keelson/history";
-import { ApiError, type Headers } from "../cluster/api.ts";
+import type { Headers } from "../cluster/api.ts";
 import type { Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import type { Operation } from "../operation.ts";

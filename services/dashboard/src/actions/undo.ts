@@ -1,5 +1,6 @@
 // Takes back a command, or returns an object to an earlier revision, as `keelson undo` does.
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Query } from "@keelson/control";
 import {
   applyUndo,
   type Change,
@@ -9,7 +10,6 @@ import {
   type UndoPlan,
   type UndoSession,
 } from "@keelson/history";
-import type { Query } from "../cluster/api.ts";
 import { historyScope, type Target, targetOf } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { resolveWhen } from "../views/clock.ts";
@@ -31,7 +31,7 @@ export function restore(user: User, target: Target, to: number, consent: Consent
 function undoing({ api }: User, what: Query, command: string, { isForced, accepted }: Consent): Action {
   // A plan holds the values of Secrets. Only the previews of its steps, which hide them, go to the browser.
   const planOf = (query: Query): Promise<UndoPlan> =>
-    api.history("undoplans", { ...query, showSecrets: true, deleteData: true });
+    api.history.get("undoplans", { ...query, showSecrets: true, deleteData: true });
   return {
     preview: async () => {
       const { steps, notes, conflicts, destroys } = await planOf(what);
@@ -59,7 +59,7 @@ function undoing({ api }: User, what: Query, command: string, { isForced, accept
           sleep,
         }),
         latestRevision: async () => (await resolveWhen(api, "now")).revision,
-        changes: (since, until) => api.historyItems<Change>("changes", { since, until, reverse: true, all: true }),
+        changes: (since, until) => api.history.items<Change>("changes", { since, until, reverse: true, all: true }),
         planOf: (revision) => planOf({ revision }),
       };
       const reason = run.reason === "" ? plan.reason : `${plan.reason}: ${run.reason}`;

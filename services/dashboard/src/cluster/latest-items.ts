@@ -1,19 +1,19 @@
 // The newest items of a list of the history API. On a busy cluster, a page can end before it is full.
-import { type JsonObject, textAt } from "@keelson/api";
+import type { Query } from "@keelson/control";
+import type { Page } from "@keelson/history/client";
 import { latestPagesMax } from "../limits.ts";
 import type { Api } from "./api.ts";
 
-type Query = Parameters<Api["history"]>[1] & { readonly limit: number };
+type Limited = Query & { readonly limit: number };
 
-export async function latestItems<Item>(api: Api, resource: string, query: Query): Promise<readonly Item[]> {
+export async function latestItems<Item>(api: Api, resource: string, query: Limited): Promise<readonly Item[]> {
   const items: Item[] = [];
   let rest = {};
   for (let pages = 0; pages < latestPagesMax && items.length < query.limit; pages++) {
-    const page = await api.history<{ items: Item[]; metadata: JsonObject }>(resource, { ...query, ...rest });
-    items.push(...page.items);
-    const token = textAt(page.metadata, "continue");
-    if (token === "") break;
-    rest = { continue: token, until: textAt(page.metadata, "resourceVersion") };
+    const { items: found, metadata } = await api.history.get<Page<Item>>(resource, { ...query, ...rest });
+    items.push(...found);
+    if (metadata.continue === "") break;
+    rest = { continue: metadata.continue, until: metadata.resourceVersion };
   }
   return items.slice(0, query.limit);
 }

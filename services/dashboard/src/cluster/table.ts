@@ -2,8 +2,9 @@
 // of a past revision is only listed. Rows keep no spec and no annotations.
 import { setTimeout as sleep } from "node:timers/promises";
 import { controllerReference, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+import { ApiError, hasStatus, withQuery } from "@keelson/control";
 import { firstPageRows, pageRows, retryMs, watchSeconds } from "../limits.ts";
-import { type Api, ApiError, hasStatus, withQuery } from "./api.ts";
+import type { Api } from "./api.ts";
 import { type Health, healthOfRow } from "./health.ts";
 import { atRevision, type KindInfo, pathOf } from "./kinds.ts";
 

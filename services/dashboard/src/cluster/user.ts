@@ -1,8 +1,9 @@
 // One user's view of the cluster, shared by their browser tabs and by nobody else: their client, kinds, tables and
 // permissions.
 import { fieldAt, type JsonObject, listAt, textAt } from "@keelson/api";
+import { ApiError } from "@keelson/control";
 import { cachedRowsMax, tableIdleMs } from "../limits.ts";
-import { type Api, ApiError } from "./api.ts";
+import type { Api } from "./api.ts";
 import { atRevision, discoverKinds, type KindInfo, pathOf, type Target } from "./kinds.ts";
 import { Table } from "./table.ts";
 

@@ -2,7 +2,7 @@
 import { messageOf } from "@keelson/base";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { WebSocket } from "ws";
-import { ApiError, hasStatus } from "../cluster/api.ts";
+import { ApiError, hasStatus } from "@keelson/control";
 import type { User } from "../cluster/user.ts";
 import { helloTimeoutMs, operationsMax, unsentBytesMax } from "../limits.ts";
 import type { Operation } from "../operation.ts";

@@ -30,7 +30,14 @@ export const changes: Operation<FeedParameters, Feed> = (
   return poll(context, { at, intervalMs: 1_000 }, async () => {
     const until = at ?? (await resolveWhen(user.api, "now")).revision;
     const fresh: Change[] = [];
-    for await (const one of user.api.historyItems<Change>("changes", { ...scope, by, all: isAll, since, until, limit }))
+    for await (const one of user.api.history.items<Change>("changes", {
+      ...scope,
+      by,
+      all: isAll,
+      since,
+      until,
+      limit,
+    }))
       if (fresh.push(one) > limit) break;
     [known, since] = [[...fresh, ...known].slice(0, limit + 1), until];
     const entries = commandsOf(known.slice(0, limit)).map(async (group) => ({
@@ -62,7 +69,7 @@ export type ChangeDetail = Omit<Shown, "change"> & {
 export const change: Operation<At & { readonly revision: number }, ChangeDetail> = (context, { at, revision }) =>
   poll(context, { at, intervalMs: 2_000 }, async () => {
     const until = at === undefined || at < revision ? undefined : at;
-    const shown = await context.user.api.history<Shown>(`changes/${Math.trunc(revision)}`, { until });
+    const shown = await context.user.api.history.get<Shown>(`changes/${Math.trunc(revision)}`, { until });
     const { before, after, ...rest } = shown.change;
     return { ...shown, change: rest, patch: patchLines({ before, after }), mayUndo: await mayUndo(context.user, rest) };
   });

@@ -23,7 +23,7 @@ const marksMax = 200;
 
 /** WHEN is a revision, a time, a time ago or a tag. */
 export function resolveWhen(api: Api, when: string | number, { start = false } = {}): Promise<Resolved> {
-  return api.history<Resolved>(`revisions/${encodeURIComponent(when)}`, { start });
+  return api.history.get<Resolved>(`revisions/${encodeURIComponent(when)}`, { start });
 }
 
 /** The time of a revision; for the present, now. */

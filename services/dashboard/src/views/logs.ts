@@ -1,7 +1,8 @@
 // The logs of a pod, a workload or a namespace, from the cluster's log store. Without one, those of a running pod.
 import { setTimeout as sleep } from "node:timers/promises";
 import { listAt, textAt } from "@keelson/api";
-import { hasStatus, isTransient, withQuery } from "../cluster/api.ts";
+import { hasStatus, withQuery } from "@keelson/control";
+import { isTransient } from "../cluster/api.ts";
 import { pathSegment, type Target } from "../cluster/kinds.ts";
 import { logLinesMax, retryMs } from "../limits.ts";
 import type { Context, Operation, Scope } from "../operation.ts";

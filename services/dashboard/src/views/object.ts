@@ -1,7 +1,8 @@
 // One object: its summary, its YAML with blame, its causes and its Events.
 import { fieldAt, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+import { ApiError } from "@keelson/control";
 import { type Blame, type Change, type Explanation, pageItemsDefault, type PastEvent } from "@keelson/history";
-import { ApiError, orElse } from "../cluster/api.ts";
+import { orElse } from "../cluster/api.ts";
 import { latestItems } from "../cluster/latest-items.ts";
 import { type State, stateOf } from "../cluster/health.ts";
 import { atRevision, historyScope, pathOf, type Target } from "../cluster/kinds.ts";
@@ -47,7 +48,7 @@ export async function lastVersion(user: User, { target, at }: ObjectParameters):
   const current = await user.object(target, at);
   if (current !== undefined) return { object: current, deletion: undefined, at };
   const query = { ...historyScope(target), until: at, all: true, limit: 1 };
-  const [deletion] = (await user.api.history<{ items: Change[] }>("changes", query)).items;
+  const [deletion] = (await user.api.history.get<{ items: Change[] }>("changes", query)).items;
   const last = deletion && (await user.object(target, deletion.revision - 1));
   if (deletion !== undefined && last !== undefined) return { object: last, deletion, at: deletion.revision - 1 };
   const message = `${target.resource}/${target.name} ${at === undefined ? "does not exist" : "did not exist at that time"}`;
@@ -168,12 +169,12 @@ export const blame: Operation<ObjectParameters & { readonly hasStatus: boolean }
   { target, at, hasStatus },
 ) =>
   poll(context, { at, intervalMs: 2_000 }, () =>
-    context.user.api.history<Blame>("blames", { ...historyScope(target), until: at, all: hasStatus }),
+    context.user.api.history.get<Blame>("blames", { ...historyScope(target), until: at, all: hasStatus }),
   );
 
 export const causes: Operation<ObjectParameters, Explanation> = (context, { target, at }) =>
   poll(context, { at, intervalMs: 2_000 }, () =>
-    context.user.api.history<Explanation>("explanations", { ...historyScope(target), until: at }),
+    context.user.api.history.get<Explanation>("explanations", { ...historyScope(target), until: at }),
   );
 
 /** Newest first. An Event that repeats is listed once. */

@@ -1,8 +1,9 @@
 // What is wrong: unhealthy objects, grouped by the change that caused them.
 import { setTimeout as sleep } from "node:timers/promises";
 import { conditionOf, textAt } from "@keelson/api";
+import { hasStatus } from "@keelson/control";
 import type { Change, Explanation, Wait, WaitReason } from "@keelson/history";
-import { hasStatus, orElse } from "../cluster/api.ts";
+import { orElse } from "../cluster/api.ts";
 import type { Health } from "../cluster/health.ts";
 import { historyScope, type Target } from "../cluster/kinds.ts";
 import type { Table } from "../cluster/table.ts";
@@ -99,7 +100,7 @@ async function explain(
   at: number | undefined,
 ): Promise<readonly Problem[]> {
   const query = { ...historyScope(target), until: at };
-  const explanation = await orElse(user.api.history<Explanation>("explanations", query), undefined);
+  const explanation = await orElse(user.api.history.get<Explanation>("explanations", query), undefined);
   const roots = (explanation?.waits ?? []).flatMap((wait) => rootsOf(wait));
   // A workload without unhealthy pods is only starting, unless something keeps it from creating them.
   const real = roots.filter(({ ref, reason }) => pods > 0 || !(ref.resource === "pods" || progress.has(reason)));

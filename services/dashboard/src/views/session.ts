@@ -28,10 +28,10 @@ export const session: Operation<object, Session> = (context) => {
     await namespaces.settled();
     return {
       user: name,
-      server: api.server.host,
+      server: new URL(api.server).host,
       kinds,
       namespaces: namespaces.remaining === 0 ? [...namespaces.rows.values()].map((row) => row.name).sort() : undefined,
-      namespace: isClusterWide ? "" : (api.namespace ?? "default"),
+      namespace: isClusterWide ? "" : (api.config.namespace ?? "default"),
     };
   });
 };

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { type JsonObject, textAt } from "@keelson/api";
-import { ApiError } from "../cluster/api.ts";
+import { ApiError } from "@keelson/control";
 import { pathSegment, type Target } from "../cluster/kinds.ts";
 import type { Operation } from "../operation.ts";
 

@@ -1,7 +1,8 @@
 // The states of workloads, pods and nodes over time, including those that are gone, with Events and people's changes.
 import { type JsonObject, listAt, textAt } from "@keelson/api";
+import { hasStatus } from "@keelson/control";
 import { type Change, type ChangeRecord, type PastEvent, resourceName } from "@keelson/history";
-import { hasStatus, orElse } from "../cluster/api.ts";
+import { orElse } from "../cluster/api.ts";
 import { atRevision, type KindInfo, pathOf, type Target } from "../cluster/kinds.ts";
 import { latestItems } from "../cluster/latest-items.ts";
 import type { User } from "../cluster/user.ts";
@@ -46,7 +47,7 @@ export const timeline: Operation<Parameters, Timeline> = async (context, { at, s
   await poll(context, { at, intervalMs: 2_000 }, async () => {
     const range = { namespace, since, until: at ?? (await resolveWhen(api, "now")).revision };
     const recordsOf = async ({ id }: KindInfo): Promise<void> => {
-      for await (const { ref, revision, cause, object } of api.historyItems<ChangeRecord>("records", {
+      for await (const { ref, revision, cause, object } of api.history.items<ChangeRecord>("records", {
         ...range,
         object: id,
         limit: 500,

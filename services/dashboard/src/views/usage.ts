@@ -31,8 +31,8 @@ export const usage: Operation<ObjectParameters & { readonly spanMs: number }, Us
     const { at, target, spanMs } = parameters;
     const [scope, until] = [historyScope(target), await timeOf(user.api, at)];
     const [measured, { items }, { object }] = await Promise.all([
-      user.api.history<Measured>("usage", { ...scope, since: until - spanMs, until, limit: seriesMax }),
-      user.api.history<{ items: Change[] }>("changes", { ...scope, until: at }),
+      user.api.history.get<Measured>("usage", { ...scope, since: until - spanMs, until, limit: seriesMax }),
+      user.api.history.get<{ items: Change[] }>("changes", { ...scope, until: at }),
       lastVersion(user, parameters),
     ]);
     return { ...measured, reference: referenceOf(object), marks: items.map(markOf) };

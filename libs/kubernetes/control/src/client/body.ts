@@ -4,6 +4,7 @@ import type { HttpClientResponse } from "@keelson/ports";
 import type { ApiFailure } from "./contract.ts";
 import { parseApiJson } from "./json.ts";
 import { responseBytesMax, watchLineBytesMax } from "./limits.ts";
+import { LineSplitter } from "./lines.ts";
 import { withoutOwners } from "./managed-fields.ts";
 
 /** Reads and parses the whole response. Throws AppError `api.malformed`, or the connection's error. */
@@ -31,25 +32,9 @@ async function readAll(response: HttpClientResponse): Promise<Uint8Array> {
 
 /** One parsed value per line, as they arrive; objects without their managedFields. */
 export async function* readWatchLines(body: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
-  let pending: Uint8Array[] = [];
-  let pendingLength = 0;
-  for await (const chunk of body) {
-    let start = 0;
-    for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
-      const piece = chunk.subarray(start, end);
-      const line = pending.length === 0 ? piece : concatBytes([...pending, piece]);
-      pending = [];
-      pendingLength = 0;
-      start = end + 1;
-      if (line.length > 0) yield parseJson(withoutOwners(text(line)));
-    }
-    if (start < chunk.length) {
-      pending.push(chunk.slice(start));
-      pendingLength += chunk.length - start;
-      if (pendingLength > watchLineBytesMax)
-        throw new AppError("api.malformed", `line longer than ${watchLineBytesMax} bytes`);
-    }
-  }
+  const splitter = new LineSplitter(watchLineBytesMax);
+  for await (const chunk of body)
+    for (const line of splitter.push(chunk)) if (line !== "") yield parseJson(withoutOwners(line));
 }
 
 function parseJson(json: string): unknown {

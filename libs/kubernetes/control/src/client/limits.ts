@@ -17,6 +17,10 @@ export const retryAfterMaxSeconds = 5;
 export const responseBytesMax = 64 * 1024 * 1024;
 /** Longest line of a watch stream. */
 export const watchLineBytesMax = 8 * 1024 * 1024;
+/** Longest line of an untyped stream: far more than two versions of the largest object. */
+export const streamLineBytesMax = 32 * 1024 * 1024;
+/** How much of an untyped response that is not JSON becomes its message. */
+export const plainMessageLengthMax = 200;
 /** Distinct Events remembered for deduplication. */
 export const eventMemoryMax = 4_096;
 /** Events waiting to be written; more are dropped and counted. */

@@ -17,14 +17,14 @@ export function objectPath(type: ResourceType, key: ObjectKey, subresource?: str
   return subresource === undefined ? base : `${base}/${subresource}`;
 }
 
-/** Adds the defined parameters as a query. */
-export function withQuery(
-  path: string,
-  parameters: Readonly<Record<string, string | number | boolean | undefined>>,
-): string {
+export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** Adds the parameters as a query. Empty and false ones are left out, which means the same to the API. */
+export function withQuery(path: string, parameters: Query): string {
   const parts: string[] = [];
   for (const [name, value] of Object.entries(parameters)) {
-    if (value !== undefined) parts.push(`${encodeURIComponent(name)}=${encodeURIComponent(String(value))}`);
+    if (value !== undefined && value !== "" && value !== false)
+      parts.push(`${encodeURIComponent(name)}=${encodeURIComponent(String(value))}`);
   }
   return parts.length === 0 ? path : `${path}?${parts.join("&")}`;
 }

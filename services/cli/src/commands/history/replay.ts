@@ -1,6 +1,7 @@
 // `keelson replay POD`: runs a past scheduling decision again, and shows each node's filters and scores.
 import { fieldAt, type JsonObject, type Pod, textAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import type { Query } from "@keelson/control";
 import type { Change, StoredObject } from "@keelson/history";
 import {
   type ClusterObjects,
@@ -9,7 +10,7 @@ import {
   type NodeVerdict,
   type SchedulingProfile,
 } from "@keelson/scheduling";
-import type { Connection, Parameters } from "../../history/connection.ts";
+import type { Connection } from "../../history/connection.ts";
 import { fileFlag, historyCommand, namespaceFlag, scopeOf, onlyObject } from "../../history/history-command.ts";
 import type { Output, Span } from "../../history/output.ts";
 
@@ -78,7 +79,11 @@ async function requireWholeCluster(connection: Connection): Promise<void> {
       kind: "SelfSubjectAccessReview",
       spec: { resourceAttributes: { verb: "get", resource } },
     };
-    const { body } = await connection.send("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", review);
+    const { body } = await connection.api.send(
+      "POST",
+      "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
+      review,
+    );
     if (fieldAt(body, "status", "allowed") !== true)
       throw new AppError(
         "cli.history",
@@ -89,7 +94,7 @@ async function requireWholeCluster(connection: Connection): Promise<void> {
 
 type Decision = { readonly pod: JsonObject; readonly binding: Change | undefined; readonly revision: number };
 
-async function decisionOf(connection: Connection, scope: Parameters): Promise<Decision> {
+async function decisionOf(connection: Connection, scope: Query): Promise<Decision> {
   const until = await connection.revisionOf("now");
   let unbound: Decision | undefined;
   for await (const change of connection.items<Change>("changes", { ...scope, until, patch: true })) {

@@ -1,6 +1,7 @@
 // `keelson undo`: shows the server's plan, asks, and carries it out with ordinary writes.
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";
+import type { Query } from "@keelson/control";
 import {
   type AppliedUndo,
   applyUndo,
@@ -12,7 +13,7 @@ import {
   type UndoStep,
 } from "@keelson/history";
 import { confirm } from "../../history/confirm.ts";
-import type { Connection, Parameters } from "../../history/connection.ts";
+import type { Connection } from "../../history/connection.ts";
 import { historyCommand, namespaceFlag, onlyObject, scopeOf } from "../../history/history-command.ts";
 import { requireKnown } from "../../history/known-names.ts";
 import type { Output } from "../../history/output.ts";
@@ -90,7 +91,7 @@ for the namespace and its contents. It prints its plan and asks; without a termi
 });
 
 /** The plan holds the values of Secrets, which are sent back to the server and never printed. */
-function planOf(connection: Connection, target: Parameters): Promise<UndoPlan> {
+function planOf(connection: Connection, target: Query): Promise<UndoPlan> {
   return connection.get("undoplans", { ...target, showSecrets: true, deleteData: true });
 }
 
@@ -115,7 +116,7 @@ async function apply(
   const session: UndoSession = {
     command: "keelson undo",
     clientFor: (why) => ({
-      send: (method, path, body) => connection.send(method, path, body, { "keelson-why": encodeURIComponent(why) }),
+      send: (method, path, body) => connection.api.send(method, path, body, { "keelson-why": encodeURIComponent(why) }),
       sleep,
     }),
     latestRevision: () => connection.revisionOf("now"),
