@@ -322,6 +322,7 @@ it("restores an object that has gone with its other owner since", async () => {
 });
 
 it("names what a workload has adopted before it deletes the workload", async () => {
+  const start = await test.store.revision();
   for (const name of ["db-0", "db-1"]) await create(core("pods"), name, { spec: podSpec });
   for (const name of ["data-db-0", "data-db-1"]) await bind(name, "Retain");
   const creation = await create(apps("statefulsets"), "db", workload({}));
@@ -335,9 +336,10 @@ it("names what a workload has adopted before it deletes the workload", async () 
   expect(await destroyed(creation)).toEqual(["object pod/db-0", "object persistentvolumeclaim/data-db-0"]);
   const { notes, steps } = await planOf(creation);
   expect(notes).toContainEqual(expect.objectContaining({ type: "adopted", object: "pod/db-1" }));
-  expect(steps).toContainEqual(
-    expect.objectContaining({ action: "create", object: "persistentvolumeclaim/data-db-1" }),
-  );
+  const restored = { action: "create", object: "persistentvolumeclaim/data-db-1" };
+  expect(steps).toContainEqual(expect.objectContaining(restored));
+  const earlier = await askHistory<UndoPlan>(test, `undoplans?object=ns/default&to=${start}&deleteData=true`);
+  expect(new Set(earlier.steps.map(({ action }) => action))).toEqual(new Set(["delete"]));
 });
 
 describe.each(["a command", "a return to an earlier time"])("the plan for %s says", (kind) => {

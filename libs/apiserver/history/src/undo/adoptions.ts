@@ -19,17 +19,19 @@ export type Adoption = Found & { readonly workload: ObjectRef };
 
 /**
  * Returns what the workloads that the plan deletes have adopted, as it is now. Of what their controllers have deleted
- * already, claims are restored, and the rest is noted.
+ * already and that existed at the revision `start`, claims are restored, and the rest is noted.
  */
-export async function planAdoptions(planner: Planner): Promise<readonly Adoption[]> {
+export async function planAdoptions(planner: Planner, start: number): Promise<readonly Adoption[]> {
+  const { reader } = planner;
   const present: Adoption[] = [];
   for (const { ref, object, workload } of await adoptionsOf(planner)) {
-    const current = await planner.reader.get(ref);
+    const current = await reader.get(ref);
     if (current !== undefined && uidOf(current) === uidOf(object) && !isTerminating(current)) {
       present.push({ ref, object: current, workload });
       continue;
     }
-    if ((await deletionOf(planner.reader, ref, uidOf(object)))?.row.isByComponent !== true) continue;
+    if (uidOf(await reader.get(ref, start)) !== uidOf(object)) continue;
+    if ((await deletionOf(reader, ref, uidOf(object)))?.row.isByComponent !== true) continue;
     if (isResource(ref, "persistentvolumeclaims")) await planner.restore(ref, object);
     else planner.note(ref, "adopted", `was adopted and then deleted by ${displayName(workload)}, and is not restored`);
   }

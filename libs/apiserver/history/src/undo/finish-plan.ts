@@ -14,11 +14,15 @@ import { restoreClaims } from "./restore-claims.ts";
 import { keepStaleDependents } from "./stale-dependents.ts";
 import { hasEphemeralVolumes, replacesPods } from "./workloads.ts";
 
-export async function finishPlan(
-  planner: Planner,
-  { reason, changes, mayDeleteData }: PlanOptions & { readonly reason: string; readonly changes: readonly Change[] },
-): Promise<UndoPlan> {
-  const adoptions = await planAdoptions(planner);
+type Undo = PlanOptions & {
+  readonly reason: string;
+  readonly changes: readonly Change[];
+  /** The revision before what is taken back. */
+  readonly start: number;
+};
+
+export async function finishPlan(planner: Planner, { reason, changes, start, mayDeleteData }: Undo): Promise<UndoPlan> {
+  const adoptions = await planAdoptions(planner, start);
   await saveLeavingNamespaces(planner);
   await restoreClaims(planner);
   await keepStaleDependents(planner);

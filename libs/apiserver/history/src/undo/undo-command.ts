@@ -41,8 +41,8 @@ export async function planUndoCommand(reader: Reader, revision: number, options:
   for (const change of changes) await restoreScaledClaims(planner, change);
   await checkHelmRun(planner, changes);
   const described = await Promise.all(changes.map((change) => changeOf(reader, change)));
-  const reason = reasonOfUndo(changes[0]?.row.revision ?? revision);
-  return finishPlan(planner, { ...options, reason, changes: described });
+  const first = changes[0]?.row.revision ?? revision;
+  return finishPlan(planner, { ...options, reason: reasonOfUndo(first), changes: described, start: first - 1 });
 }
 
 /** The removal of an object that was marked for deletion stands for the request that marked it. */

@@ -57,7 +57,7 @@ export async function planUndoTo(
   if (isResource(target, "namespaces") && !(await reader.mayReadEverything()))
     planner.note(target, "incomplete", "only objects that you may read are restored");
   const reason = reasonOfReturn(target, revision);
-  return finishPlan(planner, { ...options, reason, changes: [] });
+  return finishPlan(planner, { ...options, reason, changes: [], start: revision });
 }
 
 async function requireKnown(reader: Reader, target: ObjectRef): Promise<void> {
