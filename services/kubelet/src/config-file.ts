@@ -20,6 +20,7 @@ const flagOf: Readonly<Record<string, string>> = {
   containerLogMaxSize: "container-log-max-size",
   containerRuntimeEndpoint: "container-runtime-endpoint",
   enforceNodeAllocatable: "enforce-node-allocatable",
+  evictionPressureTransitionPeriod: "eviction-pressure-transition-period",
   failSwapOn: "fail-swap-on",
   healthzBindAddress: "healthz-bind-address",
   healthzPort: "healthz-port",

@@ -34,6 +34,7 @@ kind: KubeletConfiguration
 authentication: {anonymous: {enabled: false}, x509: {clientCAFile: /etc/kubernetes/pki/ca.crt}}
 clusterDNS: [10.96.0.10]
 evictionHard: {memory.available: 200Mi}
+evictionPressureTransitionPeriod: 30s
 maxPods: 50
 nodeStatusUpdateFrequency: 0s
 registerWithTaints: [{key: a, value: b, effect: NoSchedule}]
@@ -49,6 +50,7 @@ swapBehavior: LimitedSwap
       config: {
         clusterDns: ["10.96.0.10"],
         podsMax: 60,
+        pressureTransitionPeriodMs: 30_000,
         statusFrequencyMs: 10_000,
         taints: [{ key: "a", value: "b", effect: "NoSchedule" }],
         certificates: { renewsClient: true, folder: "/var/lib/kubelet/pki" },

@@ -135,6 +135,11 @@ const spec = {
     default: defaultThresholds.split(","),
     help: "thresholds that trigger node-pressure eviction, one pod at a time",
   },
+  "eviction-pressure-transition-period": {
+    kind: "duration",
+    default: 300_000,
+    help: "how long a pressure condition persists after its threshold was last crossed",
+  },
   "image-gc-high-threshold": {
     kind: "int",
     default: 85,
@@ -233,6 +238,7 @@ export type KubeletConfig = {
   readonly rootDir: string;
   readonly allowedUnsafeSysctls: readonly string[];
   readonly thresholds: Thresholds;
+  readonly pressureTransitionPeriodMs: number;
   /** Shares of the disk from 0 to 1. */
   readonly imageDisk: { readonly high: number; readonly low: number };
   readonly containerLogs: { readonly sizeBytesMax: number; readonly filesMax: number };
@@ -337,6 +343,7 @@ export function parseKubeletConfig(
       manifestFolder: values["pod-manifest-path"]?.replace(/(?<=.)\/+$/, ""),
       allowedUnsafeSysctls: values["allowed-unsafe-sysctls"],
       thresholds: thresholds.thresholds,
+      pressureTransitionPeriodMs: values["eviction-pressure-transition-period"],
       imageDisk: { high: values["image-gc-high-threshold"] / 100, low: values["image-gc-low-threshold"] / 100 },
       containerLogs: { sizeBytesMax: quantityValue(logSize), filesMax: values["container-log-max-files"] },
       logShipping,

@@ -24,8 +24,6 @@ export const usageFreshMs = 5_000;
 export const pressureEveryMs = 10_000;
 /** Timeout for measuring one pod's logs and emptyDir volumes. */
 export const diskUsageTimeoutMs = 120_000;
-/** How long a pressure condition persists after its threshold was last crossed. */
-export const pressureHoldMs = 300_000;
 /** Interval of image garbage collection, and the minimum age of a collected image. */
 export const imagesEveryMs = 300_000;
 export const imageAgeMinMs = 120_000;

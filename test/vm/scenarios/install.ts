@@ -6,6 +6,9 @@ import { leftoversOf, recordHost } from "../leftovers.ts";
 import { loadBalancerPool } from "../network.ts";
 import type { Scenario } from "../scenario.ts";
 
+/** The default of five minutes under disk pressure would take an emulated guest an hour. */
+const extraArgs = ["pod-network.mode=vxlan", "kubelet.eviction-pressure-transition-period=10s"];
+
 export const install: Scenario = {
   name: "install",
   summary: "apt installs the package, keelson init runs, and a Deployment answers in every way",
@@ -20,7 +23,7 @@ export const install: Scenario = {
       ).trim(),
     );
     await recordHost(guest);
-    await cluster.init(`--load-balancer-addresses=${loadBalancerPool}`, "--extra-args=pod-network.mode=vxlan");
+    await cluster.init(`--load-balancer-addresses=${loadBalancerPool}`, `--extra-args=${extraArgs.join(",")}`);
     await deployApplication(cluster);
     await awaitApplication(cluster);
     await cluster.awaitNoProblem();

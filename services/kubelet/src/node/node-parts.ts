@@ -235,6 +235,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     clock,
     logger,
     thresholds: config.thresholds,
+    transitionPeriodMs: config.pressureTransitionPeriodMs,
     pods: world.pods,
     evict: (pod, verdict) => world.evict(pod.metadata?.uid ?? "", verdict),
     freeImages: () => collector.free(),

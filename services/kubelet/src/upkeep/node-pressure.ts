@@ -14,7 +14,7 @@ import {
   type Verdict,
 } from "@keelson/pods";
 import type { Clock, Counter, Logger, Scope } from "@keelson/ports";
-import { pressureEveryMs, pressureHoldMs } from "../limits.ts";
+import { pressureEveryMs } from "../limits.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";
 
 export type NodePressureOptions = {
@@ -22,6 +22,8 @@ export type NodePressureOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly thresholds: Thresholds;
+  /** How long a condition persists after its threshold was last crossed. */
+  readonly transitionPeriodMs: number;
   readonly pods: () => readonly Pod[];
   readonly evict: (pod: Pod, verdict: Verdict) => void;
   /** Removes images that nobody uses; true when there were any. */
@@ -38,14 +40,15 @@ export class NodePressure {
   /** Monotonic time at which each pressure was last seen. Conditions outlast their cause to prevent flapping. */
   #memoryMs = Number.NEGATIVE_INFINITY;
   #diskMs = Number.NEGATIVE_INFINITY;
+  #checkedMs = 0;
 
   constructor(options: NodePressureOptions) {
     this.#options = options;
   }
 
   get now(): Pressure {
-    const sinceMs = this.#options.clock.monoMs() - pressureHoldMs;
-    return { memory: this.#memoryMs > sinceMs, disk: this.#diskMs > sinceMs };
+    const sinceMs = this.#checkedMs - this.#options.transitionPeriodMs;
+    return { memory: this.#memoryMs >= sinceMs, disk: this.#diskMs >= sinceMs };
   }
 
   async follow(scope: Scope): Promise<void> {
@@ -67,8 +70,9 @@ export class NodePressure {
     const short = shortages(report.node, thresholds);
     const isMemory = ({ signal }: Shortage): boolean => signal === "memory.available";
     const [memory, disk] = [short.find(isMemory), short.find((shortage) => !isMemory(shortage))];
-    if (memory !== undefined) this.#memoryMs = clock.monoMs();
-    if (disk !== undefined) this.#diskMs = clock.monoMs();
+    this.#checkedMs = clock.monoMs();
+    if (memory !== undefined) this.#memoryMs = this.#checkedMs;
+    if (disk !== undefined) this.#diskMs = this.#checkedMs;
     const { now } = this;
     if (before.memory !== now.memory || before.disk !== now.disk) {
       logger.log(now.memory || now.disk ? "warn" : "info", "node pressure changed", { ...now });

@@ -60,6 +60,7 @@ test("a full disk costs images first, then one pod a round, and the node says so
   const verdicts: string[] = [];
   let images = 1;
   let available = 50;
+  let changes = 0;
   const parsed = parseThresholds(["nodefs.available<10%"]);
   const pressure = new NodePressure({
     evictions: { add: () => undefined },
@@ -67,10 +68,11 @@ test("a full disk costs images first, then one pod a round, and the node says so
     clock: time,
     logger,
     thresholds: parsed.ok ? parsed.thresholds : {},
+    transitionPeriodMs: 90_000,
     pods: () => pods.filter(({ metadata }) => !verdicts.includes(metadata?.name ?? "")),
     evict: ({ metadata }, { reason }: Verdict) => void (reason === "Evicted" && verdicts.push(metadata?.name ?? "")),
     freeImages: () => Promise.resolve(images-- > 0),
-    onChange: () => undefined,
+    onChange: () => void changes++,
   });
   scope.run("pressure", (own) => pressure.follow(own));
   await time.advance(60_000);
@@ -83,8 +85,8 @@ test("a full disk costs images first, then one pod a round, and the node says so
   available = 50;
   await time.advance(60_000);
   expect([verdicts.length, pressure.now.disk]).toEqual([1, true]);
-  await time.advance(300_000);
-  expect(pressure.now.disk).toBe(false);
+  await time.advance(40_000);
+  expect([changes, pressure.now.disk]).toEqual([2, false]);
   await scope.stop();
 });
 
