@@ -14,3 +14,8 @@ it("gives one id per set of members and token", () => {
   expect(clusterId([1n, 2n], "t")).toBe(clusterId([2n, 1n], "t"));
   expect(new Set([clusterId([1n], "t"), clusterId([1n, 2n], "t"), clusterId([1n], "u")]).size).toBe(3);
 });
+
+it("gives the ids that earlier releases compute", () => {
+  expect(memberId(["http://a:1"], "t€").toString(16)).toBe("10a9227c24494b92");
+  expect(clusterId([1n, 2n], "t").toString(16)).toBe("a691efc00c5952ec");
+});
