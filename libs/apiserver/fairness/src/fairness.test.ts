@@ -1,11 +1,12 @@
 // Tests that a level always gets its own seats, that a flooding flow waits behind the others, and that lent seats are
 // returned.
+import { fnv32Text } from "@keelson/base";
 import { type Attributes, resourceAttributes, type UserInfo } from "@keelson/rest";
 import { expect, it } from "vitest";
 import { defaultFlowSchemas, defaultPriorityLevels } from "./defaults.ts";
 import { Dispatcher, type Ticket } from "./dispatcher.ts";
 import { type Level, levelOf, seatsOfLevels } from "./level.ts";
-import { dealHand, hashOf } from "./queues.ts";
+import { dealHand } from "./queues.ts";
 import { flowOf, schemaMatches, schemaOf } from "./schema.ts";
 import { seatsFor } from "./seats.ts";
 
@@ -112,11 +113,11 @@ it("levels may change while requests run and wait", () => {
 
 it("a hand has different queues, the same for the same flow", () => {
   for (const flow of ["a", "b", "alice", "bob", ""]) {
-    const hand = dealHand(hashOf(flow), 128, 6);
+    const hand = dealHand(fnv32Text(flow), 128, 6);
     expect(new Set(hand).size).toBe(6);
     expect(hand.every((queue) => queue >= 0 && queue < 128)).toBe(true);
-    expect(dealHand(hashOf(flow), 128, 6)).toEqual(hand);
+    expect(dealHand(fnv32Text(flow), 128, 6)).toEqual(hand);
   }
-  expect(dealHand(hashOf("alice"), 128, 6)).not.toEqual(dealHand(hashOf("bob"), 128, 6));
+  expect(dealHand(fnv32Text("alice"), 128, 6)).not.toEqual(dealHand(fnv32Text("bob"), 128, 6));
   expect(dealHand(1, 3, 8)).toEqual([0, 1, 2]);
 });

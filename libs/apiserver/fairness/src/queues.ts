@@ -1,7 +1,7 @@
 // The queues of one priority level, with shuffle sharding and fair queuing. Each flow is dealt a hand of queues by its
 // hash and joins the shortest. Two flows rarely share a whole hand, so one flooding flow does not block another. The
 // queue that has received the least service is served next.
-import { must } from "@keelson/base";
+import { fnv32Text, must } from "@keelson/base";
 import type { Queuing } from "./level.ts";
 
 export type Waiting = { readonly flow: string; readonly seats: number };
@@ -26,7 +26,7 @@ export class FairQueues<T extends Waiting> {
 
   /** False when the flow's shortest queue is full. */
   add(item: T): boolean {
-    const hand = dealHand(hashOf(item.flow), this.#queuing.queues, this.#queuing.handSize);
+    const hand = dealHand(fnv32Text(item.flow), this.#queuing.queues, this.#queuing.handSize);
     const queues = hand.map((index) => must(this.#queues[index], "the hand is dealt from the queues"));
     const queue = queues.reduce((best, other) => (seatsIn(other) < seatsIn(best) ? other : best));
     if (queue.items.length >= this.#queuing.queueLengthLimit) return false;
@@ -88,13 +88,6 @@ export function dealHand(hash: number, queues: number, size: number): readonly n
     hand.sort((a, b) => a - b);
   }
   return hand;
-}
-
-/** FNV-1a of 32 bits. */
-export function hashOf(text: string): number {
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
-  return hash >>> 0;
 }
 
 function mixed(value: number): number {

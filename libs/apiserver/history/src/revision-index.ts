@@ -1,7 +1,7 @@
 // An in-memory index of the kept history: one row for each change of an object, without its value. Rows are linked to
 // the object's previous change and to the changes that they caused, so a query follows links and never scans for them.
 // It is derived from the store alone, and is rebuilt by scanning it.
-import { must, text } from "@keelson/base";
+import { fnv32Text, must, text } from "@keelson/base";
 import type { WriteCause } from "@keelson/feeds";
 import type { storepb } from "@keelson/wire";
 import { commandOf, isComponent, mayBeReaction, parseCause } from "./cause.ts";
@@ -283,8 +283,5 @@ export class RevisionIndex {
 
 /** FNV-1a; 0 only for the empty string. */
 function hashOf(value: string): number {
-  if (value === "") return 0;
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < value.length; i++) hash = Math.imul(hash ^ value.charCodeAt(i), 0x01000193);
-  return hash >>> 0 || 1;
+  return value === "" ? 0 : fnv32Text(value) || 1;
 }

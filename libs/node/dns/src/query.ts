@@ -1,5 +1,6 @@
 // The fast path: scans a query without building strings. Most queries are answered from cached encoded responses, found
 // by the hash of the question.
+import { fnv32Offset, fnv32Step } from "@keelson/base";
 import { queryExtrasMax, nameBytesMax, labelBytesMax } from "./limits.ts";
 import { ByteReader } from "./message/byte-reader.ts";
 import { ednsOf } from "./message/decode.ts";
@@ -27,21 +28,21 @@ export function readQuery(bytes: Uint8Array): Query | number | undefined {
   if ((flags & headerFlag.response) !== 0) return undefined;
   if ((flags & headerFlag.opcode) !== 0) return responseCode.notImplemented;
   if (word(bytes, 4) !== 1 || word(bytes, 6) !== 0 || word(bytes, 8) !== 0) return responseCode.formatError;
-  let hash = 0x811c9dc5;
+  let hash = fnv32Offset;
   let at = headerBytes;
   for (;;) {
     const size = bytes[at];
     if (size === undefined || size > labelBytesMax || at - headerBytes >= nameBytesMax) return responseCode.formatError;
-    hash = Math.imul(hash ^ size, 0x01000193);
+    hash = fnv32Step(hash, size);
     at++;
     if (size === 0) break;
-    for (const end = at + size; at < end; at++) hash = Math.imul(hash ^ lowerCase(bytes[at] ?? 0), 0x01000193);
+    for (const end = at + size; at < end; at++) hash = fnv32Step(hash, lowerCase(bytes[at] ?? 0));
   }
   if (at + 4 > bytes.length) return responseCode.formatError;
   const [type, klass, extras] = [word(bytes, at), word(bytes, at + 2), word(bytes, 10)];
   const edns = extras === 0 ? undefined : readExtras(bytes, at + 4, extras);
   if (edns === "malformed") return responseCode.formatError;
-  return { flags, nameEnd: at, type, class: klass, hash: Math.imul(hash ^ type, 0x01000193) >>> 0, edns };
+  return { flags, nameEnd: at, type, class: klass, hash: fnv32Step(hash, type) >>> 0, edns };
 }
 
 function readExtras(bytes: Uint8Array, start: number, count: number): Edns | undefined | "malformed" {

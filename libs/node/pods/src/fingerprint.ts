@@ -1,11 +1,12 @@
 // A 128-bit non-cryptographic hash of a string. It detects accidental changes, not deliberate collisions.
+import { fnv32Offset, fnv32Step } from "@keelson/base";
 
 export function fingerprint(text: string): string {
-  const lanes = [0x811c9dc5, 0x050c5d1f, 0xc2b2ae35, 0x27d4eb2f];
+  const lanes = [fnv32Offset, 0x050c5d1f, 0xc2b2ae35, 0x27d4eb2f];
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     for (let lane = 0; lane < lanes.length; lane++) {
-      const mixed = Math.imul((lanes[lane] ?? 0) ^ (unit + lane), 0x01000193);
+      const mixed = fnv32Step(lanes[lane] ?? 0, unit + lane);
       lanes[lane] = mixed ^ (mixed >>> 15);
     }
   }

@@ -1,5 +1,6 @@
 // Facts about a pod's spec that planner, status and configuration share.
 import type { Container, Pod } from "@keelson/api";
+import { fnv32Text } from "@keelson/base";
 import { gracePeriodDefaultSeconds } from "./limits.ts";
 
 /** An init container that keeps running beside the others. */
@@ -75,10 +76,7 @@ export function podLabel(pod: Pod): string {
 
 /** A short hash of the fields whose change requires a restart: the image. */
 export function specHash(container: Container): string {
-  const text = JSON.stringify([container.name, container.image]);
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
-  return (hash >>> 0).toString(16);
+  return fnv32Text(JSON.stringify([container.name, container.image])).toString(16);
 }
 
 /** `Always` for `latest` and for no tag, else `IfNotPresent`, when the pod does not say. */

@@ -28,6 +28,7 @@ export { documentText } from "./document-text.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
 export type { AppErrorOptions } from "./errors.ts";
 export { AppError, messageOf } from "./errors.ts";
+export { fnv32, fnv32Offset, fnv32Step, fnv32Text, fnv64 } from "./fnv.ts";
 export { MinHeap } from "./heap.ts";
 export { ipFamily } from "./ip-family.ts";
 export type { Prng } from "./prng.ts";

@@ -1,7 +1,7 @@
 // The simulation kernel: one heap of events in virtual time. Ties are broken randomly, to explore the orders of
 // simultaneous events. All promise continuations of an event run before the next one, so events are atomic. Everything
 // that happens goes into one trace hash, which must be the same for the same seed.
-import { AppError, assert, MinHeap, type Prng } from "@keelson/base";
+import { AppError, assert, fnv32Offset, fnv32Step, MinHeap, type Prng } from "@keelson/base";
 
 /** A scheduled event that can be cancelled. */
 export interface Scheduled {
@@ -32,7 +32,7 @@ export class Scheduler {
   #now = 0;
   #sequence = 0;
   #events = 0;
-  #hash = 0x811c9dc5;
+  #hash = fnv32Offset;
   #stopped = false;
 
   constructor(options: SchedulerOptions) {
@@ -69,7 +69,7 @@ export class Scheduler {
 
   /** Folds a number into the trace. */
   note(value: number): void {
-    this.#hash = Math.imul(this.#hash ^ (value >>> 0), 0x01000193) ^ (this.#hash >>> 15);
+    this.#hash = fnv32Step(this.#hash, value) ^ (this.#hash >>> 15);
   }
 
   noteText(text: string): void {

@@ -1,5 +1,6 @@
 // The two meta pages at the start of a file. bbolt's commits alternate between them, so one is always intact. The newer
 // one with a valid checksum describes the file.
+import { fnv64 } from "@keelson/base";
 import { headerBytes, pageKinds } from "./page.ts";
 import { readU32, readU64, writeU16, writeU32, writeU64 } from "./little-endian.ts";
 import { pageBytes, pageBytesMax, pageBytesMin } from "./limits.ts";
@@ -23,7 +24,7 @@ export interface Meta {
 export function readMeta(page: Uint8Array): Meta | undefined {
   const at = headerBytes;
   if (page.length < metaBytes || readU32(page, at) !== magic || readU32(page, at + 4) !== version) return undefined;
-  if (checksum(page.subarray(at, at + coveredBytes)) !== checksumAt(page, at + coveredBytes)) return undefined;
+  if (fnv64(page.subarray(at, at + coveredBytes)) !== checksumAt(page, at + coveredBytes)) return undefined;
   const size = readU32(page, at + 8);
   if (size < pageBytesMin || size > pageBytesMax) return undefined;
   return {
@@ -52,7 +53,7 @@ export function encodeMetas({ root, pages }: Pick<Meta, "root" | "pages">): Uint
     page.fill(0xff, at + 32, at + 40);
     writeU64(page, at + 40, pages);
     writeU64(page, at + 48, number);
-    const sum = checksum(page.subarray(at, at + coveredBytes));
+    const sum = fnv64(page.subarray(at, at + coveredBytes));
     writeU32(page, at + coveredBytes, Number(sum & 0xffff_ffffn));
     writeU32(page, at + coveredBytes + 4, Number(sum >> 32n));
   }
@@ -61,11 +62,4 @@ export function encodeMetas({ root, pages }: Pick<Meta, "root" | "pages">): Uint
 
 function checksumAt(bytes: Uint8Array, at: number): bigint {
   return BigInt(readU32(bytes, at)) | (BigInt(readU32(bytes, at + 4)) << 32n);
-}
-
-/** FNV-1a with 64 bits. */
-function checksum(bytes: Uint8Array): bigint {
-  let hash = 0xcbf2_9ce4_8422_2325n;
-  for (const byte of bytes) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100_0000_01b3n);
-  return hash;
 }

@@ -1,7 +1,7 @@
 // An in-memory Raft group: members, their disks, their state machines and the messages between them, advanced one step
 // at a time. The property test drives it randomly and the transcripts drive it by script. It checks the Raft invariants
 // after every step.
-import { assert, createPrng, must, utf8 } from "@keelson/base";
+import { assert, createPrng, fnv32, must, utf8 } from "@keelson/base";
 import {
   type ConfState,
   type Effect,
@@ -379,7 +379,5 @@ function checkMatching(a: MemberDisk, b: MemberDisk): void {
 }
 
 function hashEntry(seed: number, entry: Entry): number {
-  let hash = Math.imul(seed ^ entry.index, 0x9e3779b1) ^ entry.term;
-  for (const byte of entry.data) hash = Math.imul(hash ^ byte, 0x01000193);
-  return hash >>> 0;
+  return fnv32(entry.data, Math.imul(seed ^ entry.index, 0x9e3779b1) ^ entry.term);
 }

@@ -1,4 +1,5 @@
 // Images of the hollow runtime: any name can be pulled, except those that conventionally denote a missing image.
+import { fnv32Offset, fnv32Text } from "@keelson/base";
 
 /** `nginx` becomes `docker.io/library/nginx:latest`, as containerd names it. */
 export function normalizeImage(image: string): string {
@@ -31,8 +32,7 @@ export function digestOf(image: string): string {
   if (pinned !== undefined) return pinned;
   let out = "";
   for (let word = 0; word < 8; word++) {
-    let hash = 0x811c9dc5 ^ (word * 0x9e3779b1);
-    for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);
+    const hash = fnv32Text(name, fnv32Offset ^ (word * 0x9e3779b1));
     out += ((hash ^ (hash >>> 15)) >>> 0).toString(16).padStart(8, "0");
   }
   return `sha256:${out}`;

@@ -1,9 +1,7 @@
 // Member and cluster ids: 64-bit hashes of the flags, so that all members of a new cluster compute the same ids without
 // communicating. Only the first start uses them; afterwards the ids come from the data directory.
-import { utf8 } from "@keelson/base";
+import { fnv64, utf8 } from "@keelson/base";
 
-const offset = 0xcbf29ce484222325n;
-const prime = 0x100000001b3n;
 const mask = 0xffff_ffff_ffff_ffffn;
 
 /** Id of the member with these peer URLs in the cluster named by `token`. Never 0. */
@@ -19,8 +17,7 @@ export function clusterId(members: readonly bigint[], token: string): bigint {
 
 /** FNV-1a over UTF-8, then a bit mix (the finalizer of splitmix64) so that similar texts get unlike ids. */
 function hash64(text: string): bigint {
-  let hash = offset;
-  for (const byte of utf8(text)) hash = ((hash ^ BigInt(byte)) * prime) & mask;
+  let hash = fnv64(utf8(text));
   hash = ((hash ^ (hash >> 30n)) * 0xbf58476d1ce4e5b9n) & mask;
   hash = ((hash ^ (hash >> 27n)) * 0x94d049bb133111ebn) & mask;
   hash ^= hash >> 31n;

@@ -1,6 +1,7 @@
 // Converts field sets from and to FieldsV1, their format in metadata.managedFields. The pods of a workload have nearly
 // identical sets, and a separate copy would take several times the pod's own memory. Equal subtrees are therefore
 // interned, both as sets and as JSON, and are never mutated.
+import { fnv32Text } from "@keelson/base";
 import { emptyObject, isJsonObject, type JsonObject } from "../object/json.ts";
 import { emptyFieldSet, type FieldSet, ownedLeaf } from "./field-set.ts";
 
@@ -93,7 +94,6 @@ function shared(set: FieldSet): SharedSet {
 
 /** FNV-1a, with the high bits folded into the low ones. */
 function hashOf(text: string, seed: number): number {
-  let hash = Math.imul(seed, 0x9e3779b1);
-  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  const hash = fnv32Text(text, Math.imul(seed, 0x9e3779b1));
   return hash ^ (hash >>> 15);
 }

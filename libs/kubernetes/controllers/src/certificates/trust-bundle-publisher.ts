@@ -12,8 +12,7 @@ import {
   resources,
   trigger,
 } from "@keelson/api";
-import { utf8 } from "@keelson/base";
-import { fnv32a } from "../shared/names.ts";
+import { fnv32, utf8 } from "@keelson/base";
 import { updateOf } from "../shared/update.ts";
 
 const type = resources.clustertrustbundles;
@@ -47,7 +46,7 @@ function anchorsIn(pem: string): string {
 
 function planBundle(view: ObjectView, trustBundle: string): Plan {
   if (trustBundle === "") return { steps: [], why: "" };
-  const name = `${signerName.replace("/", ":")}:${fnv32a(utf8(trustBundle)).toString(16).padStart(8, "0")}`;
+  const name = `${signerName.replace("/", ":")}:${fnv32(utf8(trustBundle)).toString(16).padStart(8, "0")}`;
   const spec = { signerName, trustBundle };
   const current = view.get(type, name);
   const object = { apiVersion: "certificates.k8s.io/v1", kind: "ClusterTrustBundle", metadata: { name }, spec };

@@ -1,7 +1,7 @@
 // Generated names, using upstream's alphabet without vowels and look-alikes. The plan generates the name rather than
 // the server, so a create that is retried after a lost response fails with AlreadyExists instead of making a duplicate.
 import type { Prng } from "@keelson/base";
-import { utf8 } from "@keelson/base";
+import { fnv32, utf8 } from "@keelson/base";
 
 const alphabet = "bcdfghjklmnpqrstvwxz2456789";
 const generatedNameMax = 63;
@@ -28,17 +28,10 @@ export function safeEncode(text: string): string {
   return out;
 }
 
-/** FNV-1a, 32 bits. */
-export function fnv32a(bytes: Uint8Array): number {
-  let hash = 0x811c9dc5;
-  for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
-  return hash;
-}
-
 /** The value of the pod-template-hash label: the same for equal templates, whatever the order of their fields. */
 export function templateHash(template: unknown, collisionCount: number | undefined): string {
   const text = stableJson(template) + (collisionCount === undefined ? "" : `#${collisionCount}`);
-  return safeEncode(String(fnv32a(utf8(text))));
+  return safeEncode(String(fnv32(utf8(text))));
 }
 
 /** JSON with sorted fields; null and absent are the same. */
