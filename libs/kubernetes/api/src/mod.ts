@@ -276,14 +276,15 @@ export { prepareServiceAllocation } from "./groups/core/service/cluster-ips.ts";
 export { hasHealthCheck } from "./groups/core/service/service-types.ts";
 export { validateAccessReview } from "./groups/authorization/access-review.ts";
 export { validateEndpointAddresses } from "./validation/special-address-validation.ts";
-export { isCidr, isSameAddress, isStrictlyWithin, specialRangeOf } from "./values/ip-address.ts";
-export { canonicalAddress } from "./values/ip-address.ts";
-export type { CidrRange, IpFamily } from "./values/ip-numbers.ts";
+export { canonicalAddress, isCidr, isSameAddress, specialRangeOf } from "./values/ip-address.ts";
+export type { IpFamily } from "@keelson/base";
+export type { CidrRange } from "./values/ip-numbers.ts";
 export {
   addressBits,
   addressToNumber,
   formatCidr,
   isOneCidrPerFamily,
+  isStrictlyWithin,
   joinHostPort,
   numberToAddress,
   parseCidr,

@@ -1,7 +1,8 @@
 // Rules for fields that hold an IP address or a CIDR. Texts that parsers read differently are rejected: leading zeros,
 // IPv4-mapped IPv6 addresses, and host bits in a CIDR (upstream's StrictIPCIDRValidation).
 import { ipFamily } from "@keelson/base";
-import { canonicalAddress, hasHostBits, isCidr, isIpv4Mapped } from "../values/ip-address.ts";
+import { canonicalAddress, isCidr, isIpv4Mapped } from "../values/ip-address.ts";
+import { hasHostBits } from "../values/ip-numbers.ts";
 
 const mapped = "must not be an IPv4-mapped IPv6 address";
 

@@ -1,6 +1,7 @@
 // Pools of IPv4 and IPv6 addresses, written as single addresses, CIDRs and ranges such as `192.0.2.10-192.0.2.20`.
-import { ipFamily } from "@keelson/base";
-import { bitsOf, canonicalAddress, isCidr, isIpv4Mapped, specialRangeOf } from "./ip-address.ts";
+import { formatIp, ipFamily, ipFromNumber, must, unmapIp } from "@keelson/base";
+import { isCidr, isIpv4Mapped, specialRangeOf } from "./ip-address.ts";
+import { addressToNumber, parseCidr } from "./ip-numbers.ts";
 
 /** Both ends are included. */
 type AddressRange = { readonly family: 4 | 6; readonly first: bigint; readonly last: bigint };
@@ -27,13 +28,13 @@ export function parseAddressPool(items: readonly string[]): AddressPool | string
 export function poolContains(pool: AddressPool, address: string): boolean {
   const family = ipFamily(address);
   if (family === undefined) return false;
-  const value = numberOf(address);
+  const value = addressToNumber(address);
   return pool.some((range) => range.family === family && range.first <= value && value <= range.last);
 }
 
 /** Whether the pool has an address in the CIDR, which must be valid. */
 export function poolOverlaps(pool: AddressPool, cidr: string): boolean {
-  const { family, first, last } = wholeCidr(cidr);
+  const { family, first, last } = must(parseCidr(cidr), "a valid CIDR");
   return pool.some((range) => range.family === family && range.first <= last && first <= range.last);
 }
 
@@ -52,30 +53,18 @@ function rangeOfEnds(text: string): AddressRange | undefined {
   const family = ipFamily(from);
   if (family === undefined || family !== ipFamily(to) || more.length > 0 || [from, to].some(isIpv4Mapped))
     return undefined;
-  const [first, last] = [numberOf(from), numberOf(to)];
+  const [first, last] = [addressToNumber(from), addressToNumber(to)];
   return first <= last ? { family, first, last } : undefined;
 }
 
 /** A CIDR of 256 addresses or more is likely a whole subnet, so its network and broadcast addresses are left out. */
 function usableOfCidr(cidr: string): AddressRange | undefined {
   if (isIpv4Mapped(cidr.split("/")[0] ?? "")) return undefined;
-  const { family, first, last } = wholeCidr(cidr);
+  const { family, first, last } = must(parseCidr(cidr), "a valid CIDR");
   if (last - first < 255n) return { family, first, last };
   return { family, first: first + 1n, last: family === 4 ? last - 1n : last };
 }
 
-function wholeCidr(cidr: string): AddressRange {
-  const [address = "", length] = cidr.split("/");
-  const family = ipFamily(address) === 4 ? 4 : 6;
-  const hostMask = (1n << BigInt((family === 4 ? 32 : 128) - Number(length))) - 1n;
-  return { family, first: numberOf(address) & ~hostMask, last: numberOf(address) | hostMask };
-}
-
-function numberOf(address: string): bigint {
-  return BigInt(`0b${bitsOf(address)}`);
-}
-
 function textOf(value: bigint, family: 4 | 6): string {
-  if (family === 4) return [24n, 16n, 8n, 0n].map((shift) => (value >> shift) & 255n).join(".");
-  return canonicalAddress((value.toString(16).padStart(32, "0").match(/.{4}/g) ?? []).join(":"));
+  return formatIp(unmapIp(ipFromNumber(value, family)));
 }

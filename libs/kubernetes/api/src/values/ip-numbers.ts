@@ -1,8 +1,6 @@
 // IP addresses and CIDRs of both families as numbers, for allocation and for sets of addresses.
-import { ipFamily } from "@keelson/base";
-import { bitsOf, canonicalAddress, isCidr } from "./ip-address.ts";
-
-export type IpFamily = 4 | 6;
+import { formatIp, ipFamily, type IpFamily, ipFromNumber, ipToNumber, must, parseIp } from "@keelson/base";
+import { isCidr } from "./ip-address.ts";
 
 /** The addresses of a CIDR. Both ends are inclusive. */
 export type CidrRange = {
@@ -16,14 +14,12 @@ export const addressBits: Readonly<Record<IpFamily, number>> = { 4: 32, 6: 128 }
 
 /** The address must be valid. */
 export function addressToNumber(address: string): bigint {
-  return BigInt(`0b${bitsOf(address)}`);
+  return ipToNumber(must(parseIp(address), "a valid IP address"));
 }
 
 /** IPv6 is in the form of RFC 5952, and stays IPv6 if it is IPv4-mapped. */
 export function numberToAddress(value: bigint, family: IpFamily): string {
-  if (family === 4) return [24n, 16n, 8n, 0n].map((shift) => (value >> shift) & 255n).join(".");
-  const text = canonicalAddress((value.toString(16).padStart(32, "0").match(/.{4}/g) ?? []).join(":"));
-  return text.includes(":") ? text : `::ffff:${text}`;
+  return formatIp(ipFromNumber(value, family));
 }
 
 /** Undefined if the text is not a CIDR. Host bits are ignored. */
@@ -35,6 +31,19 @@ export function parseCidr(text: string): CidrRange | undefined {
   const hostMask = (1n << BigInt(addressBits[family] - prefixLength)) - 1n;
   const first = addressToNumber(address) & ~hostMask;
   return { family, prefixLength, first, last: first | hostMask };
+}
+
+/** True when every address of the first CIDR is in the second, and not the other way round. */
+export function isStrictlyWithin(innerCidr: string, outerCidr: string): boolean {
+  const inner = parseCidr(innerCidr);
+  const outer = parseCidr(outerCidr);
+  if (inner === undefined || inner.family !== outer?.family) return false;
+  return inner.prefixLength > outer.prefixLength && outer.first <= inner.first && inner.last <= outer.last;
+}
+
+/** True for a valid CIDR such as `10.0.0.1/8`, whose address is not the first of its range. */
+export function hasHostBits(cidr: string): boolean {
+  return addressToNumber(cidr.slice(0, cidr.indexOf("/"))) !== parseCidr(cidr)?.first;
 }
 
 export function formatCidr({ family, first, prefixLength }: Omit<CidrRange, "last">): string {

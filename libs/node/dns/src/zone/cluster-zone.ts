@@ -1,8 +1,8 @@
 // The cluster's zone, maintained from Services and EndpointSlices. `version` changes whenever a response may change.
 // Outside the cluster domain it answers only reverse lookups of addresses that it knows.
 import { type EndpointSlice, type ObjectKey, objectKey, type Service, splitKey } from "@keelson/api";
-import { utf8 } from "@keelson/base";
-import { addressBytes, addressOfReverseName } from "../addresses.ts";
+import { parseIp, utf8 } from "@keelson/base";
+import { addressOfReverseName } from "../addresses.ts";
 import { type DnsRecord, recordType } from "../message/record.ts";
 import { labelsOf } from "../message/byte-reader.ts";
 import { absent, type LookupResult, nothing } from "./lookup-result.ts";
@@ -41,7 +41,7 @@ export class ClusterZone {
   constructor({ domain, serverAddresses }: ClusterZoneOptions) {
     this.#domain = labelsOf(domain);
     this.#domainName = this.#domain.join(".");
-    this.#serverAddresses = serverAddresses.flatMap((text) => addressBytes(text) ?? []);
+    this.#serverAddresses = serverAddresses.flatMap((text) => parseIp(text) ?? []);
   }
 
   get version(): number {
@@ -203,7 +203,7 @@ export class ClusterZone {
 function findPod(inside: readonly string[], name: string, type: number): LookupResult {
   if (inside.length < 2) return nothing;
   const [text = ""] = inside;
-  const address = addressBytes(text.replaceAll("-", ".")) ?? addressBytes(text.replaceAll("-", ":"));
+  const address = parseIp(text.replaceAll("-", ".")) ?? parseIp(text.replaceAll("-", ":"));
   if (inside.length > 2 || address === undefined) return absent;
   const isAsked = type === recordType.ANY || type === (address.length === 4 ? recordType.A : recordType.AAAA);
   return isAsked ? { kind: "found", answers: [{ name, ttlSeconds, data: { kind: "address", address } }] } : nothing;

@@ -1,5 +1,5 @@
 // PTR names by address. Several objects may give an address the same name; it is removed with the last of them.
-import { addressText } from "../addresses.ts";
+import { formatIpUncompressed } from "@keelson/base";
 
 export type ReverseName = { readonly address: Uint8Array; readonly name: string };
 
@@ -9,14 +9,15 @@ export class ReverseNames {
 
   /** Replaces the names that `owner` had set. */
   set(owner: string, names: readonly ReverseName[]): void {
-    for (const { address, name } of this.#byOwner.get(owner) ?? []) this.#count(addressText(address), name, -1);
-    for (const { address, name } of names) this.#count(addressText(address), name, 1);
+    for (const { address, name } of this.#byOwner.get(owner) ?? [])
+      this.#count(formatIpUncompressed(address), name, -1);
+    for (const { address, name } of names) this.#count(formatIpUncompressed(address), name, 1);
     if (names.length === 0) this.#byOwner.delete(owner);
     else this.#byOwner.set(owner, names);
   }
 
   get(address: Uint8Array): readonly string[] {
-    return [...(this.#byAddress.get(addressText(address))?.keys() ?? [])];
+    return [...(this.#byAddress.get(formatIpUncompressed(address))?.keys() ?? [])];
   }
 
   #count(address: string, name: string, change: 1 | -1): void {

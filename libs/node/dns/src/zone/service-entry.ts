@@ -1,7 +1,7 @@
 // What DNS needs of a Service and its EndpointSlices, and the records that follow from it (Kubernetes DNS
 // specification 1.1.0, sections 2.3 to 2.5).
 import type { EndpointSlice, Service } from "@keelson/api";
-import { addressBytes, addressText } from "../addresses.ts";
+import { formatIpUncompressed, parseIp } from "@keelson/base";
 import { labelBytesMax, nameBytesMax } from "../limits.ts";
 import { type DnsRecord, recordType } from "../message/record.ts";
 import { absent, type LookupResult, nothing } from "./lookup-result.ts";
@@ -37,7 +37,7 @@ export function viewOfService({ spec = {} }: Service): ServiceView {
   if (addresses[0] === "None") return { kind: "headless" };
   return {
     kind: "cluster",
-    addresses: addresses.flatMap((text) => addressBytes(text) ?? []),
+    addresses: addresses.flatMap((text) => parseIp(text) ?? []),
     ports: (spec.ports ?? []).map(({ name = "", protocol = "TCP", port }) => ({
       name,
       protocol: protocol.toLowerCase(),
@@ -56,14 +56,14 @@ export function viewOfSlice(slice: EndpointSlice): SliceView {
   return {
     endpoints: slice.endpoints.flatMap(({ addresses, conditions, hostname }) =>
       addresses.flatMap((text) => {
-        const address = addressBytes(text);
+        const address = parseIp(text);
         if (address === undefined) return [];
         const isReady = conditions?.ready !== false;
         return {
           address,
           isReady,
           isNamed: hostname !== undefined,
-          hostname: hostname ?? addressText(address).replaceAll(/[.:]/g, "-"),
+          hostname: hostname ?? formatIpUncompressed(address).replaceAll(/[.:]/g, "-"),
         };
       }),
     ),
@@ -143,7 +143,7 @@ function endpointTargetsOf(entry: ServiceEntry): readonly Target[] {
   const targets = new Map<string, Target>();
   for (const slice of entry.slices.values()) {
     for (const { address, hostname } of publishedEndpoints(entry, slice)) {
-      const id = `${addressText(address)}/${hostname}`;
+      const id = `${formatIpUncompressed(address)}/${hostname}`;
       const ports = [...(targets.get(id)?.ports ?? []), ...slice.ports];
       targets.set(id, { address, hostname: hostname.toLowerCase(), ports });
     }
@@ -157,7 +157,7 @@ function addressRecords(name: string, type: number, addresses: readonly Uint8Arr
   const wanted = new Map(
     addresses
       .filter((address) => length === undefined || address.length === length)
-      .map((address) => [addressText(address), address]),
+      .map((address) => [formatIpUncompressed(address), address]),
   );
   const answers = [...wanted.values()].map((address): DnsRecord => ({
     name,
@@ -181,7 +181,7 @@ function serviceRecords(
     for (const port of ports.filter(isWanted)) {
       wanted.set(`${target}:${port.number}`, { target, port: port.number });
       const record: DnsRecord = { name: target, ttlSeconds, data: { kind: "address", address } };
-      additionals.set(`${target}/${addressText(address)}`, record);
+      additionals.set(`${target}/${formatIpUncompressed(address)}`, record);
     }
   }
   if (wanted.size === 0) return above === undefined ? nothing : absent;

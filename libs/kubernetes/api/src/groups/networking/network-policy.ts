@@ -7,7 +7,8 @@ import { cidrProblems, withoutLeadingZeros } from "../../validation/addresses.ts
 import { portProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { validateLabelSelector } from "../../validation/selector-validation.ts";
-import { isCidr, isStrictlyWithin } from "../../values/ip-address.ts";
+import { isCidr } from "../../values/ip-address.ts";
+import { isStrictlyWithin } from "../../values/ip-numbers.ts";
 
 const directions = ["Ingress", "Egress"];
 
