@@ -85,7 +85,12 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   // What `keelson up` and `keelson init` share. Like the adapters, they use Node directly.
   "libs/installer/supervisor": {
     layer: 4,
-    sameLayer: ["@keelson/adapters/node", "@keelson/adapters/node-http", "@keelson/adapters/telemetry"],
+    sameLayer: [
+      "@keelson/adapters/node",
+      "@keelson/adapters/node-http",
+      "@keelson/adapters/telemetry",
+      "@keelson/adapters/whole-file",
+    ],
     libraries: [/^node:/, "rolldown"],
   },
   "libs/installer/pki": {

@@ -64,7 +64,6 @@ export async function claimIdentity(
     throw foreign(`--initial-cluster has no member with the peer URLs ${urls}, and the data directory is empty`);
   }
   await writeIdentity(disk, path, identity);
-  await disk.syncDirectory(config.dataDir);
   return identity;
 }
 

@@ -1,6 +1,7 @@
 // Builds the images that a cluster or test starts with. Archives are cached in a directory by content digest.
-import { access, mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { access, mkdir, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { renameDurably } from "@keelson/adapters/whole-file";
 import { AppError } from "@keelson/base";
 import { layoutArchive, pack, type Architecture, type Image, type PackedImage } from "./archive/oci-archive.ts";
 import { pauseImage } from "./recipes/pause.ts";
@@ -60,7 +61,7 @@ export async function ensureArchive(directory: string, name: string, image: Imag
   } finally {
     await handle.close();
   }
-  await rename(part, path);
+  renameDurably(part, path);
   await removeOlder(directory, name, file);
   return path;
 }

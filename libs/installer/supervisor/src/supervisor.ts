@@ -1,7 +1,8 @@
 // The processes of a machine or a local cluster: started in the order of their stages, watched, and stopped in reverse.
 // `processes.json` records their states: for the kubelet, which shows them as pods, and in case the supervisor is killed.
-import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
+import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError } from "@keelson/base";
 import { Deadline, whenPassed } from "./deadline.ts";
 import { keepLogsSmall } from "./logs/log-rotation.ts";
@@ -162,11 +163,7 @@ function describe(state: ProcessState): string {
 /** No process depends on the file, so a full disk is no reason to stop. */
 function recordProcesses(file: string, states: readonly ProcessState[]): void {
   try {
-    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    writeFileSync(`${file}.new`, `${JSON.stringify({ supervisor: process.pid, processes: states }, null, 1)}\n`, {
-      mode: 0o600,
-    });
-    renameSync(`${file}.new`, file);
+    writeWhole(file, `${JSON.stringify({ supervisor: process.pid, processes: states }, null, 1)}\n`, { sync: false });
   } catch {
     // It is retried at the next change of a process.
   }

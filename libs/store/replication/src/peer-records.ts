@@ -2,8 +2,9 @@
 // its old id with an empty directory has forgotten its votes and acknowledgements and must not count again. So a peer's
 // incarnation is made durable before its first message is processed, and a different one later means lost data. The
 // file also holds this member's incarnation and the peer URLs that it last published.
-import { AppError, strictText, utf8 } from "@keelson/base";
+import { AppError, strictText } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
+import { writeAtomically } from "@keelson/process";
 import type { MemberId } from "./member.ts";
 import { peersKnownMax } from "./limits.ts";
 import type { MetPeer } from "./peer-transport.ts";
@@ -100,15 +101,8 @@ export class PeerRecords {
     const peers = Object.fromEntries([...this.#known].map(([id, incarnation]) => [hex(id), hex(incarnation)]));
     const own = this.#own === undefined ? {} : { own: hex(this.#own) };
     const told = this.#publishedUrls === undefined ? {} : { told: this.#publishedUrls };
-    const bytes = utf8(`${JSON.stringify({ version: 1, ...own, ...told, peers })}\n`);
-    const path = `${this.#directory}/${fileName}`;
-    const file = await this.#disk.open(`${path}.tmp`, { create: true });
-    await file.truncate(bytes.length);
-    await file.write(bytes, 0);
-    await file.datasync();
-    await file.close();
-    await this.#disk.rename(`${path}.tmp`, path);
-    await this.#disk.syncDirectory(this.#directory);
+    const json = JSON.stringify({ version: 1, ...own, ...told, peers });
+    await writeAtomically(this.#disk, { path: `${this.#directory}/${fileName}`, text: `${json}\n` });
   }
 }
 

@@ -1,7 +1,8 @@
 // `keelson backup list` and `keelson backup extract`: the backups at a location, and the etcd snapshot in one. Neither needs
 // a running cluster.
-import { existsSync, renameSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { renameDurably } from "@keelson/adapters/whole-file";
 import { backupSourceFlags, fileError, listBackups, openStorage, parseLocation, s3Flags } from "@keelson/backup";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
@@ -63,7 +64,7 @@ ${flagsHelp(backupSourceFlags)}`,
     return withBackup(request, async ({ name, snapshotFile }) => {
       try {
         const { revision, totalKey, totalSize } = await checkBackup(snapshotFile);
-        renameSync(snapshotFile, file);
+        renameDurably(snapshotFile, file);
         context.out(`extracted ${name} to ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes\n`);
         return 0;
       } catch (error) {

@@ -1,8 +1,9 @@
 // `keelson backup LOCATION`: a consistent snapshot of all API objects; with a passphrase, also the cluster's keys. A
 // backup is reported as saved only after it was read back.
-import { createWriteStream, existsSync, renameSync, rmSync, statSync } from "node:fs";
+import { createWriteStream, existsSync, rmSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { renameDurably } from "@keelson/adapters/whole-file";
 import {
   type BackupLocation,
   backupSourceFlags,
@@ -64,9 +65,9 @@ export function backupNotes(location: BackupLocation, passphrase: string | undef
 async function saveSnapshot(source: BackupSource, file: string): Promise<string> {
   const part = `${file}.part`;
   try {
-    await pipeline(source.snapshot(), createWriteStream(part, { mode: 0o600, flush: true }));
+    await pipeline(source.snapshot(), createWriteStream(part, { mode: 0o600 }));
     const { revision, totalKey, totalSize } = await checkBackup(part);
-    renameSync(part, file);
+    renameDurably(part, file);
     return `saved ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes`;
   } catch (error) {
     throw fileError(`write ${file}`, error);

@@ -1,10 +1,11 @@
 // The file of `keelson export`: gzip-compressed JSON lines. A header is followed by the objects at its revision, and
 // then by the changes after it.
-import { createReadStream, createWriteStream, renameSync, rmSync } from "node:fs";
+import { createReadStream, createWriteStream, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { PassThrough } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
+import { renameDurably } from "@keelson/adapters/whole-file";
 import { fieldAt, isJsonObject, type JsonObject, textAt } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import { linesOf } from "@keelson/control";
@@ -34,7 +35,7 @@ export async function writeExport(
   const partial = `${path}.${process.pid}.partial`;
   try {
     await pipeline(lines(), createGzip(), createWriteStream(partial, { mode: 0o600, flags: "wx" }));
-    renameSync(partial, path);
+    renameDurably(partial, path);
   } catch (error) {
     rmSync(partial, { force: true });
     throw error instanceof AppError ? error : new AppError("cli.export", `cannot write ${path}: ${messageOf(error)}`);

@@ -5,7 +5,8 @@ import { formatYaml } from "@keelson/api";
 import { AppError, encodeBase64, productVersion, utf8 } from "@keelson/base";
 import { type ApiClient, type ClientConfig, createApiClient, LiveKubeconfig } from "@keelson/control";
 import type { HttpClient, Logger, OwnCertificates, OwnNames, Scope, Secrets } from "@keelson/ports";
-import { PairStore, type PairStoreWorld, readIfThere, writeWhole } from "./pair-store.ts";
+import { writeAtomically } from "@keelson/process";
+import { PairStore, type PairStoreWorld, readIfThere } from "./pair-store.ts";
 import { requestCertificate } from "./signing-request.ts";
 
 export type IdentityWorld = PairStoreWorld & {
@@ -129,7 +130,7 @@ export class ClientIdentity {
     const former = readIfThere(this.#world, waiting);
     const isKey = former !== undefined && certificates.keyId(former) !== undefined;
     const key = isKey ? former : certificates.newKey();
-    if (!isKey) await writeWhole(this.#world, waiting, key);
+    if (!isKey) await writeAtomically(disk, { path: waiting, text: key });
     const signerName = "kubernetes.io/kube-apiserver-client-kubelet";
     const order = { signerName, usage: "client auth", names: this.names, key };
     const certificate = await requestCertificate({ ...this.#world, client }, order);
@@ -163,6 +164,6 @@ export class ClientIdentity {
     const { kubeconfig } = this.#files;
     const end = kubeconfig.lastIndexOf("/");
     if (end > 0) await this.#world.disk.makeDirectory(kubeconfig.slice(0, end));
-    await writeWhole(this.#world, kubeconfig, formatYaml(config));
+    await writeAtomically(this.#world.disk, { path: kubeconfig, text: formatYaml(config) });
   }
 }

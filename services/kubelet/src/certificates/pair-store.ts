@@ -1,8 +1,8 @@
 // Stores a certificate and its key as upstream's kubelet does: both in one dated file, with `NAME-current.pem` as a
 // symlink to the newest. Readers of the symlink always find a matching pair.
 import { formatTime } from "@keelson/api";
-import { utf8 } from "@keelson/base";
 import type { Clock, Disk, FileTree } from "@keelson/ports";
+import { writeAtomically } from "@keelson/process";
 
 export type PairStoreWorld = {
   readonly clock: Clock;
@@ -36,7 +36,7 @@ export class PairStore {
     const { clock, disk, files } = this.#world;
     const time = formatTime(clock.wallMs()).replaceAll(/[T:]/g, "-").replace("Z", "");
     const file = `${this.#name}-${time}.pem`;
-    await writeWhole(this.#world, `${this.#folder}/${file}`, `${certificate.trimEnd()}\n${key}`);
+    await writeAtomically(disk, { path: `${this.#folder}/${file}`, text: `${certificate.trimEnd()}\n${key}` });
     const next = `${this.#folder}/${this.#name}-updated.pem`;
     await files.remove(next);
     await files.link(next, file);
@@ -51,16 +51,4 @@ export function readIfThere({ readFile }: Pick<PairStoreWorld, "readFile">, path
   } catch {
     return undefined; // missing, or a dangling link
   }
-}
-
-/** Writes atomically; the file is durable when this resolves. */
-export async function writeWhole({ disk }: Pick<PairStoreWorld, "disk">, path: string, text: string): Promise<void> {
-  const next = `${path}.new`;
-  const bytes = utf8(text);
-  const file = await disk.open(next, { create: true });
-  await file.truncate(bytes.length);
-  await file.write(bytes, 0);
-  await file.datasync();
-  await file.close();
-  await disk.rename(next, path);
 }

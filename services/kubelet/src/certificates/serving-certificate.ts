@@ -2,9 +2,9 @@
 import { productVersion } from "@keelson/base";
 import { createApiClient, type LiveKubeconfig } from "@keelson/control";
 import type { OwnNames } from "@keelson/ports";
-import { LivePair } from "@keelson/process";
+import { LivePair, writeAtomically } from "@keelson/process";
 import type { IdentityWorld } from "./client-identity.ts";
-import { PairStore, readIfThere, writeWhole } from "./pair-store.ts";
+import { PairStore, readIfThere } from "./pair-store.ts";
 import { requestCertificate } from "./signing-request.ts";
 
 const selfSignedMs = 365 * 24 * 3_600_000;
@@ -58,8 +58,8 @@ export class ServingCertificate {
     if (isGood && this.#world.secrets.isPair(certificate, key)) return { certificate, key };
     const hosts = [...this.#names.dnsNames, ...this.#names.addresses];
     const made = await certificates.selfSigned({ organization: "keelson-kubelet", hosts, validMs: selfSignedMs });
-    await writeWhole(this.#world, keyFile, made.key);
-    await writeWhole(this.#world, certificateFile, made.certificate);
+    await writeAtomically(this.#world.disk, { path: keyFile, text: made.key });
+    await writeAtomically(this.#world.disk, { path: certificateFile, text: made.certificate });
     return made;
   }
 }

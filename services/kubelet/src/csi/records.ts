@@ -2,10 +2,11 @@
 // it describes and removed after that has been undone, so a restarted kubelet knows of everything that may be mounted. Paths are
 // upstream's.
 import type { CsiVolumeId } from "@keelson/api";
-import { AppError, text, utf8 } from "@keelson/base";
+import { AppError, text } from "@keelson/base";
 import { mountsUnder, podDirectory, podsDirectory, volumeDirectory } from "@keelson/pods";
 import { makeDirectories, parentOf } from "../volumes/directories.ts";
 import { Mounts } from "../volumes/mounts.ts";
+import { writeRecord } from "../volumes/write-record.ts";
 import { csiError, type CsiWorld } from "./world.ts";
 
 export type VolumeRecord = {
@@ -57,8 +58,7 @@ export class VolumeRecords {
   async write({ directory, path }: Location, record: VolumeRecord): Promise<void> {
     const { files } = this.#world;
     for (const needed of [directory, parentOf(path)]) await makeDirectories(files, needed);
-    await files.write(`${directory}/${recordFile}.new`, utf8(JSON.stringify(record)), 0o600);
-    await files.rename(`${directory}/${recordFile}.new`, `${directory}/${recordFile}`);
+    await writeRecord(files, `${directory}/${recordFile}`, JSON.stringify(record));
   }
 
   /** Throws AppError while something is mounted there: what is below a mount is the volume's data. */

@@ -1,9 +1,10 @@
 // What the device manager keeps on disk: each pod's assignments in the pod's directory, which is removed with the pod, and the
 // resources that plug-ins provide.
-import { AppError, text, utf8 } from "@keelson/base";
+import { AppError, text } from "@keelson/base";
 import { podDirectory, podsDirectory, type DeviceAssignment } from "@keelson/pods";
 import type { FileTree, Logger } from "@keelson/ports";
 import { makeDirectories, parentOf } from "../volumes/directories.ts";
+import { writeRecord } from "../volumes/write-record.ts";
 
 type World = { readonly files: FileTree; readonly logger: Logger; readonly root: string };
 
@@ -37,8 +38,7 @@ export function writeTotals(world: World, totals: Checkpoint["totals"]): Promise
 
 async function writeList({ files }: World, path: string, list: readonly unknown[]): Promise<void> {
   await makeDirectories(files, parentOf(path));
-  await files.write(`${path}.new`, utf8(JSON.stringify(list)), 0o600);
-  await files.rename(`${path}.new`, path);
+  await writeRecord(files, path, JSON.stringify(list));
 }
 
 /** A power cut can leave a file empty. No container is running then, so its devices are assigned again. */

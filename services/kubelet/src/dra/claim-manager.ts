@@ -9,12 +9,13 @@ import {
   type ResourceResourceClaim as ResourceClaim,
   resources,
 } from "@keelson/api";
-import { AppError, text, utf8 } from "@keelson/base";
+import { AppError, text } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { Clock, FileTree, Logger, Scope } from "@keelson/ports";
 import type { dra } from "@keelson/wire/plugins";
 import { failureText } from "../plugins/plugin-registry.ts";
 import { makeDirectories } from "../volumes/directories.ts";
+import { writeRecord } from "../volumes/write-record.ts";
 import type { PodClaims } from "./contract.ts";
 import type { DraDrivers } from "./drivers.ts";
 import { unpreparePollMs, unprepareRetryMs } from "./limits.ts";
@@ -179,10 +180,8 @@ export class ClaimManager implements PodClaims {
 
   async #save(record: ClaimRecord): Promise<void> {
     const { files } = this.#world;
-    const path = `${this.#directory}/${record.claim.uid}`;
     await makeDirectories(files, this.#directory);
-    await files.write(`${path}.new`, utf8(JSON.stringify(record)), 0o600);
-    await files.rename(`${path}.new`, `${path}.json`);
+    await writeRecord(files, `${this.#directory}/${record.claim.uid}.json`, JSON.stringify(record));
   }
 
   #load(): Promise<void> {

@@ -1,6 +1,6 @@
 // Gives each pod with `hostUsers: false` its range of host IDs. The range is recorded in the pod's directory, and those
 // records are the only state, so it survives restarts and is free again once the pod's volumes are gone.
-import { AppError, utf8 } from "@keelson/base";
+import { AppError } from "@keelson/base";
 import {
   formatIdRange,
   freeIdRange,
@@ -14,6 +14,7 @@ import {
 import type { FileTree } from "@keelson/ports";
 import { Semaphore } from "../pods/semaphore.ts";
 import { makeDirectories } from "../volumes/directories.ts";
+import { writeRecord } from "../volumes/write-record.ts";
 import { readHostFile } from "./host-facts.ts";
 
 export class UserNamespaces {
@@ -49,9 +50,7 @@ export class UserNamespaces {
         "kubelet.user-namespace",
         "no host IDs are left for a user namespace: extend the user kubelet's range in /etc/subuid and /etc/subgid",
       );
-    const path = userNamespacePath(directory);
-    await files.write(`${path}.new`, utf8(formatIdRange(range)), 0o600);
-    await files.rename(`${path}.new`, path);
+    await writeRecord(files, userNamespacePath(directory), formatIdRange(range));
     return range;
   }
 

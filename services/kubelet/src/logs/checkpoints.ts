@@ -1,7 +1,8 @@
 // Remembers how far each run of a container has been shipped. Losing the file only makes the kubelet send lines again.
 import { isJsonObject } from "@keelson/api";
-import { text, utf8 } from "@keelson/base";
+import { text } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
+import { writeAtomically } from "@keelson/process";
 
 /** The pod as the API knows it: for a static pod, its mirror. */
 export type ApiPod = { readonly uid: string; readonly resourceVersion: string };
@@ -26,12 +27,5 @@ function isCheckpoint(entry: [string, unknown]): entry is [string, Checkpoint] {
 }
 
 export async function saveCheckpoints(disk: Disk, path: string, json: string): Promise<void> {
-  const file = await disk.open(`${path}.new`, { create: true });
-  try {
-    await file.truncate(0);
-    await file.write(utf8(json), 0);
-  } finally {
-    await file.close();
-  }
-  await disk.rename(`${path}.new`, path);
+  await writeAtomically(disk, { path, text: json, sync: false });
 }

@@ -1,6 +1,7 @@
 // Small files that other programs read. They are written atomically, and only if they differ.
-import { AppError, text, utf8 } from "@keelson/base";
+import { AppError, text } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
+import { writeAtomically } from "@keelson/process";
 
 const fileBytesMax = 1024 * 1024;
 
@@ -22,18 +23,7 @@ export async function readFile(disk: Disk, path: string): Promise<string | undef
 /** Readers see the old contents or the new, never a part. True when something changed. */
 export async function replaceFile(disk: Disk, path: string, contents: string): Promise<boolean> {
   if ((await readFile(disk, path)) === contents) return false;
-  const directory = path.slice(0, path.lastIndexOf("/"));
-  await disk.makeDirectory(directory);
-  const draft = `${path}.new`;
-  await disk.remove(draft);
-  const file = await disk.open(draft, { create: true });
-  try {
-    await file.write(utf8(contents), 0);
-    await file.datasync();
-  } finally {
-    await file.close();
-  }
-  await disk.rename(draft, path);
-  await disk.syncDirectory(directory);
+  await disk.makeDirectory(path.slice(0, path.lastIndexOf("/")));
+  await writeAtomically(disk, { path, text: contents });
   return true;
 }

@@ -55,7 +55,6 @@ export async function restoreBackup(world: RestoreWorld, path: string, options: 
     await storage.close();
     await writeFirstLog(world, options);
     await writeIdentity(disk, `${dataDir}/${identityFile}`, identity);
-    await disk.syncDirectory(dataDir);
     return state.revision;
   });
 }

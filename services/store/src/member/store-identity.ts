@@ -1,6 +1,7 @@
 // A member's identity as stored in its data directory. The first start or a restore writes it.
-import { decodeBase64, encodeBase64, utf8 } from "@keelson/base";
+import { decodeBase64, encodeBase64 } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
+import { writeAtomically } from "@keelson/process";
 import { type Member, confOfMembers, decodeLogMark, encodeLogMark } from "@keelson/replication";
 import { clusterId, memberId } from "./member-ids.ts";
 
@@ -45,20 +46,15 @@ export function firstIdentity(options: {
   };
 }
 
-/** Atomic; the caller syncs the directory. */
+/** Atomic, and durable when it resolves. */
 export async function writeIdentity(disk: Disk, path: string, identity: StoreIdentity): Promise<void> {
-  const temporary = `${path}.tmp`;
-  const file = await disk.open(temporary, { create: true });
   const { clusterId, memberId, name } = identity;
   const fields = { version: identityVersion, clusterId: hex(clusterId), memberId: hex(memberId), name };
-  const bytes = utf8(
-    `${JSON.stringify({ ...fields, ...joinedField(identity), ...(identity.isForced === true ? { forced: true } : {}) })}\n`,
-  );
-  await file.truncate(bytes.length);
-  await file.write(bytes, 0);
-  await file.datasync();
-  await file.close();
-  await disk.rename(temporary, path);
+  const forced = identity.isForced === true ? { forced: true } : {};
+  await writeAtomically(disk, {
+    path,
+    text: `${JSON.stringify({ ...fields, ...joinedField(identity), ...forced })}\n`,
+  });
 }
 
 /** The membership at the time of the join, which the flags cannot reproduce. Needed until the member has a WAL. */

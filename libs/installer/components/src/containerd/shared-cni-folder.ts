@@ -1,7 +1,8 @@
 // The CNI directory of a node whose pod network is not Keelson's. Network add-ons install their plug-in there, and
 // expect the standard plug-ins beside it.
-import { copyFileSync, existsSync, mkdirSync, renameSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { renameDurably } from "@keelson/adapters/whole-file";
 
 export const sharedCniFolder = "/opt/cni/bin";
 
@@ -14,6 +15,6 @@ export function addStandardPlugins(from: string, folder: string): void {
     const [source, target] = [join(from, name), join(folder, name)];
     if (!existsSync(source) || existsSync(target)) continue;
     copyFileSync(source, `${target}.new`);
-    renameSync(`${target}.new`, target);
+    renameDurably(`${target}.new`, target);
   }
 }

@@ -1,22 +1,41 @@
-// Atomic file writes, so that a cluster's configuration survives a full disk or a crash.
+// Atomic file writes, so that a cluster's configuration survives a full disk or a crash. Code behind the Disk port has
+// `writeAtomically` in `@keelson/process`.
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
  * Atomically replaces a file that only its owner may read, creating its directory. Does nothing if the contents are
- * unchanged.
+ * unchanged. The new contents survive a power cut; with `sync: false`, a power cut can leave the file empty.
  */
-export function writeWhole(path: string, text: string): void {
+export function writeWhole(path: string, text: string, { sync = true }: { readonly sync?: boolean } = {}): void {
   if (textOf(path) === text) return;
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  const file = openSync(`${path}.new`, "w", 0o600);
+  const draft = `${path}.new`;
+  writeFileSync(draft, text, { mode: 0o600 });
+  if (sync) renameDurably(draft, path);
+  else renameSync(draft, path);
+}
+
+/** Gives a finished draft its name. The contents and the name survive a power cut. */
+export function renameDurably(draft: string, path: string): void {
+  syncPath(draft);
+  renameSync(draft, path);
   try {
-    writeFileSync(file, text);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
+    syncPath(dirname(path));
+  } catch (error) {
+    // Some network file systems cannot sync a directory, and a user may write to one without permission to read it.
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== "EINVAL" && code !== "EACCES") throw error;
   }
-  renameSync(`${path}.new`, path);
+}
+
+function syncPath(path: string): void {
+  const descriptor = openSync(path, "r");
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
 }
 
 function textOf(path: string): string | undefined {
