@@ -1,5 +1,6 @@
 // The flags of `keelson-store`: etcd's names and defaults, plus those of the event log. The etcd flags that this store
 // ignores or rejects are in unsupported-flags.ts.
+import { txnOpsMaxDefault } from "@keelson/etcd";
 import { bcryptCosts } from "@keelson/ports";
 import type { Flag, FlagSpec } from "@keelson/process";
 
@@ -123,7 +124,7 @@ export const storeFlags = {
     min: 1024,
     max: 64 * 1024 * 1024,
   }),
-  "max-txn-ops": count("maximum number of operations in a transaction", 128),
+  "max-txn-ops": count("maximum number of operations in a transaction", txnOpsMaxDefault),
   "cert-file": path("server certificate for clients (PEM)"),
   "key-file": path("private key of --cert-file"),
   "auto-tls": yes("serve clients with a generated self-signed certificate when there is no --cert-file"),

@@ -63,7 +63,7 @@ export { resources } from "./gen/resources.ts";
 export type { CustomKind, CustomScale } from "./kinds/custom-kind.ts";
 export { deprecationOf } from "./kinds/deprecation.ts";
 export type { Kind, Subresource, Verb } from "./kinds/kind.ts";
-export { gvkOf, isStored, parseStorageKey, storageKey, storagePrefix, subresourceOf } from "./kinds/kind.ts";
+export { gvkOf, isStored, storageKey, storagePrefix, subresourceOf } from "./kinds/kind.ts";
 export type { GroupInfo, KindTable } from "./kinds/kind-table.ts";
 export { compareVersions, createKindTable } from "./kinds/kind-table.ts";
 export { builtinKinds } from "./kinds/builtin-kinds.ts";
@@ -98,7 +98,6 @@ export {
   generateNameConflict,
   internalError,
   invalid,
-  isFailureStatus,
   methodNotAllowed,
   modifiedConflict,
   notAcceptable,
@@ -198,7 +197,6 @@ export {
   dns1035LabelProblems,
   dnsLabelProblems,
   dnsSubdomainProblems,
-  environmentNameProblems,
   labelKeyProblems,
   labelValueProblems,
   pathSegmentProblems,

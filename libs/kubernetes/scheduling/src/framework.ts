@@ -59,16 +59,6 @@ export type ClusterEvent =
   | "device-changed"
   | "pod-changed";
 
-export const everyClusterEvent: readonly ClusterEvent[] = [
-  "node-added",
-  "node-changed",
-  "pod-removed",
-  "pod-placed",
-  "volume-changed",
-  "device-changed",
-  "pod-changed",
-];
-
 export function reject(plugin: string, reason: string, resolvable: boolean): Rejection {
   return { plugin, reasons: [reason], resolvable };
 }

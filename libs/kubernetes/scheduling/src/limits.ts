@@ -6,8 +6,6 @@ export const sampleNodesMin = 100;
 export const sampleGrowsUntil = 5_000;
 /** Preemption candidate nodes for one pod, unless the profile sets the number. */
 export const preemptionCandidatesMax = 100;
-/** Per-node reasons kept to explain a decision; the counts in the message cover all nodes. */
-export const explainedNodesMax = 20;
 /** Initial backoff of an unschedulable pod, doubled up to the maximum. */
 export const podBackoffMinMs = 1_000;
 export const podBackoffMaxMs = 10_000;

@@ -25,7 +25,6 @@ export type { ClusterObjects, NodeVerdict } from "./explain.ts";
 export { explainScheduling } from "./explain.ts";
 export { matchesNodeAffinity } from "./filters/node-filters.ts";
 export type { ClusterEvent, FilterPlugin, Rejection, ScorePlugin } from "./framework.ts";
-export { everyClusterEvent } from "./framework.ts";
 export { unschedulableMessage } from "./messages.ts";
 export type { Preemption } from "./preemption.ts";
 export { choosePreemption, planPreemption, preemptionCandidates } from "./preemption.ts";

@@ -11,11 +11,6 @@ export function prepareLeaseGrant(
   return { ID: request.ID === 0n ? options.newId : request.ID, TTL: Math.max(request.TTL, options.minTtlSeconds) };
 }
 
-/** The minimum TTL: 1.5 election timeouts, rounded up to whole seconds. */
-export function minLeaseTtlSeconds(electionTimeoutMs: number): number {
-  return Math.ceil((electionTimeoutMs * 1.5) / 1000);
-}
-
 /** LeaseTimeToLive without header and keys; -1 for a lease that does not exist. */
 export function timeToLive(
   lease: LeaseInfo | undefined,

@@ -36,7 +36,7 @@ export type {
 } from "./contract.ts";
 export { etcdErrors } from "./errors.ts";
 export { inKeyRange, type KeyRange, keyRange } from "./key-range.ts";
-export { minLeaseTtlSeconds, prepareLeaseGrant, timeToLive } from "./lease-requests.ts";
+export { prepareLeaseGrant, timeToLive } from "./lease-requests.ts";
 export { leaseTtlSecondsMax, txnOpsMaxDefault } from "./limits.ts";
 export { clusterTimeStamp, encodeProposal, stampClusterTime } from "./proposal.ts";
 export {
@@ -51,7 +51,7 @@ export {
 export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
 export { badDump, DumpFrames } from "./dump-frames.ts";
 export { restoredPosition } from "./dump-loader.ts";
-export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes, snapshotParts } from "./snapshot-file.ts";
+export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "./snapshot-file.ts";
 export { createStoreState } from "./store-state.ts";
 export { isReadOnlyTxn, isSerializableTxn } from "./txn.ts";
 export {

@@ -1,6 +1,5 @@
 // Authorization: the authorizers are consulted in order, the first to allow or deny decides, and the default is to
 // deny. Roles and bindings are read from the watch cache and decoded once per change.
-import { utf8 } from "@keelson/base";
 import type { Logger } from "@keelson/ports";
 import {
   childAt,
@@ -213,9 +212,4 @@ export function rulesIn(role: KubeObject): PolicyRule[] {
     resourceNames: stringsAt(rule, "resourceNames"),
     nonResourceURLs: stringsAt(rule, "nonResourceURLs"),
   }));
-}
-
-/** The cached object at a store key. */
-export function cachedObject(cache: WatchCache, resource: string, key: string): KubeObject | undefined {
-  return cache.collection(resource).objects.get(utf8(key))?.object;
 }

@@ -1,6 +1,6 @@
 // Manages the node's pod workers: routes API and runtime changes to each pod's worker, and starts workers to clean up
 // pods that exist only in the runtime.
-import { changed, keyOf, resources, type Change, type Node, type Pod } from "@keelson/api";
+import { type Change, changed, keyOf, type Node, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import {
   activeContainers,
@@ -197,9 +197,3 @@ export class PodManager {
     });
   }
 }
-
-/** Informer options that select the pods of this node. */
-export const podsOfNode = (nodeName: string) => ({
-  type: resources.pods,
-  options: { fieldSelector: `spec.nodeName=${nodeName}` },
-});

@@ -1,6 +1,5 @@
 // Lookups over a set of kinds. The table is immutable: adding custom resources creates a new one, so that a request
 // sees one consistent table throughout.
-import type { GroupVersion } from "../object/kube-object.ts";
 import { groupOrder } from "./kind-names.ts";
 import type { Kind } from "./kind.ts";
 
@@ -80,9 +79,4 @@ function versionParts(version: string): { stability: number; major: number; mino
 
 function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
-}
-
-/** `apps/v1` as a sortable map key. */
-export function groupVersionKey(of: GroupVersion): string {
-  return `${of.group}/${of.version}`;
 }

@@ -72,16 +72,3 @@ export function storagePrefix(kind: Kind, namespace?: string): string {
     ? `${kind.keyPrefix}/${namespace}/`
     : `${kind.keyPrefix}/`;
 }
-
-/** Splits a store key made by {@link storageKey}; undefined when it does not belong to `kind`. */
-export function parseStorageKey(
-  kind: Kind,
-  key: string,
-): { readonly namespace: string; readonly name: string } | undefined {
-  if (!key.startsWith(`${kind.keyPrefix}/`)) return undefined;
-  const parts = key.slice(kind.keyPrefix.length + 1).split("/");
-  if (parts.length !== (kind.namespaced ? 2 : 1) || parts.includes("")) return undefined;
-  return kind.namespaced
-    ? { namespace: parts[0] as string, name: parts[1] as string }
-    : { namespace: "", name: parts[0] as string };
-}

@@ -259,15 +259,3 @@ export function serviceUnavailable(message: string): FailureStatus {
 export function internalError(message: string): FailureStatus {
   return failure(500, "InternalError", `Internal error occurred: ${message}`, { causes: [{ message }] });
 }
-
-/** True for anything shaped like a Status of failure. */
-export function isFailureStatus(value: unknown): value is FailureStatus {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    "kind" in value &&
-    value.kind === "Status" &&
-    "status" in value &&
-    value.status === "Failure"
-  );
-}

@@ -10,7 +10,6 @@ const dns1035Label = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
 const dnsSubdomain = new RegExp(`^${subdomainRule}$`);
 const qualifiedName = /^(?:[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?)$/;
 const configMapKey = /^[-._a-zA-Z0-9]+$/;
-const environmentName = /^[-._a-zA-Z][-._a-zA-Z0-9]*$/;
 const portName = /^[a-z0-9-]+$/;
 
 const maxDnsLabel = 63;
@@ -21,7 +20,7 @@ function tooLong(limit: number, unit = "characters"): string {
   return `must be no more than ${limit} ${unit}`;
 }
 
-function mustMatch(text: string, pattern: string, ...examples: readonly string[]): string {
+export function mustMatch(text: string, pattern: string, ...examples: readonly string[]): string {
   const shown = examples.map((example) => `'${example}'`).join(",  or ");
   return `${text} (e.g. ${shown}, regex used for validation is '${pattern}')`;
 }
@@ -126,14 +125,6 @@ export function configKeyProblems(key: string): string[] {
   else if (key === "..") problems.push("must not be '..'");
   else if (key.startsWith("..")) problems.push("must not start with '..'");
   return problems;
-}
-
-/** Names of environment variables. */
-export function environmentNameProblems(name: string): string[] {
-  if (environmentName.test(name)) return [];
-  const text =
-    "a valid environment variable name must consist of alphabetic characters, digits, '_', '-', or '.', and must not start with a digit";
-  return [mustMatch(text, "[-._a-zA-Z][-._a-zA-Z0-9]*", "my.env-name", "MY_ENV.NAME", "MyEnvName1")];
 }
 
 /** Names of container ports. */

@@ -25,9 +25,6 @@ export const connectTimeoutMs = 10_000;
 export const reconnectBackoffMinMs = 50;
 export const reconnectBackoffMaxMs = 500;
 
-/** HTTP/2 receive window of one stream: large enough that a big range is not sent in 64 KiB steps. */
-export const flowControlWindowBytes = 4 * 1024 * 1024;
-
 /** Received messages buffered for a reader before the transport is paused. */
 export const inboxMessagesMax = 64;
 
