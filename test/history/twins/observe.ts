@@ -1,7 +1,7 @@
 // What is compared between two clusters, read through the ordinary API and without what differs randomly: UIDs, times,
 // addresses, generated names, and the controllers' own bookkeeping.
-import type { JsonObject, JsonValue } from "@keelson/api";
-import { fieldAt, isTerminating, listAt, objectAt, textAt, withField, withoutFields } from "@keelson/history";
+import { fieldAt, isTerminating, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+import { withField, withoutFields } from "@keelson/history";
 import type { Cluster } from "../cluster.ts";
 import { collectionOf, namespace } from "./applications.ts";
 import { definitionPath } from "./script.ts";

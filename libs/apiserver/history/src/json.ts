@@ -1,17 +1,6 @@
 // Copies of objects with fields set or removed.
 import { fieldAt, type JsonObject, type JsonValue, objectAt } from "@keelson/api";
 
-export {
-  conditionOf,
-  controllerReference,
-  fieldAt,
-  isList,
-  isTerminating,
-  listAt,
-  objectAt,
-  textAt,
-} from "@keelson/api";
-
 /** A copy with the field at `path` set, or removed if `value` is undefined. Removing creates no parents. */
 export function withField(object: JsonObject, path: readonly string[], value: JsonValue | undefined): JsonObject {
   const [name = "", ...rest] = path;

@@ -1,6 +1,6 @@
 // Compares two versions of an object field by field. Reordering a list whose items have keys is no change.
-import { isJsonObject, jsonEqual, type JsonValue } from "@keelson/api";
-import { fieldAt, fieldNames, isList } from "../json.ts";
+import { fieldAt, isJsonObject, isList, jsonEqual, type JsonValue } from "@keelson/api";
+import { fieldNames } from "../json.ts";
 import { formatPath, itemsByKey, listKeyOf, type Path, type PathStep } from "./path.ts";
 
 type Value = JsonValue | undefined;

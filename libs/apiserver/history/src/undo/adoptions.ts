@@ -1,6 +1,6 @@
 // A new workload takes over the pods, ReplicaSets and claims that an earlier one left behind. Deleting it again deletes
 // these too, and they cannot be released first, because its controller would adopt them again at once.
-import { isTerminating, listAt } from "../json.ts";
+import { isTerminating, listAt } from "@keelson/api";
 import { displayName, isResource, keyOfRef, type ObjectRef, resourceName } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found, Reader } from "../reader.ts";

@@ -1,6 +1,6 @@
 // Completes a plan once every object has been considered: volumes, what will differ, what is destroyed, and the order.
+import { listAt, textAt } from "@keelson/api";
 import type { Change } from "../change.ts";
-import { listAt, textAt } from "../json.ts";
 import { isResource } from "../object-ref.ts";
 import { planAdoptions } from "./adoptions.ts";
 import { deletionOf } from "./deletion.ts";

@@ -1,9 +1,8 @@
 // Finds the writes of one run of Helm, which sends no header that would group them. Each run starts by marking a release
 // record as pending, and the objects of a release name it in an annotation. So this also works for programs that embed
 // Helm, for runs that share a connection, and for the history of earlier releases.
-import { jsonEqual, type JsonObject } from "@keelson/api";
+import { fieldAt, jsonEqual, type JsonObject, textAt } from "@keelson/api";
 import { toolOf } from "../cause.ts";
-import { fieldAt, textAt } from "../json.ts";
 import { commandGapMs, undoObjectsMax } from "../limits.ts";
 import { isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { LoadedChange, Reader } from "../reader.ts";

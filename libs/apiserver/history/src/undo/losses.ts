@@ -1,8 +1,7 @@
 // Says what a plan destroys: the data of volumes, and objects that go with the ones it deletes. Where the caller may not
 // look, it assumes a loss.
-import type { JsonObject } from "@keelson/api";
+import { controllerReference, isTerminating, type JsonObject, listAt, textAt } from "@keelson/api";
 import { plainRef } from "../change.ts";
-import { controllerReference, isTerminating, listAt, textAt } from "../json.ts";
 import { builtinRef, displayName, isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found } from "../reader.ts";

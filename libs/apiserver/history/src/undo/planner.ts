@@ -1,9 +1,18 @@
 // Collects the steps, conflicts and notes of an undo, one object at a time.
-import { jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
+import {
+  controllerReference,
+  fieldAt,
+  isTerminating,
+  jsonEqual,
+  type JsonObject,
+  type JsonValue,
+  listAt,
+  textAt,
+} from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { plainRef, tidy } from "../change.ts";
 import type { Edit } from "../diff/revert.ts";
-import { controllerReference, fieldAt, isTerminating, listAt, textAt, withField } from "../json.ts";
+import { withField } from "../json.ts";
 import { undoObjectsMax } from "../limits.ts";
 import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { ownerOf, uidOf } from "../owners.ts";

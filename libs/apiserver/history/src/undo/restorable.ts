@@ -1,6 +1,14 @@
 // Turns a stored object into one that a client may send again: without what the server and its controllers own.
-import { type JsonObject, volumeAnnotations } from "@keelson/api";
-import { controllerReference, fieldAt, listAt, objectAt, textAt, withField, withoutFields } from "../json.ts";
+import {
+  controllerReference,
+  fieldAt,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  volumeAnnotations,
+} from "@keelson/api";
+import { withField, withoutFields } from "../json.ts";
 import { isCustom, isResource, type ObjectRef, resourceName } from "../object-ref.ts";
 import { isRoutine, type Scope } from "../queries/scope.ts";
 

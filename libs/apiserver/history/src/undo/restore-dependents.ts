@@ -1,7 +1,6 @@
 // Restores what controllers removed because of a command: the contents of a namespace or definition, the dependents of a
 // deleted owner and their references to it, and the claims of a StatefulSet that was scaled down.
-import type { JsonObject } from "@keelson/api";
-import { controllerReference, isTerminating, listAt, textAt } from "../json.ts";
+import { controllerReference, isTerminating, type JsonObject, listAt, textAt } from "@keelson/api";
 import { commandGapMs } from "../limits.ts";
 import { builtinRef, isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";

@@ -1,8 +1,7 @@
 // Plans `keelson undo REVISION`: takes back all that one command changed, and what its deletions took with them.
-import { jsonEqual } from "@keelson/api";
+import { isTerminating, jsonEqual } from "@keelson/api";
 import { changeOf } from "../change.ts";
 import type { Edit } from "../diff/revert.ts";
-import { isTerminating } from "../json.ts";
 import { relatedObjectsMax, undoObjectsMax } from "../limits.ts";
 import { uidOf } from "../owners.ts";
 import { rowsOfLastObject } from "../queries/blame.ts";

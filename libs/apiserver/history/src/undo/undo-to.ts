@@ -1,7 +1,15 @@
 // Plans `keelson undo OBJECT --to WHEN`: returns an object, or a namespace with its contents, to an earlier state.
-import type { JsonObject, JsonValue } from "@keelson/api";
+import {
+  controllerReference,
+  fieldAt,
+  isTerminating,
+  type JsonObject,
+  type JsonValue,
+  listAt,
+  textAt,
+} from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { controllerReference, fieldAt, isTerminating, listAt, textAt, withField } from "../json.ts";
+import { withField } from "../json.ts";
 import { undoObjectsMax } from "../limits.ts";
 import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
