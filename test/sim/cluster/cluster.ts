@@ -24,6 +24,7 @@ import { LeaderCheck } from "./leaders.ts";
 import { ReadCheck } from "./read-check.ts";
 import { Runtimes } from "./runtimes.ts";
 import { bootApiserver, bootKubelet, bootManager, bootScheduler, type Wiring } from "./services.ts";
+import { StalledWatches } from "./stalled-watches.ts";
 import { Truth } from "./truth.ts";
 import { User, type UserParts } from "./user.ts";
 
@@ -85,9 +86,11 @@ export class Cluster {
     const leaders = new LeaderCheck(context, () => [...this.#schedulers, ...this.#managers]);
     const owners = new OwnerCheck(context, this.#truth);
     this.#truth.onChange((change) => owners.take(change));
+    const watches = new StalledWatches();
     const wiring: Wiring = {
       options,
       addresses: { stores, apiservers: names },
+      ...(options.clusterFaults.includes("stale-successor") && { watches }),
       openEventBus: (process) => this.#bus.connect(process),
       onRequest: (request, from, to) => leaders.sent(request, from, to),
     };
@@ -126,6 +129,7 @@ export class Cluster {
       managers: this.#managers,
       kubelets: this.#kubelets,
       runtimes: this.#runtimes,
+      watches,
       leading: () => leaders.leading(),
       afterNextWrite: (callback) => leaders.afterNextWrite(callback),
       startNode: (node) => this.#startNode(node),

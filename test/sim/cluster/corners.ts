@@ -40,6 +40,17 @@ export const held: ClusterCorner = {
   busFaultEveryMs: 0,
   thinkMs: 80,
 };
+/** A controller manager takes over before it has seen the pods that its predecessor created. */
+export const succession: ClusterCorner = {
+  clusterFaults: ["stale-successor"],
+  faultMs: [1_000],
+  faultEveryMs: 300,
+  fedByLog: false,
+  leaseMs: 800,
+  renewMs: 720,
+  retryMs: 200,
+  thinkMs: 80,
+};
 /** API servers lag behind the store. */
 export const stale: ClusterCorner = {
   clusterFaults: ["cut-from-store", "pause", "stall", "slow-host"],

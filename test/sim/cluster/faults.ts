@@ -7,6 +7,7 @@ import type { ClusterContext } from "./cluster-context.ts";
 import type { Host } from "./host.ts";
 import type { ClusterFaultKind } from "./options.ts";
 import type { Runtimes } from "./runtimes.ts";
+import type { StalledWatches } from "./stalled-watches.ts";
 
 export type ClusterFaultParts = {
   readonly context: ClusterContext;
@@ -18,6 +19,7 @@ export type ClusterFaultParts = {
   readonly managers: readonly Host[];
   readonly kubelets: readonly Host[];
   readonly runtimes: Runtimes;
+  readonly watches: StalledWatches;
   /** The schedulers and controller managers that currently lead. */
   readonly leading: () => readonly Host[];
   /** Calls back once, when a leader has sent its next write. */
@@ -46,6 +48,7 @@ export class ClusterFaults {
     this.#active = false;
     const { network, bus, members } = this.#parts;
     network.healAll();
+    this.#parts.watches.heal();
     network.weather.spikeShare = 0;
     Object.assign(network.weather, { lossShare: 0, duplicateShare: 0, reorderShare: 0 });
     Object.assign(bus.weather, { lossShare: 0, duplicateShare: 0, lateShare: 0 });
@@ -100,6 +103,8 @@ export class ClusterFaults {
       case "crash-between-writes":
       case "freeze-mid-write":
         return this.#ofLeader(kind, lengthMs);
+      case "stale-successor":
+        return this.#staleSuccessor(lengthMs);
       case "kubelet-kill":
       case "kubelet-pause":
       case "node-cut":
@@ -180,6 +185,21 @@ export class ClusterFaults {
         this.#pause(apiservers.find(({ name }) => name === server)?.process, lengthMs);
       }),
     );
+  }
+
+  /** The standby controller managers see no changes of pods from now until after they had time to take over. */
+  #staleSuccessor(lengthMs: number): string | undefined {
+    const { context, managers, leading, watches } = this.#parts;
+    const leader = managers.find((manager) => leading().includes(manager));
+    const standbys = managers.filter(
+      (manager) => manager !== leader && manager.isUp && !watches.isStalled(manager.name),
+    );
+    if (leader === undefined || standbys.length === 0) return undefined;
+    const set = (isStalled: boolean): void => standbys.forEach(({ name }) => watches.set(name, isStalled));
+    set(true);
+    this.#later(lengthMs, () => this.#down(leader, context.options.leaseMs));
+    this.#later(lengthMs + 2 * context.options.leaseMs, () => set(false));
+    return leader.name;
   }
 
   #ofNode(kind: ClusterFaultKind, lengthMs: number): string | undefined {

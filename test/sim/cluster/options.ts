@@ -2,7 +2,7 @@
 // store's options.
 import { createPrng, type Prng } from "@keelson/base";
 import { generateOptions, type SimOptions } from "../store/options.ts";
-import { clusterCorners } from "./corners.ts";
+import { clusterCorners, succession } from "./corners.ts";
 
 /** What can happen to a process of the control plane or of a node, and to what is between them. */
 export const clusterFaultKinds = [
@@ -30,7 +30,11 @@ export const clusterFaultKinds = [
 ] as const;
 /** Generated separately, so that existing seeds keep their meaning. */
 export const laterFaultKinds = ["crash-between-writes", "deaf-to-store", "freeze-mid-write"] as const;
-export type ClusterFaultKind = (typeof clusterFaultKinds)[number] | (typeof laterFaultKinds)[number];
+/** `stale-successor` needs a cluster that watches, so only its preset has it. */
+export type ClusterFaultKind =
+  | (typeof clusterFaultKinds)[number]
+  | (typeof laterFaultKinds)[number]
+  | "stale-successor";
 
 export type ClusterOptions = Omit<SimOptions, "faults"> & {
   readonly faults: readonly never[];
@@ -108,6 +112,7 @@ export function generateClusterOptions(seed: number): ClusterOptions {
     busFaultEveryMs: calm ? 0 : prng.pick([0, 2_000, 4_000]),
     faultMs: [200, 1_000, 3_000, 6_000],
     ...(corner.chance(0.4) ? corner.pick(clusterCorners) : {}),
+    ...(createPrng(`cluster-options-${seed}-successor`).chance(0.05) ? succession : {}),
   };
 }
 

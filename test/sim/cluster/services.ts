@@ -30,6 +30,7 @@ import {
 import type { Life } from "./host.ts";
 import { apiserverPort, kubeconfig, tokens } from "./identities.ts";
 import type { ClusterOptions } from "./options.ts";
+import type { StalledWatches } from "./stalled-watches.ts";
 
 export type ClusterAddresses = {
   /** `host:port` of the store's members. */
@@ -41,6 +42,8 @@ export type ClusterAddresses = {
 export type Wiring = {
   readonly options: ClusterOptions;
   readonly addresses: ClusterAddresses;
+  /** Stalls watches of the controller managers. */
+  readonly watches?: StalledWatches;
   readonly openEventBus: (process: SimProcess) => EventBus;
   /** Sees every API request that a service sends: from which host, and to which. */
   readonly onRequest: (request: HttpClientRequest, from: string, to: string) => void;
@@ -107,7 +110,8 @@ export function bootManager(wiring: Wiring, life: Life): ControllerManagerServic
     ),
   );
   const world = clientWorld(wiring, life, "system:kube-controller-manager");
-  return createControllerManagerService({ ...world, identity: life.identity, rootCa: "", sha256 }, config);
+  const httpClient = wiring.watches?.wrap(world.httpClient, life.process) ?? world.httpClient;
+  return createControllerManagerService({ ...world, httpClient, identity: life.identity, rootCa: "", sha256 }, config);
 }
 
 export function bootKubelet(wiring: Wiring, life: Life, runtimeAddress: string): KubeletService {

@@ -1,5 +1,15 @@
 // Bugs that control planes really had, found in the simulated cluster. See `bugs.ts` for how they are planted.
-import { broken, type ClusterCorner, deposed, held, lostAnswers, nodes, shredded, stale } from "../cluster/corners.ts";
+import {
+  broken,
+  type ClusterCorner,
+  deposed,
+  held,
+  lostAnswers,
+  nodes,
+  shredded,
+  stale,
+  succession,
+} from "../cluster/corners.ts";
 import type { Edit, PlantedBug } from "./planted-bug.ts";
 
 const calm: ClusterCorner = { clusterFaults: [], busFaultEveryMs: 0, busChaos: 0, thinkMs: 100 };
@@ -270,22 +280,12 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "leads-with-old-views",
-    seed: 17,
+    seed: 1,
     what: "a new leader plans before it has seen what the one before wrote",
     file: "libs/kubernetes/control/src/leadership/leader-service.ts",
     find: "await informers.reached(term, revision);",
     replace: "",
-    // Its watches hang in a cut while its writes go through the other API server.
-    narrow: {
-      ...calm,
-      clusterFaults: ["pair", "kill-leader"],
-      faultEveryMs: 300,
-      apiservers: 2,
-      schedulers: 1,
-      nodes: 1,
-      thinkMs: 80,
-      fedByLog: false,
-    },
+    narrow: { ...calm, ...succession, apiservers: 2, schedulers: 1, nodes: 1 },
   },
   {
     name: "late-writes-count",
