@@ -16,14 +16,15 @@ export async function record(checkout: string): Promise<string> {
   const { version } = JSON.parse(readFileSync(join(checkout, "package.json"), "utf8")) as { readonly version: string };
   const folder = join(import.meta.dirname, `release-${version}`);
   rmSync(folder, { recursive: true, force: true });
-  const known = new Set(recordedSurfaces().flatMap(linesOf));
-  const added = (await surfaceOf(checkout)).filter((line) => !known.has(line));
   mkdirSync(folder);
-  writeFileSync(join(folder, "surface.txt"), `${added.join("\n")}\n`);
   const keelson = program(process.execPath, join(checkout, "services/cli/src/main.ts"));
   await recordLocalCluster(keelson, folder);
   await recordMachine(keelson, folder);
   writeFileSync(join(folder, "meaning.txt"), `${(await meaningOf(folder)).join("\n")}\n`);
+  // Last: this loads the checkout's copy of LMDB, after which ours reads wrong values.
+  const known = new Set(recordedSurfaces().flatMap(linesOf));
+  const added = (await surfaceOf(checkout)).filter((line) => !known.has(line));
+  writeFileSync(join(folder, "surface.txt"), `${added.join("\n")}\n`);
   return folder;
 }
 
@@ -36,7 +37,7 @@ async function recordLocalCluster(keelson: Run, folder: string): Promise<void> {
         "--detach",
         "--runtime=hollow",
         "--nodes=1",
-        "--port-base=27900",
+        "--port-base=24900",
         ...smallControlPlane,
         "--data-dir",
         dataDir,
@@ -59,6 +60,7 @@ async function recordMachine(keelson: Run, folder: string): Promise<void> {
   try {
     await keelson("init", ...placeFlags(machine));
     const kubectl = program("kubectl", "--kubeconfig", machine.kubeconfig);
+    await kubectl("taint", "nodes", "--all", "node-role.kubernetes.io/control-plane-");
     await createShop(kubectl);
     lab.powerCut(machine);
     copyFileSync(join(machine.root, "etc/keelson/machine.json"), join(folder, "machine-control-plane.json"));
