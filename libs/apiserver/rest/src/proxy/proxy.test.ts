@@ -23,6 +23,14 @@ test("addresses that mean the server itself or its cloud are refused", () => {
   expect(allowed.filter(mayProxyTo)).toEqual(allowed);
 });
 
+test("another spelling of such an address is refused too", () => {
+  const ipv6 = ["0::1", "0:0:0:0:0:0:0:1", "::0001", "0::", "::ffff:7f00:1", "0::FFFF:a9fe:a9fe", "::1%lo", "FE80::1"];
+  const ipv4 = ["2130706433", "0x7f.1", "0x7F000001", "0177.0.0.1", "127.1", "127.0.0.1.", "0"];
+  expect([...ipv6, ...ipv4].filter(mayProxyTo)).toEqual([]);
+  const allowed = ["FD00:0::7", "::ffff:10.1.0.7", "fe8::1", "node-1", "ip-10-0-0-1.ec2.internal"];
+  expect(allowed.filter(mayProxyTo)).toEqual(allowed);
+});
+
 test.each([
   ["/page?a=1#b", `${prefix}/page?a=1#b`],
   ["http://10.1.0.7:80/page", `${prefix}/page`],
