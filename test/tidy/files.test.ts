@@ -1,6 +1,8 @@
 // Proves that files stay small, start with a comment and have descriptive names, and that no product file is unused.
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
-import { isGenerated, isTest, readSources, resolveRelative } from "./sources.ts";
+import { isGenerated, isTest, readSources, repository, resolveRelative } from "./sources.ts";
 
 const sources = readSources();
 const product = sources.filter(({ path }) => !isGenerated(path) && !path.endsWith(".config.ts"));
@@ -60,6 +62,12 @@ test("every product file is imported by something", () => {
       imports.filter((specifier) => specifier.startsWith(".")).map((specifier) => resolveRelative(path, specifier)),
     ),
   );
+  for (const path of globSync("{libs/*,services}/*/package.json", { cwd: repository })) {
+    const { exports = {} } = JSON.parse(readFileSync(join(repository, path), "utf8")) as {
+      readonly exports?: Readonly<Record<string, string>>;
+    };
+    for (const entry of Object.values(exports)) imported.add(resolveRelative(path, entry));
+  }
   const roots =
     /\/(mod|main)\.tsx?$|\.test\.ts$|\.config\.ts$|^libs\/platform\/wire\/src\/plugins\.ts$|^test\/run\.ts$|^test\/tidy\/|^libs\/[a-z]+\/[a-z]+\/gen\/|^chaos\/run\.ts$/;
   const dead = product
