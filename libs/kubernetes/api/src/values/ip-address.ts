@@ -3,14 +3,15 @@ import { equalBytes, formatIp, ipFamily, parseIp, unmapIp } from "@keelson/base"
 
 /** True for `10.0.0.0/8` and its like. */
 export function isCidr(text: string): boolean {
-  const [address = "", length = "", ...more] = text.split("/");
-  const family = ipFamily(address);
-  return (
-    more.length === 0 &&
-    family !== undefined &&
-    /^(?:0|[1-9]\d{0,2})$/.test(length) &&
-    Number(length) <= (family === 4 ? 32 : 128)
-  );
+  return cidrParts(text) !== undefined;
+}
+
+/** The address, with its host bits, and the prefix length. Undefined if the text is not a CIDR. */
+export function cidrParts(text: string): { readonly ip: Uint8Array; readonly prefixLength: number } | undefined {
+  const [, address = "", length] = /^([^/]+)\/(0|[1-9]\d{0,2})$/.exec(text) ?? [];
+  const ip = parseIp(address);
+  const prefixLength = Number(length);
+  return ip !== undefined && prefixLength <= ip.length * 8 ? { ip, prefixLength } : undefined;
 }
 
 /** True for two texts of one address, such as `::1` and `0:0:0:0:0:0:0:1`. */

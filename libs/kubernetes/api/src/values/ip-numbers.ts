@@ -1,6 +1,6 @@
 // IP addresses and CIDRs of both families as numbers, for allocation and for sets of addresses.
-import { formatIp, ipFamily, type IpFamily, ipFromNumber, ipToNumber, must, parseIp } from "@keelson/base";
-import { isCidr } from "./ip-address.ts";
+import { formatIp, type IpFamily, ipFromNumber, ipToNumber, must, parseIp } from "@keelson/base";
+import { cidrParts } from "./ip-address.ts";
 
 /** The addresses of a CIDR. Both ends are inclusive. */
 export type CidrRange = {
@@ -24,12 +24,12 @@ export function numberToAddress(value: bigint, family: IpFamily): string {
 
 /** Undefined if the text is not a CIDR. Host bits are ignored. */
 export function parseCidr(text: string): CidrRange | undefined {
-  const [address = "", length] = text.split("/");
-  const family = ipFamily(address);
-  if (family === undefined || !isCidr(text)) return undefined;
-  const prefixLength = Number(length);
+  const parts = cidrParts(text);
+  if (parts === undefined) return undefined;
+  const { ip, prefixLength } = parts;
+  const family = ip.length === 4 ? 4 : 6;
   const hostMask = (1n << BigInt(addressBits[family] - prefixLength)) - 1n;
-  const first = addressToNumber(address) & ~hostMask;
+  const first = ipToNumber(ip) & ~hostMask;
   return { family, prefixLength, first, last: first | hostMask };
 }
 
