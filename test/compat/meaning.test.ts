@@ -1,18 +1,27 @@
 // Proves that the data of every earlier format are read as what they were written as, and that one changed byte is noticed.
 import { execFileSync } from "node:child_process";
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { productVersion } from "@keelson/base";
 import { expect, test } from "vitest";
 import { changed, meaningOf, memberMeaning } from "./meaning.ts";
+import { linesOf } from "./records.ts";
 
-const formats = globSync("format-*", { cwd: import.meta.dirname }).sort();
-const keptOf = (format: string): readonly string[] =>
-  readFileSync(join(import.meta.dirname, format, "meaning.txt"), "utf8")
-    .trimEnd()
-    .split("\n");
+const keptOf = (record: string): readonly string[] => linesOf(join(import.meta.dirname, record, "meaning.txt"));
 
-test.each(formats)("%s means what it meant", async (format) => {
+test("every version since 0.2.0 has a record", () => {
+  const changelog = readFileSync(join(import.meta.dirname, "../../CHANGELOG.md"), "utf8");
+  const listed = [...changelog.matchAll(/^## (\d+\.\d+\.\d+)/gm)].map(([, version]) => version);
+  const files = ["surface.txt", "meaning.txt", "local-cluster.tar.gz", "control-plane.tar.gz"];
+  const unrecorded = [...new Set([productVersion, ...listed])]
+    .filter((version) => version !== "0.1.0") // its record is that of format 2
+    .filter((version) => !files.every((file) => existsSync(join(import.meta.dirname, `release-${version}`, file))));
+  expect(unrecorded, "record it with: npm run compat -- --record .").toEqual([]);
+});
+
+// `npm run compat`, which `npm test` runs, also decodes the releases' data.
+test.each(globSync("format-*", { cwd: import.meta.dirname }).sort())("%s means what it meant", async (format) => {
   const now = await meaningOf(join(import.meta.dirname, format));
   expect(now.length).toBeGreaterThan(50);
   expect(changed(keptOf(format), now)).toEqual([]);
