@@ -61,11 +61,6 @@ export async function compareWorkloads(args: readonly string[], print = printLin
     return recorded === chosen.size && chosen.size > 0 ? 0 : 1;
   }
   const verdicts = await compare(run);
-  const unsettled = new Map([...chosen].filter(([name]) => (verdicts.get(name) ?? "different") === "different"));
-  if (unsettled.size > 0 && unsettled.size <= secondAttemptsMax && unsettled.size < chosen.size) {
-    print(`== second attempt, without the load of the others: ${[...unsettled.keys()].join("; ")}`);
-    for (const [name, kind] of await compare({ ...run, chosen: unsettled })) verdicts.set(name, kind);
-  }
   const count = (kind: Verdict["kind"]): number => [...verdicts.values()].filter((one) => one === kind).length;
   const [different, failed] = [count("different"), chosen.size - verdicts.size];
   print(
@@ -73,9 +68,6 @@ export async function compareWorkloads(args: readonly string[], print = printLin
   );
   return different === 0 && failed === 0 && chosen.size > 0 ? 0 : 1;
 }
-
-/** A state counts as settled once it stops changing, which a starved controller can feign. More than this is no accident. */
-const secondAttemptsMax = 10;
 
 /** Scenarios that fail on either side have no verdict. */
 async function compare(run: Run): Promise<Map<string, Verdict["kind"]>> {

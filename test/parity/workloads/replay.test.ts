@@ -12,7 +12,7 @@ test.skipIf(problem !== undefined)(
     const report: string[] = [];
     const code = await compareWorkloads(["--replay", "--quick"], (line) => {
       report.push(line);
-      // A scenario that needed a second attempt shows in the log even if the test passes.
+      // The log shows the counts and the time even if the test passes.
       process.stdout.write(`${line}\n`);
     });
     expect(code, report.join("\n")).toBe(0);

@@ -16,7 +16,7 @@ export type Scenario = {
   readonly restarts?: Restart;
   /** Runs on a dual-stack cluster with this primary family. Each such cluster is started for its own scenarios. */
   readonly dualStack?: IpFamilyName;
-  /** Default: 180. */
+  /** On the clock of `Context.nowMs`. Default: 180. */
   readonly timeoutSeconds?: number;
   readonly run: (t: Context) => Promise<void>;
 };
@@ -81,6 +81,8 @@ export type Context = {
   readonly namespace: string;
   /** Only for setup that must differ. Never branch on it to observe. */
   readonly side: Side;
+  /** For time limits: this clock runs slower while the cluster is slow to answer. */
+  readonly nowMs: () => number;
   /** `node-1` and `node-2`. The scenario's process can connect to their addresses and to pods, but not to cluster IPs. */
   readonly nodes: readonly [ClusterNode, ClusterNode];
   /** For requests that nothing below makes. */

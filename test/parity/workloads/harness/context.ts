@@ -6,6 +6,7 @@ import { runCommand } from "../../../e2e/local-cluster.ts";
 import { shell } from "../manifests.ts";
 import { isFinished, isReady } from "../pod-state.ts";
 import type { AnyObject, Context, Manifest, ObjectOf, Ran, SeenEvent, Side } from "../scenario.ts";
+import type { ClusterClock } from "./cluster-clock.ts";
 import { type Cluster, nodes } from "./clusters.ts";
 import { masked } from "./masks.ts";
 import type { Watches } from "./watches.ts";
@@ -14,6 +15,7 @@ import type { Watches } from "./watches.ts";
 export type Shared = Pick<Context, "importImage" | "testImage"> & {
   readonly side: Side;
   readonly cluster: Cluster;
+  readonly clock: ClusterClock;
   readonly api: Api;
   readonly watches: Watches;
 };
@@ -43,6 +45,7 @@ export function createContext(shared: Shared, own: Own): Context {
     ...waitCalls(shared, own),
     namespace,
     side,
+    nowMs: () => shared.clock.nowMs,
     nodes,
     api,
     kubeconfig: cluster.kubeconfig,

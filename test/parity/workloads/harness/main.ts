@@ -7,6 +7,7 @@ import { type Api, connectApi } from "../../../conformance/framework/api.ts";
 import { eventually, runCommand } from "../../../e2e/local-cluster.ts";
 import { ensureTestImage } from "../../../image/recipe.ts";
 import { loadScenarioFiles } from "../catalog.ts";
+import { ClusterClock } from "./cluster-clock.ts";
 import { type Cluster, nodes, startCluster } from "./clusters.ts";
 import type { Job } from "./isolation.ts";
 import { serveRegistry } from "./registry.ts";
@@ -54,9 +55,11 @@ async function runOn(cluster: Cluster): Promise<void> {
     await importImage(archive);
     return reference;
   };
+  const clock = new ClusterClock();
+  const ticking = clock.run(() => api.text("/api/v1/namespaces/default"));
   await runScenarios(
     chosen,
-    { side: job.side, cluster, api, watches, importImage, testImage },
+    { side: job.side, cluster, clock, api, watches, importImage, testImage },
     {
       parallel: job.parallel,
       timeoutSeconds: job.timeoutSeconds,
@@ -64,6 +67,8 @@ async function runOn(cluster: Cluster): Promise<void> {
       nodesReady: () => nodesReady(api),
     },
   );
+  clock.stop();
+  await ticking;
   watches.stop();
   api.close();
 }

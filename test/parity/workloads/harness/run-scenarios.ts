@@ -28,8 +28,11 @@ export async function runScenarios(scenarios: readonly Scenario[], shared: Share
   const run = async (scenario: Scenario, restart: Context["restart"] = noRestart): Promise<void> =>
     options.report(await runScenario({ timeoutSeconds: options.timeoutSeconds, ...scenario }, shared, restart));
   const independent = scenarios.filter(({ alone, restarts }) => alone !== true && restarts === undefined);
-  // Slow ones start first, so that the others run while those wait.
-  const queue = independent.toSorted((a, b) => Number(b.slow ?? false) - Number(a.slow ?? false));
+  // Slow ones start first, so that the others run while those wait. The order of the namespaces, which are hashes, mixes
+  // scenarios that mostly wait for a state to settle with those that keep the processors busy with containers.
+  const queue = independent
+    .toSorted((a, b) => (namespaceOf(a) < namespaceOf(b) ? -1 : 1))
+    .toSorted((a, b) => Number(b.slow ?? false) - Number(a.slow ?? false));
   const work = async (): Promise<void> => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) await run(next);
   };
@@ -50,6 +53,10 @@ export async function runScenarios(scenarios: readonly Scenario[], shared: Share
       scenarios.filter(({ alone, restarts }) => alone !== true && restarts === what),
       what,
     );
+}
+
+function namespaceOf({ name }: Scenario): string {
+  return `s${createHash("sha256").update(name).digest("hex").slice(0, 10)}`;
 }
 
 function noRestart(): never {
@@ -98,26 +105,26 @@ async function runScenario(
   setMaxListeners(0, end.signal);
   const timeout = Promise.withResolvers<never>();
   const startTimer = () =>
-    setTimeout(() => {
+    shared.clock.after(timeoutSeconds * 1_000, () => {
       const waits = [...own.waits].map(({ what }) => what.replace(/\s+/g, " ")).join("; ");
       timeout.reject(new Error(`timed out after ${timeoutSeconds} s, waiting for ${waits || "a request"}`));
-    }, timeoutSeconds * 1_000);
-  let timer = startTimer();
+    });
+  let cancelTimer = startTimer();
   const own: Own = {
-    namespace: `s${createHash("sha256").update(name).digest("hex").slice(0, 10)}`,
+    namespace: namespaceOf(scenario),
     signal: end.signal,
     observations: {},
     cleanUps: [],
     waits: new Set(),
     // The wait for the rest of the batch does not count, and the timeout starts again afterwards.
     restart: async (whileDown) => {
-      clearTimeout(timer);
+      cancelTimer();
       const down = async (): Promise<unknown> => {
-        timer = startTimer();
-        return Promise.race([whileDown?.(), timeout.promise]).finally(() => clearTimeout(timer));
+        cancelTimer = startTimer();
+        return Promise.race([whileDown?.(), timeout.promise]).finally(() => cancelTimer());
       };
       await restart(down);
-      timer = startTimer();
+      cancelTimer = startTimer();
     },
   };
   const t = createContext(shared, own);
@@ -128,7 +135,7 @@ async function runScenario(
   } catch (thrown) {
     error = [thrown instanceof Error ? thrown.message : String(thrown), ...describePods(shared, t)].join("\n");
   }
-  clearTimeout(timer);
+  cancelTimer();
   end.abort();
   const outcome = { name, observations: { ...own.observations }, seconds: (Date.now() - began) / 1_000 };
   const deletePods = () => t.api.call("DELETE", t.path("Pod"), { gracePeriodSeconds: 1 });

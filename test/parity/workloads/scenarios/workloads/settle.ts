@@ -10,8 +10,11 @@ export type Reading = {
 };
 
 const pollSeconds = 0.3;
-/** Upstream's controllers batch their work for up to a second, and can write a status before they act on it. */
-const holdSeconds = { upstream: 3, keelson: 1 };
+/**
+ * Upstream's controllers batch their work for up to a second, and can write a status before they act on it. Keelson
+ * gets the same time, so that a late write is as likely to be seen.
+ */
+const holdSeconds = 3;
 /** A state that never catches up is reported after this many equal readings. */
 const equalReadingsMax = 300;
 
@@ -20,7 +23,7 @@ export async function settle(t: Context, read: () => Promise<Reading>): Promise<
   let previous = await read();
   for (let equal = 0; equal < equalReadingsMax;) {
     const wasCaughtUp = previous.isCaughtUp;
-    await t.sleep(wasCaughtUp ? holdSeconds[t.side] : pollSeconds);
+    await t.sleep(wasCaughtUp ? holdSeconds : pollSeconds);
     const next = await read();
     equal = isDeepStrictEqual(next, previous) ? equal + 1 : 0;
     previous = next;

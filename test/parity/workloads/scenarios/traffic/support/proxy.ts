@@ -77,7 +77,8 @@ export function udpFlow(t: Context, { host, port }: Address): () => Promise<stri
   t.atEnd(() => socket.close());
   return () =>
     new Promise((resolve) => {
-      const timer = setTimeout(() => resolve("no answer"), 1_000);
+      // A starved process runs its timers before it reads an answer that has arrived.
+      const timer = setTimeout(() => setImmediate(() => resolve("no answer")), 1_000);
       socket.removeAllListeners("message").once("message", (answer) => {
         clearTimeout(timer);
         resolve(answer.toString());

@@ -9,11 +9,11 @@ const settleMsMax = 40_000;
  * is, so `awaited` only ends the wait: the comparison is still with upstream.
  */
 export async function settle<T>(t: Context, name: string, awaited: T, probe: () => Promise<T>): Promise<void> {
-  const deadlineMs = performance.now() + settleMsMax;
+  const deadlineMs = t.nowMs() + settleMsMax;
   let seen: T | undefined;
   await t.eventually(name, async () => {
     seen = await probe();
-    return isDeepStrictEqual(seen, awaited) || performance.now() > deadlineMs;
+    return isDeepStrictEqual(seen, awaited) || t.nowMs() > deadlineMs;
   });
   t.observe(name, seen);
 }
