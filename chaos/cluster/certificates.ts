@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
 import type { TlsMaterial } from "@keelson/ports";
+import { mutualTlsFlags, type TlsFiles } from "../../test/harness/store-members.ts";
 
 const leaves = ["server", "peer", "client"] as const;
 type CertificateFile = `${(typeof leaves)[number]}.${"crt" | "key"}` | "ca.crt";
@@ -35,16 +36,12 @@ export class StoreCertificates {
   }
 
   get flags(): Readonly<Record<string, string>> {
-    return {
-      "cert-file": this.#path("server.crt"),
-      "key-file": this.#path("server.key"),
-      "trusted-ca-file": this.#path("ca.crt"),
-      "client-cert-auth": "true",
-      "peer-cert-file": this.#path("peer.crt"),
-      "peer-key-file": this.#path("peer.key"),
-      "peer-trusted-ca-file": this.#path("ca.crt"),
-      "peer-client-cert-auth": "true",
-    };
+    const filesOf = (name: "server" | "peer"): TlsFiles => ({
+      caFile: this.#path("ca.crt"),
+      certFile: this.#path(`${name}.crt`),
+      keyFile: this.#path(`${name}.key`),
+    });
+    return mutualTlsFlags(filesOf("server"), filesOf("peer"));
   }
 
   /** The current client certificate. */

@@ -3,7 +3,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
-import { checkoutHere } from "./store-launch.ts";
+import { storeMainIn, thisCheckout } from "../../test/harness/store-members.ts";
 
 const parts = ["libs", "services", "proto", "package.json"] as const;
 
@@ -11,17 +11,17 @@ const parts = ["libs", "services", "proto", "package.json"] as const;
 export function otherCheckout(directory: string): string {
   const given = process.env["KEELSON_CHAOS_OTHER"];
   if (given !== undefined) {
-    if (existsSync(join(given, "services", "store", "src", "main.ts"))) return given;
+    if (existsSync(storeMainIn(given))) return given;
     throw new AppError("chaos.no-checkout", `KEELSON_CHAOS_OTHER=${given} is no checkout`);
   }
   const copy = join(directory, "other-checkout");
   if (existsSync(copy)) return copy;
   for (const part of parts)
-    cpSync(join(checkoutHere, part), join(copy, part), {
+    cpSync(join(thisCheckout, part), join(copy, part), {
       recursive: true,
       filter: (source) => !source.endsWith("/node_modules"),
     });
-  linkModules(join(checkoutHere, "node_modules"), join(copy, "node_modules"));
+  linkModules(join(thisCheckout, "node_modules"), join(copy, "node_modules"));
   return copy;
 }
 

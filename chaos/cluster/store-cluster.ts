@@ -1,34 +1,24 @@
 // Three store members as plain processes without a supervisor, so a killed one stays down until a scenario starts it.
 // Peers can be connected through proxies or network namespaces, data can be on separate file systems, and clocks can be
 // skewed. `stop` ends and removes everything.
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createGrpcClient } from "@keelson/adapters";
 import { AppError, must } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
+import { type MemberUrls, storeMainIn, StoreMembers, thisCheckout } from "../../test/harness/store-members.ts";
 import { LoopDisk } from "../faults/loop-disk.ts";
 import { PacketNetwork } from "../faults/packet-network.ts";
 import { PeerProxies } from "../faults/peer-proxy.ts";
 import { SyncFaults } from "../faults/syscalls.ts";
 import { otherCheckout } from "./other-checkout.ts";
 import { StoreCertificates } from "./certificates.ts";
-import {
-  checkoutHere,
-  type Launch,
-  memberFlags,
-  type MemberPlan,
-  peerUrlOf,
-  type Port,
-  portOf,
-  storeMain,
-} from "./store-launch.ts";
 
 /** The compile cache that the supervisor also uses. */
-const compileCache = join(checkoutHere, "node_modules", ".cache", "node");
+const compileCache = join(thisCheckout, "node_modules", ".cache", "node");
 /** Generous: on a machine full of other work a start takes half a minute. */
 const readyLimitMs = 60_000;
 const faketimeLibraries = [
@@ -37,6 +27,17 @@ const faketimeLibraries = [
 ];
 /** The certificate lifetime in scenarios that do not test expiry. */
 const certificatesLastMs = 24 * 60 * 60 * 1000;
+/** A member that is cut off must not hold up the questions to the others. */
+const answerMs = 1_000;
+const portKinds = ["client", "peer", "metrics", "advertised"] as const;
+
+/** What a scenario changed for one member; kept over its restarts. */
+export type Launch = {
+  /** Root of the checkout whose store is run. */
+  readonly checkout?: string;
+  /** It joins the cluster that exists. */
+  readonly joins?: boolean;
+};
 
 export type StoreClusterOptions = {
   readonly portBase: number;
@@ -66,17 +67,21 @@ export class StoreCluster {
   readonly disks = new Map<string, LoopDisk>();
   readonly #launches = new Map<string, Launch>();
   readonly #options: StoreClusterOptions;
-  readonly #processes = new Map<string, ChildProcess>();
-  /** How each ended last. */
-  readonly #codes = new Map<string, number | null>();
+  readonly #members: StoreMembers<string>;
   readonly #paused = new Set<string>();
-  readonly #channels = new Map<string, RpcChannel>();
   #stopped = false;
 
   private constructor(options: StoreClusterOptions) {
     this.#options = options;
     this.directory = mkdtempSync(join(tmpdir(), "keelson-chaos-"));
     this.names = Array.from({ length: options.members }, (_, i) => `store-${i + 1}`);
+    this.#members = new StoreMembers({
+      directory: this.directory,
+      token: "chaos",
+      nameOf: (name) => name,
+      urlsOf: (name) => this.#urlsOf(name),
+      clientTls: () => this.certificates?.client(),
+    });
     if (options.proxied) this.proxies = new PeerProxies((pid) => this.#nameOf(pid));
     if (options.namespaces) this.packets = new PacketNetwork(this.names, options.portBase);
     if (options.tlsMs !== undefined) this.certificates = new StoreCertificates(join(this.directory, "pki"));
@@ -102,7 +107,7 @@ export class StoreCluster {
   }
 
   endpoint(name: string): string {
-    return `${this.#host(name)}:${this.#port(name, "client")}`;
+    return this.#members.endpoint(name);
   }
 
   get endpoints(): readonly string[] {
@@ -110,26 +115,21 @@ export class StoreCluster {
   }
 
   dataDir(name: string): string {
-    return join(this.directory, name);
+    return this.#members.dataDir(name);
   }
 
   logFile(name: string): string {
-    return join(this.directory, `${name}.log`);
+    return this.#members.logFile(name);
   }
 
   /** A connection to one member, kept until `stop`. */
   channel(name: string): RpcChannel {
-    const known = this.#channels.get(name);
-    if (known !== undefined) return known;
-    const channel = createGrpcClient().connect(this.endpoint(name), this.certificates?.client());
-    this.#channels.set(name, channel);
-    return channel;
+    return this.#members.channel(name);
   }
 
   /** Reconnects the clients with the current certificates. */
   renewChannels(): void {
-    for (const channel of this.#channels.values()) channel.close();
-    this.#channels.clear();
+    this.#members.closeChannels();
   }
 
   /** How a member is started from its next start on. */
@@ -139,39 +139,35 @@ export class StoreCluster {
 
   /** A member's advertised peer URL. */
   peerUrl(name: string): string {
-    return peerUrlOf(this.#plan(name), name);
+    return this.#members.peerUrl(name);
   }
 
   start(name: string): void {
-    if (this.#stopped || this.#processes.has(name)) return;
-    const log = openSync(this.logFile(name), "a");
-    const launch = this.#launches.get(name) ?? {};
-    const line = [...(this.packets?.within(name) ?? []), process.execPath, storeMain(launch)];
-    const child = spawn(line[0] ?? "", [...line.slice(1), ...memberFlags(this.#plan(name))], {
-      stdio: ["ignore", log, log],
-      env: { ...process.env, NODE_COMPILE_CACHE: compileCache, ...this.#clockEnvironment(name) },
-    });
-    closeSync(log);
-    this.#processes.set(name, child);
-    child.once("exit", (code) => {
-      this.#codes.set(name, code);
-      if (this.#processes.get(name) === child) this.#processes.delete(name);
+    if (this.#stopped || this.running(name)) return;
+    const { checkout = thisCheckout, joins = false } = this.#launches.get(name) ?? {};
+    this.#members.spawn(name, {
+      cluster: this.names,
+      state: joins ? "existing" : "new",
+      command: [...(this.packets?.within(name) ?? []), process.execPath, storeMainIn(checkout)],
+      flags: { "instance-name": name, ...this.certificates?.flags },
+      args: this.#options.flags,
+      env: { NODE_COMPILE_CACHE: compileCache, ...this.#clockEnvironment(name) },
     });
   }
 
   running(name: string): boolean {
-    return this.#processes.has(name);
+    return this.#members.isAlive(name);
   }
 
   pid(name: string): number {
-    return must(this.#processes.get(name)?.pid, `${name} runs`);
+    return must(this.#process(name)?.pid, `${name} runs`);
   }
 
   /** Sends the signal and waits for the end; resolves with the exit code (null: the signal ended it). */
   async kill(name: string, signal: NodeJS.Signals = "SIGKILL"): Promise<number | null> {
-    const child = this.#processes.get(name);
+    const child = this.#process(name);
     if (child === undefined) return null;
-    const ended = new Promise<number | null>((resolve) => child.once("exit", (code) => resolve(code)));
+    const ended = this.#members.end(name);
     child.kill(signal);
     if (this.#paused.delete(name)) child.kill("SIGCONT");
     return ended;
@@ -179,8 +175,8 @@ export class StoreCluster {
 
   /** How a member ended by itself within the limit; undefined: it still runs. */
   async ended(name: string, limitMs: number): Promise<{ readonly code: number | null } | undefined> {
-    const child = this.#processes.get(name);
-    if (child === undefined) return { code: this.#codes.get(name) ?? null };
+    const child = this.#process(name);
+    if (child === undefined) return { code: this.#members.processOf(name)?.exitCode ?? null };
     const waiting = new AbortController();
     const { signal } = waiting;
     const exit = once(child, "exit", { signal }).then(
@@ -199,20 +195,20 @@ export class StoreCluster {
     while (performance.now() < deadline) {
       const ended = await this.ended(name, 100);
       if (ended !== undefined) return ended;
-      if ((await this.#get(name, "/readyz")) === "ok\n") return "serves";
+      if (await this.#members.isReady(name, answerMs)) return "serves";
     }
-    throw new AppError("chaos.not-ready", `${name} neither serves nor ends: ${this.#lastLog(name)}`);
+    throw new AppError("chaos.not-ready", `${name} neither serves nor ends: ${this.#members.log(name, 1)}`);
   }
 
   /** The member must be running, or the fault would test nothing. */
   pause(name: string): void {
-    must(this.#processes.get(name), `${name} runs`).kill("SIGSTOP");
+    must(this.#process(name), `${name} runs`).kill("SIGSTOP");
     this.#paused.add(name);
   }
 
   resume(name: string): void {
     this.#paused.delete(name);
-    this.#processes.get(name)?.kill("SIGCONT");
+    this.#process(name)?.kill("SIGCONT");
   }
 
   /** Moves the wall clock of a member by seconds; only with `skewedClock`. */
@@ -237,14 +233,14 @@ export class StoreCluster {
 
   async leaderNow(): Promise<string | undefined> {
     const asked = this.names.filter((name) => this.running(name) && !this.#paused.has(name));
-    const answers = await Promise.all(asked.map(async (name) => [name, await this.#get(name, "/metrics")] as const));
-    const leaders = answers.filter(([, metrics]) => /^etcd_server_is_leader 1$/m.test(metrics ?? ""));
-    return leaders.length === 1 ? leaders[0]?.[0] : undefined;
+    const leads = await Promise.all(asked.map((name) => this.#members.isLeader(name, answerMs)));
+    const leaders = asked.filter((_, i) => leads[i]);
+    return leaders.length === 1 ? leaders[0] : undefined;
   }
 
   /** The number of snapshots that the member has received since it started. */
   async snapshotsReceived(name: string): Promise<number> {
-    const metrics = (await this.#get(name, "/metrics")) ?? "";
+    const metrics = (await this.#members.get(name, "/metrics", answerMs)) ?? "";
     const counts = metrics.matchAll(/^etcd_network_snapshot_receive_success\{[^}]*\} (\d+)$/gm);
     return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
   }
@@ -257,10 +253,13 @@ export class StoreCluster {
   async ready(limitMs = readyLimitMs, names: readonly string[] = this.names): Promise<void> {
     const deadline = performance.now() + limitMs;
     for (const name of names) {
-      while ((await this.#get(name, "/readyz")) !== "ok\n") {
-        if (!this.running(name)) throw new AppError("chaos.not-ready", `${name} ended: ${this.#lastLog(name)}`);
+      while (!(await this.#members.isReady(name, answerMs))) {
+        if (!this.running(name)) throw new AppError("chaos.not-ready", `${name} ended: ${this.#members.log(name, 1)}`);
         if (performance.now() > deadline) {
-          throw new AppError("chaos.not-ready", `${name} is not ready after ${limitMs} ms: ${this.#lastLog(name)}`);
+          throw new AppError(
+            "chaos.not-ready",
+            `${name} is not ready after ${limitMs} ms: ${this.#members.log(name, 1)}`,
+          );
         }
         await sleep(25);
       }
@@ -270,8 +269,7 @@ export class StoreCluster {
   /** Ends every process by its id and removes what the run wrote. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    for (const channel of this.#channels.values()) channel.close();
-    await Promise.all(this.names.map((name) => this.kill(name)));
+    await this.#members.stop();
     await this.syncs.stop();
     this.proxies?.close();
     for (const disk of this.disks.values()) disk.remove();
@@ -293,27 +291,23 @@ export class StoreCluster {
       this.disks.set(name, new LoopDisk(this.dataDir(name), disks.bytes));
   }
 
-  #plan(name: string): MemberPlan {
+  #urlsOf(name: string): MemberUrls {
+    const host = this.packets?.host(name) ?? "127.0.0.1";
+    const scheme = this.certificates === undefined ? "http" : "https";
     return {
-      name,
-      names: this.names,
-      dataDir: this.dataDir(name),
-      secure: this.certificates !== undefined,
-      host: (of) => this.#host(of),
-      port: (of, kind) => this.#port(of, kind),
-      proxied: this.#options.proxied,
-      extra: this.certificates?.flags ?? {},
-      flags: this.#options.flags,
-      launch: this.#launches.get(name) ?? {},
+      client: `${scheme}://${host}:${this.#port(name, "client")}`,
+      peer: `${scheme}://${host}:${this.#port(name, "peer")}`,
+      advertisedPeer: `${scheme}://${host}:${this.#port(name, this.#options.proxied ? "advertised" : "peer")}`,
+      metrics: `http://${host}:${this.#port(name, "metrics")}`,
     };
   }
 
-  #host(name: string): string {
-    return this.packets?.host(name) ?? "127.0.0.1";
+  #port(name: string, kind: (typeof portKinds)[number]): number {
+    return this.#options.portBase + this.names.indexOf(name) * portKinds.length + portKinds.indexOf(kind);
   }
 
-  #port(name: string, kind: Port): number {
-    return portOf(this.#options.portBase, this.names.indexOf(name), kind);
+  #process(name: string): ChildProcess | undefined {
+    return this.running(name) ? this.#members.processOf(name) : undefined;
   }
 
   #clockFile(name: string): string {
@@ -331,21 +325,7 @@ export class StoreCluster {
   }
 
   #nameOf(pid: number): string | undefined {
-    return this.names.find((name) => this.#processes.get(name)?.pid === pid);
-  }
-
-  #lastLog(name: string): string {
-    if (!existsSync(this.logFile(name))) return "no log";
-    return readFileSync(this.logFile(name), "utf8").trim().split("\n").at(-1) ?? "";
-  }
-
-  async #get(name: string, path: string): Promise<string | undefined> {
-    try {
-      const url = `http://${this.#host(name)}:${this.#port(name, "metrics")}${path}`;
-      return await (await fetch(url, { signal: AbortSignal.timeout(1_000) })).text();
-    } catch {
-      return undefined; // dead, paused or not listening yet: the caller asks again
-    }
+    return this.names.find((name) => this.#process(name)?.pid === pid);
   }
 }
 

@@ -149,7 +149,7 @@ async function replaceMember(stage: StoreStage): Promise<void> {
   await stage.heal(`add ${victim} as learner and start it`, async () => {
     const added = await retried(() => ask.unary(Cluster.MemberAdd, { peerURLs, isLearner: true }, options));
     id = added.member?.ID ?? 0n;
-    store.setLaunch(victim, { joins: new Map(store.names.map((name) => [name, store.peerUrl(name)])) });
+    store.setLaunch(victim, { joins: true });
     store.start(victim);
   });
   await stage.heal(`promote ${victim}`, () => retried(() => ask.unary(Cluster.MemberPromote, { ID: id }, options)));

@@ -1,20 +1,16 @@
 // Store members as bare processes, plain or with mutual TLS on both ports, with what abuse and soak look at from
 // outside: process figures, metrics, logs, hashes. Members can be added and taken away while the cluster runs.
-import { spawn, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createGrpcClient } from "@keelson/adapters";
 import { utf8 } from "@keelson/base";
 import { createAuthority, issueCertificate } from "@keelson/pki";
 import { heapFlags, storeNodeFlags } from "@keelson/components";
 import { RpcError, type RpcChannel, type TlsMaterial } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import { freePorts } from "../free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { anonymousMb, cpuSeconds, residentMb } from "../harness/process-usage.ts";
+import { type Flags, loopbackUrls, mutualTlsFlags, storeMain, StoreMembers } from "../harness/store-members.ts";
 
-/** Entry point of the store, or of the build that the environment names. */
-const storeMain =
-  process.env["KEELSON_STORE_MAIN"] ?? new URL("../../services/store/src/main.ts", import.meta.url).pathname;
 const readyMs = 120_000;
 const stopMs = 10_000;
 /** Client, peer and metrics port of one member. */
@@ -40,16 +36,21 @@ export class StoreCluster {
   /** What a client with a certificate of the cluster shows; undefined without TLS. */
   readonly clientTls: TlsMaterial | undefined;
   readonly #ports: readonly number[];
-  readonly #flags: Readonly<Record<string, string>>;
-  readonly #children = new Map<number, ChildProcess>();
-  readonly #channels = new Map<number, RpcChannel>();
+  readonly #flags: Flags;
+  readonly #processes: StoreMembers;
 
   private constructor(options: ClusterOptions, ports: readonly number[], clientTls: TlsMaterial | undefined) {
     this.directory = options.directory;
     this.scheme = clientTls === undefined ? "http" : "https";
     this.clientTls = clientTls;
     this.#ports = ports;
-    this.#flags = options.flags ?? {};
+    this.#flags = { ...(clientTls && tlsFlags(options.directory)), ...options.flags };
+    this.#processes = new StoreMembers({
+      directory: options.directory,
+      token: "abuse",
+      urlsOf: (member) => loopbackUrls(ports.slice((member - 1) * portsPerMember), clientTls !== undefined),
+      clientTls: () => clientTls,
+    });
   }
 
   /** Starts the first members and waits until each serves. */
@@ -61,7 +62,6 @@ export class StoreCluster {
       portBase === undefined ? await freePorts(count) : Array.from({ length: count }, (_, i) => portBase + i);
     const tls = options.tls === true ? await writeCertificates(options.directory) : undefined;
     const cluster = new StoreCluster(options, ports, tls);
-    process.once("exit", () => cluster.#killAll()); // whatever ends this process
     const members = options.members ?? [1, 2, 3];
     for (const member of members) cluster.spawn(member, members, "new");
     await Promise.all(members.map((member) => cluster.ready(member)));
@@ -70,7 +70,7 @@ export class StoreCluster {
   }
 
   get members(): readonly number[] {
-    return [...this.#children.keys()];
+    return this.#processes.started;
   }
 
   clientPort(member: number): number {
@@ -82,43 +82,16 @@ export class StoreCluster {
   }
 
   peerUrl(member: number): string {
-    return `${this.scheme}://127.0.0.1:${this.peerPort(member)}`;
+    return this.#processes.peerUrl(member);
   }
 
   spawn(member: number, cluster: readonly number[], state: "new" | "existing"): void {
-    const url = (kind: number): string => `${this.scheme}://127.0.0.1:${this.#port(member, kind)}`;
-    const flags = {
-      name: `m${member}`,
-      "data-dir": `${this.directory}/m${member}`,
-      "listen-client-urls": url(0),
-      "advertise-client-urls": url(0),
-      "listen-peer-urls": url(1),
-      "initial-advertise-peer-urls": url(1),
-      "initial-cluster": cluster.map((of) => `m${of}=${this.peerUrl(of)}`).join(","),
-      "initial-cluster-state": state,
-      "initial-cluster-token": "abuse",
-      "listen-metrics-urls": `http://127.0.0.1:${this.#port(member, 2)}`,
-      ...(this.clientTls === undefined ? {} : tlsFlags(this.directory)),
-      ...this.#flags,
-    };
-    const log = openSync(this.#logFile(member), "a");
-    const args = [
-      ...heapFlags,
-      ...storeNodeFlags,
-      storeMain,
-      ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
-    ];
-    this.#children.set(member, spawn(process.execPath, args, { stdio: ["ignore", log, log] }));
-    closeSync(log);
+    const command = [process.execPath, ...heapFlags, ...storeNodeFlags, storeMain];
+    this.#processes.spawn(member, { cluster, state, command, flags: this.#flags });
   }
 
-  async ready(member: number): Promise<void> {
-    const until = performance.now() + readyMs;
-    while ((await this.#get(member, "/readyz")) !== "ok\n") {
-      if (!this.alive(member)) throw new Error(`member ${member} has ended: ${this.log(member)}`);
-      if (performance.now() > until) throw new Error(`member ${member} is not ready; see ${this.#logFile(member)}`);
-      await sleep(50);
-    }
+  ready(member: number): Promise<void> {
+    return this.#processes.ready([member], readyMs);
   }
 
   /** Waits until a write through the member succeeds: the first election may not be the last. */
@@ -137,12 +110,7 @@ export class StoreCluster {
 
   /** A gRPC channel to a member, made once. */
   channel(member: number): RpcChannel {
-    let channel = this.#channels.get(member);
-    if (channel === undefined) {
-      channel = createGrpcClient().connect(`127.0.0.1:${this.clientPort(member)}`, this.clientTls);
-      this.#channels.set(member, channel);
-    }
-    return channel;
+    return this.#processes.channel(member);
   }
 
   /** Ids by member number, for those that the members list. */
@@ -165,7 +133,7 @@ export class StoreCluster {
   }
 
   async metrics(member: number): Promise<string> {
-    return (await this.#get(member, "/metrics")) ?? "";
+    return (await this.#processes.get(member, "/metrics")) ?? "";
   }
 
   /** Equal numbers mean equal data: HashKV of every member at one revision all of them have applied. */
@@ -183,74 +151,38 @@ export class StoreCluster {
   }
 
   pid(member: number): number {
-    return this.#children.get(member)?.pid ?? 0;
+    return this.#processes.processOf(member)?.pid ?? 0;
   }
 
   alive(member: number): boolean {
-    const child = this.#children.get(member);
-    return child !== undefined && child.exitCode === null && child.signalCode === null;
+    return this.#processes.isAlive(member);
   }
 
   footprint(member: number): Footprint {
     const pid = this.pid(member);
-    const status = readFileSync(`/proc/${pid}/status`, "utf8");
-    const rssMb = Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1] ?? 0) / 1024;
-    // Fields after the command name, which may hold spaces: utime and stime are the 14th and 15th of the whole line.
-    const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
-      .replace(/^.*\) /s, "")
-      .split(" ");
-    const cpuSeconds = (Number(fields[11]) + Number(fields[12])) / 100;
-    return { rssMb, fds: readdirSync(`/proc/${pid}/fd`).length, cpuSeconds };
+    return { rssMb: residentMb(pid), fds: readdirSync(`/proc/${pid}/fd`).length, cpuSeconds: cpuSeconds(pid) };
   }
 
   /** Memory that is the process's own: mapped table files come and go with the page cache. */
   ownMb(member: number): number {
-    const status = readFileSync(`/proc/${this.pid(member)}/status`, "utf8");
-    return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1] ?? 0) / 1024;
+    return anonymousMb(this.pid(member));
   }
 
   log(member: number): string {
-    return readFileSync(this.#logFile(member), "utf8");
+    return this.#processes.log(member);
   }
 
   /** Waits for the end of a member that ends by itself, or ends it. Returns its exit code. */
   async ended(member: number, signal?: NodeJS.Signals): Promise<number | null> {
-    const child = this.#children.get(member);
-    if (child === undefined) return null;
-    if (child.exitCode === null && child.signalCode === null) {
-      const gone = once(child, "exit");
-      if (signal !== undefined) child.kill(signal);
-      const timer = setTimeout(() => child.kill("SIGKILL"), stopMs);
-      await gone;
-      clearTimeout(timer);
-    }
-    this.#children.delete(member);
-    this.#channels.get(member)?.close();
-    this.#channels.delete(member);
-    return child.exitCode;
+    const timer = setTimeout(() => this.#processes.processOf(member)?.kill("SIGKILL"), stopMs);
+    const code = await this.#processes.end(member, signal);
+    clearTimeout(timer);
+    this.#processes.closeChannels([member]);
+    return code;
   }
 
-  async stop(): Promise<void> {
-    await Promise.all(this.members.map((member) => this.ended(member, "SIGTERM")));
-  }
-
-  #killAll(): void {
-    for (const child of this.#children.values()) child.kill("SIGKILL");
-  }
-
-  async #get(member: number, path: string): Promise<string | undefined> {
-    try {
-      const answer = await fetch(`http://127.0.0.1:${this.#port(member, 2)}${path}`, {
-        signal: AbortSignal.timeout(5_000),
-      });
-      return await answer.text();
-    } catch {
-      return undefined; // not listening yet, or too busy: the caller asks again
-    }
-  }
-
-  #logFile(member: number): string {
-    return `${this.directory}/m${member}.log`;
+  stop(): Promise<void> {
+    return this.#processes.stop("SIGTERM");
   }
 
   #port(member: number, kind: number): number {
@@ -258,18 +190,9 @@ export class StoreCluster {
   }
 }
 
-function tlsFlags(directory: string): Record<string, string> {
+function tlsFlags(directory: string): Flags {
   const file = (name: string): string => `${directory}/pki/${name}`;
-  return {
-    "cert-file": file("server.crt"),
-    "key-file": file("server.key"),
-    "client-cert-auth": "true",
-    "trusted-ca-file": file("ca.crt"),
-    "peer-cert-file": file("server.crt"),
-    "peer-key-file": file("server.key"),
-    "peer-client-cert-auth": "true",
-    "peer-trusted-ca-file": file("ca.crt"),
-  };
+  return mutualTlsFlags({ caFile: file("ca.crt"), certFile: file("server.crt"), keyFile: file("server.key") });
 }
 
 async function writeCertificates(directory: string): Promise<TlsMaterial> {

@@ -5,8 +5,8 @@ import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } f
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
-import { endProcess } from "../end-process.ts";
-import { freePorts } from "../free-ports.ts";
+import { endProcess } from "../harness/end-process.ts";
+import { freePorts } from "../harness/free-ports.ts";
 
 const startLimitMs = 120_000;
 const bucket = "backups";

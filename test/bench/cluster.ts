@@ -5,6 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { cpuSeconds, residentMb } from "../harness/process-usage.ts";
 import {
   type LocalCluster,
   onPath,
@@ -17,7 +18,6 @@ import { untilReady } from "./cluster/deployment.ts";
 import { startKwok } from "./cluster/kwok.ts";
 import { readySince } from "./cluster/ready-nodes.ts";
 import { quantile, readRequests, type Requests, since } from "./cluster/requests.ts";
-import { cpuSeconds, residentMb } from "./store/cluster.ts";
 import { compareWithUpstream } from "./upstream/compare.ts";
 import { scaleUp } from "./upstream/scenarios.ts";
 

@@ -12,9 +12,9 @@ import { ensureBundles, ownModulesFlag } from "@keelson/supervisor";
 import type { Page } from "playwright-core";
 import { launchBrowser } from "../e2e/browser.ts";
 import { cliMain, temporaryDirectory } from "../e2e/local-cluster.ts";
-import { endProcess } from "../end-process.ts";
+import { endProcess } from "../harness/end-process.ts";
+import { residentMb } from "../harness/process-usage.ts";
 import { startServer, stopMs } from "./apiserver/servers.ts";
-import { residentMb } from "./store/cluster.ts";
 
 const options = { pods: { type: "string", default: "100000" } } as const;
 const portBase = 27_700;

@@ -6,9 +6,9 @@ import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { layoutOf } from "@keelson/supervisor";
+import { cpuSeconds, residentMb } from "../harness/process-usage.ts";
 import { type LocalCluster, smallControlPlane, startLocalCluster } from "../e2e/local-cluster.ts";
 import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";
-import { cpuSeconds, residentMb } from "./store/cluster.ts";
 
 const options = {
   /** Lines per second from all containers. */

@@ -5,10 +5,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CoreV1Api, KubeConfig, type V1Pod, type V1PodSpec, Watch } from "@kubernetes/client-node";
+import { cpuSeconds } from "../harness/process-usage.ts";
 import { type LocalCluster, startLocalCluster } from "../e2e/local-cluster.ts";
 import { createOfflineMachine, whyNoMachine } from "../e2e/offline-machine.ts";
 import { rollingRestart } from "./nodes/rolling-restart.ts";
-import { cpuSeconds } from "./store/cluster.ts";
 
 const startsMeasured = Number(process.argv.find((word) => word.startsWith("--pods="))?.split("=")[1] ?? 60);
 const podsOfOneNode = 110;

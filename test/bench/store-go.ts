@@ -6,9 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { createCa, issueCertificate } from "@keelson/pki";
-import { anonymousMb, type BenchCluster, cpuSeconds, startCluster } from "./store/cluster.ts";
+import { anonymousMb, cpuSeconds } from "../harness/process-usage.ts";
+import type { TlsFiles } from "../harness/store-members.ts";
+import { type BenchCluster, startCluster } from "./store/cluster.ts";
 import { ComparisonTable } from "./store/comparison-table.ts";
-import type { TlsFiles } from "./store/grpc-call.ts";
 
 const help = `npm run bench -- store-go [FLAGS]     (needs Go)
   --etcd PATH      the peer's program (etcd, from PATH)

@@ -10,7 +10,7 @@ import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { createTestServer } from "../../services/apiserver/src/testing/test-server.ts";
 import { PodCertificates } from "../../services/kubelet/src/volumes/pod-certificates.ts";
-import { clientOf } from "../test-server-client.ts";
+import { clientOf } from "../harness/test-server-client.ts";
 import { createTestSigner, decision } from "./signer.ts";
 
 const type = resources.podcertificaterequests;

@@ -4,7 +4,8 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type StoreClient } from "@keelson/client";
-import { StoreProcesses, storeMain } from "../e2e/store-processes.ts";
+import { storeMain } from "../harness/store-members.ts";
+import { StoreProcesses } from "../e2e/store-processes.ts";
 
 const perSecond = 200;
 const members = [1, 2, 3] as const;

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { bundles } from "../../libs/installer/supervisor/src/own-modules/bundles.ts";
 import { loadLateModules } from "./late-modules.ts";
 import { keelson, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
-import { storeMain } from "./store-processes.ts";
+import { storeMain } from "../harness/store-members.ts";
 
 test("a program that a test starts by the path of its source runs from its bundle", async () => {
   const { code, err } = await runCommand(process.execPath, [storeMain, "--version"], { NODE_DEBUG: "esm" });

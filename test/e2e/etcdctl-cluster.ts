@@ -1,12 +1,14 @@
 // Clusters to run etcdctl against: Keelson's store or a real etcd, started with the same flags, in plaintext or with
 // certificates from one CA on both ports. The etcdctl tests compare the output of the two.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
-import { freePorts } from "../free-ports.ts";
-import { sleep, storeMain } from "./store-processes.ts";
+import { endProcess } from "../harness/end-process.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { type Flags, loopbackUrls, type MemberUrls, mutualTlsFlags, StoreMembers } from "../harness/store-members.ts";
+import { sleep } from "./store-processes.ts";
 
 export type ServerKind = "keelson" | "etcd";
 
@@ -79,19 +81,12 @@ export class Certificates {
     return join(this.directory, name);
   }
 
-  serverFlags(): Record<string, string> {
-    const ca = this.file("ca.crt");
-    const [cert, key] = [this.file("server.crt"), this.file("server.key")];
-    return {
-      "cert-file": cert,
-      "key-file": key,
-      "trusted-ca-file": ca,
-      "client-cert-auth": "true",
-      "peer-cert-file": cert,
-      "peer-key-file": key,
-      "peer-trusted-ca-file": ca,
-      "peer-client-cert-auth": "true",
-    };
+  serverFlags(): Flags {
+    return mutualTlsFlags({
+      caFile: this.file("ca.crt"),
+      certFile: this.file("server.crt"),
+      keyFile: this.file("server.key"),
+    });
   }
 
   clientFlags(user: string): string[] {
@@ -110,14 +105,16 @@ export type ClusterOptions = {
 export class EtcdctlCluster {
   readonly options: ClusterOptions;
   readonly directory: string;
-  readonly #ports: readonly number[];
-  readonly #processes = new Map<number, ChildProcess>();
+  readonly #urlsOf: (member: number) => MemberUrls;
+  readonly #processes: StoreMembers;
   readonly #commands = new Set<ChildProcess>();
 
   private constructor(options: ClusterOptions, ports: readonly number[]) {
     this.options = options;
     this.directory = mkdtempSync(join(tmpdir(), `keelson-etcdctl-${options.kind}-`));
-    this.#ports = ports;
+    const isSecure = options.certificates !== undefined;
+    this.#urlsOf = (member) => loopbackUrls(ports.slice(member * 2, member * 2 + 2), isSecure);
+    this.#processes = new StoreMembers({ directory: this.directory, token: this.directory, urlsOf: this.#urlsOf });
   }
 
   /** Starts all members and waits until every one of them answers. One more may be spawned later. */
@@ -133,60 +130,34 @@ export class EtcdctlCluster {
   }
 
   url(member: number, kind: "client" | "peer" = "client"): string {
-    const port = this.#ports[member * 2 + (kind === "client" ? 0 : 1)] as number;
-    return `${this.options.certificates === undefined ? "http" : "https"}://127.0.0.1:${port}`;
+    return this.#urlsOf(member)[kind];
   }
 
   spawn(member: number, state: "new" | "existing"): void {
     const { kind, members, certificates } = this.options;
-    const all = Array.from({ length: state === "new" ? members : members + 1 }, (_, of) => of);
-    const flags: Record<string, string> = {
-      name: `m${member}`,
-      "data-dir": join(this.directory, `m${member}`),
-      "listen-client-urls": this.url(member),
-      "advertise-client-urls": this.url(member),
-      "listen-peer-urls": this.url(member, "peer"),
-      "initial-advertise-peer-urls": this.url(member, "peer"),
-      "initial-cluster": all.map((of) => `m${of}=${this.url(of, "peer")}`).join(","),
-      "initial-cluster-state": state,
-      "initial-cluster-token": this.directory,
+    const cluster = Array.from({ length: state === "new" ? members : members + 1 }, (_, of) => of);
+    const flags = {
       ...certificates?.serverFlags(),
       "bcrypt-cost": "4", // every command logs in
       ...(kind === "etcd" ? { logger: "zap", "log-outputs": "stderr" } : {}),
       ...this.options.flags,
     };
-    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-    const [command, ...first] = kind === "etcd" ? ["etcd"] : [process.execPath, storeMain];
-    const log = openSync(join(this.directory, `m${member}.log`), "a");
-    this.#processes.set(member, spawn(command as string, [...first, ...args], { stdio: ["ignore", log, log] }));
-    closeSync(log);
+    this.#processes.spawn(member, { cluster, state, flags, ...(kind === "etcd" && { command: ["etcd"] }) });
   }
 
-  /** Kills and forgets one member. */
   async kill(member: number): Promise<void> {
-    const child = this.#processes.get(member);
-    this.#processes.delete(member);
-    if (child !== undefined) await ended(child, "SIGKILL");
+    await this.#processes.end(member, "SIGKILL");
   }
 
-  async ready(members: readonly number[]): Promise<void> {
-    const deadline = Date.now() + readyLimitMs;
-    for (const member of members) {
-      for (;;) {
-        const args = ["get", "readiness", "--consistency=s", ...this.#access({ only: member }), ...inHaste];
-        if ((await this.#run(args, {})).code === 0) break;
-        if (Date.now() > deadline || this.#processes.get(member)?.exitCode !== null)
-          throw new Error(`${this.options.kind} member ${member} does not start:\n${this.log(member)}`);
-        await sleep(100);
-      }
-    }
+  ready(members: readonly number[]): Promise<void> {
+    return this.#processes.ready(members, readyLimitMs, async (member) => {
+      const args = ["get", "readiness", "--consistency=s", ...this.#access({ only: member }), ...inHaste];
+      return (await this.#run(args, {})).code === 0;
+    });
   }
 
   log(member: number): string {
-    return readFileSync(join(this.directory, `m${member}.log`), "utf8")
-      .split("\n")
-      .slice(-20)
-      .join("\n");
+    return this.#processes.log(member, 20);
   }
 
   /** Runs etcdctl to its end, with the certificate of `certificate` where the cluster has certificates. */
@@ -209,13 +180,13 @@ export class EtcdctlCluster {
           await sleep(20);
         }
       },
-      stop: () => ended(child, "SIGINT"),
+      stop: () => endProcess(child, "SIGINT", commandLimitMs),
     };
   }
 
   async stop(): Promise<void> {
-    const children = [...this.#commands, ...this.#processes.values()];
-    await Promise.all(children.map((child) => ended(child, "SIGKILL")));
+    await Promise.all([...this.#commands].map((child) => endProcess(child, "SIGKILL", commandLimitMs)));
+    await this.#processes.stop();
     rmSync(this.directory, { recursive: true, force: true });
   }
 
@@ -250,11 +221,4 @@ export class EtcdctlCluster {
 
 function environment(extra: Readonly<Record<string, string>>): NodeJS.ProcessEnv {
   return { PATH: process.env["PATH"], HOME: process.env["HOME"], ETCDCTL_API: "3", ...extra };
-}
-
-async function ended(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const exit = new Promise((resolve) => child.once("exit", resolve));
-  child.kill(signal);
-  await exit;
 }

@@ -5,7 +5,7 @@ import { openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { compileCache } from "@keelson/supervisor";
-import { endProcess } from "../end-process.ts";
+import { endProcess } from "../harness/end-process.ts";
 import { type LocalCluster, temporaryDirectory } from "./local-cluster.ts";
 
 const services = fileURLToPath(new URL("../../services", import.meta.url));

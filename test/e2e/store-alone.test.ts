@@ -6,7 +6,7 @@ import { messageOf, prefixEnd, text, utf8 } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { freePorts } from "../free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { retried, sleep, StoreProcesses } from "./store-processes.ts";
 
 const { Cluster, KV, Maintenance } = etcdserverpb;

@@ -17,8 +17,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rootCertificates } from "node:tls";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
-import { freePorts } from "../free-ports.ts";
-import { sleep, storeMain } from "./store-processes.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { storeMain } from "../harness/store-members.ts";
+import { sleep } from "./store-processes.ts";
 
 const root = mkdtempSync(join(tmpdir(), "keelson-bad-directory-"));
 const kept = join(root, "kept");

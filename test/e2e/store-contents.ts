@@ -6,8 +6,8 @@ import { createGrpcClient } from "@keelson/adapters";
 import { text, utf8 } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
-import { endProcess } from "../end-process.ts";
-import { freePorts } from "../free-ports.ts";
+import { endProcess } from "../harness/end-process.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { retried } from "./store-processes.ts";
 
 const { Auth, KV, Lease, Maintenance, Watch } = etcdserverpb;

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@keelson/client";
 import { decodeMessage, type DnsRecord, encodeMessage, headerFlag, recordType } from "@keelson/dns";
 import { createAuthority, issueCertificate } from "@keelson/pki";
-import { storeMain } from "./store-processes.ts";
+import { storeMain } from "../harness/store-members.ts";
 
 const domain = "store.test";
 const members = [1, 2, 3].map((n) => ({ name: `m${n}`, host: `m${n}.${domain}`, address: `127.0.0.${30 + n}` }));

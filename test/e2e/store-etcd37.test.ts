@@ -9,7 +9,7 @@ import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb, v3electionpb } from "@keelson/wire";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
-import { freePorts } from "../free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { eventually } from "./local-cluster.ts";
 import { StoreProcesses } from "./store-processes.ts";
 

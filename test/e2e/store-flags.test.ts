@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { parseStoreConfig } from "@keelson/service-store";
 import { describe, expect, it } from "vitest";
 import { installed } from "./etcdctl-cluster.ts";
-import { storeMain } from "./store-processes.ts";
+import { storeMain } from "../harness/store-members.ts";
 
 /** Flags of etcd with the defaults that its help shows. */
 function listedFlags(): [name: string, value: string][] {

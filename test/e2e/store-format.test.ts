@@ -6,7 +6,7 @@ import { openLmdbStorage } from "@keelson/adapters";
 import { must, text, utf8 } from "@keelson/base";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { freePorts } from "../free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { retried, sleep, StoreProcesses } from "./store-processes.ts";
 
 const { Auth, KV, Lease } = etcdserverpb;

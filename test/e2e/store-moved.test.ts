@@ -6,7 +6,7 @@ import { text, utf8 } from "@keelson/base";
 import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
 import { etcdserverpb } from "@keelson/wire";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { freePorts } from "../free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { retried, sleep, StoreProcesses } from "./store-processes.ts";
 
 const { Cluster, KV } = etcdserverpb;

@@ -1,15 +1,12 @@
 // Three real store members on loopback ports, for tests that kill, restart and talk to them.
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createGrpcClient } from "@keelson/adapters";
 import { type RpcChannel, RpcError } from "@keelson/ports";
-import { freePorts } from "../free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { loopbackUrls, storeMain, StoreMembers } from "../harness/store-members.ts";
 
-/** Entry point of the store, or of the build that the environment names. */
-export const storeMain =
-  process.env["KEELSON_STORE_MAIN"] ?? join(import.meta.dirname, "..", "..", "services", "store", "src", "main.ts");
 const firstMembers = [1, 2, 3] as const;
 /** Members may be added up to this number. */
 const membersMax = 8;
@@ -34,15 +31,13 @@ export type SpawnOptions = {
 
 export class StoreProcesses {
   readonly directory = mkdtempSync(join(tmpdir(), "keelson-store-e2e-"));
-  readonly #ports: readonly number[];
-  readonly #processes = new Map<number, ChildProcess>();
-  readonly #channels = new Map<number, RpcChannel>();
-
+  readonly #processes: StoreMembers;
   readonly #first: readonly number[];
   readonly #extraFlags: Readonly<Record<string, string>>;
 
   constructor(ports: readonly number[], options: StoreOptions) {
-    this.#ports = ports;
+    const urlsOf = (member: number) => loopbackUrls(ports.slice((member - 1) * 3));
+    this.#processes = new StoreMembers({ directory: this.directory, token: "e2e", urlsOf });
     this.#first = options.members ?? firstMembers;
     this.#extraFlags = options.flags ?? {};
   }
@@ -61,27 +56,25 @@ export class StoreProcesses {
 
   /** A channel to the member, the same each time; closed with the cluster. */
   channel(member: number): RpcChannel {
-    const known = this.#channels.get(member) ?? createGrpcClient().connect(this.endpoint(member), undefined);
-    this.#channels.set(member, known);
-    return known;
+    return this.#processes.channel(member);
   }
 
   peerUrl(member: number): string {
-    return `http://127.0.0.1:${this.#port(member, 1)}`;
+    return this.#processes.peerUrl(member);
   }
 
   logOf(member: number): string {
-    return readFileSync(join(this.directory, `m${member}.log`), "utf8");
+    return this.#processes.log(member);
   }
 
   /** Takes a member's disk away. */
   loseDisk(member: number): void {
-    rmSync(join(this.directory, `m${member}`), { recursive: true, force: true });
+    rmSync(this.#processes.dataDir(member), { recursive: true, force: true });
   }
 
   /** Changes one byte of a member's log that was durable long ago. */
   rot(member: number): void {
-    const directory = join(this.directory, `m${member}`, "wal");
+    const directory = join(this.#processes.dataDir(member), "wal");
     const segment = readdirSync(directory).find((name) => name.endsWith(".wal"));
     const path = join(directory, segment ?? "?");
     const bytes = readFileSync(path);
@@ -90,106 +83,56 @@ export class StoreProcesses {
   }
 
   /** Resolves with the exit code once the member's process has ended by itself. */
-  async ended(member: number): Promise<number | null> {
-    const child = this.#processes.get(member);
-    if (child === undefined) return null;
-    if (child.exitCode === null) await new Promise((resolve) => child.once("exit", resolve));
-    this.#processes.delete(member);
-    return child.exitCode;
+  ended(member: number): Promise<number | null> {
+    return this.#processes.end(member);
   }
 
   endpoint(member: number): string {
-    return `127.0.0.1:${this.#port(member, 0)}`;
+    return this.#processes.endpoint(member);
   }
 
   /** Starts a first member, or with `join` one that was added to the members given; `flags` count more than the usual ones. */
   spawn(member: number, { join: joined, flags: more, main = storeMain }: SpawnOptions = {}): void {
-    const url = (kind: number, of = member): string => `http://127.0.0.1:${this.#port(of, kind)}`;
-    const flags = {
-      name: `m${member}`,
-      "data-dir": join(this.directory, `m${member}`),
-      "listen-client-urls": url(0),
-      "advertise-client-urls": url(0),
-      "listen-peer-urls": url(1),
-      "initial-advertise-peer-urls": url(1),
-      "initial-cluster": (joined ?? this.#first).map((of) => `m${of}=${url(1, of)}`).join(","),
-      "initial-cluster-state": joined === undefined ? "new" : "existing",
-      "initial-cluster-token": "e2e",
-      "listen-metrics-urls": url(2),
-      "instance-name": `m${member}`,
-      ...this.#extraFlags,
-      ...more,
-    };
-    const log = openSync(join(this.directory, `m${member}.log`), "a");
-    const args = [main, ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)];
-    this.#processes.set(member, spawn(process.execPath, args, { stdio: ["ignore", log, log] }));
-    closeSync(log);
+    this.#processes.spawn(member, {
+      cluster: joined ?? this.#first,
+      state: joined === undefined ? "new" : "existing",
+      command: [process.execPath, main],
+      flags: { "instance-name": `m${member}`, ...this.#extraFlags, ...more },
+    });
   }
 
   /** Sends the signal and waits for the end of the process. Returns its exit code. */
-  async kill(member: number, signal: NodeJS.Signals = "SIGKILL"): Promise<number | null> {
-    const child = this.#processes.get(member);
-    if (child === undefined) return null;
-    this.#processes.delete(member);
-    if (child.exitCode !== null) return child.exitCode;
-    const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
-    child.kill(signal);
-    return ended;
+  kill(member: number, signal: NodeJS.Signals = "SIGKILL"): Promise<number | null> {
+    return this.#processes.end(member, signal, readyLimitMs);
   }
 
   runs(member: number): boolean {
-    return this.#processes.has(member);
+    return this.#processes.started.includes(member);
   }
 
   /** SIGSTOP or SIGCONT: the process stands still, or goes on. */
   signal(member: number, signal: "SIGSTOP" | "SIGCONT"): void {
-    this.#processes.get(member)?.kill(signal);
+    this.#processes.processOf(member)?.kill(signal);
   }
 
   /** Resolves when every running member answers /readyz. */
-  async ready(): Promise<void> {
-    const deadline = Date.now() + readyLimitMs;
-    for (const member of this.#processes.keys()) {
-      while (!(await this.#isReady(member))) {
-        if (Date.now() > deadline) throw new Error(`member ${member} is not ready; see ${this.directory}`);
-        await sleep(50);
-      }
-    }
+  ready(): Promise<void> {
+    return this.#processes.ready(this.#processes.started, readyLimitMs);
   }
 
   /** The member that leads, once there is one. */
   async leader(): Promise<number> {
     const deadline = Date.now() + readyLimitMs;
     for (;;) {
-      for (const member of this.#processes.keys()) {
-        const metrics = await this.#get(member, "/metrics");
-        if (/^etcd_server_is_leader 1$/m.test(metrics ?? "")) return member;
-      }
+      for (const member of this.#processes.started) if (await this.#processes.isLeader(member)) return member;
       if (Date.now() > deadline) throw new Error("no leader");
       await sleep(50);
     }
   }
 
   async stop(): Promise<void> {
-    for (const channel of this.#channels.values()) channel.close();
-    await Promise.all([...this.#processes.keys()].map((member) => this.kill(member)));
+    await this.#processes.stop();
     rmSync(this.directory, { recursive: true, force: true });
-  }
-
-  async #isReady(member: number): Promise<boolean> {
-    return (await this.#get(member, "/readyz")) === "ok\n";
-  }
-
-  async #get(member: number, path: string): Promise<string | undefined> {
-    try {
-      return await (await fetch(`http://127.0.0.1:${this.#port(member, 2)}${path}`)).text();
-    } catch {
-      return undefined; // not listening (yet, or any more): the caller asks again
-    }
-  }
-
-  #port(member: number, kind: number): number {
-    return this.#ports[(member - 1) * 3 + kind] as number;
   }
 }
 

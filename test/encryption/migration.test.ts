@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { runCrdController } from "../../services/apiserver/src/extensions/definitions.ts";
 import { createTestServer } from "../../services/apiserver/src/testing/test-server.ts";
 import { runMigrations } from "../../services/controller-manager/src/storage-version-migrator.ts";
-import { clientOf } from "../test-server-client.ts";
+import { clientOf } from "../harness/test-server-client.ts";
 
 const type = resources.storageversionmigrations;
 

@@ -1,16 +1,9 @@
 // Proves the whole way with real store members and a real server: what clients write reaches a follower once, in
 // order and with its cause, through the death of the store's leader and of the event log's server.
-import { spawn, type ChildProcess } from "node:child_process";
-import { mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  createGrpcClient,
-  createNatsEventBus,
-  createNodeClock,
-  createNodeEntropy,
-  createNodeTelemetry,
-} from "@keelson/adapters";
+import { createNatsEventBus, createNodeClock, createNodeEntropy, createNodeTelemetry } from "@keelson/adapters";
 import { text, utf8 } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import { type ChannelRotation, createFollower, createStoreRepairSource } from "@keelson/feeds";
@@ -18,6 +11,7 @@ import { createScope } from "@keelson/process";
 import { etcdserverpb, type RevisionRecord } from "@keelson/wire";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findNatsServer } from "@keelson/components";
+import { loopbackUrls, StoreMembers } from "../harness/store-members.ts";
 import { until } from "./fault-run.ts";
 import { startNatsServers, type NatsFixture } from "./servers.ts";
 
@@ -26,14 +20,17 @@ const portBase = 22_060;
 const members = [0, 1, 2];
 /** Three processes have to start, on a machine that runs other tests too. */
 const memberWaitMs = 30_000;
-const entry = new URL("../../services/store/src/main.ts", import.meta.url).pathname;
 const directory = mkdtempSync(join(tmpdir(), "keelson-eventlog-store-"));
 const clock = createNodeClock();
 const scope = createScope("proof", {
   clock,
   onFailure: (path, error) => process.stderr.write(`${path}: ${String(error)}\n`),
 });
-const stores: (ChildProcess | undefined)[] = [];
+const stores = new StoreMembers<number>({
+  directory,
+  token: "event-log",
+  urlsOf: (member) => loopbackUrls([portBase + member, portBase + 10 + member]),
+});
 const channels: RpcChannel[] = [];
 let servers: NatsFixture;
 
@@ -41,17 +38,20 @@ beforeAll(async () => {
   if (binary === "") return;
   servers = await startNatsServers({ binary, count: 1, portBase: portBase + 20 });
   writeFileSync(join(directory, "store.seed"), servers.seeds.store, { mode: 0o600 });
+  const flags = {
+    "event-log-servers": servers.urls.join(","),
+    "event-log-nkey-seed-file": join(directory, "store.seed"),
+  };
   for (const member of members) {
-    startStore(member);
-    channels.push(createGrpcClient().connect(`127.0.0.1:${portBase + member}`, undefined));
+    stores.spawn(member, { cluster: members, flags });
+    channels.push(stores.channel(member));
   }
   await put("/registry/namespaces/default", "first");
 }, 40_000);
 
 afterAll(async () => {
   await scope.stop();
-  for (const channel of channels) channel.close();
-  await Promise.all(members.map((member) => killStore(member)));
+  await stores.stop();
   if (binary !== "") await servers.stop();
   rmSync(directory, { recursive: true, force: true });
 });
@@ -119,7 +119,7 @@ test.skipIf(binary === "")(
       10_000,
       () => `live again: ${JSON.stringify(follower.status())}`,
     );
-    await killStore(await leader());
+    await stores.end(await leader(), "SIGKILL");
     const before = records.length;
     await until(
       () => records.length > before + 100 && follower.status().source === "live",
@@ -145,33 +145,6 @@ test.skipIf(binary === "")(
   },
   40_000,
 );
-
-function startStore(member: number): void {
-  const url = (port: number): string => `http://127.0.0.1:${port}`;
-  const log = openSync(join(directory, `store-${member}.log`), "a");
-  const flags = {
-    name: `store-${member}`,
-    "data-dir": join(directory, `store-${member}`),
-    "listen-client-urls": url(portBase + member),
-    "advertise-client-urls": url(portBase + member),
-    "listen-peer-urls": url(portBase + 10 + member),
-    "initial-advertise-peer-urls": url(portBase + 10 + member),
-    "initial-cluster": members.map((other) => `store-${other}=${url(portBase + 10 + other)}`).join(","),
-    "event-log-servers": servers.urls.join(","),
-    "event-log-nkey-seed-file": join(directory, "store.seed"),
-  };
-  const list = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-  stores[member] = spawn(process.execPath, [entry, ...list], { stdio: ["ignore", log, log] });
-}
-
-async function killStore(member: number): Promise<void> {
-  const running = stores[member];
-  stores[member] = undefined;
-  if (running === undefined || running.exitCode !== null) return;
-  const gone = new Promise<void>((resolve) => running.once("exit", () => resolve()));
-  running.kill("SIGKILL");
-  await gone;
-}
 
 /** Tries every member until one takes it. */
 async function anyMember<T>(call: (channel: RpcChannel) => Promise<T>): Promise<T> {

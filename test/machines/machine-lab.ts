@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { cliMain, keelson, type Ran, runCommand, temporaryDirectory } from "../e2e/local-cluster.ts";
-import { endProcess } from "../end-process.ts";
+import { endProcess } from "../harness/end-process.ts";
 
 export type LabMachine = {
   readonly name: string;

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { createAuthority, issueCertificate } from "@keelson/pki";
 import { parse, stringify } from "yaml";
 import { eventually, runCommand } from "../e2e/local-cluster.ts";
-import { freePorts } from "../free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 
 export type Step = readonly [what: string, run: () => Promise<void>];
 

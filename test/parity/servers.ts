@@ -1,17 +1,16 @@
 // One cluster of either server as child processes on loopback ports: etcd, or the store of this repository, with the
 // same flags. Members keep their data in a temporary directory that goes away with them.
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { accessSync, closeSync, constants, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { accessSync, constants, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { createGrpcClient } from "@keelson/adapters";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
+import { loopbackUrls, StoreMembers } from "../harness/store-members.ts";
 import type { EtcdVersion } from "./differences.ts";
 
 export type ServerKind = "etcd" | "keelson";
 
-const storeMain = join(import.meta.dirname, "..", "..", "services", "store", "src", "main.ts");
 const readyLimitMs = 90_000;
 /** etcd lets members come and go only after all have been connected for five seconds. */
 const connectedMs = 6_000;
@@ -43,16 +42,14 @@ export class Server {
   readonly directory: string;
   /** One per member; requests of cases go to the first unless they say otherwise. */
   readonly channels: readonly RpcChannel[];
-  readonly #processes: readonly ChildProcess[];
+  readonly #processes: StoreMembers;
   #version: EtcdVersion | undefined;
 
-  private constructor(kind: ServerKind, directory: string, processes: readonly ChildProcess[], ports: number[]) {
+  private constructor(kind: ServerKind, directory: string, processes: StoreMembers) {
     this.kind = kind;
     this.directory = directory;
     this.#processes = processes;
-    process.once("exit", () => this.#kill());
-    const client = createGrpcClient();
-    this.channels = ports.map((port) => client.connect(`127.0.0.1:${port}`, undefined));
+    this.channels = processes.started.map((member) => processes.channel(member));
   }
 
   /** Starts `members` members on ports from `portBase` on and waits until all of them know the leader. */
@@ -60,35 +57,17 @@ export class Server {
     const directory = mkdtempSync(join(tmpdir(), `keelson-parity-${kind}-`));
     const base = options.portBase + (kind === "etcd" ? 0 : portsPerCluster);
     const members = Array.from({ length: options.members }, (_, index) => index);
-    const url = (member: number, port: number): string => `http://127.0.0.1:${base + member * 2 + port}`;
-    const processes = members.map((member) => {
-      const flags = {
-        name: `m${member}`,
-        "data-dir": join(directory, `m${member}`),
-        "listen-client-urls": url(member, 0),
-        "advertise-client-urls": url(member, 0),
-        "listen-peer-urls": url(member, 1),
-        "initial-advertise-peer-urls": url(member, 1),
-        "initial-cluster": members.map((of) => `m${of}=${url(of, 1)}`).join(","),
-        "initial-cluster-token": `parity-${kind}`,
-        // Passwords are not what is compared: the cheapest hash will do.
-        ...(kind === "etcd" ? { "bcrypt-cost": "4" } : {}),
-      };
-      const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-      const [command, ...first] = kind === "etcd" ? [findEtcd() ?? "etcd"] : [process.execPath, storeMain];
-      const log = openSync(join(directory, `m${member}.log`), "a");
-      const child = spawn(command as string, [...first, ...args], { stdio: ["ignore", log, log] });
-      closeSync(log);
-      return child;
-    });
-    const server = new Server(
-      kind,
+    const processes = new StoreMembers<number>({
       directory,
-      processes,
-      members.map((member) => base + member * 2),
-    );
+      token: `parity-${kind}`,
+      urlsOf: (member) => loopbackUrls([base + member * 2, base + member * 2 + 1]),
+    });
+    // Passwords are not what is compared: the cheapest hash will do.
+    const launch = kind === "etcd" ? { command: [findEtcd() ?? "etcd"], flags: { "bcrypt-cost": "4" } } : {};
+    for (const member of members) processes.spawn(member, { cluster: members, ...launch });
+    const server = new Server(kind, directory, processes);
     try {
-      await server.#ready();
+      await processes.ready(members, readyLimitMs, (member) => servesReads(processes.channel(member)));
       if (members.length > 1) await new Promise((resolve) => setTimeout(resolve, connectedMs));
     } catch (error) {
       await server.stop();
@@ -117,41 +96,18 @@ export class Server {
 
   /** Last lines of the first member's log, for reports. */
   log(): string {
-    return readFileSync(join(this.directory, "m0.log"), "utf8").trim().split("\n").slice(-15).join("\n");
+    return this.#processes.log(0, 15);
   }
 
   async stop(): Promise<void> {
-    for (const channel of this.channels) channel.close();
-    await Promise.all(
-      this.#processes.map(async (child) => {
-        if (child.exitCode !== null || child.signalCode !== null) return;
-        const ended = new Promise((resolve) => child.once("exit", resolve));
-        child.kill("SIGKILL");
-        await ended;
-      }),
-    );
+    await this.#processes.stop();
     rmSync(this.directory, { recursive: true, force: true });
   }
+}
 
-  #kill(): void {
-    for (const child of this.#processes) child.kill("SIGKILL");
-  }
-
-  async #ready(): Promise<void> {
-    const deadline = Date.now() + readyLimitMs;
-    for (const channel of this.channels) {
-      for (;;) {
-        try {
-          await channel.unary(etcdserverpb.KV.Range, { key: new Uint8Array([1]) }, { timeoutMs: 2_000 });
-          break;
-        } catch (error) {
-          const dead = this.#processes.some(({ exitCode }) => exitCode !== null);
-          if (dead || Date.now() > deadline) {
-            throw new Error(`${this.kind} did not start:\n${this.log()}`, { cause: error });
-          }
-          await new Promise((resolve) => setTimeout(resolve, 100));
-        }
-      }
-    }
-  }
+function servesReads(channel: RpcChannel): Promise<boolean> {
+  return channel.unary(etcdserverpb.KV.Range, { key: new Uint8Array([1]) }, { timeoutMs: 2_000 }).then(
+    () => true,
+    () => false,
+  );
 }

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "../free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 
 export type Registry = {
   /** `http://127.0.0.1:15000`. */

@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { apiserverNodeFlags, heapFlags } from "@keelson/components";
 import { createAuthority, createSigningKey, issueCertificate, renderKubeconfig } from "@keelson/pki";
-import { endProcess } from "../../end-process.ts";
-import { type BenchCluster, cpuSeconds, residentMb, startCluster } from "../store/cluster.ts";
+import { endProcess } from "../../harness/end-process.ts";
+import { cpuSeconds, residentMb } from "../../harness/process-usage.ts";
+import { type BenchCluster, startCluster } from "../store/cluster.ts";
 import { type ApiClient, type ClientKeys, connect } from "./client.ts";
 
 export type ServerKind = "kubernetes" | "keelson";

@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ObjectLike, Pod } from "@keelson/api";
-import { endProcess } from "../../end-process.ts";
+import { endProcess } from "../../harness/end-process.ts";
+import { cpuSeconds } from "../../harness/process-usage.ts";
 import { repeat } from "../apiserver/repeat.ts";
 import { type BenchServer, startServer, stopMs } from "../apiserver/servers.ts";
-import { cpuSeconds } from "../store/cluster.ts";
 import { makeNode, makePod, type Result, type Shape } from "./shapes.ts";
 
 const main = new URL("../../../services/scheduler/src/main.ts", import.meta.url).pathname;

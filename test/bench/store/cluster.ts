@@ -1,12 +1,11 @@
 // Three members of etcd or of the store as bare processes on fixed ports, each in a data directory of its own.
-import { spawn, type ChildProcess } from "node:child_process";
-import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { heapFlags, storeEnvironment, storeNodeFlags } from "@keelson/components";
 import { compileCache, ensureBundles, ownModulesFlag } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
-import { endProcess } from "../../end-process.ts";
-import { callOnce, type TlsFiles } from "./grpc-call.ts";
+import { loopbackUrls, mutualTlsFlags, storeMain, StoreMembers, type TlsFiles } from "../../harness/store-members.ts";
+import { callOnce } from "./grpc-call.ts";
 
 export type ServerKind = "etcd" | "keelson";
 
@@ -46,35 +45,32 @@ const allNames = ["m1", "m2", "m3"] as const;
 /** As `keelson store up` starts a member. */
 const nodeFlags = [...heapFlags, ...storeNodeFlags, ownModulesFlag];
 const readyMs = 60_000;
-const stopMs = 10_000;
-const storeMain = new URL("../../../services/store/src/main.ts", import.meta.url).pathname;
 
 export async function startCluster(options: ClusterOptions): Promise<BenchCluster> {
-  const children = new Map<string, ChildProcess>();
+  const { kind, directory, portBase, tls } = options;
   const names = allNames.slice(0, options.members);
-  const clientPort = (name: string): number => options.portBase + 2 * allNames.indexOf(name as "m1");
+  const clientPort = (name: string): number => portBase + 2 * allNames.indexOf(name as "m1");
+  const processes = new StoreMembers<string>({
+    directory,
+    token: `bench-${portBase}`,
+    nameOf: (name) => name,
+    urlsOf: (name) => loopbackUrls([clientPort(name), clientPort(name) + 1], tls !== undefined),
+  });
   const members = (): Member[] =>
-    names.map((name) => ({ name, clientPort: clientPort(name), pid: children.get(name)?.pid ?? 0 }));
+    names.map((name) => ({ name, clientPort: clientPort(name), pid: processes.processOf(name)?.pid ?? 0 }));
   const start = (name: string): void => {
-    mkdirSync(`${options.directory}/${name}`, { recursive: true, mode: 0o700 });
-    const log = openSync(`${options.directory}/${name}.log`, "a");
-    const [command, ...args] = commandOf(options, name, { names, clientPort });
-    const env = {
-      ...process.env,
-      NODE_COMPILE_CACHE: compileCache,
-      ...(options.kind === "keelson" && storeEnvironment),
-    };
-    children.set(name, spawn(command, args, { stdio: ["ignore", "ignore", log], env }));
-    closeSync(log);
-  };
-  const end = async (name: string, signal: NodeJS.Signals): Promise<void> => {
-    const child = children.get(name);
-    if (child !== undefined) await endProcess(child, signal, stopMs);
+    mkdirSync(processes.dataDir(name), { recursive: true, mode: 0o700 });
+    processes.spawn(name, {
+      cluster: names,
+      command: commandOf(options, name),
+      flags: { "quota-backend-bytes": String(8 * 1024 ** 3), ...(tls && mutualTlsFlags(tls)) },
+      env: { NODE_COMPILE_CACHE: compileCache, ...(kind === "keelson" && storeEnvironment) },
+    });
   };
   const leader = async (): Promise<Member> => {
     for (const member of members()) {
       try {
-        const status = await callOnce(member.clientPort, etcdserverpb.Maintenance.Status, {}, options.tls);
+        const status = await callOnce(member.clientPort, etcdserverpb.Maintenance.Status, {}, tls);
         if (status.leader !== 0n && status.leader === status.header?.memberId) return member;
       } catch {
         continue; // a member that is down does not lead
@@ -83,61 +79,37 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
     await sleep(20);
     return leader();
   };
-  if (options.kind === "keelson") await ensureBundles();
+  if (kind === "keelson") await ensureBundles();
   for (const name of names) start(name);
-  const stop = async (): Promise<void> => void (await Promise.all(names.map((name) => end(name, "SIGTERM"))));
+  const stop = (): Promise<void> => processes.stop("SIGTERM");
   try {
-    for (const name of names) await answering(clientPort(name), `${options.kind} ${name}`, options.tls);
+    for (const name of names) await answering(clientPort(name), `${kind} ${name}`, tls);
   } catch (error) {
     await stop();
     throw error;
   }
   return {
-    kind: options.kind,
+    kind,
     get members() {
       return members();
     },
     leader,
-    kill: end,
+    kill: async (name, signal) => void (await processes.end(name, signal)),
     restart: async (name) => {
       start(name);
-      await answering(clientPort(name), `${options.kind} ${name}`, options.tls);
+      await answering(clientPort(name), `${kind} ${name}`, tls);
     },
     stop,
   };
 }
 
-function commandOf(
-  options: ClusterOptions,
-  name: string,
-  { names, clientPort }: { readonly names: readonly string[]; readonly clientPort: (name: string) => number },
-): [string, ...string[]] {
-  const { tls } = options;
-  const url = (port: number): string => `${tls === undefined ? "http" : "https"}://127.0.0.1:${port}`;
-  const secure = (side: string, { caFile, certFile, keyFile }: TlsFiles): string[] => [
-    `--${side}trusted-ca-file=${caFile}`,
-    `--${side}cert-file=${certFile}`,
-    `--${side}key-file=${keyFile}`,
-    `--${side}client-cert-auth`,
-  ];
-  const flags = [
-    ["--name", name],
-    ["--data-dir", `${options.directory}/${name}`],
-    ["--listen-client-urls", url(clientPort(name))],
-    ["--advertise-client-urls", url(clientPort(name))],
-    ["--listen-peer-urls", url(clientPort(name) + 1)],
-    ["--initial-advertise-peer-urls", url(clientPort(name) + 1)],
-    ["--initial-cluster", names.map((peer) => `${peer}=${url(clientPort(peer) + 1)}`).join(",")],
-    ["--initial-cluster-token", `bench-${options.portBase}`],
-    ["--quota-backend-bytes", String(8 * 1024 ** 3)],
-    tls === undefined ? [] : [...secure("", tls), ...secure("peer-", tls)],
-  ].flat();
-  if (options.kind === "etcd") return [options.etcd ?? "etcd", ...flags];
+function commandOf(options: ClusterOptions, name: string): readonly string[] {
+  if (options.kind === "etcd") return [options.etcd ?? "etcd"];
   const profile =
     options.profileTo === undefined
       ? []
       : ["--cpu-prof", `--cpu-prof-dir=${options.profileTo}`, `--cpu-prof-name=${name}.cpuprofile`];
-  return [process.execPath, ...nodeFlags, ...profile, storeMain, ...flags];
+  return [process.execPath, ...nodeFlags, ...profile, storeMain];
 }
 
 async function answering(port: number, what: string, tls: TlsFiles | undefined): Promise<void> {
@@ -151,22 +123,4 @@ async function answering(port: number, what: string, tls: TlsFiles | undefined):
       await sleep(20);
     }
   }
-}
-
-/** CPU seconds a process has used, user and system. */
-export function cpuSeconds(pid: number): number {
-  // Fields after the command name, which may hold spaces: utime and stime are the 14th and 15th of the whole line.
-  const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
-    .replace(/^.*\) /s, "")
-    .split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / 100;
-}
-
-export function residentMb(pid: number): number {
-  return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;
-}
-
-/** Resident memory without mapped files, such as the database and the program. */
-export function anonymousMb(pid: number): number {
-  return Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;
 }

@@ -2,8 +2,7 @@
 import { readFileSync } from "node:fs";
 import { connect, constants, type ClientHttp2Session, type IncomingHttpHeaders } from "node:http2";
 import type { RpcMethod } from "@keelson/ports";
-
-export type TlsFiles = { readonly caFile: string; readonly certFile: string; readonly keyFile: string };
+import type { TlsFiles } from "../../harness/store-members.ts";
 
 /** A request body as gRPC sends it: flag, length, message. */
 export function framed(message: Uint8Array): Buffer {

@@ -2,7 +2,8 @@
 // load goes to the leader, the watchers are on another member.
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { cpuSeconds, type BenchCluster } from "./cluster.ts";
+import { cpuSeconds } from "../../harness/process-usage.ts";
+import type { BenchCluster } from "./cluster.ts";
 import type { Load } from "./load/load.ts";
 
 export type WatchFigures = {

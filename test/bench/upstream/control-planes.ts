@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { eventually, smallControlPlane, startLocalCluster, temporaryDirectory } from "../../e2e/local-cluster.ts";
-import { endProcess } from "../../end-process.ts";
+import { endProcess } from "../../harness/end-process.ts";
 import { adminKeys, type ApiClient, connect } from "../apiserver/client.ts";
 import { render, type ServerKind, startServer, stopMs } from "../apiserver/servers.ts";
 

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ownModulesFlag } from "@keelson/supervisor";
 import { eventually } from "../../e2e/local-cluster.ts";
-import { endProcess } from "../../end-process.ts";
+import { endProcess } from "../../harness/end-process.ts";
 import type { ApiClient } from "../apiserver/client.ts";
 import { render, stopMs } from "../apiserver/servers.ts";
 import { deploymentPath, untilReady } from "../cluster/deployment.ts";

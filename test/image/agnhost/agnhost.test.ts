@@ -7,7 +7,7 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, expect, test } from "vitest";
-import { freePorts } from "../../free-ports.ts";
+import { freePorts } from "../../harness/free-ports.ts";
 import { fileMode, parseDuration } from "./go-text.ts";
 import { get } from "./http-routes.ts";
 import { selfSigned } from "./self-signed.ts";

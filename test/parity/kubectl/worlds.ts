@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { openSync } from "node:fs";
 import { join } from "node:path";
-import { endProcess } from "../../end-process.ts";
 import { render, type ServerKind, startServer, stopMs } from "../../bench/apiserver/servers.ts";
+import { endProcess } from "../../harness/end-process.ts";
 
 export type World = { readonly kind: ServerKind; readonly kubeconfig: string; readonly stop: () => Promise<void> };
 

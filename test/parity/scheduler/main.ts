@@ -12,7 +12,7 @@ import { apiVersionOf, type ObjectLike, type Pod, resources, type ResourceType }
 import { createPrng, must } from "@keelson/base";
 import { explainScheduling, readSchedulerConfiguration, withVerdict } from "@keelson/scheduling";
 import { startServer } from "../../bench/apiserver/servers.ts";
-import { endProcess } from "../../end-process.ts";
+import { endProcess } from "../../harness/end-process.ts";
 import { extenderScore, startExtender } from "./extender.ts";
 import { extendedResource, namespaces, ownedApp, randomRound, type Round } from "./inputs.ts";
 

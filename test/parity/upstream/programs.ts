@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { endProcess } from "../../end-process.ts";
+import { endProcess } from "../../harness/end-process.ts";
 
 export class Programs {
   readonly #directory: string;

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, expect, test } from "vitest";
-import { freePorts } from "../../../../test/free-ports.ts";
+import { freePorts } from "../../../../test/harness/free-ports.ts";
 import { serveFront } from "./balancer.ts";
 
 const servers: Server[] = [];

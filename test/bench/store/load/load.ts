@@ -2,8 +2,9 @@
 // reported beside the rate.
 import { fork } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { endProcess } from "../../../end-process.ts";
-import { type BenchCluster, cpuSeconds } from "../cluster.ts";
+import { endProcess } from "../../../harness/end-process.ts";
+import { cpuSeconds } from "../../../harness/process-usage.ts";
+import type { BenchCluster } from "../cluster.ts";
 import type { LoadName } from "./requests.ts";
 
 export interface LoadOrder {

@@ -2,7 +2,7 @@
 import { text, utf8 } from "@keelson/base";
 import { type ApiClient, createApiClient } from "@keelson/control";
 import type { Clock, HttpOrigin } from "@keelson/ports";
-import type { TestRequest, TestServer } from "../services/apiserver/src/testing/test-server.ts";
+import type { TestRequest, TestServer } from "../../services/apiserver/src/testing/test-server.ts";
 
 /** Every request is made as `user`, by default an administrator. Watches are not supported. */
 export function clientOf(server: TestServer, clock: Clock, user?: TestRequest["user"]): ApiClient {
