@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { ProcessReport } from "@keelson/supervisor";
 import { mustRun } from "./command.ts";
 import { type Guest, patiently } from "./guest.ts";
 
@@ -49,6 +50,11 @@ export class Cluster {
   async problems(): Promise<readonly Problem[]> {
     const { out } = await this.guest.attempt("keelson status --json");
     return (JSON.parse(out) as { readonly problems: readonly Problem[] }).problems;
+  }
+
+  async processes(): Promise<readonly ProcessReport[]> {
+    const { out } = await this.guest.attempt("keelson status --json");
+    return (JSON.parse(out) as { readonly processes: readonly ProcessReport[] }).processes;
   }
 
   awaitProblem(check: string): Promise<Problem> {

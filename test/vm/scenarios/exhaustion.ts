@@ -156,9 +156,8 @@ for n in $(seq 1800); do
 done >call-api.calls.log
 `;
 
-async function restartsOf({ guest }: Cluster): Promise<Readonly<Record<string, number>>> {
-  type Report = { readonly processes: readonly { readonly name: string; readonly restarts: number }[] };
-  const { processes } = JSON.parse((await guest.attempt("keelson status --json")).out) as Report;
+async function restartsOf(cluster: Cluster): Promise<Readonly<Record<string, number>>> {
+  const processes = await cluster.processes();
   assert.ok(processes.some(({ name }) => name === "store"));
   return Object.fromEntries(processes.map(({ name, restarts }) => [name, restarts]));
 }

@@ -31,7 +31,12 @@ export const upgrade: Scenario = {
     const before = await containerIds(cluster);
     assert.equal(before.length, 2);
 
+    const agent = (): Promise<string> => second.run("systemctl show --property=MainPID keelson");
+    const earlierAgent = await agent();
     await installPackage(second, packages.current);
+    await restartsScheduler(cluster);
+    assert.equal(await agent(), earlierAgent);
+
     await second.run("keelson upgrade");
     await awaitApplication(cluster);
     assert.deepEqual(await containerIds(cluster), before);
@@ -44,6 +49,17 @@ export const upgrade: Scenario = {
     await second.shutDown();
   },
 };
+
+/** Between apt and `keelson upgrade`, the earlier release's agent starts its children from the new package. */
+async function restartsScheduler(cluster: Cluster): Promise<void> {
+  const scheduler = async () => (await cluster.processes()).find(({ name }) => name === "scheduler");
+  const killed = (await scheduler())?.pid;
+  await cluster.guest.run(`kill -KILL ${killed}`);
+  await patiently("a new scheduler", async () => {
+    const now = await scheduler();
+    return now !== undefined && now.pid !== killed && now.ready;
+  });
+}
 
 export const join: Scenario = {
   name: "join",
