@@ -14,7 +14,7 @@ export const twinBugs: readonly PlantedBug[] = [
   {
     name: "undo-overlooks-retention",
     what: "the plan does not see that a StatefulSet deletes claims when it shrinks",
-    seed: 494,
+    seed: 533,
     finder: "twins",
     file: "libs/apiserver/history/src/undo/aftermath.ts",
     find: "return this.#claimRetention(found);",
