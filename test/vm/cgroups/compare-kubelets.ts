@@ -10,7 +10,7 @@ import { outputOf } from "../../machines/lab.ts";
 import { installPackage } from "../cluster.ts";
 import { type Guest, patiently } from "../guest.ts";
 import type { Scenario } from "../scenario.ts";
-import { differencesOf, listedDifferences } from "./differences.ts";
+import { differencesOf, isListed } from "./differences.ts";
 import { type Observation, observeHost, readSysctls, type RunningPod } from "./observe.ts";
 import { namespace, nodeName, pods, runtimeClass } from "./pods.ts";
 import { readRecording, writeRecording } from "./recordings.ts";
@@ -41,7 +41,7 @@ export const cgroups: Scenario = {
         const upstream = mode === "replay" ? readRecording(driver) : await observeKubelet(programs.upstream, setting);
         if (mode === "record") writeRecording(driver, upstream);
         const differences = differencesOf(upstream, await observeKubelet(programs.keelson, setting));
-        const unexplained = differences.filter(({ key }) => !listedDifferences.some((listed) => listed.key.test(key)));
+        const unexplained = differences.filter((difference) => !isListed(difference));
         report(
           `${driver}: ${Object.keys(upstream).length} values, ${differences.length} differ, ${unexplained.length} without a listed reason`,
         );

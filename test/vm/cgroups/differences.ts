@@ -7,7 +7,14 @@ export type Difference = {
   readonly keelson: string | undefined;
 };
 
-export const listedDifferences: readonly { readonly key: RegExp; readonly reason: string }[] = [
+type Listed = {
+  readonly key: RegExp;
+  /** If set, both values must be numbers that differ by at most this share. */
+  readonly tolerance?: number;
+  readonly reason: string;
+};
+
+const listedDifferences: readonly Listed[] = [
   {
     key: /^kubepods(\.slice)? cpuset\.cpus$/,
     reason:
@@ -15,10 +22,23 @@ export const listedDifferences: readonly { readonly key: RegExp; readonly reason
   },
   {
     key: /^(kubepods(\.slice)? memory\.max|node (capacity|allocatable)\.memory)$/,
+    tolerance: 0.001,
     reason:
       "The guest's memory differs by a few pages from boot to boot. recordings.test.ts compares these values for the recorded memory.",
   },
+  {
+    key: /(^kubepods(\.slice)?|\.scope) pids\.max$/,
+    tolerance: 0.001,
+    reason: "The kernel derives threads-max from that memory, and systemd gives each scope 15 % of it.",
+  },
 ];
+
+export function isListed({ key, upstream = "", keelson = "" }: Difference): boolean {
+  const deviation = Math.abs(Number.parseFloat(keelson) / Number.parseFloat(upstream) - 1);
+  return listedDifferences.some(
+    (listed) => listed.key.test(key) && (listed.tolerance === undefined || deviation <= listed.tolerance),
+  );
+}
 
 export function differencesOf(upstream: Observation, keelson: Observation): readonly Difference[] {
   return [...new Set([...Object.keys(upstream), ...Object.keys(keelson)])]
