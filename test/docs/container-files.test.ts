@@ -6,7 +6,7 @@ import { parseStoreConfig } from "@keelson/service-store";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { repository } from "./documents.ts";
-import { flagsOfProgram } from "./flags.ts";
+import { unknownFlags } from "./flags.ts";
 
 type Service = {
   readonly image: string;
@@ -30,12 +30,8 @@ test.each(composeFiles)("%s", (path) => {
   for (const [name, { image, command = [], environment = {}, healthcheck }] of Object.entries(services)) {
     expect(image).toMatch(new RegExp(`^\\$\\{[A-Z_]+:-keelson\\.local/keelson(-store)?:${version}\\}$`));
     const [program = "keelson-store", ...words] = command;
-    const given = words.filter((word) => word.startsWith("--")).map((word) => word.replace(/=.*/, ""));
-    if (program.startsWith("keelson")) {
-      const known = flagsOfProgram(program);
-      expect(known.size, program).toBeGreaterThan(5);
-      expect([name, ...given.filter((flag) => !known.has(flag))]).toEqual([name]);
-    }
+    expect(unknownFlags([program, ...words].join(" ")), name).toEqual([]);
+    if (program.startsWith("keelson")) expect(unknownFlags(`${program} --no-such-flag`), name).toHaveLength(1);
     if (program === "keelson-store")
       expect(parseStoreConfig(words, environment, () => ({}))).toMatchObject({ ok: true, warnings: [] });
     // An unquoted line of JavaScript would be a map.
