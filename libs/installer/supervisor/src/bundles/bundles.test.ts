@@ -1,7 +1,7 @@
 // Proves on a small checkout that a program runs from its bundle while that is up to date, that it behaves the same,
 // and that stack traces point to the sources.
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { namingSources } from "@keelson/adapters/telemetry";
@@ -21,7 +21,7 @@ beforeAll(() => {
         recursive: true,
       },
     );
-  for (const folder of ["node_modules", "services/hello/src", "libs/text/words/src"])
+  for (const folder of ["node_modules", "services/hello/src", "services/no-program", "libs/text/words/src"])
     mkdirSync(join(checkout, folder), { recursive: true });
   symlinkSync(join(repository, "node_modules/rolldown"), join(checkout, "node_modules/rolldown"));
   for (const folder of ["services/hello", "libs/text/words", "libs/installer/supervisor"])
@@ -71,6 +71,12 @@ test("a program runs from its bundle until a source changes, and sees its own pl
   expect(build().stderr).toBe("");
   expect(run(required).out).toBe(`hello from ${hello}`);
   expect(run()).toEqual({ out: `hello from ${hello}`, failed: inBundle });
+
+  const currentSet = (): string => readlinkSync(join(checkout, "node_modules/.cache/keelson/programs"));
+  const built = currentSet();
+  const make = JSON.stringify(join(checkout, "libs/installer/supervisor/src/bundles/make.ts"));
+  expect(spawnSync(process.execPath, ["-e", `require(${make}).buildBundles()`]).status).toBe(0);
+  expect(currentSet(), "current bundles are not built again").toBe(built);
 
   writeFileSync(join(words, "word.ts"), 'export const word = (): string => "good day";\n');
   expect(run()).toEqual({ out: `good day from ${hello}`, failed: inSources });

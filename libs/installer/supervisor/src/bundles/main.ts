@@ -5,7 +5,7 @@ import { SourceMap } from "node:module";
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
 import { type OutputChunk, type Plugin, rolldown } from "rolldown";
 import type { SourceLines } from "@keelson/adapters/telemetry";
-import { type BundleRecord, bundles, isInstalled, root, sourceEnding } from "../own-modules/bundles.ts";
+import { type BundleRecord, bundles, isInstalled, mainOf, programNames, root } from "../own-modules/bundles.ts";
 
 /** Running processes may still load chunks from earlier sets. */
 const setsKept = 20;
@@ -16,7 +16,6 @@ const unbundled = ["@grpc/grpc-js", "bcrypt", "lmdb", "msgpackr"];
 const began = Date.now();
 const home = dirname(bundles);
 const set = isInstalled ? bundles : join(home, `programs-${began}-${process.pid}`);
-const programs = globSync(`services/*/src/main${sourceEnding}`, { cwd: root });
 
 /** Keeps `import.meta` paths pointing at each module's source file. */
 const sourcePaths: Plugin = {
@@ -41,7 +40,7 @@ const sourcePaths: Plugin = {
 
 const bundle = await rolldown({
   cwd: root,
-  input: Object.fromEntries(programs.map((path) => [path.split("/")[1] as string, join(root, path)])),
+  input: Object.fromEntries(programNames().map((name) => [name, mainOf(name)])),
   platform: "node",
   external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
   plugins: [sourcePaths],

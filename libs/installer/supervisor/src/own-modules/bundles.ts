@@ -1,6 +1,6 @@
 // Locates the bundle of a program. A killed process restarts in half the time when Node does not have to resolve, read
 // and link five hundred modules. libs/installer/supervisor/src/bundles builds them.
-import { existsSync, readFileSync, readlinkSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { dirname, extname, join } from "node:path";
 
 /** Of the checkout or, once installed, of its `dist`. */
@@ -22,6 +22,15 @@ export type BundleRecord = {
   /** Path relative to the root, modification time in ms, and size. */
   readonly sources: readonly (readonly [path: string, changedMs: number, size: number])[];
 };
+
+/** The folders of services/ that have a main module. The dashboard has none: it runs within other programs. */
+export function programNames(): readonly string[] {
+  return readdirSync(join(root, "services")).filter((name) => existsSync(mainOf(name)));
+}
+
+export function mainOf(service: string): string {
+  return join(root, "services", service, "src", `main${sourceEnding}`);
+}
 
 /** The file to run in place of `services/<service>/src/main.ts`; undefined when there is none, or when a source has changed. */
 export function bundleOf(service: string): string | undefined {
