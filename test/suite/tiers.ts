@@ -14,8 +14,6 @@ export type Group = {
 };
 
 export const groups: readonly Group[] = [
-  // Five machines with real containers.
-  { name: "containers", tier: "ci", include: ["test/e2e/machines-containers.test.ts"] },
   // Two nodes with real containers, compared with the recordings of upstream.
   { name: "workloads", tier: "ci", include: ["test/parity/workloads/replay.test.ts"] },
   // Real containers under faults.
@@ -26,16 +24,16 @@ export const groups: readonly Group[] = [
     tier: "slow",
     include: [
       "test/e2e/machines-*.test.ts",
-      "test/e2e/{chaos,fresh-clone,local-ca-rotation,move-manual,scheduled-backup,store-abuse,store-fairness,undo}.test.ts",
+      "test/e2e/projects/*.test.ts",
+      "test/e2e/{chaos,fresh-clone,local-ca-rotation,move-manual,operator,scheduled-backup,store-abuse,store-fairness,undo}.test.ts",
     ],
   },
   {
     name: "long",
     tier: "ci",
     include: [
-      "test/e2e/{dashboard,dashboard-oidc,earlier-clusters,failover,history,machines,manual,operator,package,real-nodes,store-membership,store-streaming}.test.ts",
+      "test/e2e/{dashboard,dashboard-oidc,earlier-clusters,failover,history,machines,manual,package,real-nodes,store-membership,store-streaming}.test.ts",
       "test/event-log/faults.test.ts",
-      "test/e2e/projects/*.test.ts",
     ],
   },
   // Every command of etcdctl, backups, and a sample of the comparison with etcd.
