@@ -8,6 +8,8 @@ import { type Guest, patiently } from "./guest.ts";
 
 export type Problem = { readonly check: string; readonly message: string; readonly remedy: string };
 
+type Status = { readonly problems: readonly Problem[]; readonly processes: readonly ProcessReport[] };
+
 /** Does nothing if the guest has this very package already. */
 export async function installPackage(guest: Guest, file: string): Promise<void> {
   const checksum = createHash("sha256").update(readFileSync(file)).digest("hex");
@@ -46,15 +48,13 @@ export class Cluster {
     return text.split(" ").filter((value) => value !== "");
   }
 
-  /** What `keelson status` reports about the host. Its exit code is not 0 when there are problems. */
+  /** What `keelson status` reports about the host. */
   async problems(): Promise<readonly Problem[]> {
-    const { out } = await this.guest.attempt("keelson status --json");
-    return (JSON.parse(out) as { readonly problems: readonly Problem[] }).problems;
+    return (await this.#status()).problems;
   }
 
   async processes(): Promise<readonly ProcessReport[]> {
-    const { out } = await this.guest.attempt("keelson status --json");
-    return (JSON.parse(out) as { readonly processes: readonly ProcessReport[] }).processes;
+    return (await this.#status()).processes;
   }
 
   awaitProblem(check: string): Promise<Problem> {
@@ -69,6 +69,11 @@ export class Cluster {
       if (problems.length > 0) throw new Error(JSON.stringify(problems));
       return true;
     });
+  }
+
+  /** The command's exit code is not 0 when there are problems. */
+  async #status(): Promise<Status> {
+    return JSON.parse((await this.guest.attempt("keelson status --json")).out) as Status;
   }
 
   #connection(): readonly string[] {
