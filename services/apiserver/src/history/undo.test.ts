@@ -277,7 +277,7 @@ describe("a field that has the command's value again", () => {
     command = await set("2");
   });
 
-  it("is a conflict if somebody chose it again, also behind a later undo", async () => {
+  it("is a conflict if a later write set the same value, even after another undo", async () => {
     await write("PATCH", path, { data: { b: "other" } });
     expect((await planOf(command)).conflicts).toEqual([]);
     await set("3");

@@ -1,5 +1,5 @@
-// A field can have the value that a command gave it because somebody has chosen that value again. Comparing values does
-// not show this, and the undo would overwrite their choice.
+// Detects ABA conflicts: later writes changed a field, then set it back to the value of the command being undone.
+// Comparing values would miss them, and the undo would overwrite the last write.
 import { changedPaths } from "../diff/field-changes.ts";
 import { formatPath } from "../diff/path.ts";
 import type { ObjectRef } from "../object-ref.ts";
