@@ -23,6 +23,8 @@ export default defineConfig({
       "test/tidy/**",
       "**/proof/**",
     ],
+    // The summary at the end of a run has a failure's message, but not its diff.
+    chaiConfig: { truncateThreshold: 2_000 },
     testTimeout: 20_000,
     // Files of one worker share the modules they import: four times less work. No test may change what another one sees.
     isolate: false,

@@ -110,8 +110,8 @@ const watchSteps: readonly Step[] = [
     command: "watch",
     args: ["-i"],
     stdin: "watch w/a --rev={watched}\nwatch w/ --prefix --rev={watched}\nprogress\n",
-    // The progress may be told in the middle of an event.
-    until: /(PUT\n(progress.*\n)*w\/a\n(progress.*\n)*1\n[^]*){2}/,
+    // etcdctl prints each watch from a goroutine of its own, so their lines can come in any interleaving.
+    until: /^(?=([^]*?PUT\n){4})(?=([^]*?DELETE\n){2})/,
   },
   {
     command: "watch",

@@ -6,6 +6,8 @@ export default defineConfig({
     root: ".",
     // Tests say themselves when they want real containers.
     env: { KEELSON_RUNTIME: process.env["KEELSON_RUNTIME"] ?? "hollow" },
+    // The summary at the end of a run has a failure's message, but not its diff.
+    chaiConfig: { truncateThreshold: 2_000 },
     testTimeout: 120_000,
     hookTimeout: 120_000,
     setupFiles: ["test/e2e/use-bundles.ts"],
