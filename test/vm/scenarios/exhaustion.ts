@@ -69,7 +69,8 @@ export const manyPods: Scenario = {
   summary: `${podsMax} pods run, and neither inotify nor open files run out`,
   async run({ cluster, report }) {
     const { guest } = cluster;
-    const running = ["get", "pods", "--field-selector=status.phase=Running", "-o", "name"];
+    // Keelson's own processes are mirror pods, which count against the node's limit.
+    const running = ["get", "pods", "--all-namespaces", "--field-selector=status.phase=Running", "-o", "name"];
     const replicas = podsMax - (await cluster.kubectl(...running)).trim().split("\n").length;
     const startedAt = await guest.now();
     await cluster.apply(deployment("many", replicas, { containers: [{ name: "main", image }] }));
