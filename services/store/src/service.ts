@@ -45,6 +45,7 @@ import { drainMs, firstStartBytesMin, streamBytesMax, streamReplicasMax } from "
 import { logLostQuorum } from "./lost-quorum.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 import { authService } from "./rpc/auth.ts";
+import { backupService } from "./rpc/backup.ts";
 import { clusterService } from "./rpc/cluster.ts";
 import { electionService } from "./rpc/election.ts";
 import { guarded } from "./rpc/guard.ts";
@@ -255,6 +256,7 @@ function services(node: StoreNode, stop: StopSignal, secrets: Secrets): RpcRegis
     ...lockService(node),
     ...electionService(node),
     ...historyService(node),
+    ...backupService(node),
     ...healthService(stop),
   ];
 }

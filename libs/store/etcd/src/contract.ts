@@ -6,7 +6,7 @@ import type { Init, LogIndex, Revision, Term } from "@keelson/base";
 import type { BoltReading } from "@keelson/bolt";
 import type { FlushTime, RpcStatusCode } from "@keelson/ports";
 import type { Erasure, HistoryIndexKind, RevisionRecord, StorageSizes } from "@keelson/mvcc";
-import type { authpb, etcdserverpb, storepb } from "@keelson/wire";
+import type { authpb, etcdserverpb, mvccpb, storepb } from "@keelson/wire";
 import type { Permissions } from "./permissions.ts";
 
 /** An etcd error: the gRPC status and the full message text. */
@@ -180,6 +180,15 @@ export interface DatabaseLoader {
   read(fileBytes: number): BoltReading<void>;
   /** The approximate bytes written since the last call, so that the caller can flush periodically. */
   takeWritten(): number;
+  /** Before `read`: loads these users and roles instead of the database's. */
+  replaceAuth(auth: storepb.AuthDump): void;
+  /** After `read`: grants a lease with its full TTL, unless it exists. */
+  addLease(id: bigint, ttlSeconds: number): void;
+  /**
+   * After `read`: applies the next revision. A change with version 0 is a deletion. Throws AppError
+   * `state.bad-database` if the revision does not follow the last one.
+   */
+  replay(revision: number, changes: readonly mvccpb.KeyValue[]): void;
   /** Makes what was read the current state. */
   finish(): void;
 }

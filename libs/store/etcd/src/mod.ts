@@ -49,6 +49,7 @@ export {
   checkTxn,
 } from "./request-checks.ts";
 export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
+export { readLiveKeys } from "./database/live-keys.ts";
 export { badDump, DumpFrames } from "./dump-frames.ts";
 export { restoredPosition } from "./dump-loader.ts";
 export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "./snapshot-file.ts";

@@ -4,8 +4,16 @@ import { AppError } from "@keelson/base";
 import { createStoreState, restoredPosition, type StoreState } from "@keelson/etcd";
 import type { Clock, Disk, OrderedStorage, Secrets, Telemetry } from "@keelson/ports";
 import { confOfMembers, encodeLogMark, openWal } from "@keelson/replication";
+import type { mvccpb, storepb } from "@keelson/wire";
 import { type BackupFile, type BackupStatus, damagedBackup } from "./backup-contract.ts";
-import { checkDigest, databaseBytes, hasDigest, readStatusOfDatabase, runOnFile } from "./database-backup.ts";
+import {
+  checkDigest,
+  databaseBytes,
+  hasDigest,
+  liveKeysOf,
+  readStatusOfDatabase,
+  runOnFile,
+} from "./database-backup.ts";
 import { isDumpBackup, readDump, readDumpStatus } from "./dump-backup.ts";
 import { restoreFlushBytes } from "./limits.ts";
 import { identityFile, writeIdentity, type StoreIdentity } from "./store-identity.ts";
@@ -19,6 +27,29 @@ export async function readBackupStatus(world: BackupWorld, path: string): Promis
   );
 }
 
+/** The keys that exist at the revision of a snapshot in etcd's format. Throws AppError `backup.damaged`. */
+export async function* readSnapshotKeys(
+  { disk }: Pick<BackupWorld, "disk">,
+  path: string,
+): AsyncGenerator<mvccpb.KeyValue> {
+  const file = await disk.open(path);
+  try {
+    yield* liveKeysOf({ file, path, size: await file.size() });
+  } finally {
+    await file.close();
+  }
+}
+
+/** What a continuous backup adds to its snapshot. */
+export type LaterChanges = {
+  /** Replaces the snapshot's users and roles. */
+  readonly auth: storepb.AuthDump;
+  /** Of the leases that keys may be attached to after the last revision. */
+  readonly leaseTtlSeconds: ReadonlyMap<bigint, number>;
+  /** From the one after the snapshot's. A change with version 0 is a deletion. */
+  revisions(): AsyncIterable<{ readonly revision: number; readonly changes: readonly mvccpb.KeyValue[] }>;
+};
+
 export type RestoreOptions = {
   readonly dataDir: string;
   readonly identity: StoreIdentity;
@@ -28,6 +59,7 @@ export type RestoreOptions = {
   readonly markCompacted: boolean;
   /** Accepts a database whose digest is missing or wrong. */
   readonly skipHashCheck?: boolean;
+  readonly later?: LaterChanges | undefined;
 };
 
 export type RestoreWorld = BackupWorld & {
@@ -96,13 +128,21 @@ async function loadDump(
 
 async function loadDatabase(state: StoreState, backup: BackupFile, rebirth: RestoreOptions): Promise<void> {
   const loader = state.beginDatabaseLoad({ rebirth });
+  const { later } = rebirth;
   let waiting = 0;
-  await runOnFile(backup, loader.read(databaseBytes(backup)), () => {
+  const keepPace = (): Promise<void> | undefined => {
     waiting += loader.takeWritten();
     if (waiting < restoreFlushBytes) return undefined;
     waiting = 0;
     return state.flush(); // the disk may be slower than the reader
-  });
+  };
+  if (later !== undefined) loader.replaceAuth(later.auth);
+  await runOnFile(backup, loader.read(databaseBytes(backup)), keepPace);
+  for (const [id, ttlSeconds] of later?.leaseTtlSeconds ?? []) loader.addLease(id, ttlSeconds);
+  for await (const { revision, changes } of later?.revisions() ?? []) {
+    loader.replay(revision, changes);
+    await keepPace();
+  }
   loader.finish();
 }
 

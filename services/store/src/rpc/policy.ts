@@ -64,6 +64,7 @@ fixed(root, Maintenance.MoveLeader, Maintenance.Downgrade, storepb.History.Revis
 fixed(root, Auth.AuthEnable, Auth.AuthDisable, Auth.UserAdd, Auth.UserList, Auth.UserDelete, Auth.UserChangePassword);
 fixed(root, Auth.UserGrantRole, Auth.UserRevokeRole, Auth.RoleAdd, Auth.RoleList, Auth.RoleDelete);
 fixed(root, Auth.RoleGrantPermission, Auth.RoleRevokePermission);
+fixed(root, storepb.Backup.ReadLog, storepb.Backup.ReadAuth);
 fixed({ kind: "handler" }, Watch.Watch);
 
 checked(KV.Range, "read", mayRead);

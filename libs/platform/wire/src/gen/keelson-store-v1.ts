@@ -7,6 +7,393 @@ import { Event } from "./mvccpb.ts";
 import { AlarmMember, AlarmRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserDeleteRequest, AuthUserGrantRoleRequest, AuthUserRevokeRoleRequest, CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, TxnRequest } from "./etcdserverpb.ts";
 import { Permission } from "./authpb.ts";
 
+export type ReadLogRequest = {
+  readonly after: number;
+  readonly bytesMax: number;
+  readonly linearizable: boolean;
+  readonly progress: BackupProgress | undefined;
+};
+
+export const ReadLogRequest = {
+  write(m: Init<ReadLogRequest>, w: ByteWriter): void {
+    if (m.after !== undefined && m.after !== 0) {
+      w.uint32(8);
+      w.int64(m.after);
+    }
+    if (m.bytesMax !== undefined && m.bytesMax !== 0) {
+      w.uint32(16);
+      w.int64(m.bytesMax);
+    }
+    if (m.linearizable === true) {
+      w.uint32(24);
+      w.bool(m.linearizable);
+    }
+    if (m.progress !== undefined) {
+      w.uint32(34);
+      if (m.progress instanceof Uint8Array) w.bytes(m.progress);
+      else {
+        const start = w.open();
+        BackupProgress.write(m.progress, w);
+        w.close(start);
+      };
+    }
+  },
+  encode(message: Init<ReadLogRequest>): Uint8Array {
+    const w = new ByteWriter();
+    ReadLogRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReadLogRequest {
+    let after: number = 0;
+    let bytesMax: number = 0;
+    let linearizable: boolean = false;
+    let progress: BackupProgress | undefined = undefined;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          after = r.int64();
+          break;
+        }
+        case 16: {
+          bytesMax = r.int64();
+          break;
+        }
+        case 24: {
+          linearizable = r.bool();
+          break;
+        }
+        case 34: {
+          progress = BackupProgress.read(r.nested());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { after, bytesMax, linearizable, progress };
+  },
+  decode(bytes: Uint8Array): ReadLogRequest {
+    return ReadLogRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type BackupProgress = {
+  readonly revision: number;
+  readonly lagMs: number;
+  readonly isOff: boolean;
+};
+
+export const BackupProgress = {
+  write(m: Init<BackupProgress>, w: ByteWriter): void {
+    if (m.revision !== undefined && m.revision !== 0) {
+      w.uint32(8);
+      w.int64(m.revision);
+    }
+    if (m.lagMs !== undefined && m.lagMs !== 0) {
+      w.uint32(16);
+      w.int64(m.lagMs);
+    }
+    if (m.isOff === true) {
+      w.uint32(24);
+      w.bool(m.isOff);
+    }
+  },
+  encode(message: Init<BackupProgress>): Uint8Array {
+    const w = new ByteWriter();
+    BackupProgress.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): BackupProgress {
+    let revision: number = 0;
+    let lagMs: number = 0;
+    let isOff: boolean = false;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          revision = r.int64();
+          break;
+        }
+        case 16: {
+          lagMs = r.int64();
+          break;
+        }
+        case 24: {
+          isOff = r.bool();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { revision, lagMs, isOff };
+  },
+  decode(bytes: Uint8Array): BackupProgress {
+    return BackupProgress.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ReadLogResponse = {
+  readonly clusterId: bigint;
+  readonly currentRevision: number;
+  readonly hasLeader: boolean;
+  readonly isLeader: boolean;
+  readonly revisions: readonly StoredRevision[];
+  readonly isCompacted: boolean;
+  readonly afterHash: number;
+  readonly lastHash: number;
+  readonly leases: readonly LeaseRow[];
+  readonly auth: AuthMeta | undefined;
+};
+
+export const ReadLogResponse = {
+  write(m: Init<ReadLogResponse>, w: ByteWriter): void {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.clusterId);
+    }
+    if (m.currentRevision !== undefined && m.currentRevision !== 0) {
+      w.uint32(16);
+      w.int64(m.currentRevision);
+    }
+    if (m.hasLeader === true) {
+      w.uint32(24);
+      w.bool(m.hasLeader);
+    }
+    if (m.isLeader === true) {
+      w.uint32(32);
+      w.bool(m.isLeader);
+    }
+    if (m.revisions !== undefined) {
+      for (const item of m.revisions) {
+        w.uint32(42);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        StoredRevision.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.isCompacted === true) {
+      w.uint32(48);
+      w.bool(m.isCompacted);
+    }
+    if (m.afterHash !== undefined && m.afterHash !== 0) {
+      w.uint32(56);
+      w.uint32(m.afterHash);
+    }
+    if (m.lastHash !== undefined && m.lastHash !== 0) {
+      w.uint32(64);
+      w.uint32(m.lastHash);
+    }
+    if (m.leases !== undefined) {
+      for (const item of m.leases) {
+        w.uint32(74);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        LeaseRow.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.auth !== undefined) {
+      w.uint32(82);
+      if (m.auth instanceof Uint8Array) w.bytes(m.auth);
+      else {
+        const start = w.open();
+        AuthMeta.write(m.auth, w);
+        w.close(start);
+      };
+    }
+  },
+  encode(message: Init<ReadLogResponse>): Uint8Array {
+    const w = new ByteWriter();
+    ReadLogResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReadLogResponse {
+    let clusterId: bigint = 0n;
+    let currentRevision: number = 0;
+    let hasLeader: boolean = false;
+    let isLeader: boolean = false;
+    let revisions: StoredRevision[] = [];
+    let isCompacted: boolean = false;
+    let afterHash: number = 0;
+    let lastHash: number = 0;
+    let leases: LeaseRow[] = [];
+    let auth: AuthMeta | undefined = undefined;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          clusterId = r.biguint64();
+          break;
+        }
+        case 16: {
+          currentRevision = r.int64();
+          break;
+        }
+        case 24: {
+          hasLeader = r.bool();
+          break;
+        }
+        case 32: {
+          isLeader = r.bool();
+          break;
+        }
+        case 42: {
+          revisions.push(StoredRevision.read(r.nested()));
+          break;
+        }
+        case 48: {
+          isCompacted = r.bool();
+          break;
+        }
+        case 56: {
+          afterHash = r.uint32();
+          break;
+        }
+        case 64: {
+          lastHash = r.uint32();
+          break;
+        }
+        case 74: {
+          leases.push(LeaseRow.read(r.nested()));
+          break;
+        }
+        case 82: {
+          auth = AuthMeta.read(r.nested());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { clusterId, currentRevision, hasLeader, isLeader, revisions, isCompacted, afterHash, lastHash, leases, auth };
+  },
+  decode(bytes: Uint8Array): ReadLogResponse {
+    return ReadLogResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ReadAuthRequest = {
+
+};
+
+export const ReadAuthRequest = {
+  write(_m: Init<ReadAuthRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<ReadAuthRequest>): Uint8Array {
+    const w = new ByteWriter();
+    ReadAuthRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReadAuthRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): ReadAuthRequest {
+    return ReadAuthRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type AuthDump = {
+  readonly enabled: boolean;
+  readonly revision: number;
+  readonly users: readonly AuthUser[];
+  readonly roles: readonly AuthRole[];
+};
+
+export const AuthDump = {
+  write(m: Init<AuthDump>, w: ByteWriter): void {
+    if (m.enabled === true) {
+      w.uint32(8);
+      w.bool(m.enabled);
+    }
+    if (m.revision !== undefined && m.revision !== 0) {
+      w.uint32(16);
+      w.int64(m.revision);
+    }
+    if (m.users !== undefined) {
+      for (const item of m.users) {
+        w.uint32(26);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        AuthUser.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.roles !== undefined) {
+      for (const item of m.roles) {
+        w.uint32(34);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        AuthRole.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<AuthDump>): Uint8Array {
+    const w = new ByteWriter();
+    AuthDump.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): AuthDump {
+    let enabled: boolean = false;
+    let revision: number = 0;
+    let users: AuthUser[] = [];
+    let roles: AuthRole[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          enabled = r.bool();
+          break;
+        }
+        case 16: {
+          revision = r.uint64();
+          break;
+        }
+        case 26: {
+          users.push(AuthUser.read(r.nested()));
+          break;
+        }
+        case 34: {
+          roles.push(AuthRole.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { enabled, revision, users, roles };
+  },
+  decode(bytes: Uint8Array): AuthDump {
+    return AuthDump.read(new ByteReader(bytes));
+  },
+};
+
+
 export type RevisionsRequest = {
   readonly revisions: readonly number[];
   readonly bytesMax: number;
@@ -1927,6 +2314,28 @@ export const DumpEnd = {
   decode(bytes: Uint8Array): DumpEnd {
     return DumpEnd.read(new ByteReader(bytes));
   },
+};
+
+
+export const Backup = {
+  ReadLog: {
+    path: "/keelson.store.v1.Backup/ReadLog",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: ReadLogRequest.encode,
+    decodeRequest: ReadLogRequest.decode,
+    encodeResponse: ReadLogResponse.encode,
+    decodeResponse: ReadLogResponse.decode,
+  } satisfies RpcMethod<ReadLogRequest, ReadLogResponse> as RpcMethod<ReadLogRequest, ReadLogResponse>,
+  ReadAuth: {
+    path: "/keelson.store.v1.Backup/ReadAuth",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: ReadAuthRequest.encode,
+    decodeRequest: ReadAuthRequest.decode,
+    encodeResponse: AuthDump.encode,
+    decodeResponse: AuthDump.decode,
+  } satisfies RpcMethod<ReadAuthRequest, AuthDump> as RpcMethod<ReadAuthRequest, AuthDump>,
 };
 
 

@@ -5,7 +5,7 @@ import { AppError, assert, emptyBytes } from "@keelson/base";
 import { type BoltFile, type BoltReading, type BoltRow, openBolt, readBucket } from "@keelson/bolt";
 import { type Generation, keyBytesMax, type LeaseChange } from "@keelson/mvcc";
 import type { OrderedStorage } from "@keelson/ports";
-import { mvccpb, resourceOfKey, WireError } from "@keelson/wire";
+import { mvccpb, resourceOfKey, type storepb, WireError } from "@keelson/wire";
 import type { DatabaseLoader, LoadOptions } from "../contract.ts";
 import { restoredPosition } from "../dump-loader.ts";
 import { importUnsettledBytes } from "../limits.ts";
@@ -33,6 +33,7 @@ export class EtcdDatabaseLoader implements DatabaseLoader {
   #waiting: Waiting[] = [];
   #written = 0;
   #complete = false;
+  #auth: storepb.AuthDump | undefined;
 
   constructor(storage: OrderedStorage, state: StateInstance, options: DatabaseLoadOptions) {
     this.#storage = storage;
@@ -53,7 +54,7 @@ export class EtcdDatabaseLoader implements DatabaseLoader {
         if (lease.id <= 0n) throw badDatabase(`lease id ${lease.id} is not positive`);
         leases.put(lease);
       }
-      auth.load(decodeAuth(small));
+      auth.load(this.#auth ?? decodeAuth(small));
     });
     const keys = file.buckets.find(({ name }) => nameOf(name) === bucketNames.key);
     if (keys !== undefined) yield* readBucket(file, keys, (rows) => this.#write(() => this.#take(rows)));
@@ -66,6 +67,30 @@ export class EtcdDatabaseLoader implements DatabaseLoader {
     const written = this.#written;
     this.#written = 0;
     return written;
+  }
+
+  replaceAuth(auth: storepb.AuthDump): void {
+    assert(!this.#complete, "the database is not read yet");
+    this.#auth = auth;
+  }
+
+  addLease(id: bigint, ttlSeconds: number): void {
+    const { leases } = this.#state;
+    if (leases.get(id) !== undefined) return;
+    this.#write(() => leases.put({ id, grantedTtlSeconds: ttlSeconds, deadlineMs: 1000 * ttlSeconds }));
+  }
+
+  replay(revision: number, changes: readonly mvccpb.KeyValue[]): void {
+    assert(this.#complete, "the whole database was read");
+    if (revision !== this.#revision + 1) throw badDatabase(`revision ${revision} does not follow ${this.#revision}`);
+    const rows = changes.map((kv, sub) => ({
+      key: encodeRowName({ revision, sub, deleted: kv.version === 0 }),
+      value: mvccpb.KeyValue.encode(kv),
+    }));
+    this.#write(() => {
+      this.#take(rows);
+      this.#endRevision();
+    });
   }
 
   finish(): void {
