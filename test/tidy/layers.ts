@@ -51,6 +51,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   // Patterns of schemas are Go's regular expressions, which run in linear time.
   "libs/apiserver/crd": { layer: 2, libraries: ["re2js"] },
   "libs/platform/process": { layer: 3, libraries: ["yaml"] },
+  "libs/store/archive": { layer: 3 },
   "libs/node/relay": { layer: 3 },
   "libs/installer/lifecycle": { layer: 3 },
   "libs/node/logs": { layer: 3, libraries: ["re2js"] },

@@ -18,6 +18,8 @@ const count = (help: string, value: number, bounds: { min?: number; max?: number
   ({ kind: "int", default: value, min: 0, clamp: true, help, ...bounds }) as const;
 const yes = (help: string): Flag & { kind: "bool" } => ({ kind: "bool", default: false, help });
 
+const dayMs = 24 * 3_600_000;
+
 /** The flags that have an effect. */
 export const storeFlags = {
   name: text("name of this member, unique in the cluster", "default"),
@@ -119,6 +121,29 @@ export const storeFlags = {
     default: 0,
     min: 0,
     help: "history size in bytes above which the oldest revisions are compacted early (periodic mode); 0: no limit",
+  },
+  archive: yes("keep compacted revisions in <data-dir>/archive, where the History service reads them"),
+  "archive-retention": { kind: "duration", default: 30 * dayMs, help: "history that the archive keeps; 0: no limit" },
+  "archive-bytes": count("archive size above which the oldest history is dropped early; 0: no limit", 2 * 1024 ** 3),
+  "archive-secret-prefixes": {
+    kind: "list",
+    default: ["/registry/secrets/"],
+    help: "prefixes of the keys whose replaced values the archive erases after --archive-secret-retention",
+  },
+  "archive-secret-retention": {
+    kind: "duration",
+    default: dayMs,
+    help: "how long the archive keeps a secret's value after it was overwritten or deleted; 0: no limit",
+  },
+  "archive-heartbeat-prefixes": {
+    kind: "list",
+    default: ["/registry/leases/"],
+    help: "prefixes of the keys whose updates are thinned in old history if they change only timestamps",
+  },
+  "archive-heartbeat-retention": {
+    kind: "duration",
+    default: dayMs,
+    help: "how long the archive keeps every heartbeat; 0: no limit",
   },
   "max-request-bytes": count("maximum request size in bytes, at most 64 MiB", 1_572_864, {
     min: 1024,

@@ -5,6 +5,7 @@ export type { ByteStream } from "./byte-stream.ts";
 export type { CertificateAuthority, CertificateOrder, CertificateRequest } from "./certificate-authority.ts";
 export type { CipherKey, CipherName, Ciphers } from "./ciphers.ts";
 export type { Clock, Timer } from "./clock.ts";
+export type { Compression } from "./compression.ts";
 export type { ConnectionListener, Connections } from "./connections.ts";
 export type { DatagramPeer, Datagrams, DatagramSocket } from "./datagrams.ts";
 export type { Disk, DiskFile } from "./disk.ts";

@@ -60,7 +60,8 @@ fixed(open, Auth.AuthStatus, Auth.Authenticate, healthpb.Health.Check, healthpb.
 fixed(user, Maintenance.Status, Cluster.MemberList, Lease.LeaseGrant);
 fixed(root, Cluster.MemberAdd, Cluster.MemberRemove, Cluster.MemberUpdate, Cluster.MemberPromote, KV.Compact);
 fixed(root, Maintenance.Defragment, Maintenance.Hash, Maintenance.HashKV, Maintenance.Snapshot);
-fixed(root, Maintenance.MoveLeader, Maintenance.Downgrade, storepb.History.Revisions, storepb.History.Scan);
+fixed(root, Maintenance.MoveLeader, Maintenance.Downgrade);
+fixed(root, storepb.History.Revisions, storepb.History.Scan, storepb.History.Range, storepb.History.Status);
 fixed(root, Auth.AuthEnable, Auth.AuthDisable, Auth.UserAdd, Auth.UserList, Auth.UserDelete, Auth.UserChangePassword);
 fixed(root, Auth.UserGrantRole, Auth.UserRevokeRole, Auth.RoleAdd, Auth.RoleList, Auth.RoleDelete);
 fixed(root, Auth.RoleGrantPermission, Auth.RoleRevokePermission);

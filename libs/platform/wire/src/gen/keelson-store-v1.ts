@@ -3,9 +3,271 @@ import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
-import { Event } from "./mvccpb.ts";
+import { Event, KeyValue } from "./mvccpb.ts";
 import { AlarmMember, AlarmRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserDeleteRequest, AuthUserGrantRoleRequest, AuthUserRevokeRoleRequest, CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, TxnRequest } from "./etcdserverpb.ts";
 import { Permission } from "./authpb.ts";
+
+export type SegmentListRequest = {
+  readonly clusterId: bigint;
+};
+
+export const SegmentListRequest = {
+  write(m: Init<SegmentListRequest>, w: ByteWriter): void {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.clusterId);
+    }
+  },
+  encode(message: Init<SegmentListRequest>): Uint8Array {
+    const w = new ByteWriter();
+    SegmentListRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SegmentListRequest {
+    let clusterId: bigint = 0n;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          clusterId = r.biguint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { clusterId };
+  },
+  decode(bytes: Uint8Array): SegmentListRequest {
+    return SegmentListRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SegmentList = {
+  readonly segments: readonly ListedSegment[];
+  readonly pendingAfter: number;
+};
+
+export const SegmentList = {
+  write(m: Init<SegmentList>, w: ByteWriter): void {
+    if (m.segments !== undefined) {
+      for (const item of m.segments) {
+        w.uint32(10);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        ListedSegment.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.pendingAfter !== undefined && m.pendingAfter !== 0) {
+      w.uint32(16);
+      w.int64(m.pendingAfter);
+    }
+  },
+  encode(message: Init<SegmentList>): Uint8Array {
+    const w = new ByteWriter();
+    SegmentList.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SegmentList {
+    let segments: ListedSegment[] = [];
+    let pendingAfter: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          segments.push(ListedSegment.read(r.nested()));
+          break;
+        }
+        case 16: {
+          pendingAfter = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { segments, pendingAfter };
+  },
+  decode(bytes: Uint8Array): SegmentList {
+    return SegmentList.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ListedSegment = {
+  readonly name: string;
+  readonly after: number;
+  readonly last: number;
+  readonly lastTimeMs: number;
+  readonly bytes: number;
+};
+
+export const ListedSegment = {
+  write(m: Init<ListedSegment>, w: ByteWriter): void {
+    if (m.name !== undefined && m.name !== "") {
+      w.uint32(10);
+      w.string(m.name);
+    }
+    if (m.after !== undefined && m.after !== 0) {
+      w.uint32(16);
+      w.int64(m.after);
+    }
+    if (m.last !== undefined && m.last !== 0) {
+      w.uint32(24);
+      w.int64(m.last);
+    }
+    if (m.lastTimeMs !== undefined && m.lastTimeMs !== 0) {
+      w.uint32(32);
+      w.int64(m.lastTimeMs);
+    }
+    if (m.bytes !== undefined && m.bytes !== 0) {
+      w.uint32(40);
+      w.int64(m.bytes);
+    }
+  },
+  encode(message: Init<ListedSegment>): Uint8Array {
+    const w = new ByteWriter();
+    ListedSegment.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ListedSegment {
+    let name: string = "";
+    let after: number = 0;
+    let last: number = 0;
+    let lastTimeMs: number = 0;
+    let bytes: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          name = r.string();
+          break;
+        }
+        case 16: {
+          after = r.int64();
+          break;
+        }
+        case 24: {
+          last = r.int64();
+          break;
+        }
+        case 32: {
+          lastTimeMs = r.int64();
+          break;
+        }
+        case 40: {
+          bytes = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { name, after, last, lastTimeMs, bytes };
+  },
+  decode(bytes: Uint8Array): ListedSegment {
+    return ListedSegment.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SegmentReadRequest = {
+  readonly clusterId: bigint;
+  readonly name: string;
+  readonly offset: number;
+};
+
+export const SegmentReadRequest = {
+  write(m: Init<SegmentReadRequest>, w: ByteWriter): void {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.clusterId);
+    }
+    if (m.name !== undefined && m.name !== "") {
+      w.uint32(18);
+      w.string(m.name);
+    }
+    if (m.offset !== undefined && m.offset !== 0) {
+      w.uint32(24);
+      w.int64(m.offset);
+    }
+  },
+  encode(message: Init<SegmentReadRequest>): Uint8Array {
+    const w = new ByteWriter();
+    SegmentReadRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SegmentReadRequest {
+    let clusterId: bigint = 0n;
+    let name: string = "";
+    let offset: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          clusterId = r.biguint64();
+          break;
+        }
+        case 18: {
+          name = r.string();
+          break;
+        }
+        case 24: {
+          offset = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { clusterId, name, offset };
+  },
+  decode(bytes: Uint8Array): SegmentReadRequest {
+    return SegmentReadRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SegmentBytes = {
+  readonly bytes: Uint8Array;
+};
+
+export const SegmentBytes = {
+  write(m: Init<SegmentBytes>, w: ByteWriter): void {
+    if (m.bytes !== undefined && m.bytes.length > 0) {
+      w.uint32(10);
+      w.bytes(m.bytes);
+    }
+  },
+  encode(message: Init<SegmentBytes>): Uint8Array {
+    const w = new ByteWriter();
+    SegmentBytes.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SegmentBytes {
+    let bytes: Uint8Array = emptyBytes;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          bytes = r.bytes();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { bytes };
+  },
+  decode(bytes: Uint8Array): SegmentBytes {
+    return SegmentBytes.read(new ByteReader(bytes));
+  },
+};
+
 
 export type ReadLogRequest = {
   readonly after: number;
@@ -397,6 +659,7 @@ export const AuthDump = {
 export type RevisionsRequest = {
   readonly revisions: readonly number[];
   readonly bytesMax: number;
+  readonly archived: boolean;
 };
 
 export const RevisionsRequest = {
@@ -411,6 +674,10 @@ export const RevisionsRequest = {
       w.uint32(16);
       w.int64(m.bytesMax);
     }
+    if (m.archived === true) {
+      w.uint32(24);
+      w.bool(m.archived);
+    }
   },
   encode(message: Init<RevisionsRequest>): Uint8Array {
     const w = new ByteWriter();
@@ -420,6 +687,7 @@ export const RevisionsRequest = {
   read(r: ByteReader): RevisionsRequest {
     let revisions: number[] = [];
     let bytesMax: number = 0;
+    let archived: boolean = false;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -436,11 +704,15 @@ export const RevisionsRequest = {
           bytesMax = r.int64();
           break;
         }
+        case 24: {
+          archived = r.bool();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { revisions, bytesMax };
+    return { revisions, bytesMax, archived };
   },
   decode(bytes: Uint8Array): RevisionsRequest {
     return RevisionsRequest.read(new ByteReader(bytes));
@@ -568,6 +840,8 @@ export const StoredRevision = {
 
 export type ScanRequest = {
   readonly after: number;
+  readonly archived: boolean;
+  readonly until: number;
 };
 
 export const ScanRequest = {
@@ -575,6 +849,14 @@ export const ScanRequest = {
     if (m.after !== undefined && m.after !== 0) {
       w.uint32(8);
       w.int64(m.after);
+    }
+    if (m.archived === true) {
+      w.uint32(16);
+      w.bool(m.archived);
+    }
+    if (m.until !== undefined && m.until !== 0) {
+      w.uint32(24);
+      w.int64(m.until);
     }
   },
   encode(message: Init<ScanRequest>): Uint8Array {
@@ -584,6 +866,8 @@ export const ScanRequest = {
   },
   read(r: ByteReader): ScanRequest {
     let after: number = 0;
+    let archived: boolean = false;
+    let until: number = 0;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -591,11 +875,19 @@ export const ScanRequest = {
           after = r.int64();
           break;
         }
+        case 16: {
+          archived = r.bool();
+          break;
+        }
+        case 24: {
+          until = r.int64();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { after };
+    return { after, archived, until };
   },
   decode(bytes: Uint8Array): ScanRequest {
     return ScanRequest.read(new ByteReader(bytes));
@@ -607,6 +899,9 @@ export type ScanResponse = {
   readonly revisions: readonly ScannedRevision[];
   readonly currentRevision: number;
   readonly compactedRevision: number;
+  readonly archivedFrom: number;
+  readonly thinnedRevision: number;
+  readonly hasArchive: boolean;
 };
 
 export const ScanResponse = {
@@ -630,6 +925,18 @@ export const ScanResponse = {
       w.uint32(24);
       w.int64(m.compactedRevision);
     }
+    if (m.archivedFrom !== undefined && m.archivedFrom !== 0) {
+      w.uint32(32);
+      w.int64(m.archivedFrom);
+    }
+    if (m.thinnedRevision !== undefined && m.thinnedRevision !== 0) {
+      w.uint32(40);
+      w.int64(m.thinnedRevision);
+    }
+    if (m.hasArchive === true) {
+      w.uint32(48);
+      w.bool(m.hasArchive);
+    }
   },
   encode(message: Init<ScanResponse>): Uint8Array {
     const w = new ByteWriter();
@@ -640,6 +947,9 @@ export const ScanResponse = {
     let revisions: ScannedRevision[] = [];
     let currentRevision: number = 0;
     let compactedRevision: number = 0;
+    let archivedFrom: number = 0;
+    let thinnedRevision: number = 0;
+    let hasArchive: boolean = false;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -655,11 +965,23 @@ export const ScanResponse = {
           compactedRevision = r.int64();
           break;
         }
+        case 32: {
+          archivedFrom = r.int64();
+          break;
+        }
+        case 40: {
+          thinnedRevision = r.int64();
+          break;
+        }
+        case 48: {
+          hasArchive = r.bool();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { revisions, currentRevision, compactedRevision };
+    return { revisions, currentRevision, compactedRevision, archivedFrom, thinnedRevision, hasArchive };
   },
   decode(bytes: Uint8Array): ScanResponse {
     return ScanResponse.read(new ByteReader(bytes));
@@ -774,6 +1096,383 @@ export const ScannedKey = {
   },
   decode(bytes: Uint8Array): ScannedKey {
     return ScannedKey.read(new ByteReader(bytes));
+  },
+};
+
+
+export type PastRangeRequest = {
+  readonly key: Uint8Array;
+  readonly rangeEnd: Uint8Array;
+  readonly revision: number;
+  readonly limit: number;
+  readonly keysOnly: boolean;
+};
+
+export const PastRangeRequest = {
+  write(m: Init<PastRangeRequest>, w: ByteWriter): void {
+    if (m.key !== undefined && m.key.length > 0) {
+      w.uint32(10);
+      w.bytes(m.key);
+    }
+    if (m.rangeEnd !== undefined && m.rangeEnd.length > 0) {
+      w.uint32(18);
+      w.bytes(m.rangeEnd);
+    }
+    if (m.revision !== undefined && m.revision !== 0) {
+      w.uint32(24);
+      w.int64(m.revision);
+    }
+    if (m.limit !== undefined && m.limit !== 0) {
+      w.uint32(32);
+      w.int64(m.limit);
+    }
+    if (m.keysOnly === true) {
+      w.uint32(40);
+      w.bool(m.keysOnly);
+    }
+  },
+  encode(message: Init<PastRangeRequest>): Uint8Array {
+    const w = new ByteWriter();
+    PastRangeRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): PastRangeRequest {
+    let keyValue: Uint8Array = emptyBytes;
+    let rangeEnd: Uint8Array = emptyBytes;
+    let revision: number = 0;
+    let limit: number = 0;
+    let keysOnly: boolean = false;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          keyValue = r.bytes();
+          break;
+        }
+        case 18: {
+          rangeEnd = r.bytes();
+          break;
+        }
+        case 24: {
+          revision = r.int64();
+          break;
+        }
+        case 32: {
+          limit = r.int64();
+          break;
+        }
+        case 40: {
+          keysOnly = r.bool();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { key: keyValue, rangeEnd, revision, limit, keysOnly };
+  },
+  decode(bytes: Uint8Array): PastRangeRequest {
+    return PastRangeRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type PastRangeResponse = {
+  readonly kvs: readonly KeyValue[];
+  readonly more: boolean;
+  readonly thinnedKeys: readonly Uint8Array[];
+};
+
+export const PastRangeResponse = {
+  write(m: Init<PastRangeResponse>, w: ByteWriter): void {
+    if (m.kvs !== undefined) {
+      for (const item of m.kvs) {
+        w.uint32(10);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        KeyValue.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.more === true) {
+      w.uint32(16);
+      w.bool(m.more);
+    }
+    if (m.thinnedKeys !== undefined) {
+      for (const item of m.thinnedKeys) {
+        w.uint32(26);
+        w.bytes(item);
+      }
+    }
+  },
+  encode(message: Init<PastRangeResponse>): Uint8Array {
+    const w = new ByteWriter();
+    PastRangeResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): PastRangeResponse {
+    let kvs: KeyValue[] = [];
+    let more: boolean = false;
+    let thinnedKeys: Uint8Array[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          kvs.push(KeyValue.read(r.nested()));
+          break;
+        }
+        case 16: {
+          more = r.bool();
+          break;
+        }
+        case 26: {
+          thinnedKeys.push(r.bytes());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { kvs, more, thinnedKeys };
+  },
+  decode(bytes: Uint8Array): PastRangeResponse {
+    return PastRangeResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type HistoryStatusRequest = {
+
+};
+
+export const HistoryStatusRequest = {
+  write(_m: Init<HistoryStatusRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<HistoryStatusRequest>): Uint8Array {
+    const w = new ByteWriter();
+    HistoryStatusRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): HistoryStatusRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): HistoryStatusRequest {
+    return HistoryStatusRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type HistoryStatusResponse = {
+  readonly hasArchive: boolean;
+  readonly archivedFrom: number;
+  readonly oldestTimeMs: number;
+  readonly archivedRevision: number;
+  readonly thinnedRevision: number;
+  readonly bytes: number;
+  readonly bytesMax: number;
+  readonly retentionMs: number;
+  readonly secretRetentionMs: number;
+  readonly isCutBySize: boolean;
+  readonly warnings: readonly string[];
+  readonly jumps: readonly RevisionSpan[];
+};
+
+export const HistoryStatusResponse = {
+  write(m: Init<HistoryStatusResponse>, w: ByteWriter): void {
+    if (m.hasArchive === true) {
+      w.uint32(8);
+      w.bool(m.hasArchive);
+    }
+    if (m.archivedFrom !== undefined && m.archivedFrom !== 0) {
+      w.uint32(16);
+      w.int64(m.archivedFrom);
+    }
+    if (m.oldestTimeMs !== undefined && m.oldestTimeMs !== 0) {
+      w.uint32(24);
+      w.int64(m.oldestTimeMs);
+    }
+    if (m.archivedRevision !== undefined && m.archivedRevision !== 0) {
+      w.uint32(32);
+      w.int64(m.archivedRevision);
+    }
+    if (m.thinnedRevision !== undefined && m.thinnedRevision !== 0) {
+      w.uint32(40);
+      w.int64(m.thinnedRevision);
+    }
+    if (m.bytes !== undefined && m.bytes !== 0) {
+      w.uint32(48);
+      w.int64(m.bytes);
+    }
+    if (m.bytesMax !== undefined && m.bytesMax !== 0) {
+      w.uint32(56);
+      w.int64(m.bytesMax);
+    }
+    if (m.retentionMs !== undefined && m.retentionMs !== 0) {
+      w.uint32(64);
+      w.int64(m.retentionMs);
+    }
+    if (m.secretRetentionMs !== undefined && m.secretRetentionMs !== 0) {
+      w.uint32(72);
+      w.int64(m.secretRetentionMs);
+    }
+    if (m.isCutBySize === true) {
+      w.uint32(80);
+      w.bool(m.isCutBySize);
+    }
+    if (m.warnings !== undefined) {
+      for (const item of m.warnings) {
+        w.uint32(90);
+        w.string(item);
+      }
+    }
+    if (m.jumps !== undefined) {
+      for (const item of m.jumps) {
+        w.uint32(98);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        RevisionSpan.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<HistoryStatusResponse>): Uint8Array {
+    const w = new ByteWriter();
+    HistoryStatusResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): HistoryStatusResponse {
+    let hasArchive: boolean = false;
+    let archivedFrom: number = 0;
+    let oldestTimeMs: number = 0;
+    let archivedRevision: number = 0;
+    let thinnedRevision: number = 0;
+    let bytes: number = 0;
+    let bytesMax: number = 0;
+    let retentionMs: number = 0;
+    let secretRetentionMs: number = 0;
+    let isCutBySize: boolean = false;
+    let warnings: string[] = [];
+    let jumps: RevisionSpan[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          hasArchive = r.bool();
+          break;
+        }
+        case 16: {
+          archivedFrom = r.int64();
+          break;
+        }
+        case 24: {
+          oldestTimeMs = r.int64();
+          break;
+        }
+        case 32: {
+          archivedRevision = r.int64();
+          break;
+        }
+        case 40: {
+          thinnedRevision = r.int64();
+          break;
+        }
+        case 48: {
+          bytes = r.int64();
+          break;
+        }
+        case 56: {
+          bytesMax = r.int64();
+          break;
+        }
+        case 64: {
+          retentionMs = r.int64();
+          break;
+        }
+        case 72: {
+          secretRetentionMs = r.int64();
+          break;
+        }
+        case 80: {
+          isCutBySize = r.bool();
+          break;
+        }
+        case 90: {
+          warnings.push(r.string());
+          break;
+        }
+        case 98: {
+          jumps.push(RevisionSpan.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { hasArchive, archivedFrom, oldestTimeMs, archivedRevision, thinnedRevision, bytes, bytesMax, retentionMs, secretRetentionMs, isCutBySize, warnings, jumps };
+  },
+  decode(bytes: Uint8Array): HistoryStatusResponse {
+    return HistoryStatusResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type RevisionSpan = {
+  readonly after: number;
+  readonly last: number;
+};
+
+export const RevisionSpan = {
+  write(m: Init<RevisionSpan>, w: ByteWriter): void {
+    if (m.after !== undefined && m.after !== 0) {
+      w.uint32(8);
+      w.int64(m.after);
+    }
+    if (m.last !== undefined && m.last !== 0) {
+      w.uint32(16);
+      w.int64(m.last);
+    }
+  },
+  encode(message: Init<RevisionSpan>): Uint8Array {
+    const w = new ByteWriter();
+    RevisionSpan.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): RevisionSpan {
+    let after: number = 0;
+    let last: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          after = r.int64();
+          break;
+        }
+        case 16: {
+          last = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { after, last };
+  },
+  decode(bytes: Uint8Array): RevisionSpan {
+    return RevisionSpan.read(new ByteReader(bytes));
   },
 };
 
@@ -2317,6 +3016,28 @@ export const DumpEnd = {
 };
 
 
+export const ArchiveTransfer = {
+  List: {
+    path: "/keelson.store.v1.ArchiveTransfer/List",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: SegmentListRequest.encode,
+    decodeRequest: SegmentListRequest.decode,
+    encodeResponse: SegmentList.encode,
+    decodeResponse: SegmentList.decode,
+  } satisfies RpcMethod<SegmentListRequest, SegmentList> as RpcMethod<SegmentListRequest, SegmentList>,
+  Read: {
+    path: "/keelson.store.v1.ArchiveTransfer/Read",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: SegmentReadRequest.encode,
+    decodeRequest: SegmentReadRequest.decode,
+    encodeResponse: SegmentBytes.encode,
+    decodeResponse: SegmentBytes.decode,
+  } satisfies RpcMethod<SegmentReadRequest, SegmentBytes> as RpcMethod<SegmentReadRequest, SegmentBytes>,
+};
+
+
 export const Backup = {
   ReadLog: {
     path: "/keelson.store.v1.Backup/ReadLog",
@@ -2358,4 +3079,22 @@ export const History = {
     encodeResponse: ScanResponse.encode,
     decodeResponse: ScanResponse.decode,
   } satisfies RpcMethod<ScanRequest, ScanResponse> as RpcMethod<ScanRequest, ScanResponse>,
+  Range: {
+    path: "/keelson.store.v1.History/Range",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: PastRangeRequest.encode,
+    decodeRequest: PastRangeRequest.decode,
+    encodeResponse: PastRangeResponse.encode,
+    decodeResponse: PastRangeResponse.decode,
+  } satisfies RpcMethod<PastRangeRequest, PastRangeResponse> as RpcMethod<PastRangeRequest, PastRangeResponse>,
+  Status: {
+    path: "/keelson.store.v1.History/Status",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: HistoryStatusRequest.encode,
+    decodeRequest: HistoryStatusRequest.decode,
+    encodeResponse: HistoryStatusResponse.encode,
+    decodeResponse: HistoryStatusResponse.decode,
+  } satisfies RpcMethod<HistoryStatusRequest, HistoryStatusResponse> as RpcMethod<HistoryStatusRequest, HistoryStatusResponse>,
 };

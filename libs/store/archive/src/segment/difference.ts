@@ -1,0 +1,126 @@
+// The difference between two byte strings: the target's length, then pairs of new bytes and a copy from the base. It
+// knows nothing of JSON or protobuf. Most changes replace or insert a few bytes, so the search first looks where the
+// last match would continue, and builds a hash table of the base only when that fails for a while.
+import { allocateBytes } from "@keelson/base";
+import { ByteReader, ByteWriter, WireError } from "@keelson/wire";
+
+/** A shorter match costs more than its bytes. */
+const matchBytesMin = 8;
+/** The table has the hash of `hashedBytes` at every `hashStride`-th offset of the base. */
+const hashedBytes = 32;
+const hashStride = 16;
+
+/** The difference that turns `base` into `target`; undefined when over half of the target is new. */
+export function differenceOf(base: Uint8Array, target: Uint8Array): Uint8Array | undefined {
+  const matcher = new Matcher(base, target);
+  const out = new ByteWriter();
+  out.uint32(target.length);
+  let newBytesLeft = target.length >> 1;
+  for (let done = 0; done < target.length;) {
+    const { start, baseStart, length } = matcher.next(done);
+    newBytesLeft -= start - done;
+    if (newBytesLeft < 0) break;
+    out.bytes(target.subarray(done, start));
+    out.uint32(baseStart);
+    out.uint32(length);
+    done = start + length;
+  }
+  const difference = out.finish();
+  return newBytesLeft < 0 ? undefined : difference;
+}
+
+/** Throws WireError when `difference` does not fit `base`. */
+export function applyDifference(base: Uint8Array, difference: Uint8Array): Uint8Array {
+  const reader = new ByteReader(difference);
+  const target = allocateBytes(reader.uint32());
+  let at = 0;
+  while (!reader.done) {
+    const added = reader.bytes();
+    const baseStart = reader.uint32();
+    const length = reader.uint32();
+    if (baseStart + length > base.length || at + added.length + length > target.length)
+      throw new WireError("a difference does not fit its base");
+    target.set(added, at);
+    target.set(base.subarray(baseStart, baseStart + length), at + added.length);
+    at += added.length + length;
+  }
+  if (at !== target.length) throw new WireError("a difference ends early");
+  return target;
+}
+
+type Match = { readonly start: number; readonly baseStart: number; readonly length: number };
+
+class Matcher {
+  readonly #base: DataView;
+  readonly #target: DataView;
+  readonly #baseLength: number;
+  readonly #targetLength: number;
+  /** The offset in the base minus the offset in the target, of the last match. */
+  #shift = 0;
+  #table: Int32Array | undefined;
+
+  constructor(base: Uint8Array, target: Uint8Array) {
+    this.#base = new DataView(base.buffer, base.byteOffset, base.length);
+    this.#target = new DataView(target.buffer, target.byteOffset, target.length);
+    this.#baseLength = base.length;
+    this.#targetLength = target.length;
+  }
+
+  /** The next match at or after `from`, or an empty one at the end of the target. */
+  next(from: number): Match {
+    const endShift = this.#baseLength - this.#targetLength;
+    // The step grows so that ciphertext is given up quickly. It is odd, so it reaches every offset of the stride.
+    for (let at = from; at + matchBytesMin <= this.#targetLength; at += 1 + 2 * ((at - from) >> 8)) {
+      if (this.#matches(at, at + this.#shift)) return this.#extend(from, at);
+      const shift = this.#matches(at, at + endShift) ? endShift : this.#lookUp(at, at - from);
+      if (shift === undefined) continue;
+      this.#shift = shift;
+      return this.#extend(from, at);
+    }
+    return { start: this.#targetLength, baseStart: 0, length: 0 };
+  }
+
+  #matches(at: number, baseAt: number): boolean {
+    return (
+      baseAt >= 0 &&
+      baseAt + matchBytesMin <= this.#baseLength &&
+      this.#target.getInt32(at) === this.#base.getInt32(baseAt) &&
+      this.#target.getInt32(at + 4) === this.#base.getInt32(baseAt + 4)
+    );
+  }
+
+  #lookUp(at: number, unmatchedBytes: number): number | undefined {
+    if (unmatchedBytes < hashedBytes || at + hashedBytes > this.#targetLength) return undefined;
+    this.#table ??= hashTableOf(this.#base);
+    const baseAt = this.#table[hashAt(this.#target, at) & (this.#table.length - 1)] as number;
+    return this.#matches(at, baseAt) ? baseAt - at : undefined;
+  }
+
+  #extend(from: number, at: number): Match {
+    const [base, target, shift] = [this.#base, this.#target, this.#shift];
+    let start = at;
+    while (start > from && start + shift > 0 && target.getUint8(start - 1) === base.getUint8(start + shift - 1))
+      start--;
+    const endMax = Math.min(this.#targetLength, this.#baseLength - shift);
+    let end = at;
+    while (end + 4 <= endMax && target.getInt32(end, true) === base.getInt32(end + shift, true)) end += 4;
+    while (end < endMax && target.getUint8(end) === base.getUint8(end + shift)) end++;
+    return { start, baseStart: start + shift, length: end - start };
+  }
+}
+
+function hashTableOf(base: DataView): Int32Array {
+  const table = new Int32Array(2 ** (33 - Math.clz32(base.byteLength / hashStride))).fill(-1);
+  for (let at = 0; at + hashedBytes <= base.byteLength; at += hashStride)
+    table[hashAt(base, at) & (table.length - 1)] = at;
+  return table;
+}
+
+function hashAt(view: DataView, at: number): number {
+  let hash = 0;
+  for (let i = 0; i < hashedBytes; i += 4) {
+    hash = Math.imul(hash ^ view.getInt32(at + i, true), 0x9e3779b1);
+    hash ^= hash >>> 15;
+  }
+  return hash;
+}
