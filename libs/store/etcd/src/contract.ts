@@ -206,6 +206,8 @@ export interface StoreState {
   readonly revision: Revision;
   /** -1 in a store that was never compacted. */
   readonly compactedRevision: number;
+  /** The oldest revision whose state and later changes have not been swept. It may be compacted. */
+  readonly retainedRevision: number;
   /** Greatest cluster time of any entry applied. */
   readonly clusterTimeMs: number;
   /** Rolling hash over everything applied; comparable between members at equal `revision` by `RevisionRecord.stateHash`. */
@@ -228,6 +230,10 @@ export interface StoreState {
   range(request: etcdserverpb.RangeRequest, options?: RangeReadOptions): Outcome<RangeAnswer>;
   /** Keeps a revision readable (0: the current one) until it is released. */
   pin(revision: number): Outcome<PinnedRevision>;
+  /** Like `pin`, for a revision from `retainedRevision` on, and at least 1. */
+  pinRetained(revision: number): PinnedRevision;
+  /** Stops the sweep at this revision, until the next call or restart. Infinity lifts the limit. */
+  retainFrom(revision: number): void;
   /** Answers a transaction without writes (see `isReadOnlyTxn`) from local state. */
   readTxn(request: etcdserverpb.TxnRequest): Outcome<Init<etcdserverpb.TxnResponse>>;
 
@@ -235,7 +241,7 @@ export interface StoreState {
   readRevision(revision: number): RevisionRecord | undefined;
   /**
    * Revisions >= `from` in order, at most `limit` and (where there is more than one) `bytesMax`. `from` must not be below
-   * the compacted revision.
+   * `retainedRevision`.
    */
   scanRevisions(from: number, limit: number, bytesMax?: number): RevisionRecord[];
 

@@ -84,6 +84,10 @@ class StateMachine implements StoreState, DeferredChanges {
     return this.#state.store.compactedRevision;
   }
 
+  get retainedRevision(): number {
+    return this.#state.store.retainedRevision;
+  }
+
   get clusterTimeMs(): number {
     return this.#state.store.position.clusterTimeMs;
   }
@@ -151,19 +155,27 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   pin(wanted: number): Outcome<PinnedRevision> {
+    const { store } = this.#state;
+    const problem = revisionError(store, wanted);
+    return problem === undefined ? ok(this.pinRetained(wanted <= 0 ? store.revision : wanted)) : refused(problem);
+  }
+
+  pinRetained(pinned: number): PinnedRevision {
     const state = this.#state;
     const { store } = state;
-    const problem = revisionError(store, wanted);
-    if (problem !== undefined) return refused(problem);
-    const pinned = wanted <= 0 ? store.revision : wanted;
-    return ok({
+    assert(pinned >= Math.max(store.retainedRevision, 1) && pinned <= store.revision, "it is retained", { pinned });
+    return {
       revision: pinned,
       range: (request, options = {}) =>
         state === this.#state
           ? ok(store.range(queryOf(request, options), pinned))
           : refused<RangeAnswer>(etcdErrors.compacted),
-      release: store.hold(),
-    });
+      release: store.hold(Math.min(pinned, store.compactedRevision)),
+    };
+  }
+
+  retainFrom(from: number): void {
+    this.#state.store.sweepLimit = from;
   }
 
   readTxn(request: etcdserverpb.TxnRequest): Outcome<Init<etcdserverpb.TxnResponse>> {
@@ -239,7 +251,9 @@ class StateMachine implements StoreState, DeferredChanges {
     const makeCurrent = (): Generation => {
       setCurrentGeneration(this.#storage, generation);
       const old = this.#state.generation;
+      const { sweepLimit } = this.#state.store;
       this.#state = openState(this.#storage, generation);
+      this.retainFrom(sweepLimit);
       this.#broken = undefined;
       return old;
     };

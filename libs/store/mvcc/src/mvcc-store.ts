@@ -45,6 +45,8 @@ export class MvccStore {
   #swept: number;
   #position: AppliedPosition;
   #holds: number[] = [];
+  /** The sweep stops at this revision. */
+  sweepLimit = Number.POSITIVE_INFINITY;
   readonly #writer: WriteTxn;
   #txn: WriteTxn | undefined;
 
@@ -74,6 +76,11 @@ export class MvccStore {
   /** -1 before the first compaction. */
   get compactedRevision(): number {
     return this.#compacted;
+  }
+
+  /** The oldest revision whose state and later changes the sweep has left, although it may be compacted. */
+  get retainedRevision(): number {
+    return this.#swept;
   }
 
   get stateHash(): number {
@@ -204,16 +211,12 @@ export class MvccStore {
 
   /** Revisions >= `from`, in order, at most `limit` and `bytesMax` (at least one). */
   scanRevisions(from: number, limit: number, bytesMax?: number): RevisionRecord[] {
-    assert(from >= this.#compacted, "the first revision asked for is not compacted", {
-      from,
-      compacted: this.#compacted,
-    });
+    assert(from >= this.#swept, "the first revision asked for is not swept", { from, swept: this.#swept });
     return this.log.records(from, limit, bytesMax);
   }
 
-  /** Keeps the currently readable revisions from being swept. Returns a function that releases them. */
-  hold(): () => void {
-    const from = this.#compacted;
+  /** Keeps the revisions from `from` on from being swept. Returns a function that releases them. */
+  hold(from = this.#compacted): () => void {
     this.#holds.push(from);
     let held = true;
     return () => {
@@ -323,7 +326,7 @@ export class MvccStore {
   }
 
   #sweepEnd(): number {
-    return Math.min(this.#compacted, ...this.#holds);
+    return Math.min(this.#compacted, this.sweepLimit, ...this.#holds);
   }
 
   #currentSource(): RangeSource {

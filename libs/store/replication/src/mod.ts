@@ -20,6 +20,7 @@ export { isDiskFull, SpaceWaiter } from "./disk-space.ts";
 export { createRaftGroup } from "./raft-group.ts";
 export { loggedEntries } from "./read-committed.ts";
 export type { RpcPeerTransportOptions } from "./rpc-peer-transport.ts";
+export type { PeerChannels } from "./rpc-peer-transport.ts";
 export { createRpcPeerTransport } from "./rpc-peer-transport.ts";
 export type { SnapshotHeader } from "./snapshot-header.ts";
 export * from "./deprecated.ts";

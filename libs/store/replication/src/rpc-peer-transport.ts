@@ -6,9 +6,11 @@ import { AppError, messageOf } from "@keelson/base";
 import {
   type NetProbe,
   type RpcCallContext,
+  type RpcChannel,
   type RpcClient,
   RpcError,
   type RpcListener,
+  type RpcRegistration,
   type RpcServer,
   type RpcSink,
   rpcStatus,
@@ -50,13 +52,20 @@ export interface RpcPeerTransportOptions {
   readonly clientTls: Partial<TlsMaterial> | undefined;
   /** Resolves a peer's addresses before each dial. Default: its URLs. */
   readonly urlsOf?: (peer: PeerAddress) => readonly string[];
+  /** Further RPCs to serve to peers. */
+  readonly registrations?: readonly RpcRegistration[] | undefined;
 }
 
-export function createRpcPeerTransport(options: RpcPeerTransportOptions): PeerTransport {
+export interface PeerChannels {
+  /** A new connection to a member, for the RPCs of `registrations`. Undefined when its address is unknown. */
+  connect(peer: MemberId): RpcChannel | undefined;
+}
+
+export function createRpcPeerTransport(options: RpcPeerTransportOptions): PeerTransport & PeerChannels {
   return new RpcPeerTransport(options);
 }
 
-class RpcPeerTransport implements PeerTransport {
+class RpcPeerTransport implements PeerTransport, PeerChannels {
   readonly #options: RpcPeerTransportOptions;
   readonly #links = new Map<MemberId, PeerLink>();
   readonly #boots = new Map<MemberId, bigint>();
@@ -88,6 +97,7 @@ class RpcPeerTransport implements PeerTransport {
         const hash = clusterId === identity.clusterId ? handler.onStateHash(revision) : undefined;
         return { known: hash !== undefined, hash: hash ?? 0 };
       }),
+      ...(this.#options.registrations ?? []),
     ];
     for (const address of this.#options.listenAddresses) {
       this.#listeners.push(
@@ -149,6 +159,10 @@ class RpcPeerTransport implements PeerTransport {
 
   reaches(peer: MemberId): boolean {
     return this.#links.get(peer)?.isConnected ?? false;
+  }
+
+  connect(peer: MemberId): RpcChannel | undefined {
+    return this.#links.get(peer)?.connect();
   }
 
   async sendSnapshot(to: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
