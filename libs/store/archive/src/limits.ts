@@ -18,3 +18,29 @@ export const chainStoredBytes = 512 * 1024;
 
 /** Bytes of values that a writer compares before it lets other work run. */
 export const stepValueBytes = 1024 * 1024;
+
+/** Decoded blocks that an archive keeps in memory, and what one decoded row counts as. */
+export const cachedBytesMax = 16 * 1024 * 1024;
+export const cachedRowBytes = 256;
+
+/** The revisions of one new segment, which are in memory while it is written. It has at least one. */
+export const batchRevisionsMax = 4_096;
+export const batchBytesMax = 16 * 1024 * 1024;
+
+/** Segments are merged up to this time span and size, and up to this share of the retention period and size limit. */
+export const segmentSpanMsMax = 24 * 3_600_000;
+export const segmentBytesMax = 128 * 1024 * 1024;
+export const segmentsPerRetention = 7;
+export const segmentsPerSizeLimit = 16;
+/** A smaller segment is merged with whatever follows it, because rewriting it costs little. */
+export const smallSegmentBytes = 256 * 1024;
+/** Segments in one merge. One block of each is in memory. */
+export const mergedSegmentsMax = 16;
+
+/** A heartbeat after a longer pause is kept, and so is the one before the pause. */
+export const heartbeatPauseMs = 30_000;
+/** Of a key's heartbeats, those whose version is a multiple of this are kept. */
+export const heartbeatsPerKept = 256;
+
+/** A segment is written to its file in pieces of at least this size. */
+export const writeBytesMin = 256 * 1024;

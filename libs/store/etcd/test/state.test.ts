@@ -51,7 +51,7 @@ test("reads and watches at the compacted revision work, below not; the tombstone
   const kept = harness.state.scanRevisions(4, 10);
   expect(kept.map((record) => record.events.map((event) => event.type))).toEqual([["delete"], ["put"]]);
   expect(mvccpb.KeyValue.decode(kept[0]?.events[0]?.prevKvBytes ?? key("")).value).toEqual(utf8("2"));
-  expect(() => harness.state.scanRevisions(3, 1)).toThrow("not compacted");
+  expect(() => harness.state.scanRevisions(3, 1)).toThrow("not swept");
 });
 
 test("entries already applied are skipped, a gap is a bug, and nothing is half done after a crash", async () => {

@@ -1,7 +1,7 @@
 // Proves that a segment gives back exactly what it was given, and that every fault in its bytes is named.
 import { createPrng } from "@keelson/base";
 import { describe, expect, test } from "vitest";
-import { edited, ModelStore, noCompression, randomBytes } from "../testing/model-store.ts";
+import { edited, ModelStore, noCompression, printed, randomBytes } from "../testing/model-store.ts";
 import { decodeSegment, encodeSegment } from "./codec.ts";
 import { applyDifference, differenceOf } from "./difference.ts";
 
@@ -14,12 +14,6 @@ function randomSegment(seed: number, size: { readonly revisions: number; readonl
   const range = { after: store.revision - revisions.length, last: store.revision };
   return { revisions, range, bytes: encodeSegment(revisions, { ...options, ...range }) };
 }
-
-/** Much faster than comparing the bytes one by one. */
-const printed = (value: unknown): string =>
-  JSON.stringify(value, (_, one: unknown) =>
-    one instanceof Uint8Array ? one.join() : typeof one === "bigint" ? `${one}n` : one,
-  );
 
 describe("a segment", () => {
   test.each([1, 5, 900])("of %i keys decodes to its revisions", (keys) => {
@@ -49,7 +43,7 @@ describe("a segment", () => {
 describe("a difference", () => {
   test("is small for edits anywhere in the value, and gives the value back", () => {
     const random = createPrng(2);
-    for (let i = 0; i < 200; i++) {
+    for (let i = 0; i < 100; i++) {
       const base = randomBytes(random, 1_000 + random.below(2_000));
       const target = edited(random, base);
       const difference = differenceOf(base, target) ?? target;

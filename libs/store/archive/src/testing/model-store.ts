@@ -1,5 +1,5 @@
 // A store that remembers everything, as the source of revisions and of the right answers in tests.
-import { emptyBytes, type Prng, text, utf8 } from "@keelson/base";
+import { byteString, emptyBytes, type Prng, text, utf8 } from "@keelson/base";
 import type { Compression } from "@keelson/ports";
 import { mvccpb } from "@keelson/wire";
 import type { ArchivedRevision } from "../contract.ts";
@@ -75,4 +75,11 @@ export function edited(random: Prng, value: Uint8Array): Uint8Array {
 function nextValue(random: Prng, value: Uint8Array | undefined): Uint8Array | undefined {
   if (value === undefined || random.chance(0.05)) return randomBytes(random, random.below(300));
   return random.chance(0.1) ? undefined : edited(random, value);
+}
+
+/** For comparisons, which are slow on byte arrays. */
+export function printed(value: unknown): string {
+  return JSON.stringify(value, (_, one: unknown) =>
+    one instanceof Uint8Array ? byteString(one) : typeof one === "bigint" ? `${one}n` : one,
+  );
 }

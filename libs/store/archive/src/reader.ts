@@ -1,0 +1,193 @@
+// Reads revisions and past states from a fixed list of segments.
+//
+// The archive has no snapshots. Every change carries the version that it replaced, so a key's version at revision R is
+// the one that its first change after R replaced. A key that has not changed since is read from the store.
+import { byteString, compareBytes, emptyBytes, keyAfter } from "@keelson/base";
+import { type mvccpb, WireError } from "@keelson/wire";
+import type { ArchivedRevision, KeyRange, LogRow, RevisionRange } from "./contract.ts";
+import { hasKey, isBefore, isSingleKey, singleKey } from "./key-range.ts";
+import { blockRowsMax, cachedRowBytes } from "./limits.ts";
+import type { BlockCache } from "./segment/block-cache.ts";
+import { compareKeys, eventOf, keyValueOf } from "./segment/change.ts";
+import type { KeyBlock } from "./segment/frame.ts";
+import type { BlockValues, ChangeHead, StoredVersion } from "./segment/key-block.ts";
+import { firstWhere, type SegmentFile } from "./segment/segment-file.ts";
+
+/** Key-values in key order. With `more`, the range may have further keys after the last one. */
+export interface KeyValuePage {
+  readonly kvs: readonly mvccpb.KeyValue[];
+  readonly more: boolean;
+}
+
+export interface PastQuery {
+  readonly range: KeyRange;
+  readonly revision: number;
+  readonly limit: number;
+  /** The page ends with the value that exceeds this size. */
+  readonly bytesMax: number;
+  readonly keysOnly: boolean;
+}
+
+/** The store's state at a revision up to which the archive has all changes. */
+export interface LaterState {
+  readonly revision: number;
+  /** The first keys of a range, at least one if it has any. */
+  page(range: KeyRange): Promise<KeyValuePage>;
+}
+
+type Replaced = {
+  readonly key: Uint8Array;
+  readonly version: StoredVersion;
+  readonly segment: SegmentFile;
+  readonly block: KeyBlock;
+};
+
+const decodedRowsBytes = blockRowsMax * cachedRowBytes;
+
+export class ArchiveReader {
+  readonly segments: readonly SegmentFile[];
+  readonly #cache: BlockCache;
+
+  constructor(segments: readonly SegmentFile[], cache: BlockCache) {
+    this.segments = segments;
+    this.#cache = cache;
+  }
+
+  /** The first revisions within `range`, without values: all of them, or at least `limit` or `bytesMax`. */
+  async scan(range: RevisionRange, size: { readonly limit: number; readonly bytesMax: number }): Promise<LogRow[]> {
+    const rows: LogRow[] = [];
+    let bytes = 0;
+    for (const segment of this.#within(range)) {
+      const { log } = await segment.index();
+      for (const block of log.slice(firstWhere(log, ({ lastRevision }) => lastRevision > range.after))) {
+        for (const row of await segment.rows(block))
+          if (row.revision > range.after && row.revision <= range.last) rows.push(row);
+        bytes += block.part.plainLength;
+        if (rows.length >= size.limit || bytes >= size.bytesMax || block.lastRevision >= range.last) return rows;
+      }
+    }
+    return rows;
+  }
+
+  /** Undefined when the revision is in no segment, was thinned, or was never made. */
+  async revision(revision: number): Promise<ArchivedRevision | undefined> {
+    const [segment] = this.#within({ after: revision - 1, last: revision });
+    if (segment === undefined) return undefined;
+    const { log } = await segment.index();
+    const block = log[firstWhere(log, ({ lastRevision }) => lastRevision >= revision)];
+    if (block === undefined) return undefined;
+    const rows = await this.#cache.get(block.part, block.part.plainLength + decodedRowsBytes, () =>
+      segment.rows(block),
+    );
+    const row = rows[firstWhere(rows, (one) => one.revision >= revision)];
+    if (row?.revision !== revision) return undefined;
+    const events: mvccpb.Event[] = [];
+    for (const [sub, { key }] of row.keys.entries()) events.push(await this.#event(segment, { key, revision, sub }));
+    return { revision, timeMs: row.timeMs, cause: row.cause, events };
+  }
+
+  /** The last revision before the first one that was made after `timeMs`; 0 if there is none. */
+  async revisionAt(timeMs: number): Promise<number> {
+    const segment = this.segments.find(({ summary }) => summary.lastTimeMs > timeMs);
+    if (segment === undefined) return this.segments.at(-1)?.summary.last ?? 0;
+    const block = (await segment.index()).log.find(({ lastTimeMs }) => lastTimeMs > timeMs);
+    const first = block && (await segment.rows(block)).find((row) => row.timeMs > timeMs);
+    const before = this.segments[this.segments.indexOf(segment) - 1]?.summary.last ?? 0;
+    return first === undefined || first.revision === segment.summary.after + 1 ? before : first.revision - 1;
+  }
+
+  /**
+   * The first keys of a range at a past revision; empty only if it has none. Where the version at that revision is in
+   * no segment, the key has its next known version, whose `modRevision` is later than the query's. A key that was
+   * deleted in a hole of the archive is missed, so the caller must know that there is none.
+   */
+  async stateAt(query: PastQuery, later: LaterState): Promise<KeyValuePage> {
+    for (let range = query.range; ;) {
+      const { kvs, next } = await this.#page({ ...query, range }, later);
+      if (kvs.length > 0 || next === undefined) return { kvs, more: next !== undefined };
+      range = { from: next, to: range.to };
+    }
+  }
+
+  /** Possibly empty. The range goes on at `next`. */
+  async #page(query: PastQuery, later: LaterState): Promise<{ kvs: mvccpb.KeyValue[]; next: Uint8Array | undefined }> {
+    const { range, revision } = query;
+    const current = await later.page(range);
+    const lastCurrent = current.more ? current.kvs.at(-1) : undefined;
+    let next = lastCurrent && keyAfter(lastCurrent.key);
+    const found = new Map<string, Replaced | mvccpb.KeyValue>();
+    for (const segment of this.#within({ after: revision, last: later.revision })) {
+      const searched = { from: range.from, to: next ?? range.to };
+      next = (await this.#findReplaced(segment, { ...query, range: searched }, found)) ?? next;
+      if (found.size > 0 && isSingleKey(range)) break;
+    }
+    for (const kv of current.kvs)
+      if (kv.createRevision <= revision && !found.has(byteString(kv.key))) found.set(byteString(kv.key), kv);
+    const kvs: mvccpb.KeyValue[] = [];
+    let bytes = 0;
+    for (const one of [...found.values()].sort((a, b) => compareBytes(a.key, b.key))) {
+      if (!isBefore(one.key, next)) break;
+      if (kvs.length >= query.limit || bytes >= query.bytesMax) return { kvs, next: one.key };
+      const kv = "segment" in one ? await this.#keyValue(one, query) : one;
+      kvs.push(kv);
+      bytes += kv.key.length + kv.value.length;
+    }
+    return { kvs, next };
+  }
+
+  /**
+   * Adds to `found` the versions that the segment's changes replaced, of keys that existed at the query's revision.
+   * Returns the key at which it stopped for the limit.
+   */
+  async #findReplaced(
+    segment: SegmentFile,
+    { range, revision, limit }: PastQuery,
+    found: Map<string, Replaced | mvccpb.KeyValue>,
+  ): Promise<Uint8Array | undefined> {
+    let added = 0;
+    for (const block of await segment.blocksOf(range)) {
+      if (block.createdMin > revision) continue;
+      const hasOneKey = compareKeys(block.firstKey, block.lastKey) === 0;
+      if (hasOneKey && (block.lastRevision <= revision || found.has(byteString(block.firstKey)))) continue;
+      for (const { key, before, revision: changed } of await this.#heads(segment, block)) {
+        if (changed <= revision || before === undefined || before.createRevision > revision) continue;
+        if (found.has(byteString(key)) || !hasKey(range, key)) continue;
+        if (++added > limit) return key;
+        found.set(byteString(key), { key, version: before, segment, block });
+      }
+    }
+    return undefined;
+  }
+
+  async #keyValue({ key, version, segment, block }: Replaced, { keysOnly }: PastQuery): Promise<mvccpb.KeyValue> {
+    if (keysOnly) return keyValueOf(key, { ...version, value: emptyBytes });
+    const values = await this.#values(segment, block);
+    return segment.checking(() => keyValueOf(key, values.version(version)));
+  }
+
+  async #event(segment: SegmentFile, wanted: Pick<ChangeHead, "key" | "revision" | "sub">): Promise<mvccpb.Event> {
+    for (const block of await segment.blocksOf(singleKey(wanted.key))) {
+      if (block.lastRevision < wanted.revision && compareKeys(block.lastKey, wanted.key) === 0) continue;
+      const heads = await this.#heads(segment, block);
+      const head = heads.find(({ revision, sub }) => revision === wanted.revision && sub === wanted.sub);
+      if (head === undefined) continue;
+      const values = await this.#values(segment, block);
+      return segment.checking(() => eventOf(values.change(head)));
+    }
+    return segment.checking(() => {
+      throw new WireError(`revision ${wanted.revision} lacks a change`);
+    });
+  }
+
+  #heads(segment: SegmentFile, block: KeyBlock): Promise<ChangeHead[]> {
+    return this.#cache.get(block.heads, block.heads.plainLength + decodedRowsBytes, () => segment.heads(block));
+  }
+
+  #values(segment: SegmentFile, block: KeyBlock): Promise<BlockValues> {
+    return this.#cache.get(block.values, block.values.plainLength + decodedRowsBytes, () => segment.values(block));
+  }
+
+  #within({ after, last }: RevisionRange): SegmentFile[] {
+    return this.segments.filter(({ summary }) => summary.last > after && summary.after < last);
+  }
+}

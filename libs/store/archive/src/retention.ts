@@ -1,0 +1,86 @@
+// Decides which segments to drop and which to merge. These functions are pure.
+import type { SegmentSummary } from "./contract.ts";
+import type { Horizon } from "./file-names.ts";
+import { mergedSegmentsMax, segmentBytesMax, segmentSpanMsMax, smallSegmentBytes } from "./limits.ts";
+import { segmentsPerRetention, segmentsPerSizeLimit } from "./limits.ts";
+
+/** Infinity stands for no limit. */
+export interface Retention {
+  readonly retentionMs: number;
+  readonly bytesMax: number;
+}
+
+export interface SizedSegment {
+  readonly summary: SegmentSummary;
+  readonly bytes: number;
+}
+
+/** How far the oldest segments can go. No change after the revision `held` is dropped. */
+export function nextHorizon(
+  segments: readonly SizedSegment[],
+  { retentionMs, bytesMax, nowMs, held }: Retention & { readonly nowMs: number; readonly held: number },
+): Horizon | undefined {
+  let bytesLeft = segments.reduce((sum, { bytes }) => sum + bytes, 0);
+  let horizon: Horizon | undefined;
+  for (const { summary, bytes } of segments) {
+    const isOld = summary.lastTimeMs <= nowMs - retentionMs;
+    if (summary.last > held || (summary.revisions > 0 && !isOld && bytesLeft <= bytesMax)) break;
+    bytesLeft -= bytes;
+    // A jump has no time. It goes with the segment after it.
+    if (summary.revisions > 0)
+      horizon = { revision: summary.last, timeMs: summary.lastTimeMs, reason: isOld ? "age" : "size" };
+  }
+  return horizon;
+}
+
+/** The longest time that one segment covers. History is dropped in steps of this length. */
+export function segmentSpanMs({ retentionMs }: Retention): number {
+  return Math.min(segmentSpanMsMax, retentionMs / segmentsPerRetention);
+}
+
+/**
+ * Adjacent segments to merge; empty if there are none. Of those that together fit one segment, the newest are merged
+ * whenever they outweigh an older one, so a revision is rewritten a logarithmic number of times. The rest follow once
+ * no further segment fits.
+ */
+export function nextMerge<S extends SizedSegment>(segments: readonly S[], retention: Retention): readonly S[] {
+  const groups = groupsOf(segments, retention);
+  for (const group of groups) {
+    const chosen = group === groups.at(-1) ? outweighed(group) : group;
+    if (chosen.length > 1) return chosen.slice(-mergedSegmentsMax);
+  }
+  return [];
+}
+
+function groupsOf<S extends SizedSegment>(segments: readonly S[], retention: Retention): S[][] {
+  const bytesMax = Math.min(segmentBytesMax, retention.bytesMax / segmentsPerSizeLimit);
+  const groups: S[][] = [];
+  let groupBytes = 0;
+  for (const segment of segments) {
+    const group = groups.at(-1) ?? [];
+    const [first, last] = [group[0]?.summary, group.at(-1)?.summary];
+    const fits =
+      first !== undefined &&
+      last !== undefined &&
+      mayFollow(last, segment.summary) &&
+      segment.summary.lastTimeMs - first.firstTimeMs <= segmentSpanMs(retention) &&
+      groupBytes + segment.bytes <= bytesMax;
+    if (fits) group.push(segment);
+    else groups.push([segment]);
+    groupBytes = (fits ? groupBytes : 0) + segment.bytes;
+  }
+  return groups;
+}
+
+function mayFollow(older: SegmentSummary, newer: SegmentSummary): boolean {
+  return older.last === newer.after && older.isThinned === newer.isThinned && older.revisions * newer.revisions > 0;
+}
+
+function outweighed<S extends SizedSegment>(group: readonly S[]): readonly S[] {
+  let newerBytes = group.reduce((sum, { bytes }) => sum + bytes, 0);
+  for (const [i, { bytes }] of group.entries()) {
+    newerBytes -= bytes;
+    if (bytes <= Math.max(newerBytes, smallSegmentBytes)) return group.slice(i);
+  }
+  return [];
+}
