@@ -46,6 +46,9 @@ export class Budget {
       get compacted() {
         return index.compacted;
       },
+      get thinned() {
+        return index.thinned;
+      },
       get oldestTimeMs() {
         return index.oldestTimeMs;
       },

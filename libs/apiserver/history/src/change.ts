@@ -6,6 +6,7 @@ import { fieldChanges } from "./diff/field-changes.ts";
 import { describeOrigin } from "./gitops/describe.ts";
 import { gitOpsOriginOf } from "./gitops/origin.ts";
 import type { GitOpsOrigin } from "./gitops/tool.ts";
+import { whyLost } from "./lost-version.ts";
 import { displayName, type ObjectRef } from "./object-ref.ts";
 import { type Versions, withoutBookkeeping } from "./presentation.ts";
 import type { LoadedChange, Reader } from "./reader.ts";
@@ -42,6 +43,8 @@ export type Change = {
   readonly isReport: boolean;
   /** The paths of the changed fields of an update. */
   readonly fields: readonly string[];
+  /** How many renewals of a Lease just before this one the archive has not kept; `before` is older than those. */
+  readonly thinned?: number;
   /** The writer's stated reason; empty when it gave none. */
   readonly because: string;
   /** The change that caused this one, if it is kept and the caller may read it. */
@@ -61,11 +64,12 @@ export type ChangeOptions = {
 const fieldsMax = 50;
 
 export async function changeOf(reader: Reader, loaded: LoadedChange, options: ChangeOptions = {}): Promise<Change> {
-  const { row, cause } = loaded;
+  const { row, cause, thinned = 0 } = loaded;
   const versions = await reader.present(row.ref, loaded);
   const { before, after } = tidy(versions, { hasStatus: row.type === "update" });
   const { text, isReport } = describeChange(versions.before, versions.after);
-  const fields = row.type === "update" ? fieldChanges(before, after).map(({ path }) => path) : [];
+  const isComparable = row.type === "update" && (whyLost(versions.before) ?? whyLost(versions.after)) === undefined;
+  const fields = isComparable ? fieldChanges(before, after).map(({ path }) => path) : [];
   const isEviction = cause.subresource === "eviction" && /^(?:deleted|requested its deletion)$/.test(text);
   const gitOps = await gitOpsOriginOf(reader, loaded);
   const tool = gitOps !== undefined ? describeOrigin(gitOps) : row.isByComponent ? "" : toolOf(cause);
@@ -89,7 +93,8 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
     object: displayName(row.ref),
     ref: plainRef(row.ref),
     type: row.type,
-    did: isEviction ? "evicted it" : text,
+    did: isEviction ? "evicted it" : thinned > 0 ? `${text} (renewals in between, not kept: ${thinned})` : text,
+    ...(thinned > 0 && { thinned }),
     // Anybody can write the annotations in which controllers count.
     isReport: isReport && (row.isByComponent || fields.every((path) => /^status\b/.test(path))),
     fields: fields.slice(0, fieldsMax),

@@ -11,7 +11,8 @@ import {
   textAt,
 } from "@keelson/api";
 import { type FieldChange, fieldChanges } from "./diff/field-changes.ts";
-import { isForgotten, withoutBookkeeping } from "./presentation.ts";
+import { lostText, whyLost } from "./lost-version.ts";
+import { withoutBookkeeping } from "./presentation.ts";
 
 const pathsMax = 3;
 const valueLengthMax = 80;
@@ -26,7 +27,10 @@ export type ChangeText = {
 export function describeChange(before: JsonObject | undefined, after: JsonObject | undefined): ChangeText {
   if (before === undefined) return notable("created");
   if (after === undefined) return notable("deleted");
-  if (isForgotten(before)) return notable("changed it (the earlier contents are erased)");
+  const [lostBefore, lostAfter] = [whyLost(before), whyLost(after)];
+  if (lostBefore === "erased") return notable("changed it (the earlier contents are erased)");
+  if (lostBefore !== undefined) return notable(`changed it (the earlier contents ${lostText[lostBefore]})`);
+  if (lostAfter !== undefined) return notable(`changed it (the new contents ${lostText[lostAfter]})`);
   if (isTerminating(after) && !isTerminating(before)) return notable("requested its deletion");
   const [old, now] = [withoutBookkeeping(before, { hasStatus: true }), withoutBookkeeping(after, { hasStatus: true })];
   const changes = fieldChanges(old, now);

@@ -1,18 +1,31 @@
 // A cluster's history: the store, and an index that catches up with it on demand.
 import type { EtcdClient, HistoryClient } from "@keelson/feeds";
-import { RevisionIndex } from "./revision-index.ts";
+import { reachGainMin } from "./limits.ts";
+import { type IndexOptions, RevisionIndex, type Scanned } from "./revision-index.ts";
 
-/** What queries read from. All values are decrypted. */
-export type HistorySource = Pick<EtcdClient, "get" | "range"> & Pick<HistoryClient, "scan" | "revisions">;
+/** What queries read from, which includes the store's archive. All values are decrypted. */
+export type HistorySource = Pick<EtcdClient, "get" | "range"> &
+  Pick<HistoryClient, "revisions"> & {
+    /** The next revisions after `after`, without values. Any beyond `until` are ignored. */
+    scan(after: number, until?: number): Promise<Scanned>;
+  };
 
 export class History {
   readonly source: HistorySource;
-  #index = new RevisionIndex();
+  readonly #options: IndexOptions;
+  #index: RevisionIndex;
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<RevisionIndex> | undefined;
 
-  constructor(source: HistorySource) {
+  constructor(source: HistorySource, options: IndexOptions = {}) {
     this.source = source;
+    this.#options = options;
+    this.#index = new RevisionIndex(options);
+  }
+
+  /** The index as far as it has been built. */
+  get index(): RevisionIndex {
+    return this.#index;
   }
 
   /** The index, with every revision that was committed before this call. Concurrent callers share their scans. */
@@ -28,14 +41,43 @@ export class History {
   }
 
   async #scan(): Promise<RevisionIndex> {
-    let target: number | undefined;
-    while (target === undefined || this.#index.revision < target) {
-      const scanned = await this.source.scan(this.#index.revision);
-      target = Math.min(target ?? Infinity, scanned.currentRevision);
-      // A store that was restored from a backup can be behind the index.
-      if (scanned.currentRevision < this.#index.revision) this.#index = new RevisionIndex();
-      else this.#index.add(scanned);
+    let target = Infinity;
+    let ahead: Promise<Scanned> | undefined;
+    while (this.#index.revision < target) {
+      const scanned = await (ahead ?? this.source.scan(this.#index.revision));
+      target = Math.min(target, scanned.currentRevision);
+      ahead = undefined;
+      if (this.#isOfAnotherHistory(scanned)) {
+        this.#index = new RevisionIndex(this.#options);
+        continue;
+      }
+      // The store prepares the next page while this one is added.
+      const last = scanned.revisions.at(-1)?.revision ?? target;
+      if (last < target) ahead = this.source.scan(last);
+      this.#index.add(scanned);
     }
+    await this.#followThinning();
     return this.#index;
+  }
+
+  /**
+   * A store that was restored from a backup can be behind the index. And one member can reach much further back than
+   * another, as during the upgrade that brings the archive.
+   */
+  #isOfAnotherHistory({ currentRevision, compactedRevision }: Scanned): boolean {
+    const { revision, storeStart, isFull } = this.#index;
+    const gain = isFull ? 0 : storeStart - compactedRevision;
+    return currentRevision < revision || gain > Math.max(0, revision - storeStart) * reachGainMin;
+  }
+
+  /** Without this, a month's heartbeats would be nine tenths of the index. */
+  async #followThinning(): Promise<void> {
+    const index = this.#index;
+    for (let range = index.unthinned; range !== undefined; range = index.unthinned) {
+      const { revisions, compactedRevision } = await this.source.scan(range.after, range.until);
+      if (compactedRevision > range.after) return; // the next scan drops those rows
+      const until = Math.min(revisions.at(-1)?.revision ?? Infinity, range.until);
+      index.thin(until, new Set(revisions.map(({ revision }) => revision)));
+    }
   }
 }

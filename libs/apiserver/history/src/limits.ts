@@ -1,4 +1,9 @@
-// Limits on the work and the size of one answer.
+// Limits on the index, and on the work and the size of one answer.
+
+/** The index's memory, unless the caller names another limit. */
+export const indexBytesDefault = 512 * 1024 * 1024;
+/** The index is rebuilt if the store's history has grown backwards by this share. Members differ by less. */
+export const reachGainMin = 0.1;
 
 /** A request fails beyond these: objects read and authorization decisions, their size, and rows of the index visited. */
 export const requestWorkMax = 100_000;

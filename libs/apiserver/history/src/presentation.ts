@@ -57,12 +57,3 @@ export function mapSecretValues(secret: JsonObject, replacement: (key: string) =
     keys.length === 0 ? undefined : Object.fromEntries(keys.map((key) => [key, replacement(key)])),
   );
 }
-
-/** Marks the value with which `forget` overwrites an object's earlier versions. */
-export const forgottenAnnotation = "history.keelson.io/forgotten";
-
-/** Any client can set the annotation, but none can store an object without a UID. */
-export function isForgotten(object: JsonObject | undefined): boolean {
-  const isMarked = fieldAt(object, "metadata", "annotations", forgottenAnnotation) !== undefined;
-  return isMarked && fieldAt(object, "metadata", "uid") === undefined;
-}

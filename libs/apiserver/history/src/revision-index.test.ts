@@ -42,6 +42,67 @@ test("links lead to the same changes as a search of the whole list", () => {
   }
 });
 
+test("thinning leaves the links that an index of the kept revisions has, and frees the rest", () => {
+  const prng = createPrng("thinning");
+  const all = Array.from({ length: 20_000 }, (_, i): Written => {
+    const isLease = prng.chance(0.9);
+    const key = isLease ? `/registry/leases/a/node-${prng.below(20)}` : `/registry/pods/a/pod-${prng.below(500)}`;
+    return { revision: 2 + i, key, parent: isLease ? undefined : 1 + i - prng.below(50) };
+  });
+  // No row of the second page is kept.
+  const isKept = ({ revision, key }: Written): boolean =>
+    revision > 19_000 || ((revision < 4_000 || revision > 8_300) && (key.includes("pods") || revision % 97 === 0));
+  const written = all.map((one) =>
+    isKept(one) ? one : { ...one, key: "/registry/leases/a/node-0", parent: undefined },
+  );
+  const [thinned, rebuilt] = [new RevisionIndex(), new RevisionIndex()];
+  add(thinned, written.slice(0, 19_500), 0);
+  const [bytes, waiting] = [thinned.bytes, thinned.changesOf("/registry/leases/a/node-0")];
+  const reached = waiting.drop(600).next().value;
+  for (const until of [100, 9_000, 19_000]) thinned.thin(until, new Set(written.filter(isKept).map(revisionOf)));
+  add(thinned, written.slice(19_500), 0);
+  add(rebuilt, written.filter(isKept), 0);
+
+  const describe = (index: RevisionIndex): unknown =>
+    Array.from(index.forward(0), (row) => {
+      const linked = [index.previousOf(row), index.parentOf(row), ...index.childrenOf(row)];
+      return `${row.revision} ${row.key} ${row.user} ${linked.map((one) => one?.revision).join()}`;
+    });
+  expect(describe(thinned)).toEqual(describe(rebuilt));
+  expect(Array.from(thinned.backward(Infinity), revisionOf)).toEqual(written.filter(isKept).map(revisionOf).reverse());
+  expect(thinned.revisionAt(6_000_000)).toBe(rebuilt.revisionAt(6_000_000));
+  expect(thinned.bytes).toBeLessThan(bytes / 2);
+  // A query that was under way continues with the kept rows.
+  const earlier = rebuilt
+    .changesOf("/registry/leases/a/node-0")
+    .filter((row) => row.revision < (reached?.revision ?? 0));
+  expect(Array.from(waiting, revisionOf)).toEqual(Array.from(earlier, revisionOf));
+});
+
+test("a full index drops its oldest rows, and says that the store has more", () => {
+  const bytesMax = 2 * 1024 * 1024;
+  const index = new RevisionIndex({ bytesMax });
+  const pod = (revision: number): Written => ({ revision, key: `/registry/pods/a/pod-${revision}`, parent: undefined });
+  for (let first = 2; first < 60_000; first += 2_000) {
+    add(
+      index,
+      Array.from({ length: 2_000 }, (_, i) => pod(first + i)),
+      0,
+    );
+    expect(index.bytes).toBeLessThanOrEqual(bytesMax);
+  }
+  expect(index).toMatchObject({ isFull: true, storeStart: 0, revision: 60_001 });
+  expect(index.forward(0).next().value?.revision).toBe(index.compacted + 1);
+  expect(index.compacted).toBeLessThan(50_000);
+  expect([...index.changesOf(pod(index.compacted).key)]).toEqual([]);
+  const names = index.lastChangesOf({ group: "", resource: "pods", namespace: "a", name: "pod-" });
+  expect(Array.from(names, revisionOf)).toEqual(Array.from(index.backward(Infinity), revisionOf));
+});
+
+function revisionOf({ revision }: { readonly revision: number }): number {
+  return revision;
+}
+
 function contextOf(compacted: number) {
   const index = new RevisionIndex();
   add(

@@ -1,15 +1,19 @@
 // An in-memory index of the kept history: one row for each change of an object, without its value. Rows are linked to
 // the object's previous change and to the changes that they caused, so a query follows links and never scans for them.
 // It is derived from the store alone, and is rebuilt by scanning it.
-import { fnv32Text, must, text } from "@keelson/base";
+import { fnv32Offset, fnv32Text, text } from "@keelson/base";
 import type { WriteCause } from "@keelson/feeds";
 import type { storepb } from "@keelson/wire";
 import { commandOf, isComponent, mayBeReaction, parseCause } from "./cause.ts";
-import { type ObjectRef, refOfKey, resourceName } from "./object-ref.ts";
+import { type Collection, Collections } from "./index/collections.ts";
+import { pageIds } from "./index/row-page.ts";
+import { type Place, RowTable } from "./index/row-table.ts";
+import { indexBytesDefault } from "./limits.ts";
+import type { ObjectRef } from "./object-ref.ts";
 
 export type ChangeType = "create" | "update" | "delete";
 
-/** One change of one object. Row ids are consecutive and increase with the revision. */
+/** One change of one object. Row ids increase with the revision. */
 export type Row = {
   readonly id: number;
   readonly revision: number;
@@ -27,53 +31,85 @@ export type Row = {
   readonly mayBeReaction: boolean;
 };
 
+/** A page of the store's scan. With an archive, `compactedRevision` is where the archive begins. */
+export type Scanned = Pick<storepb.ScanResponse, "revisions" | "compactedRevision" | "currentRevision"> & {
+  /** Up to this revision, the store may have dropped renewals of Leases. */
+  readonly thinnedRevision?: number;
+};
+
+export type IndexOptions = {
+  /** Beyond this much memory, the oldest rows are dropped. */
+  readonly bytesMax?: number;
+  /** For the hashes of names. */
+  readonly seed?: number;
+};
+
 /** What queries use of the index. */
-export type IndexView = Omit<RevisionIndex, "add">;
+export type IndexView = Omit<RevisionIndex, "add" | "thin" | "bytes" | "isFull" | "unthinned" | "storeStart">;
 
-type IndexedObject = ObjectRef & { readonly key: string; last: number };
-
-const pageRows = 4_096;
 const flag = { create: 1, delete: 2, component: 4, status: 8, reaction: 16 } as const;
 
-/** Columns for `pageRows` rows. A link is the distance to the linked row; 0 means none. */
-class Page {
-  readonly revisions = new Float64Array(pageRows);
-  readonly times = new Float64Array(pageRows);
-  readonly commands = new Uint32Array(pageRows);
-  readonly flags = new Uint8Array(pageRows);
-  readonly previous = new Uint32Array(pageRows);
-  readonly parents = new Uint32Array(pageRows);
-  readonly lastChildren = new Uint32Array(pageRows);
-  readonly previousSiblings = new Uint32Array(pageRows);
-  readonly objects: IndexedObject[] = [];
-  readonly users: string[] = [];
-}
-
 export class RevisionIndex {
-  readonly #pages = new Map<number, Page>();
-  readonly #objects = new Map<string, IndexedObject>();
-  /** The same objects, by resource and then by namespace. */
-  readonly #byResource = new Map<string, Map<string, Set<IndexedObject>>>();
-  /** One copy of each user, namespace and resource name. */
-  readonly #names = new Map<string, string>();
-  #first = 0;
-  #end = 0;
+  readonly #rows = new RowTable<Collection>();
+  readonly #collections: Collections;
+  readonly #bytesMax: number;
   #revision = 0;
   #compacted = 0;
+  #storeStart = 0;
+  #thinned = 0;
+  /** As the member that answered last has it. */
+  #storeThinned = 0;
+  /** Up to this revision, the index has no more rows than the store. */
+  #followedThinning = 0;
   #timeMs = 0;
+
+  constructor({ bytesMax = indexBytesDefault, seed = fnv32Offset }: IndexOptions = {}) {
+    this.#collections = new Collections(this.#rows, seed);
+    this.#bytesMax = bytesMax;
+  }
 
   /** Every revision up to this one has been added. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** The store's compacted revision, or 0. Its state can be read, but its change cannot. */
+  /** Where the history begins, or 0. The state of this revision can be read, but its change cannot. */
   get compacted(): number {
     return this.#compacted;
   }
 
-  /** Adds the next revisions, and drops those that were compacted. */
-  add({ revisions, compactedRevision, currentRevision }: storepb.ScanResponse): void {
+  /** Up to this revision, renewals of Leases may be missing; 0 if none is. */
+  get thinned(): number {
+    return this.#thinned;
+  }
+
+  /** Where the store's history begins. It is before `compacted` if the index is full. */
+  get storeStart(): number {
+    return this.#storeStart;
+  }
+
+  /** Rows that the store still has were dropped for lack of memory. */
+  get isFull(): boolean {
+    return this.#compacted > this.#storeStart;
+  }
+
+  /** An estimate of the memory in use. */
+  get bytes(): number {
+    return this.#rows.bytes + this.#collections.bytes;
+  }
+
+  /** The revisions that the store has thinned since they were added; `after` is excluded. Pass their scan to `thin`. */
+  get unthinned(): { readonly after: number; readonly until: number } | undefined {
+    const [after, until] = [
+      Math.max(this.#followedThinning, this.#compacted),
+      Math.min(this.#storeThinned, this.#revision),
+    ];
+    return after < until ? { after, until } : undefined;
+  }
+
+  /** Adds the next revisions, and drops those that have left the history. */
+  add({ revisions, compactedRevision, currentRevision, thinnedRevision = 0 }: Scanned): void {
+    const isThinnedAlike = Math.max(this.#followedThinning, compactedRevision) >= this.#revision;
     for (const { revision, cause, keys } of revisions) {
       if (revision <= this.#revision) continue;
       const parsed = parseCause(cause);
@@ -82,18 +118,51 @@ export class RevisionIndex {
       this.#revision = revision;
     }
     if (revisions.length === 0) this.#revision = Math.max(this.#revision, currentRevision);
-    if (compactedRevision > this.#compacted) this.#dropThrough(compactedRevision);
+    this.#thinned = Math.max(this.#thinned, thinnedRevision);
+    this.#storeThinned = thinnedRevision;
+    if (isThinnedAlike)
+      this.#followedThinning = Math.max(this.#followedThinning, Math.min(thinnedRevision, this.#revision));
+    this.#storeStart = Math.max(this.#storeStart, compactedRevision);
+    this.#dropThrough(compactedRevision);
+    while (this.bytes > this.#bytesMax && this.#rows.end - this.#rows.first > pageIds)
+      this.#dropThrough(this.#row(this.#rows.from(this.#rows.first + pageIds - 1))?.revision ?? this.#revision);
+  }
+
+  /**
+   * Removes the rows from the start of `unthinned` up to `until` whose revisions the store no longer has. An object's
+   * last row stays, and so does one that has a cause: other rows are found through them.
+   */
+  thin(until: number, kept: ReadonlySet<number>): void {
+    const rows = this.#rows;
+    const removed = new Set<number>();
+    // Of each removed row whose object's next row has not been reached: the row before it, or -1.
+    const replacements = new Map<number, number>();
+    for (let place = this.#after(this.#followedThinning); place !== undefined; place = rows.from(place.id + 1)) {
+      const { id, page, at } = place;
+      const { revisions, previous, parents } = page.columns;
+      const revision = revisions[at] as number;
+      if (revision > until && replacements.size === 0) break;
+      const linked = previous[at] === 0 ? -1 : id - (previous[at] as number);
+      const earlier = replacements.get(linked) ?? linked;
+      replacements.delete(linked);
+      previous[at] = earlier === -1 ? 0 : id - earlier;
+      const isGone = revision <= until && !kept.has(revision);
+      if (!isGone || parents[at] !== 0 || page.ownerAt(at).lastRows.get(page.nameAt(at)) === id) continue;
+      removed.add(id);
+      replacements.set(id, earlier);
+    }
+    rows.remove(removed);
+    this.#followedThinning = until;
   }
 
   /** The row of a revision; of one that changed several objects, the first. */
   at(revision: number): Row | undefined {
-    const row = this.#row(this.#firstAfter(revision - 1));
-    return row?.revision === revision ? row : undefined;
+    return this.#row(this.#placeOf(revision));
   }
 
   /** The rows after revision `after` up to `until`, oldest first. */
   *forward(after: number, until = Infinity): IteratorObject<Row, undefined> {
-    for (let row = this.#row(this.#firstAfter(after)); row !== undefined; row = this.#row(row.id + 1)) {
+    for (let row = this.#row(this.#after(after)); row !== undefined; row = this.#row(this.#rows.from(row.id + 1))) {
       if (row.revision > until) return;
       yield row;
     }
@@ -101,7 +170,9 @@ export class RevisionIndex {
 
   /** The rows from revision `until` back to the one after `after`. */
   *backward(until: number, after = 0): IteratorObject<Row, undefined> {
-    for (let row = this.#row(this.#firstAfter(until) - 1); row !== undefined; row = this.#row(row.id - 1)) {
+    const rows = this.#rows;
+    const last = rows.before(rows.firstAbove("revisions", until));
+    for (let row = this.#row(last); row !== undefined; row = this.#row(rows.before(row.id))) {
       if (row.revision <= after) return;
       yield row;
     }
@@ -109,176 +180,138 @@ export class RevisionIndex {
 
   /** The changes of one key, newest first, including those of earlier objects with the same name. */
   *changesOf(key: string): IteratorObject<Row, undefined> {
-    for (let row = this.#row(this.#objects.get(key)?.last ?? -1); row !== undefined; row = this.previousOf(row))
-      yield row;
+    const last = this.#rows.find(this.#collections.lastRowOf(key));
+    for (let row = this.#row(last); row !== undefined; row = this.previousOf(row)) yield row;
   }
 
   /**
-   * The last change of each object of a resource in a namespace (empty: in all) whose name starts with `prefix.name`.
-   * Deleted objects are included.
+   * The last change of each object of a resource in a namespace (empty: in all) whose name starts with `prefix.name`,
+   * newest first within a namespace. Deleted objects are included.
    */
   *lastChangesOf(prefix: ObjectRef): IteratorObject<Row, undefined> {
-    const byNamespace = this.#byResource.get(resourceName(prefix));
-    const groups = prefix.namespace === "" ? byNamespace?.values() : [byNamespace?.get(prefix.namespace)];
-    for (const objects of groups ?? [])
-      for (const object of objects ?? []) {
-        const row = object.name.startsWith(prefix.name) ? this.#row(object.last) : undefined;
+    for (const { lastRows } of this.#collections.matching(prefix))
+      for (const id of lastRows.ids().sort().reverse()) {
+        const place = this.#rows.find(id);
+        const row = place?.page.nameAt(place.at).startsWith(prefix.name) === true ? this.#row(place) : undefined;
         if (row !== undefined) yield row;
       }
   }
 
-  previousOf({ id }: Row): Row | undefined {
-    return this.#follow(id, "previous", -1);
+  previousOf({ id, key }: Row): Row | undefined {
+    const place = this.#rows.find(id);
+    if (place !== undefined) return this.#row(this.#rows.follow(place, "previous"));
+    // The row was thinned while its query waited.
+    return id < this.#rows.first ? undefined : this.changesOf(key).find((row) => row.id < id);
   }
 
   /** The change that the writer said it reacted to. */
   parentOf({ id }: Row): Row | undefined {
-    return this.#follow(id, "parents", -1);
+    const place = this.#rows.find(id);
+    return this.#row(place && this.#rows.follow(place, "parents"));
   }
 
   /** The changes whose writers said that they reacted to this one, newest first. */
   *childrenOf({ id }: Row): IteratorObject<Row, undefined> {
-    for (let row = this.#follow(id, "lastChildren", 1); row !== undefined;) {
-      yield row;
-      row = this.#follow(row.id, "previousSiblings", -1);
+    const parent = this.#rows.find(id);
+    for (let place = parent && this.#rows.follow(parent, "lastChildren"); place !== undefined;) {
+      yield rowAt(place);
+      place = this.#rows.follow(place, "previousSiblings");
     }
   }
 
   /** The last revision that was requested at or before a time; undefined if the history starts later. */
   revisionAt(timeMs: number): number | undefined {
-    const id = this.#search((page, at) => (page.times[at] as number) > timeMs);
-    const last = this.#row(id - 1);
+    const id = this.#rows.firstAbove("times", timeMs);
+    const last = this.#row(this.#rows.before(id));
     if (last === undefined || last.timeMs === 0) return undefined;
-    return id === this.#end ? this.#revision : last.revision;
+    return this.#rows.from(id) === undefined ? this.#revision : last.revision;
   }
 
   /** The time of the oldest change that has one. */
   get oldestTimeMs(): number | undefined {
-    return this.#row(this.#search((page, at) => (page.times[at] as number) > 0))?.timeMs;
+    return this.#row(this.#rows.from(this.#rows.firstAbove("times", 0)))?.timeMs;
   }
 
   #append(revision: number, key: string, version: number, cause: WriteCause): void {
-    const object = this.#objects.get(key) ?? this.#addObject(key);
-    if (object === undefined) return;
-    // A kubelet states no cause when it removes a pod that has stopped. It does so because of the pod's last change.
-    const isRemoval = version === 0 && cause.actor?.startsWith("system:node:") === true;
-    const parent = cause.parent !== undefined ? this.at(cause.parent) : isRemoval ? this.#row(object.last) : undefined;
-    const id = this.#end++;
-    const at = id % pageRows;
-    if (at === 0) this.#pages.set(id / pageRows, new Page());
-    const page = this.#pageWith(id);
-    const user = this.#intern(cause.actor ?? "");
-    page.revisions[at] = revision;
-    page.times[at] = this.#timeMs;
-    page.objects[at] = object;
-    page.users[at] = user;
-    page.commands[at] = hashOf(commandOf(cause));
-    page.flags[at] =
+    const collection = this.#collections.open(key);
+    if (collection === undefined) return;
+    const name = key.slice(collection.prefix.length);
+    const user = cause.actor ?? "";
+    const stated = cause.parent === undefined ? undefined : this.#placeOf(cause.parent);
+    const place = this.#rows.append();
+    const { id, page, at } = place;
+    const { columns } = page;
+    const previous = this.#rows.find(this.#collections.setLastRow(collection, name, id));
+    columns.revisions[at] = revision;
+    columns.times[at] = this.#timeMs;
+    columns.objects[at] =
+      previous?.page === page ? (columns.objects[previous.at] as number) : page.addObject(collection, name);
+    columns.users[at] = page.addUser(user);
+    columns.commands[at] = hashOf(commandOf(cause));
+    columns.flags[at] =
       (version === 1 ? flag.create : version === 0 ? flag.delete : 0) |
       (isComponent(user) ? flag.component : 0) |
       (cause.subresource === "status" ? flag.status : 0) |
       (mayBeReaction(cause) ? flag.reaction : 0);
-    page.previous[at] = object.last < this.#first ? 0 : id - object.last;
-    object.last = id;
-    if (parent !== undefined && parent.revision < revision) this.#link(parent.id, id);
-  }
-
-  #addObject(key: string): IndexedObject | undefined {
-    const ref = refOfKey(key);
-    if (ref === undefined) return undefined;
-    const object = {
-      group: this.#intern(ref.group),
-      resource: this.#intern(ref.resource),
-      namespace: this.#intern(ref.namespace),
-      name: ref.name,
-      key,
-      last: -1,
-    };
-    this.#objects.set(key, object);
-    const byNamespace = this.#byResource.get(resourceName(ref)) ?? new Map<string, Set<IndexedObject>>();
-    byNamespace.set(object.namespace, (byNamespace.get(object.namespace) ?? new Set<IndexedObject>()).add(object));
-    this.#byResource.set(resourceName(ref), byNamespace);
-    return object;
-  }
-
-  #removeObject(object: IndexedObject): void {
-    this.#objects.delete(object.key);
-    const byNamespace = this.#byResource.get(resourceName(object));
-    const objects = byNamespace?.get(object.namespace);
-    objects?.delete(object);
-    if (objects?.size === 0) byNamespace?.delete(object.namespace);
-    if (byNamespace?.size === 0) this.#byResource.delete(resourceName(object));
-  }
-
-  #link(parent: number, child: number): void {
-    const { lastChildren } = this.#pageWith(parent);
-    const { parents, previousSiblings } = this.#pageWith(child);
-    const sibling = lastChildren[parent % pageRows] as number;
-    parents[child % pageRows] = child - parent;
-    previousSiblings[child % pageRows] = sibling === 0 ? 0 : child - (parent + sibling);
-    lastChildren[parent % pageRows] = child - parent;
+    columns.previous[at] = previous === undefined ? 0 : id - previous.id;
+    // A kubelet states no cause when it removes a pod that has stopped. It does so because of the pod's last change.
+    const isRemoval = cause.parent === undefined && version === 0 && user.startsWith("system:node:");
+    const parent = isRemoval ? previous : stated;
+    if (parent !== undefined && revisionOf(parent) < revision) link(parent, place);
   }
 
   #dropThrough(compacted: number): void {
-    for (const end = this.#firstAfter(compacted); this.#first < end; this.#first++) {
-      const object = must(this.#pageWith(this.#first).objects[this.#first % pageRows], "a row has an object");
-      if (object.last === this.#first) this.#removeObject(object);
-      if ((this.#first + 1) % pageRows === 0) this.#pages.delete(Math.floor(this.#first / pageRows));
-    }
-    this.#names.clear();
+    if (compacted <= this.#compacted) return;
+    this.#rows.dropBefore(this.#rows.firstAbove("revisions", compacted));
+    this.#collections.prune();
     this.#compacted = compacted;
   }
 
-  #follow(id: number, column: "previous" | "parents" | "lastChildren" | "previousSiblings", sign: 1 | -1) {
-    const distance = id < this.#first ? 0 : (this.#pageWith(id)[column][id % pageRows] as number);
-    return distance === 0 ? undefined : this.#row(id + sign * distance);
+  #after(revision: number): Place<Collection> | undefined {
+    return this.#rows.from(this.#rows.firstAbove("revisions", revision));
   }
 
-  #row(id: number): Row | undefined {
-    if (id < this.#first || id >= this.#end) return undefined;
-    const page = this.#pageWith(id);
-    const at = id % pageRows;
-    const flags = page.flags[at] as number;
-    const object = page.objects[at] as IndexedObject;
-    return {
-      id,
-      revision: page.revisions[at] as number,
-      timeMs: page.times[at] as number,
-      key: object.key,
-      ref: object,
-      type: (flags & flag.create) !== 0 ? "create" : (flags & flag.delete) !== 0 ? "delete" : "update",
-      user: page.users[at] as string,
-      command: page.commands[at] as number,
-      isByComponent: (flags & flag.component) !== 0,
-      isStatus: (flags & flag.status) !== 0,
-      mayBeReaction: (flags & flag.reaction) !== 0,
-    };
+  #placeOf(revision: number): Place<Collection> | undefined {
+    const place = this.#after(revision - 1);
+    return place !== undefined && revisionOf(place) === revision ? place : undefined;
   }
 
-  #firstAfter(revision: number): number {
-    return this.#search((page, at) => (page.revisions[at] as number) > revision);
+  #row(place: Place<Collection> | undefined): Row | undefined {
+    return place && rowAt(place);
   }
+}
 
-  /** The first row for which `isPast` holds; the end if there is none. */
-  #search(isPast: (page: Page, at: number) => boolean): number {
-    let [low, high] = [this.#first, this.#end];
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if (isPast(this.#pageWith(middle), middle % pageRows)) high = middle;
-      else low = middle + 1;
-    }
-    return low;
-  }
+function rowAt({ id, page, at }: Place<Collection>): Row {
+  const { columns } = page;
+  const { prefix, ref } = page.ownerAt(at);
+  const name = page.nameAt(at);
+  const flags = columns.flags[at] as number;
+  return {
+    id,
+    revision: columns.revisions[at] as number,
+    timeMs: columns.times[at] as number,
+    key: prefix + name,
+    ref: { group: ref.group, resource: ref.resource, namespace: ref.namespace, name },
+    type: (flags & flag.create) !== 0 ? "create" : (flags & flag.delete) !== 0 ? "delete" : "update",
+    user: page.userAt(at),
+    command: columns.commands[at] as number,
+    isByComponent: (flags & flag.component) !== 0,
+    isStatus: (flags & flag.status) !== 0,
+    mayBeReaction: (flags & flag.reaction) !== 0,
+  };
+}
 
-  #pageWith(id: number): Page {
-    return must(this.#pages.get(Math.floor(id / pageRows)), "a kept row has a page");
-  }
+function revisionOf({ page, at }: Place<Collection>): number {
+  return page.columns.revisions[at] as number;
+}
 
-  #intern(name: string): string {
-    const known = this.#names.get(name);
-    if (known === undefined) this.#names.set(name, name);
-    return known ?? name;
-  }
+function link(parent: Place<Collection>, child: Place<Collection>): void {
+  const { lastChildren } = parent.page.columns;
+  const { parents, previousSiblings } = child.page.columns;
+  const sibling = lastChildren[parent.at] as number;
+  parents[child.at] = child.id - parent.id;
+  previousSiblings[child.at] = sibling === 0 ? 0 : child.id - (parent.id + sibling);
+  lastChildren[parent.at] = child.id - parent.id;
 }
 
 /** FNV-1a; 0 only for the empty string. */

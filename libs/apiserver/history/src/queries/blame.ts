@@ -4,7 +4,9 @@ import { AppError } from "@keelson/base";
 import { type Change, changeOf } from "../change.ts";
 import { formatPath, type Path, valueAt } from "../diff/path.ts";
 import { yamlLines } from "../diff/yaml-lines.ts";
+import { mayLackRenewals, renewTimePath } from "../heartbeats.ts";
 import { blameExactMax, readBatch } from "../limits.ts";
+import { whyLost } from "../lost-version.ts";
 import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { withoutBookkeeping } from "../presentation.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
@@ -13,11 +15,14 @@ import type { Row } from "../revision-index.ts";
 export type BlameLine = {
   readonly text: string;
   readonly path: string;
-  /** Undefined if the line is older than the history. */
+  /** Undefined if the line is older than the history, or than the object's versions that can still be read. */
   readonly revision: number | undefined;
   /** The field's value before that revision; undefined if it had none. */
   readonly before: JsonValue | undefined;
-  /** The revision was found by bisection, which misses a change that was taken back later. */
+  /**
+   * The revision was found by bisection, which misses a change that was taken back later, or it is a renewal of a Lease
+   * next to which others have not been kept.
+   */
   readonly isApproximate: boolean;
 };
 
@@ -63,7 +68,9 @@ export async function blame(reader: Reader, ref: ObjectRef, options: { readonly 
       const origin = origins[index];
       const revision = origin?.change.row.revision;
       const before = isValue ? valueAt(changes.get(revision ?? 0)?.before, path) : undefined;
-      return { text, path: formatPath(path), revision, before, isApproximate: origin?.isApproximate ?? false };
+      const isThinned = jsonEqual(path, renewTimePath) && mayLackRenewals(reader.index, ref, revision ?? Infinity);
+      const isApproximate = isThinned || origin?.isApproximate === true;
+      return { text, path: formatPath(path), revision, before, isApproximate };
     }),
     changes: [...changes.values()].map(({ change }) => change),
   };
@@ -105,6 +112,7 @@ async function search(
   let at = 0;
   for (; at < Math.min(rows.length, blameExactMax) && open.length > 0; at += readBatch) {
     for (const change of await reader.load(rows.slice(at, at + readBatch))) {
+      if (isIncomparable(change)) return;
       for (const field of open)
         if (differs(field, change.before, change.after)) origins.set(field, { change, isApproximate: false });
       open = open.filter((field) => !origins.has(field));
@@ -126,7 +134,8 @@ async function bisect(reader: Reader, { rows, now, fields }: Bisection, origins:
   if (fields.length === 0 || rows.length === 0) return;
   const middle = Math.floor(rows.length / 2);
   const [change] = await reader.load(rows.slice(middle, middle + 1));
-  if (change === undefined) return;
+  if (change === undefined || isIncomparable(change))
+    return bisect(reader, { rows: rows.slice(0, middle), now, fields }, origins);
   const parts = Map.groupBy(fields, (field) =>
     differs(field, change.after, now) ? "later" : differs(field, change.before, change.after) ? "here" : "earlier",
   );
@@ -135,6 +144,11 @@ async function bisect(reader: Reader, { rows, now, fields }: Bisection, origins:
     bisect(reader, { rows: rows.slice(0, middle), now, fields: parts.get("later") ?? [] }, origins),
     bisect(reader, { rows: rows.slice(middle + 1), now, fields: parts.get("earlier") ?? [] }, origins),
   ]);
+}
+
+/** Beside a lost version every field seems to change. */
+function isIncomparable({ before, after }: LoadedChange): boolean {
+  return (whyLost(before) ?? whyLost(after)) !== undefined;
 }
 
 function differs({ path, isPresence }: Field, before: JsonObject | undefined, after: JsonObject | undefined): boolean {

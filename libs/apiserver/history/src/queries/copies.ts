@@ -4,6 +4,7 @@ import { type JsonObject, type JsonValue, objectAt, textAt } from "@keelson/api"
 import { decodeBase64Loose, encodeBase64, text, utf8 } from "@keelson/base";
 import { plainRef } from "../change.ts";
 import { childrenOf, formatPath, type Path } from "../diff/path.ts";
+import { isLease } from "../heartbeats.ts";
 import { copySearch, readBatch } from "../limits.ts";
 import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
@@ -127,10 +128,6 @@ const helmReleaseAnnotation = "meta.helm.sh/release-name";
 /** True for Secrets and ConfigMaps. */
 export function holdsData(ref: ObjectRef): boolean {
   return isSecret(ref) || isResource(ref, "configmaps");
-}
-
-function isLease(ref: ObjectRef): boolean {
-  return isResource(ref, "leases.coordination.k8s.io");
 }
 
 /** Decoded, and without the white space around them. */

@@ -1,6 +1,8 @@
 // `keelson diff`: the objects that differ between two revisions. It reads only objects that changed in between.
 import { plainRef, tidy } from "../change.ts";
 import { fieldChanges } from "../diff/field-changes.ts";
+import { mayLackRenewals, renewTimePath } from "../heartbeats.ts";
+import { withoutFields } from "../json.ts";
 import { pageBytesMax, pageReadsMax, pageRowsMax, readBatch } from "../limits.ts";
 import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { Versions } from "../presentation.ts";
@@ -46,13 +48,19 @@ export async function diff(
     let end = Math.min(at + readBatch, spans.length);
     while (end < spans.length && spans[end]?.first.revision === spans[end - 1]?.first.revision) end++;
     for (const { ref, size, ...versions } of await loadSpans(reader, spans.slice(at, end))) {
-      const ordered = query.isReversed ? { before: versions.after, after: versions.before } : versions;
+      const known = mayLackRenewals(reader.index, ref, query.after) ? withoutRenewTime(versions) : versions;
+      const ordered = query.isReversed ? { before: known.after, after: known.before } : known;
       items.push(...diffOf(ref, await reader.present(ref, ordered), query));
       bytes += size;
     }
     at = end;
   }
   return { items, next: spans[at]?.first.revision };
+}
+
+function withoutRenewTime({ before, after }: Versions): Versions {
+  const without = (lease: Versions["before"]): Versions["before"] => lease && withoutFields(lease, [renewTimePath]);
+  return { before: without(before), after: without(after) };
 }
 
 /** The objects that differ between two whole states, such as those of a cluster and its fork. */

@@ -2,7 +2,8 @@
 import type { JsonObject } from "@keelson/api";
 import type { WriteCause } from "@keelson/feeds";
 import { changeOf } from "../change.ts";
-import { isResource, type ObjectRef } from "../object-ref.ts";
+import { isLease } from "../heartbeats.ts";
+import type { ObjectRef } from "../object-ref.ts";
 import type { Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { fillPage, type Page } from "./page.ts";
@@ -23,8 +24,7 @@ export function records(
   query: Scope & Range & { readonly limit: number },
 ): Promise<Page<ChangeRecord>> {
   const rows = candidatesForward(reader.index, query, query);
-  const isWanted = ({ ref, type }: Row): boolean =>
-    isInScope(query, ref) && (type !== "update" || !isResource(ref, "leases.coordination.k8s.io"));
+  const isWanted = ({ ref, type }: Row): boolean => isInScope(query, ref) && (type !== "update" || !isLease(ref));
   return fillPage(reader, { rows, isWanted, limit: query.limit }, async (loaded) => {
     const { revision, ref, because, cause: parent } = await changeOf(reader, loaded);
     const { parent: _parent, why: _why, ...rest } = loaded.cause;

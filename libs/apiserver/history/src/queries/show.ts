@@ -38,7 +38,8 @@ export async function loadRevision(reader: Reader, revision: number): Promise<Lo
   const row = reader.index.at(revision);
   const [loaded] = await reader.load(row === undefined ? [] : [row]);
   if (loaded !== undefined) return loaded;
-  throw new AppError("history.not-found", `revision ${revision} changed no object that you may read`);
+  const orRenewal = revision <= reader.index.thinned ? ", or renewed a Lease and has not been kept" : "";
+  throw new AppError("history.not-found", `revision ${revision} changed no object that you may read${orRenewal}`);
 }
 
 /** The readable changes of the command that made `change`, oldest first. Of a huge command, one more than undo takes. */

@@ -14,9 +14,10 @@ import { plainRef, tidy } from "../change.ts";
 import type { Edit } from "../diff/revert.ts";
 import { withField } from "../json.ts";
 import { undoObjectsMax } from "../limits.ts";
+import { lostText, whyLost } from "../lost-version.ts";
 import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { ownerOf, uidOf } from "../owners.ts";
-import { hideSecretValues, isForgotten, isSecret, type Versions } from "../presentation.ts";
+import { hideSecretValues, isSecret, type Versions } from "../presentation.ts";
 import type { Found, Reader } from "../reader.ts";
 import type { Conflict, CreateStep, Links, Note, NoteType, UndoStep, UpdateStep } from "./plan.ts";
 import { bodyOf, hasFinished, isDefaultAccount, progressOf, withoutAllocations } from "./restorable.ts";
@@ -211,10 +212,11 @@ export class Planner {
   async #hasContents(ref: ObjectRef, versions: readonly JsonObject[]): Promise<boolean> {
     const revisions = versions.map((version) => Number(textAt(version, "metadata", "resourceVersion") || Infinity));
     const oldest = revisions.reduce((a, b) => Math.min(a, b), this.reader.revision);
-    const problem = versions.some(isForgotten)
-      ? "its earlier contents were erased with keelson forget"
-      : versions.some((version) => textAt(version, "apiVersion") === "")
-        ? "its earlier contents cannot be decrypted or decoded"
+    const isUntyped = versions.some((version) => textAt(version, "apiVersion") === "");
+    const lost = versions.map(whyLost).find((one) => one !== undefined) ?? (isUntyped ? "unreadable" : undefined);
+    const problem =
+      lost !== undefined
+        ? `its earlier contents ${lostText[lost]}`
         : (await this.reader.maySeeValues(ref, oldest))
           ? undefined
           : "reading its earlier values needs the verb list on it";

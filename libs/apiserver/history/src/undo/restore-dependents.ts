@@ -2,6 +2,7 @@
 // deleted owner and their references to it, and the claims of a StatefulSet that was scaled down.
 import { controllerReference, isTerminating, type JsonObject, listAt, textAt } from "@keelson/api";
 import { commandGapMs } from "../limits.ts";
+import { whyLost } from "../lost-version.ts";
 import { builtinRef, isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";
 import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
@@ -21,6 +22,8 @@ export async function restoreDeleted(planner: Planner, deleted: readonly LoadedC
   const { reader } = planner;
   const owners = new Set<string>();
   const restore = async (ref: ObjectRef, object: JsonObject, { isNamed = false } = {}): Promise<void> => {
+    // Lost versions have no UID, and each gets its own conflict.
+    if (whyLost(object) !== undefined) return planner.restore(ref, object);
     if (owners.has(uidOf(object))) return;
     owners.add(uidOf(object));
     await restoreOrLeave(planner, { ref, object, isNamed });

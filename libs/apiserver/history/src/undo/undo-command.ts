@@ -3,6 +3,7 @@ import { isTerminating, jsonEqual } from "@keelson/api";
 import { changeOf } from "../change.ts";
 import type { Edit } from "../diff/revert.ts";
 import { relatedObjectsMax, undoObjectsMax } from "../limits.ts";
+import { whyLost } from "../lost-version.ts";
 import { uidOf } from "../owners.ts";
 import { rowsOfLastObject } from "../queries/blame.ts";
 import { commandChanges, loadRevision } from "../queries/show.ts";
@@ -64,14 +65,14 @@ async function undoCreation(planner: Planner, own: readonly LoadedChange[]): Pro
   const current = last?.after && (await reader.get(last.row.ref));
   if (last === undefined || current === undefined || isDefaultAccount(last.row.ref)) return;
   const { ref, revision } = last.row;
-  if (uidOf(current) !== uidOf(last.after)) {
+  const rows = rowsOfLastObject(reader, ref);
+  const isLost = whyLost(last.after) !== undefined;
+  if (isLost ? !rows.some(({ id }) => id === last.row.id) : uidOf(current) !== uidOf(last.after)) {
     const message = `was deleted, and this is another object of its name${await planner.lastChange(ref)}`;
     return planner.conflict(ref, message, { isForceable: false });
   }
   const [later] = await reader.visible(
-    rowsOfLastObject(reader, ref).filter(
-      (row) => row.revision > revision && !row.isByComponent && !row.isStatus && !row.mayBeReaction,
-    ),
+    rows.filter((row) => row.revision > revision && !row.isByComponent && !row.isStatus && !row.mayBeReaction),
   );
   const isAsCreated = jsonEqual(withoutServerFields(current), withoutServerFields(last.after ?? {}));
   if (later !== undefined && !isAsCreated)

@@ -11,6 +11,7 @@ import {
 import { AppError } from "@keelson/base";
 import { withField } from "../json.ts";
 import { undoObjectsMax } from "../limits.ts";
+import { whyLost } from "../lost-version.ts";
 import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
@@ -57,7 +58,7 @@ export async function planUndoTo(
     else if (!isSame && runsOnce(ref))
       planner.note(ref, "exists-again", "is another run of the same name, and is left as it is");
     else {
-      if (!isSame && !isDefaultAccount(ref))
+      if (!isSame && !isDefaultAccount(ref) && whyLost(earlier) === undefined)
         planner.note(ref, "replaced", "is another object of the same name, which gets the earlier one's fields");
       await planner.update(ref, [{ before: withAssignedFields(earlier, after), after }]);
     }

@@ -1,0 +1,54 @@
+// Versions of an object whose contents the history no longer has. A placeholder with only a name stands for each, and
+// nothing may take it for the object: not an undo, a blame or a fork.
+import { fieldAt, type JsonObject, objectAt } from "@keelson/api";
+import type { ObjectRef } from "./object-ref.ts";
+
+/** `unreadable`: it cannot be decrypted, because its key has been removed, or cannot be decoded. */
+export type Lost = "erased" | "expired" | "unreadable";
+
+/** Marks the value with which `forget` overwrites an object's earlier versions. */
+export const forgottenAnnotation = "history.keelson.io/forgotten";
+
+/** The values of the last two are the version's revision, so that two lost versions still differ. */
+const annotations: Readonly<Record<Lost, string>> = {
+  erased: forgottenAnnotation,
+  expired: "history.keelson.io/expired",
+  unreadable: "history.keelson.io/unreadable",
+};
+
+/** Completes "its contents …". */
+export const lostText: Readonly<Record<Lost, string>> = {
+  erased: "were erased with keelson forget",
+  expired: "have expired from the history",
+  unreadable: "cannot be decrypted or decoded",
+};
+
+/** Undefined for a whole version. Any client can set the annotations, but none can store an object without a UID. */
+export function whyLost(object: JsonObject | undefined): Lost | undefined {
+  if (object === undefined || fieldAt(object, "metadata", "uid") !== undefined) return undefined;
+  const isMarked = (lost: Lost): boolean => fieldAt(object, "metadata", "annotations", annotations[lost]) !== undefined;
+  return (["erased", "expired", "unreadable"] as const).find(isMarked) ?? unmarked(object);
+}
+
+/** A value that cannot be decoded reads as an object with nothing but a resource version. */
+function unmarked(object: JsonObject): Lost | undefined {
+  const isBare =
+    Object.keys(object).length === 1 && Object.keys(objectAt(object, "metadata")).join() === "resourceVersion";
+  return isBare ? "unreadable" : undefined;
+}
+
+export function isForgotten(object: JsonObject | undefined): boolean {
+  return whyLost(object) === "erased";
+}
+
+/** Undefined unless `ref` is a Secret or a ConfigMap: only those are well-formed with nothing but a name. */
+export function placeholderOf(ref: ObjectRef, lost: Exclude<Lost, "erased">, revision: number): JsonObject | undefined {
+  const kind = ref.group === "" ? kindsWithPlaceholder.get(ref.resource) : undefined;
+  const metadata = { name: ref.name, namespace: ref.namespace, annotations: { [annotations[lost]]: String(revision) } };
+  return kind === undefined ? undefined : { kind, apiVersion: "v1", metadata };
+}
+
+const kindsWithPlaceholder: ReadonlyMap<string, string> = new Map([
+  ["secrets", "Secret"],
+  ["configmaps", "ConfigMap"],
+]);
