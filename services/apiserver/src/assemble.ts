@@ -1,5 +1,6 @@
 // Wires together the shared parts of a running server. Tests supply their own store.
 import type { KindTable } from "@keelson/api";
+import { History } from "@keelson/history";
 import type { UserInfo } from "@keelson/rest";
 import type { EtcdClient } from "@keelson/feeds";
 import { createAdmission } from "./admission/admission.ts";
@@ -25,7 +26,7 @@ import { Conversions } from "./extensions/conversions.ts";
 import { createFairness } from "./fairness/fairness.ts";
 import { createInFlightLimits } from "./fairness/in-flight.ts";
 import { NodeLeaseBatches } from "./fairness/node-lease-batches.ts";
-import { createHistory } from "./history/source.ts";
+import { PastStore } from "./history/past-store.ts";
 import { uuid } from "./ids.ts";
 import { metricsFreshMs } from "./limits.ts";
 import { NodeSummaries } from "./metrics-api/node-summaries.ts";
@@ -97,7 +98,10 @@ export function assemble(
     objects,
     kinds,
     ownKinds,
-    history: createHistory(store, transformer),
+    history: new History(new PastStore(store, transformer), {
+      bytesMax: config.historyIndexBytes,
+      seed: clock.monoMs() * 1000,
+    }),
     nodeSummaries: new NodeSummaries(clock, metricsFreshMs),
     authenticator: {
       clock,

@@ -1,6 +1,7 @@
 // Flags of keelson-apiserver: upstream's names where the meaning is the same, plus the event log's. Upstream flags that
 // have no effect here are accepted with a warning, and unknown flags are errors.
 import { ipFamily } from "@keelson/api";
+import { indexBytesDefault } from "@keelson/history";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { admissionPluginNames, pluginsInUse } from "./admission/admission.ts";
@@ -45,6 +46,12 @@ const spec = {
     kind: "duration",
     default: 300_000,
     help: "interval between compactions of the store; 0 leaves compaction to the store (keelson-store --auto-compaction-retention)",
+  },
+  "history-index-bytes": {
+    kind: "int",
+    default: indexBytesDefault,
+    min: 1024 * 1024,
+    help: "memory for the index of the history; the history commands do not reach the older revisions that exceed it",
   },
   "bind-address": { kind: "string", default: "0.0.0.0", help: "address to listen on" },
   "extra-bind-addresses": {
@@ -253,6 +260,7 @@ export type ApiserverConfig = {
   readonly admission: { readonly plugins: ReadonlySet<string> };
   readonly allowPrivileged: boolean;
   readonly runtimeConfig: RuntimeConfig;
+  readonly historyIndexBytes: number;
   readonly hasLocalPathClass: boolean;
   readonly auth: AuthConfig;
   readonly audit: AuditConfig;
@@ -355,6 +363,7 @@ function configOf(
       compactionIntervalMs: values["etcd-compaction-interval"],
       autoSyncIntervalMs: values["etcd-auto-sync-interval"],
     },
+    historyIndexBytes: values["history-index-bytes"],
     hasLocalPathClass: values["local-path-storage-class"],
     listenAddress: withPort(host, port),
     extraListenAddresses: values["extra-bind-addresses"].map((address) => withPort(address, port)),

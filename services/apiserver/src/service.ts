@@ -19,7 +19,7 @@ import { runCrdController } from "./extensions/definitions.ts";
 import { runFlowControlController } from "./fairness/conditions.ts";
 import { createHandler } from "./filters/handler.ts";
 import { createRequestMetrics } from "./filters/request-metrics.ts";
-import { followHistory } from "./history/source.ts";
+import { followHistory } from "./history/follow-history.ts";
 import { runRelay } from "./monitoring/component-relay.ts";
 import { runComponentServices } from "./monitoring/component-services.ts";
 import { runQuotaController } from "./quota/run-controller.ts";

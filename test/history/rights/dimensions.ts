@@ -16,14 +16,20 @@ const routes = [
 ];
 
 /** Their answers hold nothing of any object. */
-const withoutData = /tags|get revisions|chunks|revisionAt|terminal|controlPlane|perform/;
+const withoutData = /tags|retention|get revisions|chunks|revisionAt|terminal|controlPlane|perform/;
 
 /** A handful of runs reaches these. */
 export const commonDimensions: readonly string[] = [
   ...routes.map((route) => `${route}: answers`),
   ...servedRoutes.filter((route) => !withoutData.test(route)).map((route) => `${route}: answers with data`),
   ...[200, 403, 404].map((code) => `answers with status ${code}`),
-  ...["answers with data for a kubelet", "requests cancelled", "bindings revoked", "namespaces replaced"],
+  ...[
+    "answers with data for a kubelet",
+    "requests cancelled",
+    "bindings revoked",
+    "namespaces replaced",
+    "histories archived",
+  ],
   ...["objects deleted", "objects created again", "rules on a name", "rules on a subresource"],
   ...["changes that were due and delivered", "log lines that were due and delivered"],
 ];

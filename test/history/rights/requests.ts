@@ -129,6 +129,7 @@ export const historyRequests: Readonly<Record<string, RequestGenerator>> = {
       points: some.prng.pick([3, 60]),
     }),
   "list scrapetargets": () => history("scrapetargets"),
+  "list retention": () => history("retention"),
   "list tags": () => history("tags"),
   "create tags": (some) => history("tags", { name: some.prng.pick(["a", "b"]), at: some.revision() }, "POST"),
   "delete tags": (some) => history(`tags/${some.prng.pick(["a", "b"])}`, {}, "DELETE"),

@@ -39,7 +39,7 @@ const routes = Object.entries({ ...historyRequests, ...logRequests, ...pastReque
 const operationNames = Object.keys(dashboardParameters) as OperationName[];
 
 /** Those whose answers do not come from the history alone, or that change something. */
-const askedOnce = /^(?:create|delete) |usage|scrapetargets|tags|lines/;
+const askedOnce = /^(?:create|delete) |usage|scrapetargets|retention|tags|lines/;
 
 class Run {
   readonly #world: World;
@@ -76,6 +76,7 @@ class Run {
     }
     await this.#act();
     if (prng.chance(0.2)) await this.#compact();
+    else if (this.#seed % 2 === 0) this.#archive();
     await this.#inspectAll();
   }
 
@@ -89,6 +90,12 @@ class Run {
     this.#world.compacted = prng.pick(this.#activity.written).revision;
     await api.store.compact(this.#world.compacted);
     this.#world.count("compactions");
+  }
+
+  /** Every earlier state is then read from the archive, and the same answers are due. */
+  #archive(): void {
+    this.#world.api.store.archive(this.#world.revision);
+    this.#world.count("histories archived");
   }
 
   async #inspectAll(): Promise<void> {

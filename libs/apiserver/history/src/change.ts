@@ -43,8 +43,6 @@ export type Change = {
   readonly isReport: boolean;
   /** The paths of the changed fields of an update. */
   readonly fields: readonly string[];
-  /** How many renewals of a Lease just before this one the archive has not kept; `before` is older than those. */
-  readonly thinned?: number;
   /** The writer's stated reason; empty when it gave none. */
   readonly because: string;
   /** The change that caused this one, if it is kept and the caller may read it. */
@@ -64,7 +62,7 @@ export type ChangeOptions = {
 const fieldsMax = 50;
 
 export async function changeOf(reader: Reader, loaded: LoadedChange, options: ChangeOptions = {}): Promise<Change> {
-  const { row, cause, thinned = 0 } = loaded;
+  const { row, cause } = loaded;
   const versions = await reader.present(row.ref, loaded);
   const { before, after } = tidy(versions, { hasStatus: row.type === "update" });
   const { text, isReport } = describeChange(versions.before, versions.after);
@@ -93,8 +91,7 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
     object: displayName(row.ref),
     ref: plainRef(row.ref),
     type: row.type,
-    did: isEviction ? "evicted it" : thinned > 0 ? `${text} (renewals in between, not kept: ${thinned})` : text,
-    ...(thinned > 0 && { thinned }),
+    did: isEviction ? "evicted it" : text,
     // Anybody can write the annotations in which controllers count.
     isReport: isReport && (row.isByComponent || fields.every((path) => /^status\b/.test(path))),
     fields: fields.slice(0, fieldsMax),

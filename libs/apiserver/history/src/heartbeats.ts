@@ -1,4 +1,4 @@
-// The archive keeps few renewals of a Lease. At a thinned revision, the last one that it kept stands for the true one:
+// The archive keeps few renewals of a Lease. At a thinned revision, one that it kept stands for the true one:
 // the Lease is right in every field but the time of its renewal.
 import { isResource, type ResourceRef } from "./object-ref.ts";
 import type { IndexView } from "./revision-index.ts";
@@ -9,7 +9,7 @@ export function isLease(ref: ResourceRef): boolean {
   return isResource(ref, "leases.coordination.k8s.io");
 }
 
-/** True if the object's `renewTime` at this revision may have been later than the history says. */
+/** True if the object's `renewTime` at this revision may not be the one in the history. */
 export function mayLackRenewals({ thinned }: Pick<IndexView, "thinned">, ref: ResourceRef, revision: number): boolean {
   return revision <= thinned && isLease(ref);
 }

@@ -17,7 +17,16 @@ export { indexBytesDefault, pageItemsDefault, pageItemsMax } from "./limits.ts";
 export type { Lost } from "./lost-version.ts";
 export { forgottenAnnotation, isForgotten, lostText, placeholderOf, whyLost } from "./lost-version.ts";
 export type { ObjectRef } from "./object-ref.ts";
-export { builtinRef, displayName, isResource, keyOfRef, parseObject, refOfKey, resourceName } from "./object-ref.ts";
+export {
+  builtinRef,
+  displayName,
+  isResource,
+  keyOfRef,
+  parseObject,
+  refOfKey,
+  refOfKind,
+  resourceName,
+} from "./object-ref.ts";
 export type { Versions } from "./presentation.ts";
 export { hideSecretValues, isSecret, withoutBookkeeping } from "./presentation.ts";
 export type { Blame, BlameLine } from "./queries/blame.ts";
@@ -40,6 +49,8 @@ export type { StoredObject } from "./queries/state.ts";
 export { state } from "./queries/state.ts";
 export type { Explanation } from "./queries/why.ts";
 export { why } from "./queries/why.ts";
+export type { Retention } from "./retention.ts";
+export { retentionOf } from "./retention.ts";
 export { Reader } from "./reader.ts";
 export type { IndexOptions, IndexView, RevisionIndex, Scanned } from "./revision-index.ts";
 export type { AppliedUndo, UndoSession } from "./undo/apply.ts";

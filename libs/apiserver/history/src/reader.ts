@@ -30,13 +30,7 @@ export type ReaderOptions = {
 };
 
 /** A change with its values. Those of a Secret are not hidden yet. */
-export type LoadedChange = Versions & {
-  readonly row: Row;
-  readonly cause: WriteCause;
-  readonly bytes: number;
-  /** Renewals of a Lease between `before` and this change that the archive has not kept. */
-  readonly thinned?: number;
-};
+export type LoadedChange = Versions & { readonly row: Row; readonly cause: WriteCause; readonly bytes: number };
 
 export type Found = { readonly ref: ObjectRef; readonly object: JsonObject };
 
@@ -248,9 +242,7 @@ function changeIn(record: storepb.StoredRevision | undefined, row: Row): LoadedC
   if (record === undefined || event === undefined) return undefined;
   const { kv, prevKv } = event;
   const after = kv === undefined || event.type === mvccpb.EventType.DELETE ? undefined : objectIn(kv);
-  const before = prevKv && objectIn(prevKv);
-  const thinned = kv === undefined || prevKv === undefined ? 0 : Math.max(0, kv.version - prevKv.version - 1);
-  return { row, cause: parseCause(record.cause), before, after, bytes: sizeOf(event), thinned };
+  return { row, cause: parseCause(record.cause), before: prevKv && objectIn(prevKv), after, bytes: sizeOf(event) };
 }
 
 function sizeOf({ kv, prevKv }: mvccpb.Event): number {

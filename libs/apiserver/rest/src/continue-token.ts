@@ -7,6 +7,8 @@ export type ContinueToken = {
   readonly revision: number;
   /** First key of the next page, relative to the list's prefix. */
   readonly start: string;
+  /** The first page asked for its revision by name, so the others may come from the archive too. */
+  readonly isExact?: boolean;
 };
 
 export type ContinueResult =
@@ -16,7 +18,8 @@ export type ContinueResult =
 const version = "meta.k8s.io/v1";
 
 export function encodeContinue(token: ContinueToken): string {
-  return encodeBase64Url(utf8(JSON.stringify({ v: version, rv: token.revision, start: token.start })));
+  const exact = token.isExact === true || undefined;
+  return encodeBase64Url(utf8(JSON.stringify({ v: version, rv: token.revision, start: token.start, exact })));
 }
 
 export function decodeContinue(text: string): ContinueResult {
@@ -24,7 +27,7 @@ export function decodeContinue(text: string): ContinueResult {
   const json = bytes === undefined ? undefined : strictText(bytes);
   const parsed = json === undefined ? undefined : parse(json);
   if (parsed === undefined) return { ok: false, problem: "continue key is not valid" };
-  const { v, rv, start } = parsed;
+  const { v, rv, start, exact } = parsed;
   if (v !== version)
     return {
       ok: false,
@@ -43,7 +46,7 @@ export function decodeContinue(text: string): ContinueResult {
   if (start.startsWith("/") || segments.includes("..") || segments.includes(".")) {
     return { ok: false, problem: `continue key is not valid: ${start}` };
   }
-  return { ok: true, token: { revision: rv, start } };
+  return { ok: true, token: { revision: rv, start, ...(exact === true && { isExact: true }) } };
 }
 
 function parse(json: string): Record<string, unknown> | undefined {

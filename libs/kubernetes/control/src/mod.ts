@@ -21,7 +21,7 @@ export { createApiClient } from "./client/api-client.ts";
 export { lineBatches, linesOf } from "./client/lines.ts";
 export type { Query } from "./client/paths.ts";
 export { withQuery } from "./client/paths.ts";
-export { ApiError, ApiTransport, hasStatus } from "./client/transport.ts";
+export { ApiError, ApiTransport, hasStatus, readResponse } from "./client/transport.ts";
 export type { EventRecorder, EventRecorderOptions } from "./client/event-recorder.ts";
 export { createEventRecorder } from "./client/event-recorder.ts";
 export type { ClientConfig, ReadFile } from "./client/kubeconfig.ts";

@@ -65,11 +65,17 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
 }
 
 export async function decryptEvent(transformer: Transformer, event: mvccpb.Event): Promise<mvccpb.Event> {
-  const decrypt = async (kv: mvccpb.KeyValue | undefined): Promise<mvccpb.KeyValue | undefined> =>
-    kv === undefined || kv.value.length === 0
-      ? kv
-      : { ...kv, value: (await decryptOrKeep(transformer, kv.key, kv.value)).value };
-  return { ...event, kv: await decrypt(event.kv), prevKv: await decrypt(event.prevKv) };
+  const { kv, prevKv } = event;
+  return {
+    ...event,
+    kv: kv && (await decryptEntry(transformer, kv)),
+    prevKv: prevKv && (await decryptEntry(transformer, prevKv)),
+  };
+}
+
+export async function decryptEntry<Entry extends StoreEntry>(transformer: Transformer, entry: Entry): Promise<Entry> {
+  const { key, value } = entry;
+  return value.length === 0 ? entry : { ...entry, value: (await decryptOrKeep(transformer, key, value)).value };
 }
 
 /** A value that cannot be decrypted is returned as it is. It fails where it is used, without blocking other values. */

@@ -22,7 +22,7 @@ import {
 } from "@keelson/history";
 import { causeOf } from "../request/request-context.ts";
 import { badParameter, type HistoryRequest } from "./history-request.ts";
-import { historyClientOf } from "./source.ts";
+import { historyClientOf } from "./past-store.ts";
 
 const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 

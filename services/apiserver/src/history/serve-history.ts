@@ -9,6 +9,7 @@ import { readScrapeTargets, readUsage, type UsageParts } from "../usage/serve-us
 import { commands } from "./commands.ts";
 import { badParameter, HistoryRequest } from "./history-request.ts";
 import { queries, type Query } from "./queries.ts";
+import { readRetention } from "./retention.ts";
 import { watchChanges, type WatchChangesParts } from "./watch-changes.ts";
 
 export type HistoryParts = WatchChangesParts & UsageParts;
@@ -41,6 +42,7 @@ type Route = (parts: HistoryParts, context: RequestContext) => Promise<Answer>;
 export const historyRoutes: ReadonlyMap<string, Route> = new Map<string, Route>([
   ...[...queries, ...commands].map(([name, query]) => [name, routeOf(query)] as const),
   ["watch changes", serveWatch],
+  ["list retention", serveRetention],
   ["list usage", async (parts, context) => answerOf(await readUsage(parts, context), context.info)],
   ["list scrapetargets", async (parts, context) => answerOf(await readScrapeTargets(parts, context), context.info)],
 ]);
@@ -68,6 +70,11 @@ async function serveWatch(parts: HistoryParts, context: RequestContext): Promise
   checkParameters(context);
   await watchChanges(parts, context);
   return { kind: "streamed" };
+}
+
+async function serveRetention({ history, store }: HistoryParts, context: RequestContext): Promise<Answer> {
+  checkParameters(context);
+  return answerOf(await readRetention(history, store), context.info);
 }
 
 function checkParameters({ query }: RequestContext): void {

@@ -5,7 +5,7 @@ import { isTagName } from "@keelson/history";
 import { decodeStored, textAt } from "@keelson/api";
 import { heldRevision, holdsPrefix } from "@keelson/wire";
 import { tagsMax } from "../limits.ts";
-import { historyClientOf } from "./source.ts";
+import { historyClientOf } from "./past-store.ts";
 
 export type Tag = { readonly name: string; readonly revision: number; readonly atMs: number; readonly user: string };
 

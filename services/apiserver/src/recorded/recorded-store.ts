@@ -60,7 +60,8 @@ export function createRecordedStore(recording: Recording): EtcdClient {
   };
   const range = async (from: Uint8Array, end: Uint8Array, options: StoreRangeOptions = {}): Promise<StoreRange> => {
     const [first, last, at] = [text(from), text(end), revisionOf(options)];
-    const all = keys.flatMap((key) => (key >= first && key < last ? (entryAt(key, at) ?? []) : []));
+    const inside = last === "" ? [first] : keys.filter((key) => key >= first && key < last);
+    const all = inside.flatMap((key) => entryAt(key, at) ?? []);
     return { entries: all.slice(0, options.limit || Infinity), count: all.length, revision: latest };
   };
   return {
@@ -72,6 +73,7 @@ export function createRecordedStore(recording: Recording): EtcdClient {
         revisions: [...log.values()].filter(({ revision }) => revision > after).map(scanned),
         currentRevision: latest,
         compactedRevision: recording.revision,
+        ...{ hasArchive: false, archivedFrom: recording.revision, thinnedRevision: 0 },
       }),
       revisions: async (wanted) => wanted.flatMap((revision) => log.get(revision) ?? []),
       erase: readOnly,

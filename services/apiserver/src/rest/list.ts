@@ -8,6 +8,7 @@ import {
   resourceExpired,
   tableOf,
 } from "@keelson/api";
+import type { History } from "@keelson/history";
 import { decodeContinue, encodeContinue, first, parseListOptions, protobufMedia, type Shape } from "@keelson/rest";
 import { laterStartOf, type NamespaceScopeParts } from "../auth/namespace-scope.ts";
 import type { CachedObject } from "../cache/cached-object.ts";
@@ -22,12 +23,14 @@ import { listBytes, type ListMetadata, partialMetadata } from "./forms.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { listChunks } from "./list-chunks.ts";
 import { protobufList, protobufListChunks } from "./list-protobuf.ts";
+import { pastWarningsOf } from "./past-warnings.ts";
 import { type Page, readNextPage, readPage, type ReadStateParts, requestedRevisionOf } from "./read-state.ts";
 import { selectorOf } from "./selectors.ts";
 
 export type ListParts = ReadStateParts &
   NamespaceScopeParts & {
     readonly conversions: Conversions;
+    readonly history: History;
     readonly hooksOf: HooksOf;
     readonly world: Pick<ApiserverWorld, "clock">;
   };
@@ -51,7 +54,11 @@ export async function list(parts: ListParts, context: RequestContext, kind: Kind
   const past = token?.token.revision ?? (wanted.kind === "exact" ? wanted.revision : -1);
   if (past > 0 && (await laterStartOf(parts, context, past)) !== undefined) return answerFailure(resourceExpired());
   const limit = wanted.kind === "any" && token === undefined ? 0 : options.limit;
+  // Only a list that says `Exact` reads the archive. A reflector resumes with a limit alone, and must get 410 like its
+  // watch, or it would repeat both for ever.
+  const isExact = token === undefined ? options.match === "Exact" : token.token.isExact === true;
   const request = {
+    past: isExact ? parts.history.source : undefined,
     kind,
     namespace: context.info.namespace,
     start: token?.token.start ?? "",
@@ -61,6 +68,7 @@ export async function list(parts: ListParts, context: RequestContext, kind: Kind
   const read =
     token === undefined ? await readPage(parts, wanted, request) : await readNextPage(parts, token.token, request);
   if (!read.ok) return answerFailure(read.status);
+  if (isExact) context.warnings.push(...pastWarningsOf(kind, read.value));
   const redact = parts.hooksOf(kind).redactionFor?.(context);
   const page = redact === undefined ? read.value : { ...read.value, objects: read.value.objects.map(redact) };
   const failed = await prepareAll(parts, kind, page.objects);
@@ -68,8 +76,10 @@ export async function list(parts: ListParts, context: RequestContext, kind: Kind
   const revision = page.revision;
   const metadata: ListMetadata = {
     resourceVersion: String(revision),
-    ...(page.next === undefined ? {} : { continue: encodeContinue({ revision, start: page.next }) }),
-    ...(page.next === undefined || selective ? {} : { remainingItemCount: page.remaining }),
+    ...(page.next === undefined ? {} : { continue: encodeContinue({ revision, start: page.next, isExact }) }),
+    ...(page.next === undefined || page.remaining === undefined || selective
+      ? {}
+      : { remainingItemCount: page.remaining }),
   };
   // At level RequestResponse the audit log needs the list, not its encoding.
   if (form.shape.kind !== "object" || form.media === "yaml" || context.trail?.level === "RequestResponse")

@@ -46,6 +46,8 @@ export type PageRequest = {
   /** 0: everything. */
   readonly limit: number;
   readonly selector: ObjectSelector;
+  /** Reads an earlier revision in place of the store. */
+  readonly past?: Pick<EtcdClient, "range"> | undefined;
 };
 
 /** Matching objects in key order. */
@@ -54,8 +56,8 @@ export type Page = {
   readonly objects: readonly CachedObject[];
   /** Where the next page starts, relative to the prefix; undefined when this was the last. */
   readonly next: string | undefined;
-  /** Number of objects after this page, if there is no selector. */
-  readonly remaining: number;
+  /** Number of objects after this page, if there is no selector. Undefined if they were not counted. */
+  readonly remaining: number | undefined;
 };
 
 /** The resource version semantics of a list without a continue token. */
@@ -184,16 +186,20 @@ async function pageAtRevision(parts: ReadStateParts, request: PageRequest, revis
 
 async function pageFromStore(parts: ReadStateParts, request: PageRequest, atRevision: number): Promise<Page> {
   const prefix = storagePrefix(request.kind, request.namespace);
-  const { end } = prefixRange(prefix);
+  const { topic } = request.selector;
+  const named = topic.by === "key" && !topic.key.endsWith("/") ? topic.key : "";
+  const isOne = request.start === "" && named.startsWith(prefix);
+  const end = isOne ? utf8(`${named}\0`) : prefixRange(prefix).end;
   const found: CachedObject[] = [];
-  let from = utf8(prefix + request.start);
+  let from = utf8(isOne ? named : prefix + request.start);
   let revision = atRevision;
   for (;;) {
-    const read = await parts.store.range(from, end, { revision, limit: storePageKeys });
+    const read = await (request.past ?? parts.store).range(from, end, { revision, limit: storePageKeys });
     if (revision === 0) revision = read.revision;
     for (const [index, entry] of read.entries.entries()) {
       if (request.limit > 0 && found.length === request.limit) {
-        return { revision, objects: found, next: nextStart(prefix, found), remaining: read.count - index };
+        const remaining = read.isUncounted === true ? undefined : read.count - index;
+        return { revision, objects: found, next: nextStart(prefix, found), remaining };
       }
       const object = new CachedObject(entry.key, entry.value, entry.modRevision, entry.createRevision);
       if (request.selector.matches(object)) found.push(object);

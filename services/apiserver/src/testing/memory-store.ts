@@ -16,6 +16,12 @@ type Version = { readonly revision: number; readonly entry: StoreEntry | undefin
 
 export type MemoryStore = EtcdClient & {
   readonly causes: unknown[];
+  /** Like `compact`, but the History service goes on serving what was compacted. */
+  archive(revision: number): void;
+  /** Empties the values of Secrets that were replaced or deleted up to this revision. */
+  expireSecrets(revision: number): void;
+  /** Drops these revisions, which renewed Leases. */
+  thin(revisions: readonly number[]): void;
 };
 
 /** The revision of the first change. */
@@ -25,6 +31,8 @@ const space = 0x20;
 export function createMemoryStore(onChange: (record: RevisionRecord) => void): MemoryStore {
   let revision = 1;
   let compacted = 0;
+  let archivedFrom = 0;
+  const thinned = new Set<number>();
   const log: { readonly revision: number; readonly event: mvccpb.Event; readonly cause: Uint8Array }[] = [];
   const versions = new Map<string, Version[]>();
   /** Every key that was ever written, in order. */
@@ -65,19 +73,46 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     return revision;
   };
 
-  const range = async (from: Uint8Array, end: Uint8Array, options: StoreRangeOptions = {}): Promise<StoreRange> => {
+  const rangeSince = async (
+    oldest: number,
+    from: Uint8Array,
+    end: Uint8Array,
+    options: StoreRangeOptions,
+  ): Promise<StoreRange> => {
     const at = options.revision === undefined || options.revision === 0 ? revision : options.revision;
-    if (at < compacted) throw new AppError("store.compacted", "compacted");
+    if (at < oldest) throw new AppError("store.compacted", "compacted");
     if (at > revision) throw new AppError("store.future", "future");
     const inside =
       end.length === 0 ? [from] : keys.slice(firstFrom(keys, from), end[0] === 0 ? undefined : firstFrom(keys, end));
-    const entries = inside.flatMap((key) => current(key, at) ?? []);
+    const entries = inside.flatMap((key) => keptAt(key, at) ?? []);
     const limit = options.limit ?? 0;
     return {
       entries: options.countOnly === true ? [] : limit > 0 ? entries.slice(0, limit) : entries,
       count: entries.length,
       revision,
     };
+  };
+
+  const range: EtcdClient["range"] = (from, end, options = {}) => rangeSince(compacted, from, end, options);
+
+  /** The next version that is kept stands for a thinned one. */
+  const keptAt = (key: Uint8Array, at: number): StoreEntry | undefined => {
+    const entry = current(key, at);
+    if (entry === undefined || !thinned.has(entry.modRevision)) return entry;
+    return versions.get(text(key))?.find((later) => later.revision > at && !thinned.has(later.revision))?.entry;
+  };
+
+  const isKept = (at: number, isArchived = false): boolean =>
+    at > (isArchived ? archivedFrom : compacted) && !thinned.has(at);
+
+  const expireSecrets = (until: number): void => {
+    for (const { revision: at, event } of log) {
+      const { prevKv } = event;
+      if (at > until || prevKv === undefined || !text(prevKv.key).startsWith("/registry/secrets/")) continue;
+      const written = log[prevKv.modRevision - firstRevision]?.event.kv;
+      for (const kv of [prevKv, written, current(prevKv.key, at - 1)])
+        Object.assign(kv ?? {}, { value: new Uint8Array(0) });
+    }
   };
 
   const write = (
@@ -94,23 +129,39 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
   return {
     causes,
     compact: async (at) => {
+      compacted = archivedFrom = at;
+    },
+    archive: (at) => {
       compacted = at;
     },
+    expireSecrets,
+    thin: (revisions) => {
+      for (const at of revisions) thinned.add(at);
+    },
     history: {
-      scan: async (after) => ({
+      scan: async (after, { archived, until } = {}) => ({
         revisions: log
-          .filter((item) => item.revision > Math.max(after, compacted))
+          .filter(
+            (item) => item.revision > after && item.revision <= (until || revision) && isKept(item.revision, archived),
+          )
           .map(({ event, ...item }) => {
             const kv = must(event.kv, "an event has a key");
             return { ...item, keys: [{ key: kv.key, version: event.type === 1 ? 0 : kv.version }] };
           }),
         currentRevision: revision,
         compactedRevision: compacted,
+        archivedFrom,
+        hasArchive: true,
+        thinnedRevision: Math.max(0, ...thinned),
       }),
-      revisions: async (wanted) =>
+      range: async (from, end, options) => ({
+        ...(await rangeSince(archivedFrom, from, end, options)),
+        isUncounted: true,
+      }),
+      revisions: async (wanted, { archived } = {}) =>
         wanted
           .toSorted((a, b) => a - b)
-          .flatMap((at) => (at > compacted ? (log[at - firstRevision] ?? []) : []))
+          .flatMap((at) => (isKept(at, archived) ? (log[at - firstRevision] ?? []) : []))
           .map(({ event, ...item }) => ({ ...item, events: [event] })),
       erase: async (key, replacement) => {
         const kept = current(utf8(key));

@@ -1,7 +1,7 @@
 // Decides what a fork gets of a cluster's objects. It leaves out everything through which the fork could reach the
 // original: addresses of its nodes and pods, webhooks, aggregated APIs and credentials.
 import { fieldAt, type JsonObject, objectAt, textAt } from "@keelson/api";
-import { resourceName, type StoredObject, withField, withoutFields } from "@keelson/history";
+import { resourceName, type StoredObject, whyLost, withField, withoutFields } from "@keelson/history";
 
 const omitted: ReadonlySet<string> = new Set([
   "mutatingwebhookconfigurations.admissionregistration.k8s.io",
@@ -33,6 +33,7 @@ const credentials: ReadonlySet<string> = new Set([
 export function objectForFork({ ref, object }: StoredObject): JsonObject | undefined {
   const resource = resourceName(ref);
   if (omitted.has(resource) || ownObjects.has(`${resource} ${ref.namespace}/${ref.name}`)) return undefined;
+  if (whyLost(object) !== undefined) return undefined;
   if (resource === "secrets" && credentials.has(textAt(object, "type"))) return undefined;
   if (resource === "configmaps" && ref.name === "kube-root-ca.crt") return undefined;
   return withoutAddresses(resource, withField(object, ["metadata", "resourceVersion"], undefined));

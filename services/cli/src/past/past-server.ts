@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { failure, type FailureStatus, isJsonObject, type JsonObject, listAt, textAt } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
+import { readResponse } from "@keelson/control";
 import type { Connection } from "../history/connection.ts";
 import { type PastRequest, pastRequestOf } from "./past-request.ts";
 
@@ -70,7 +71,8 @@ async function forward({ connection, request, response }: Exchange, target: stri
       ? { method, target, headers: { accept } }
       : { method, target, headers: { accept, "content-type": headers["content-type"] ?? json }, pieces: request },
   );
-  response.writeHead(upstream.status, { "content-type": upstream.headers["content-type"] ?? json });
+  const { warning, "content-type": type = json } = upstream.headers;
+  response.writeHead(upstream.status, { "content-type": type, ...(warning !== undefined && { warning }) });
   await pipeline(upstream.body, response);
 }
 
@@ -99,7 +101,10 @@ async function watch(exchange: Exchange, { target, hasBookmark }: PastRequest & 
 async function readList({ connection, request, response }: Exchange, target: string): Promise<JsonObject | undefined> {
   const accepted = (request.headers.accept ?? "").split(",").filter((type) => type.trim().startsWith(json));
   const accept = accepted.join(",").replaceAll(/as=PartialObjectMetadata\b/g, "as=PartialObjectMetadataList") || json;
-  const { code, body } = await connection.api.send("GET", target, undefined, { accept });
+  const upstream = await connection.api.request({ method: "GET", target, headers: { accept } });
+  const { warning } = upstream.headers;
+  if (warning !== undefined) response.setHeader("warning", warning);
+  const { code, body } = await readResponse(upstream);
   if (code === 200) return body;
   response.writeHead(code, { "content-type": json }).end(JSON.stringify(body));
   return undefined;

@@ -145,7 +145,7 @@ export class ApiTransport {
   }
 }
 
-async function readResponse({ status, headers, body }: HttpClientResponse): Promise<ApiResponse> {
+export async function readResponse({ status, headers, body }: HttpClientResponse): Promise<ApiResponse> {
   const answer = text(concatBytes(await Array.fromAsync(body)));
   const parsed = headers["content-type"]?.includes("json") === true && answer !== "" ? parseJson(answer) : undefined;
   const message = answer.slice(0, plainMessageLengthMax).trim();

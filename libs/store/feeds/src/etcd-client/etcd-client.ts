@@ -24,6 +24,8 @@ export type StoreRange = {
   readonly entries: readonly StoreEntry[];
   /** Number of keys in the whole range, regardless of the limit. */
   readonly count: number;
+  /** The archive does not count a range: `count` then only says whether more keys follow. */
+  readonly isUncounted?: boolean;
   /** The store's revision at the time of the response. */
   readonly revision: number;
 };

@@ -1,16 +1,27 @@
 // The store's history beyond the etcd API: causes of revisions, holds and erasures. Only Keelson's store serves it.
-import { AppError, utf8 } from "@keelson/base";
+import { AppError, concatBytes, utf8 } from "@keelson/base";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { erasuresPrefix, etcdserverpb, storepb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
-import type { Endpoints } from "./endpoints.ts";
+import { compactedText, type Endpoints } from "./endpoints.ts";
+import type { StoreEntry, StoreRange, StoreRangeOptions } from "./etcd-client.ts";
+
+/** With `archived`, a read continues beyond the compacted revision. A store without an archive ignores it. */
+export type HistoryReadOptions = { readonly archived?: boolean };
 
 /** `scan` and `revisions` throw AppError `store.no-history` if the store does not serve them. */
 export interface HistoryClient {
-  /** The next revisions after `after`, without values. */
-  scan(after: number): Promise<storepb.ScanResponse>;
+  /** The next revisions after `after`, without values. A store of an earlier release ignores `until`. */
+  scan(after: number, options?: HistoryReadOptions & { readonly until?: number }): Promise<storepb.ScanResponse>;
   /** Those of the revisions that are still kept, in the given order. Values are as stored, and may be encrypted. */
-  revisions(revisions: readonly number[]): Promise<readonly storepb.StoredRevision[]>;
+  revisions(revisions: readonly number[], options?: HistoryReadOptions): Promise<readonly storepb.StoredRevision[]>;
+  /**
+   * Like the etcd API's, at a revision that may be archived. The result is not counted. Throws AppError
+   * `store.compacted` if the archive does not have the revision either, or if there is no archive.
+   */
+  range?(from: Uint8Array, end: Uint8Array, options: StoreRangeOptions): Promise<StoreRange>;
+  /** How far back one member's history reaches; undefined if its release does not say. */
+  status?(): Promise<storepb.HistoryStatusResponse | undefined>;
   /** Makes the store overwrite the earlier values of `key` with `replacement`. */
   erase(key: string, replacement: Uint8Array, cause: WriteCause): Promise<void>;
   /** Writes a value that is never encrypted, because the store reads it. False if the key exists. */
@@ -24,14 +35,26 @@ const bytesPerResponse = 2 * 1024 * 1024;
 export function createHistoryClient(endpoints: Endpoints, createPlain: HistoryClient["createPlain"]): HistoryClient {
   return {
     createPlain,
-    scan: (after) =>
+    scan: (after, { archived = false, until = 0 } = {}) =>
       endpoints.call((channel, { timeoutMs }) =>
-        channel.unary(storepb.History.Scan, { after }, { timeoutMs }).catch(explainUnimplemented),
+        channel.unary(storepb.History.Scan, { after, archived, until }, { timeoutMs }).catch(explainUnimplemented),
       ),
-    revisions: async (wanted) => {
+    range: (from, end, options) => readArchived(endpoints, { from, end }, options),
+    status: () =>
+      endpoints.call((channel, { timeoutMs }) =>
+        channel.unary(storepb.History.Status, {}, { timeoutMs }).catch((error: unknown) => {
+          if (!isUnimplemented(error)) throw error;
+          return undefined;
+        }),
+      ),
+    revisions: async (wanted, { archived = false } = {}) => {
       const found: storepb.StoredRevision[] = [];
       for (let next = 0; next < wanted.length;) {
-        const request = { revisions: wanted.slice(next, next + revisionsPerRequest), bytesMax: bytesPerResponse };
+        const request = {
+          revisions: wanted.slice(next, next + revisionsPerRequest),
+          bytesMax: bytesPerResponse,
+          archived,
+        };
         const { revisions, remaining } = await endpoints.call((channel, { timeoutMs }) =>
           channel.unary(storepb.History.Revisions, request, { timeoutMs }).catch(explainUnimplemented),
         );
@@ -50,8 +73,34 @@ export function createHistoryClient(endpoints: Endpoints, createPlain: HistoryCl
   };
 }
 
+async function readArchived(
+  endpoints: Endpoints,
+  { from, end }: { readonly from: Uint8Array; readonly end: Uint8Array },
+  { revision = 0, limit = 0, keysOnly = false }: StoreRangeOptions,
+): Promise<StoreRange> {
+  const entries: StoreEntry[] = [];
+  // The store chooses the size of a response.
+  for (let key = from; ;) {
+    const request = { key, rangeEnd: end, revision, limit: limit && limit - entries.length, keysOnly };
+    const { kvs, more } = await endpoints.call((channel, { timeoutMs }) =>
+      channel.unary(storepb.History.Range, request, { timeoutMs }).catch((error: unknown) => {
+        throw isUnimplemented(error) ? new AppError("store.compacted", compactedText, { cause: error }) : error;
+      }),
+    );
+    for (const kv of kvs) entries.push(kv);
+    const last = kvs.at(-1);
+    if (!more || last === undefined || entries.length === limit)
+      return { entries, count: entries.length + (more ? 1 : 0), isUncounted: true, revision };
+    key = concatBytes([last.key, Uint8Array.of(0)]);
+  }
+}
+
+function isUnimplemented(error: unknown): boolean {
+  return error instanceof RpcError && error.status === rpcStatus.unimplemented;
+}
+
 function explainUnimplemented(error: unknown): never {
-  if (!(error instanceof RpcError) || error.status !== rpcStatus.unimplemented) throw error;
+  if (!isUnimplemented(error)) throw error;
   throw new AppError("store.no-history", "the store is etcd, or a release of Keelson without the history API", {
     cause: error,
   });

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
-import { keyOfRef, type StoredObject } from "@keelson/history";
+import { displayName, keyOfRef, lostText, type StoredObject, whyLost } from "@keelson/history";
 import { createFork, freePortBase } from "@keelson/local";
 import { nodesForFork, objectForFork } from "../../history/fork-objects.ts";
 import { fileFlag, historyCommand, secretsFlag } from "../../history/history-command.ts";
@@ -42,6 +42,11 @@ without --show-secrets.`,
       const object = objectForFork(stored);
       return object === undefined ? [] : { key: keyOfRef(stored.ref), value: JSON.stringify(object) };
     });
+    for (const { ref, object } of all) {
+      const lost = whyLost(object);
+      const where = ref.namespace === "" ? "" : ` in ${ref.namespace}`;
+      if (lost !== undefined) output.hint(`left out ${displayName(ref)}${where}: its contents ${lostText[lost]}`);
+    }
     const nodes = nodesForFork(all);
     output.hint(`forking revision ${revision}: ${entries.length} objects, ${nodes.length} nodes`);
     try {

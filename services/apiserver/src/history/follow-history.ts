@@ -1,0 +1,19 @@
+// Keeps the history's index current in the background.
+import { AppError, messageOf } from "@keelson/base";
+import type { History } from "@keelson/history";
+import type { Logger, Scope } from "@keelson/ports";
+import { historyCatchUpMs } from "../limits.ts";
+
+/** A query catches up by itself. This only keeps that short. Runs until the scope stops. */
+export async function followHistory(history: History, logger: Logger, scope: Scope): Promise<void> {
+  while (!scope.stopped) {
+    await scope.sleep(historyCatchUpMs);
+    if (scope.stopped) return;
+    try {
+      await history.catchUp();
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      logger.log("debug", "could not update the history index", { cause: messageOf(error) });
+    }
+  }
+}

@@ -1,0 +1,10 @@
+// `GET retention`: how far back the history reaches, and what cuts it short. It does not wait for the index.
+import { type History, retentionOf } from "@keelson/history";
+import type { EtcdClient } from "@keelson/feeds";
+import { historyClientOf } from "./past-store.ts";
+
+export async function readRetention(history: History, store: EtcdClient): Promise<object> {
+  const status = await historyClientOf(store).status?.();
+  // A store of an earlier release says how far it reaches only in a scan.
+  return retentionOf(status, status === undefined ? await history.catchUp() : history.index);
+}
