@@ -1,7 +1,9 @@
 // Reads and prints what `keelson status` shows: the processes on this host or all machines, each with their problems.
 import { AppError } from "@keelson/base";
+import type { Retention } from "@keelson/history";
 import { machineAt, type Problem, readClusterStatus, readOwnStatus } from "@keelson/machine";
 import type { CommandContext } from "./command.ts";
+import { readRetention, retentionLines } from "./history/retention.ts";
 import { machinesJson, machinesTable, problemLines } from "./render-machines.ts";
 import { statusTable } from "./render.ts";
 
@@ -24,8 +26,10 @@ export async function showStatus(kubeconfigs: readonly string[], view: View): Pr
 async function showProcesses(view: View): Promise<void> {
   const { report, problems } = await readOwnStatus(view.dataDir);
   if (report instanceof AppError) return failWith(report, problems, view);
-  const text = [statusTable(report), ...problemLines(problems)].join("\n");
-  view.context.out(`${view.isJson ? JSON.stringify({ ...report, problems }, null, 2) : text}\n`);
+  const isServed = report.processes.some(({ kind, ready, paused }) => kind === "apiserver" && ready && !paused);
+  const history = isServed && report.kubeconfig !== undefined ? await readRetention([report.kubeconfig]) : undefined;
+  const text = [statusTable(report), ...historyLines(history), ...problemLines(problems)].join("\n");
+  view.context.out(`${view.isJson ? JSON.stringify({ ...report, history, problems }, null, 2) : text}\n`);
 }
 
 /** On a control plane its own problems are read directly, since they may be what keeps it from publishing them. */
@@ -40,7 +44,13 @@ async function showMachines(kubeconfigs: readonly string[], view: View): Promise
   ]);
   if (status instanceof AppError) return failWith(status, own?.problems ?? [], view);
   const machines = status.machines.map((one) => (one.name === own?.name ? { ...one, problems: own.problems } : one));
-  view.context.out(`${(view.isJson ? machinesJson : machinesTable)({ ...status, machines })}\n`);
+  const history = status.store.hasQuorum ? await readRetention(kubeconfigs) : undefined;
+  const all = { ...status, machines, history };
+  view.context.out(`${view.isJson ? machinesJson(all) : [machinesTable(all), ...historyLines(history)].join("\n")}\n`);
+}
+
+function historyLines(history: Retention | undefined): readonly string[] {
+  return history === undefined ? [] : retentionLines(history, Date.now());
 }
 
 /** The problems are printed first, since one of them is probably the cause. */

@@ -6,7 +6,7 @@ import { type HistorySource, refOfKey } from "@keelson/history";
 /** Calls `onRead` before each read of values, with the number of revisions or keys that it asks for. */
 export function observed(source: HistorySource, onRead: (amount: number) => void): HistorySource {
   return {
-    scan: (after, until) => source.scan(after, until),
+    scan: (after, options) => source.scan(after, options),
     get: (key, options) => (onRead(1), source.get(key, options)),
     range: (from, end, options) => (onRead(options?.limit || Infinity), source.range(from, end, options)),
     revisions: (wanted) => (onRead(wanted.length), source.revisions(wanted)),
@@ -24,8 +24,8 @@ export function onlyRevisions(source: HistorySource, kept: ReadonlySet<number>):
     kept.has(revision) || (refOfKey(text(key))?.resource ?? "namespaces") === "namespaces";
   const isEntryKept = ({ key, modRevision }: StoreEntry): boolean => isKept(key, modRevision);
   return {
-    scan: async (after, until) => {
-      const scanned = await source.scan(after, until);
+    scan: async (after, options) => {
+      const scanned = await source.scan(after, options);
       const revisions = scanned.revisions.map((one) => {
         if (one.keys.every(({ key }) => isKept(key, one.revision))) return one;
         const { at } = JSON.parse(text(one.cause)) as { at?: number };

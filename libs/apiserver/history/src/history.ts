@@ -6,8 +6,8 @@ import { type IndexOptions, RevisionIndex, type Scanned } from "./revision-index
 /** What queries read from, which includes the store's archive. All values are decrypted. */
 export type HistorySource = Pick<EtcdClient, "get" | "range"> &
   Pick<HistoryClient, "revisions"> & {
-    /** The next revisions after `after`, without values. Any beyond `until` are ignored. */
-    scan(after: number, until?: number): Promise<Scanned>;
+    /** The next revisions after `after`, without values. They may go beyond `until`. */
+    scan(after: number, options?: { readonly until?: number }): Promise<Scanned>;
   };
 
 export class History {
@@ -74,7 +74,7 @@ export class History {
   async #followThinning(): Promise<void> {
     const index = this.#index;
     for (let range = index.unthinned; range !== undefined; range = index.unthinned) {
-      const { revisions, compactedRevision } = await this.source.scan(range.after, range.until);
+      const { revisions, compactedRevision } = await this.source.scan(range.after, { until: range.until });
       if (compactedRevision > range.after) return; // the next scan drops those rows
       const until = Math.min(revisions.at(-1)?.revision ?? Infinity, range.until);
       index.thin(until, new Set(revisions.map(({ revision }) => revision)));

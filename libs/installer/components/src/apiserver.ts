@@ -1,5 +1,6 @@
 // An API server.
 import type { ProcessSpec } from "@keelson/supervisor";
+import { historyIndexBytesFor } from "./history.ts";
 import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";
 import { type LogStoreAccess, logStoreFlags } from "./nats/log-store.ts";
 
@@ -20,6 +21,8 @@ export type ApiserverOptions = {
   readonly storeUrls: readonly string[];
   /** Membership can change, so the API server syncs its endpoints from the member list. */
   readonly followsStoreMembers?: boolean;
+  /** The size of the store's archive. */
+  readonly historyBytes?: number | undefined;
   readonly storeTls: TlsFiles | undefined;
   readonly servingTls: TlsFiles;
   readonly kubeletTls: TlsFiles;
@@ -42,6 +45,7 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
     "etcd-certfile": storeTls?.certFile,
     "etcd-keyfile": storeTls?.keyFile,
     "etcd-compaction-interval": 0, // the store compacts by its own retention
+    "history-index-bytes": historyIndexBytesFor(options.historyBytes),
     "bind-address": options.bindAddress,
     "extra-bind-addresses": options.extraBindAddresses,
     "advertise-address": options.advertiseAddress,

@@ -1,9 +1,7 @@
 // A member of the store.
 import type { ProcessSpec } from "@keelson/supervisor";
+import { type HistorySettings, storeHistoryFlags } from "./history.ts";
 import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";
-
-/** The most disk space that a member uses for history, whatever the retention. A day of a hundred idle nodes takes less. */
-const historyBytesMax = 1 << 30;
 
 /** A busy member fills the young generation, which then takes two to three times this many MB. */
 export const storeNodeFlags: readonly string[] = ["--max-semi-space-size=8"];
@@ -11,7 +9,7 @@ export const storeNodeFlags: readonly string[] = ["--max-semi-space-size=8"];
 /** By default glibc gives each thread its own malloc arena, and what one has freed cannot serve the others. */
 export const storeEnvironment: Readonly<Record<string, string>> = { MALLOC_ARENA_MAX: "1" };
 
-export type StoreOptions = {
+export type StoreOptions = Omit<HistorySettings, "historyMs"> & {
   readonly memberName: string;
   readonly dataDir: string;
   /** The advertised client URL. */
@@ -46,10 +44,7 @@ export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpe
     "initial-cluster-state": initialCluster.state,
     "initial-cluster-token": initialCluster.token,
     "listen-metrics-urls": `http://${instance.health.host}:${instance.health.port}`,
-    ...(historyMs !== undefined && {
-      "auto-compaction-retention": `${historyMs}ms`,
-      "auto-compaction-bytes": historyBytesMax,
-    }),
+    ...(historyMs !== undefined && storeHistoryFlags({ ...options, historyMs })),
     ...(clientTls && {
       "cert-file": clientTls.certFile,
       "key-file": clientTls.keyFile,

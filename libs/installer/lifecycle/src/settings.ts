@@ -30,6 +30,9 @@ export type ClusterSettings = {
   readonly certSANs: readonly string[];
   /** How long old revisions are kept; 0 keeps all. */
   readonly historyMs: number;
+  /** The size of each member's archive, and how long it keeps the earlier values of Secrets. 0 sets no limit. */
+  readonly historyBytes?: number;
+  readonly historySecretsMs?: number;
   /** For the control plane's processes. */
   readonly extraArgs?: ExtraArgs;
 };

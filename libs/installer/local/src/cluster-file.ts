@@ -3,8 +3,9 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
+import { changedHistory } from "@keelson/components/history";
 import { hasKubelets, kubeletsMax } from "./node-processes.ts";
-import type { ClusterOptions, UpRequest } from "./options.ts";
+import { type ClusterOptions, historySettingsOf, type UpRequest } from "./options.ts";
 import { writeWhole } from "@keelson/adapters/whole-file";
 
 export type ClusterIdentity = {
@@ -59,7 +60,8 @@ export function loadOrCreateIdentity(
   const families = String(known.options.ipFamilies ?? "IPv4");
   if (request.given.has("ip-families") && String(request.cluster.ipFamilies ?? "IPv4") !== families)
     throw otherCluster(file, `was created with --ip-families ${families}`);
-  const options = { ...known.options };
+  const history = changedHistory(historySettingsOf(known.options), historySettingsOf(request.cluster), request.given);
+  const options = { ...known.options, ...history };
   for (const [flag, option] of Object.entries(mutableFlags)) {
     if (request.given.has(flag)) Object.assign(options, { [option]: request.cluster[option] });
   }
@@ -84,7 +86,6 @@ const mutableFlags: Readonly<Record<string, keyof ClusterOptions>> = {
   "descheduler-interval": "deschedulerIntervalMs",
   "controller-managers": "controllerManagers",
   nodes: "nodes",
-  history: "historyMs",
   disable: "disabled",
 };
 

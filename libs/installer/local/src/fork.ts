@@ -5,6 +5,7 @@ import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError, utf8 } from "@keelson/base";
+import { defaultHistory } from "@keelson/components/history";
 import { createEtcdClient } from "@keelson/feeds";
 import type { Logger } from "@keelson/ports";
 import { askControl, type ClusterReport, layoutOf, portIsFree } from "@keelson/supervisor";
@@ -12,7 +13,7 @@ import { saveIdentity } from "./cluster-file.ts";
 import { startCluster } from "./cluster.ts";
 import { portsInUse } from "./layout.ts";
 import { forkNodesFile } from "./node-processes.ts";
-import { type ClusterOptions, historyDefaultMs } from "./options.ts";
+import type { ClusterOptions } from "./options.ts";
 
 export type ForkContents = {
   readonly portBase: number;
@@ -36,7 +37,7 @@ function optionsOf(portBase: number, nodes: number): ClusterOptions {
     nodes,
     runtime: "hollow",
     isFork: true,
-    historyMs: historyDefaultMs,
+    ...defaultHistory,
     insecureStore: false,
     storeOnly: false,
   };

@@ -2,6 +2,7 @@
 // on later starts.
 import { resolve } from "node:path";
 import { disableFlag, disableProblems } from "@keelson/components/disable";
+import { historyFlags, historyOf, historyProblems, type HistorySettings } from "@keelson/components/history";
 import type { ExtraArgs } from "@keelson/lifecycle";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { usualDataDir } from "@keelson/supervisor";
@@ -9,8 +10,8 @@ import { extraArgsOf } from "./extra-args.ts";
 import type { IpFamilyName } from "./machines/machine-network.ts";
 import { kubeletsMax } from "./node-processes.ts";
 
-/** Also for data directories that have no stored value. */
-export const historyDefaultMs = 86_400_000;
+/** For data directories that have no stored value. */
+const earliestHistoryMs = 86_400_000;
 
 export const upFlags = {
   detach: { kind: "bool", default: false, help: "run in the background, and return when every component is ready" },
@@ -86,11 +87,7 @@ export const upFlags = {
     help: "local: run a cloud controller manager for this cluster's nodes; external: you run one",
   },
   disable: { ...disableFlag, help: `${disableFlag.help}; empty turns all on again` },
-  history: {
-    kind: "duration",
-    default: historyDefaultMs,
-    help: "how long old revisions are kept; 0 keeps all",
-  },
+  ...historyFlags,
   "insecure-store": { kind: "bool", default: false, help: "serve the store without TLS (for etcdctl experiments)" },
   "otlp-endpoint": {
     kind: "string",
@@ -124,6 +121,9 @@ export type ClusterOptions = {
   readonly ipFamilies?: readonly IpFamilyName[];
   /** How long old revisions are kept, in ms; 0 keeps all. Absent in directories of earlier versions. */
   readonly historyMs?: number | undefined;
+  /** The size of each member's archive, and how long it keeps the earlier values of Secrets. 0 sets no limit. */
+  readonly historyBytes?: number | undefined;
+  readonly historySecretsMs?: number | undefined;
   /** The parts that `--disable` named. */
   readonly disabled?: readonly string[];
   /** Absent: none. */
@@ -134,6 +134,11 @@ export type ClusterOptions = {
   /** True for `keelson store up`: nothing but the store. */
   readonly storeOnly: boolean;
 };
+
+export function historySettingsOf(options: ClusterOptions): HistorySettings {
+  const { historyMs = earliestHistoryMs, historyBytes, historySecretsMs } = options;
+  return { historyMs, historyBytes, historySecretsMs };
+}
 
 export type UpRequest = {
   readonly cluster: ClusterOptions;
@@ -168,7 +173,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
   const cloudProvider = values["cloud-provider"] as "none" | "local" | "external";
   if (cloudProvider !== "none" && values.nodes > kubeletsMax)
     problems.push(`--cloud-provider needs nodes with kubelets, of which there can be at most ${kubeletsMax}`);
-  problems.push(...disableProblems(values.disable));
+  problems.push(...disableProblems(values.disable), ...historyProblems(values));
   const extraArgs = extraArgsOf(values["extra-args"], problems);
   if (problems.length > 0) return { ok: false, problems };
   return {
@@ -187,7 +192,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
         nodes: values.nodes,
         runtime: "hollow",
         ...(values["ip-families"] !== "IPv4" && { ipFamilies: values["ip-families"].split(",") as IpFamilyName[] }),
-        historyMs: values.history,
+        ...historyOf(values),
         disabled: values.disable,
         ...(cloudProvider !== "none" && { cloudProvider }),
         insecureStore: values["insecure-store"],

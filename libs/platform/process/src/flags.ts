@@ -19,8 +19,13 @@ export type Flag =
   | (Common & { readonly kind: "list"; readonly default: readonly string[] })
   | (Common & { readonly kind: "bool"; readonly default: boolean })
   | (Common & IntegerFlag)
-  /** Milliseconds; a bare number is read in `unit`. */
-  | (Common & { readonly kind: "duration"; readonly default: number; readonly unit?: "ms" | "s" });
+  /** Milliseconds; a bare number is read in `unit`. `hasDays` also allows whole days, as in `30d`. */
+  | (Common & {
+      readonly kind: "duration";
+      readonly default: number;
+      readonly unit?: "ms" | "s";
+      readonly hasDays?: boolean;
+    });
 
 export type FlagSpec = Readonly<Record<string, Flag>>;
 
@@ -174,8 +179,10 @@ function readValue(name: string, flag: Flag, text: string, findings: Findings): 
     case "duration": {
       const count = parseInteger(text);
       const bare = count >= 0 ? count * (flag.unit === "s" ? 1000 : 1) : undefined;
-      const ms = flag.unit === undefined ? parseDuration(text) : (bare ?? parseDuration(text));
-      if (ms === undefined) problems.push(`--${name} must be a duration such as 500ms or 1m30s, not "${text}"`);
+      const inHours = flag.hasDays === true ? text.replace(/^(\d+)d/, (_, days) => `${Number(days) * 24}h`) : text;
+      const ms = flag.unit === undefined ? parseDuration(inHours) : (bare ?? parseDuration(inHours));
+      const examples = flag.hasDays === true ? "90m, 12h or 30d" : "500ms or 1m30s";
+      if (ms === undefined) problems.push(`--${name} must be a duration such as ${examples}, not "${text}"`);
       return ms ?? flag.default;
     }
   }

@@ -20,7 +20,7 @@ export class PastStore implements HistorySource {
     this.#transformer = transformer;
   }
 
-  async scan(after: number, until = 0): Promise<Scanned> {
+  async scan(after: number, { until = 0 } = {}): Promise<Scanned> {
     const scanned = await historyClientOf(this.#store).scan(after, { archived: true, until });
     return scanned.hasArchive ? { ...scanned, compactedRevision: scanned.archivedFrom } : scanned;
   }

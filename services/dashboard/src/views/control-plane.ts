@@ -1,7 +1,9 @@
 // The control plane now: the store's members, the API servers, the leaders of the other components, certificates,
 // and the problems that machines report.
 import { listAt, type Node, textAt } from "@keelson/api";
+import { hasStatus } from "@keelson/control";
 import type { MemberStatus } from "@keelson/feeds";
+import type { Retention } from "@keelson/history";
 import { clusterStatusOf } from "@keelson/machine/cluster-status";
 import { isTransient, orElse } from "../cluster/api.ts";
 import { type Operation, poll } from "../operation.ts";
@@ -36,6 +38,8 @@ export type ControlPlane = Status & {
   readonly apiServers: readonly string[];
   readonly leaders: readonly Leader[];
   readonly problems: readonly MachineProblem[];
+  /** Undefined until the API server has said it. */
+  readonly retention: Retention | undefined;
 };
 
 const pollMs = 400;
@@ -44,8 +48,9 @@ const pollsPerNodeList = 25;
 
 export const controlPlane: Operation<object, ControlPlane> = (context) => {
   const { api } = context.user;
-  let objects: Omit<ControlPlane, keyof Status | "problems"> = { apiServers: [], leaders: [] };
+  let objects: Omit<ControlPlane, keyof Status | "problems" | "retention"> = { apiServers: [], leaders: [] };
   let problems: readonly MachineProblem[] = [];
+  let retention: Retention | undefined;
   let polls = 0;
   let reading: Promise<void> | undefined;
   // These reads need a quorum. The members must stay visible without one, so nothing waits for them.
@@ -72,13 +77,18 @@ export const controlPlane: Operation<object, ControlPlane> = (context) => {
       listAt(await orElse(api.get("/api/v1/nodes?resourceVersion=0"), {}), "items") as readonly Node[],
     );
   };
+  const readRetention = async (): Promise<void> => {
+    // 503: the store keeps no history.
+    const asked = orElse(api.history.get<Retention>("retention"), undefined);
+    retention = await asked.catch((error: unknown) => (hasStatus(error, 503) ? undefined : Promise.reject(error)));
+  };
   const warn = (error: unknown): void => (isTransient(error) ? undefined : context.warn(error));
   return poll(context, { at: undefined, intervalMs: pollMs }, async () => {
-    if (polls++ % pollsPerNodeList === 0) void readProblems().catch(warn);
+    if (polls++ % pollsPerNodeList === 0) void Promise.all([readProblems(), readRetention()]).catch(warn);
     reading ??= readObjects()
       .catch(warn)
       .finally(() => (reading = undefined));
-    return { ...((await api.get("/controlplane")) as Status), ...objects, problems };
+    return { ...((await api.get("/controlplane")) as Status), ...objects, problems, retention };
   });
 };
 

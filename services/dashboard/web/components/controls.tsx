@@ -77,9 +77,16 @@ const spans = Object.entries({
   "24 hours": 1_440,
   "7 days": 10_080,
 });
+const monthSpan = ["30 days", 43_200] as const;
 
 /** The value is in milliseconds. */
-export function SpanSelect({ label, value, onChange }: Control<number>): ReactNode {
-  const options = spans.map(([text, minutes]) => [String(minutes * 60_000), text] as const);
+export function SpanSelect({
+  label,
+  value,
+  onChange,
+  hasMonth,
+}: Control<number> & { readonly hasMonth?: boolean }): ReactNode {
+  const offered = hasMonth === true ? [...spans, monthSpan] : spans;
+  const options = offered.map(([text, minutes]) => [String(minutes * 60_000), text] as const);
   return <Select label={label} value={String(value)} onChange={(text) => onChange(Number(text))} options={options} />;
 }

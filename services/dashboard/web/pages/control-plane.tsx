@@ -9,6 +9,7 @@ import { bytes, capitalized, duration, number, timeOfDay } from "../format.ts";
 import { useScope } from "../shell/place.tsx";
 
 type Member = ControlPlane["members"][number];
+type Archive = NonNullable<NonNullable<ControlPlane["retention"]>["archive"]>;
 
 export function ControlPlanePage(): ReactNode {
   const { at } = useScope();
@@ -18,9 +19,14 @@ export function ControlPlanePage(): ReactNode {
     <Page title="Control plane">
       {at !== undefined && <Notice tone="none">This page always shows the present.</Notice>}
       <Loaded from={useOperation("controlPlane", {})}>
-        {({ members, leaders, certificates, apiServers, server, problems }) => (
+        {({ members, leaders, certificates, apiServers, server, problems, retention }) => (
           <>
             {problems.length > 0 && <MachineProblems problems={problems} />}
+            {retention?.warnings.map((warning) => (
+              <Notice key={warning} tone="pending">
+                {capitalized(warning)}
+              </Notice>
+            ))}
             <div className="section-heading">
               <h2>Store</h2>
               <Quorum members={members} />
@@ -52,6 +58,7 @@ export function ControlPlanePage(): ReactNode {
                       clock && `${timeOfDay(clock.oldest.atMs)} (${duration(nowMs - clock.oldest.atMs)})`,
                     ],
                     ["Kept revisions", clock && `${number(clock.oldest.revision)} to ${number(clock.viewed.revision)}`],
+                    ["Archive", retention?.archive && archiveText(retention.archive)],
                   ]}
                 />
               </Section>
@@ -153,4 +160,9 @@ function MemberCard({ member: { name, id, role, status, clientUrls } }: { readon
       ))}
     </li>
   );
+}
+
+function archiveText({ bytes: size, bytesMax, retentionMs }: Archive): string {
+  const kept = retentionMs === 0 ? "keeps all" : `keeps ${duration(retentionMs)}`;
+  return `${bytes(size)}${bytesMax === 0 ? "" : ` of ${bytes(bytesMax)}`}, ${kept}`;
 }

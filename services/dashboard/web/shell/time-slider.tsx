@@ -76,7 +76,7 @@ export function TimeSlider({ clock }: { readonly clock: Clock | undefined }): Re
       >
         <Icon name="next" />
       </button>
-      <SpanSelect label="Range of the time slider" value={spanMs} onChange={setSpanMs} />
+      <SpanSelect label="Range of the time slider" value={spanMs} onChange={setSpanMs} hasMonth />
       <time className="muted">{timeOfDay(fromMs)}</time>
       <div className="track">
         {marks

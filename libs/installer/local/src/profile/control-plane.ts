@@ -13,7 +13,7 @@ import { localDnsDomain, storeClientUrl, storeClientUrls, storePeerUrl } from ".
 import { ports } from "../layout.ts";
 import { cloudConfigFile } from "../local-cloud.ts";
 import { perFamily } from "../machines/machine-network.ts";
-import { historyDefaultMs } from "../options.ts";
+import { historySettingsOf } from "../options.ts";
 import { eventLogAccess, kubeconfigOf, loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
 import { logStoreAccess } from "./log-store.ts";
 
@@ -43,7 +43,7 @@ export function storeMember(input: ProfileInput, index: number): ProcessSpec {
     listenClientUrls: [storeClientUrl(options, index)],
     peerUrl: storePeerUrl(options, index),
     initialCluster: { members, state: "new", token },
-    historyMs: options.storeOnly ? undefined : (options.historyMs ?? historyDefaultMs),
+    ...(options.storeOnly ? { historyMs: undefined } : historySettingsOf(options)),
     clientTls: options.insecureStore ? undefined : pki.tls("store-server"),
     peerTls: options.insecureStore ? undefined : pki.tls("store-peer"),
     eventLog: eventLogAccess(input, "store"),
@@ -64,6 +64,7 @@ export function apiserver(input: ProfileInput, index: number): ProcessSpec {
     serviceCidr: network === undefined ? "10.96.0.0/16" : perFamily(network, ({ serviceCidr }) => serviceCidr),
     dnsDomain: localDnsDomain,
     storeUrls: storeClientUrls(options),
+    historyBytes: options.historyBytes,
     storeTls: options.insecureStore ? undefined : pki.tls("store-client"),
     servingTls: pki.tls("apiserver"),
     kubeletTls: pki.tls("kubelet-client"),

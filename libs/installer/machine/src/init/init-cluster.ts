@@ -27,7 +27,7 @@ import { authorityHash } from "../pki/authority-hash.ts";
 import { ensureKubeconfigs } from "../pki/kubeconfigs.ts";
 import { ensureCertificates } from "../pki/machine-certificates.ts";
 import { ensureShared } from "../pki/shared-keys.ts";
-import { checkClusterSettings } from "../request/check-settings.ts";
+import { checkClusterSettings, checkedHistory } from "../request/check-settings.ts";
 import type { initFlags } from "../request/flags.ts";
 import { machineOf } from "../request/read-request.ts";
 import { findSettings, type MachineSettings } from "../settings/machine-settings.ts";
@@ -76,7 +76,7 @@ export function initRequest(
         serviceSubnet: values["service-cidr"],
         dnsDomain: values["service-dns-domain"],
         certSANs: values["apiserver-cert-extra-sans"],
-        historyMs: values.history,
+        ...checkedHistory(values),
         extraArgs: readExtraArgs(values["extra-args"]).cluster,
       },
       apiServers: [`${address}:${apiPort}`],

@@ -24,6 +24,7 @@ export function apiserver(input: MachineInput, storeAddresses: readonly string[]
     port: apiPort,
     url: `https://${address}:${apiPort}`,
     serviceCidr: cluster.serviceSubnet,
+    historyBytes: cluster.historyBytes,
     dnsDomain: cluster.dnsDomain,
     storeUrls: storeAddresses.map(clientUrl),
     followsStoreMembers: true,

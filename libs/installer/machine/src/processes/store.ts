@@ -23,6 +23,8 @@ export function storeMember(input: MachineInput): ProcessSpec {
       token: cluster.storeToken,
     },
     historyMs: cluster.historyMs,
+    historyBytes: cluster.historyBytes,
+    historySecretsMs: cluster.historySecretsMs,
     clientTls: pki.tls("store-server"),
     peerTls: { ...pki.tls("store-peer"), allowedCommonName: kubeadmLayout.storePeerCommonName },
     eventLog: eventLogAccess(input, "store"),

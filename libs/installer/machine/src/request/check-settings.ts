@@ -3,6 +3,7 @@ import { isIP, isIPv4 } from "node:net";
 import { isCidr, isOneCidrPerFamily, parseAddressPool, parseCidr, poolContains, poolOverlaps } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { disableProblems } from "@keelson/components/disable";
+import { historyOf, historyProblems } from "@keelson/components/history";
 import type { ClusterSettings } from "../settings/machine-settings.ts";
 
 const dnsName = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/i;
@@ -26,6 +27,13 @@ export function checkClusterSettings(cluster: ClusterSettings): void {
   problems.push(...disableProblems(cluster.disabled ?? []));
   problems.push(...poolProblems(cluster).map((problem) => `--load-balancer-addresses: ${problem}`));
   if (problems.length > 0) throw new AppError("cli.usage", problems.join("; "));
+}
+
+/** Throws AppError `cli.usage`. */
+export function checkedHistory(values: Parameters<typeof historyOf>[0]): ReturnType<typeof historyOf> {
+  const problems = historyProblems(values);
+  if (problems.length > 0) throw new AppError("cli.usage", problems.join("; "));
+  return historyOf(values);
 }
 
 function poolProblems(cluster: ClusterSettings): readonly string[] {

@@ -1,5 +1,6 @@
 // Flags of `keelson init` and `keelson join`: kubeadm's names where the meaning is the same.
 import { disableFlag } from "@keelson/components/disable";
+import { historyFlags } from "@keelson/components/history";
 import type { FlagSpec } from "@keelson/process";
 import { machinePorts } from "../listeners.ts";
 
@@ -118,11 +119,7 @@ export const initFlags = {
     help: "IP address range for Services; for dual stack one of each family, the primary one first",
   },
   "service-dns-domain": { kind: "string", default: "cluster.local", help: "DNS domain for Services" },
-  history: {
-    kind: "duration",
-    default: 86_400_000,
-    help: "how long old revisions are kept; 0 keeps all",
-  },
+  ...historyFlags,
   "token-ttl": { kind: "duration", default: 86_400_000, help: "time until the bootstrap token expires; 0 means never" },
   "upload-certs": {
     kind: "bool",

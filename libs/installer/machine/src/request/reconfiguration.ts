@@ -2,10 +2,11 @@
 import { AppError } from "@keelson/base";
 import { readExtraArgs, type SplitArgs } from "@keelson/components";
 import { disableFlag } from "@keelson/components/disable";
+import { changedHistory, historyFlagNames, historyFlags } from "@keelson/components/history";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { checkNames } from "../problem.ts";
 import type { ClusterSettings, ExtraArgs, MachineSettings } from "../settings/machine-settings.ts";
-import { checkClusterSettings } from "./check-settings.ts";
+import { checkClusterSettings, checkedHistory } from "./check-settings.ts";
 import { initFlags, rootFlag } from "./flags.ts";
 
 export const reconfigureFlags = {
@@ -33,7 +34,7 @@ export const reconfigureFlags = {
     help: "replaces the addresses for LoadBalancer Services: nodes, or CIDRs and ranges (FIRST-LAST)",
   },
   disable: { ...disableFlag, help: `replaces the ${disableFlag.help}; empty turns all on again` },
-  history: { kind: "duration", default: 86_400_000, help: "how long old revisions are kept; 0 keeps all" },
+  ...historyFlags,
   "ignore-checks": {
     kind: "list",
     default: [],
@@ -54,7 +55,7 @@ export const changeFlags = [
   "floating-ip",
   "load-balancer-addresses",
   "disable",
-  "history",
+  ...historyFlagNames,
   "ignore-checks",
 ] as const satisfies readonly (keyof Values)[];
 
@@ -74,12 +75,12 @@ export function reconfigured(settings: MachineSettings, values: Values, given: R
     ...(given.has("apiserver-cert-extra-sans") && { certSANs: values["apiserver-cert-extra-sans"] }),
     ...(given.has("load-balancer-addresses") && { loadBalancerAddresses: values["load-balancer-addresses"] }),
     ...(given.has("disable") && { disabled: values.disable }),
-    ...(given.has("history") && { historyMs: values.history }),
+    ...changedHistory(rest, checkedHistory(values), given),
     extraArgs: changed("cluster", rest.extraArgs),
   };
   checkClusterSettings(cluster);
   const ofControlPlane = [
-    ...["apiserver-cert-extra-sans", "load-balancer-addresses", "history"]
+    ...["apiserver-cert-extra-sans", "load-balancer-addresses", ...historyFlagNames]
       .filter((flag) => given.has(flag))
       .map((flag) => `--${flag}`),
     ...Object.keys({ ...added.cluster, ...removed.cluster }),
