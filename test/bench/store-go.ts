@@ -1,15 +1,15 @@
 // The store against etcd as users run them: three members of each, fsync on, mutual TLS between all of them, and the official
 // Go client (store-go/), which spreads its requests over the members. The clusters are loaded in turns.
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { createCa, issueCertificate } from "@keelson/pki";
 import { anonymousMb, cpuSeconds } from "../harness/process-usage.ts";
 import type { TlsFiles } from "../harness/store-members.ts";
-import { type BenchCluster, startCluster } from "./store/cluster.ts";
-import { ComparisonTable } from "./store/comparison-table.ts";
+import { type BenchCluster, type ClusterOptions, startCluster } from "./store/cluster.ts";
+import { ComparisonTable, type Figures } from "./store/comparison-table.ts";
 
 const help = `npm run bench -- store-go [FLAGS]     (needs Go)
   --etcd PATH      the peer's program (etcd, from PATH)
@@ -17,6 +17,7 @@ const help = `npm run bench -- store-go [FLAGS]     (needs Go)
   --seconds N      length of each turn (3)
   --turns N        turns for each load and cluster (3)
   --keys N         distinct keys (20000)
+  --port-base N    the first of 30 ports (27900)
   --cpu-prof DIR   write CPU profiles of the store's members
 `;
 
@@ -26,84 +27,197 @@ const options = {
   seconds: { type: "string", default: "3" },
   turns: { type: "string", default: "3" },
   keys: { type: "string", default: "20000" },
+  "port-base": { type: "string", default: "27900" },
   "cpu-prof": { type: "string" },
   help: { type: "boolean", default: false },
 } as const;
 
-const loads = [
-  { name: "put", load: "put", inFlight: 256, wanted: "≥ 1.5" },
-  { name: "linearizable get", load: "get", inFlight: 256, wanted: "≥ 1.5" },
-  { name: "get, then compare-and-swap", load: "swap", inFlight: 256, wanted: "≥ 1" },
-  { name: "put", load: "put", inFlight: 1, wanted: "≥ 1" },
-  { name: "linearizable get", load: "get", inFlight: 1, wanted: "≥ 1" },
+/** What the Go client is asked to do. Values are random bytes, unless `objects` is set. */
+type Order = {
+  readonly load: string;
+  readonly inFlight: number;
+  readonly valueBytes?: number;
+  readonly objects?: boolean;
+  readonly requests?: number;
+};
+type Load = Order & { readonly name: string; readonly wanted: string };
+
+/** Every key gets a value of the group's size before the group's loads run. */
+const groups: readonly { readonly valueBytes: number; readonly loads: readonly Load[] }[] = [
+  {
+    valueBytes: 512,
+    loads: [
+      { name: "put", load: "put", inFlight: 256, wanted: "≥ 1.5" },
+      { name: "linearizable get", load: "get", inFlight: 256, wanted: "≥ 1.5" },
+      { name: "get, then compare-and-swap", load: "swap", inFlight: 256, wanted: "≥ 1" },
+      { name: "put", load: "put", inFlight: 1, wanted: "≥ 1" },
+      { name: "linearizable get", load: "get", inFlight: 1, wanted: "≥ 1" },
+      { name: "page of 500", load: "page", inFlight: 16, wanted: "≥ 2" },
+    ],
+  },
+  {
+    valueBytes: 4096,
+    loads: [
+      { name: "put of 4 KB", load: "put", inFlight: 256, wanted: "≥ 2" },
+      { name: "small change to 4 KB", load: "put", objects: true, inFlight: 256, wanted: "≥ 2" },
+      { name: "page of 500 of 4 KB", load: "page", inFlight: 16, wanted: "≥ 2" },
+    ],
+  },
 ];
-const memoryRow = { name: "peak anonymous memory of a member", unit: "MB", digits: 0, wanted: "≤ 2" };
+/** Each runs on a new member: every key is written once, and then `diskPutsPerKey` times on average. */
+const diskLoads = [
+  { name: "puts of 4 KB", valueBytes: 4096 },
+  { name: "small changes to 4 KB", valueBytes: 4096, objects: true },
+  { name: "puts of 512 bytes", valueBytes: 512 },
+  { name: "small changes to 512 bytes", valueBytes: 512, objects: true },
+];
+const diskPutsPerKey = 4;
+const kinds = ["etcd", "keelson"] as const;
+const databaseDirectory = { etcd: "member/snap", keelson: "data" };
 const memorySampleMs = 100;
-const portBase = 27_900;
 const run = promisify(execFile);
 
 type Contender = { readonly cluster: BenchCluster; peakMb: number };
-type Client = { readonly program: string; readonly tls: TlsFiles; readonly flags: readonly string[] };
+type Bench = {
+  readonly program: string;
+  readonly tls: TlsFiles;
+  readonly keys: number;
+  readonly seconds: string;
+  readonly turns: number;
+  readonly only: RegExp;
+  readonly table: ComparisonTable;
+  readonly servers: Pick<ClusterOptions, "directory" | "portBase" | "etcd" | "profileTo">;
+};
 
 export async function storeGo(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
   if (values.help) return void process.stdout.write(help);
   const directory = mkdtempSync(join(tmpdir(), "bench-store-go-"));
   const table = new ComparisonTable();
-  const all: Contender[] = [];
-  const sampling = setInterval(() => all.forEach(sampleMemory), memorySampleMs);
   try {
     const program = join(directory, "store-load");
     await run("go", ["build", "-C", join(import.meta.dirname, "store-go"), "-o", program, "."], {
       env: { ...process.env, CGO_ENABLED: "0" },
     });
-    const tls = await writeCertificates(directory);
-    const client = { program, tls, flags: [`-keys=${values.keys}`, `-duration=${values.seconds}s`] };
-    for (const [i, kind] of (["etcd", "keelson"] as const).entries()) {
-      const place = { directory: join(directory, kind), portBase: portBase + 10 * i };
-      const cluster = await startCluster({ kind, tls, ...place, etcd: values.etcd, profileTo: values["cpu-prof"] });
-      all.push({ cluster, peakMb: 0 });
-    }
-    // Not counted: servers run for months, not for seconds.
-    for (const load of ["fill", "swap"])
-      for (const { cluster } of all) await measure(client, cluster, { load, inFlight: 256 });
-    await measureLoads(client, all, { table, only: new RegExp(values.only), turns: Number(values.turns) });
+    const bench: Bench = {
+      program,
+      tls: await writeCertificates(directory),
+      keys: Number(values.keys),
+      seconds: values.seconds,
+      turns: Number(values.turns),
+      only: new RegExp(values.only),
+      table,
+      servers: { directory, portBase: Number(values["port-base"]), etcd: values.etcd, profileTo: values["cpu-prof"] },
+    };
+    await measureLoads(bench);
+    await measureDisk(bench);
   } finally {
-    clearInterval(sampling);
-    await Promise.all(all.map(({ cluster }) => cluster.stop()));
     rmSync(directory, { recursive: true, force: true });
   }
   const [version] = (await run(values.etcd, ["--version"])).stdout.split("\n");
   process.stdout.write(`${version}\n\n${table.toString()}`);
 }
 
-async function measureLoads(
-  client: Client,
-  all: readonly Contender[],
-  { table, only, turns }: { readonly table: ComparisonTable; readonly only: RegExp; readonly turns: number },
-): Promise<void> {
-  for (const { name, wanted, ...order } of loads) {
-    const row = { name: `${name}, ${order.inFlight} in flight`, unit: "/s", digits: 0, wanted };
-    for (let turn = 0; turn < turns && only.test(row.name); turn++)
-      for (const { cluster } of turn % 2 === 0 ? all : all.toReversed())
-        table.note(row, cluster.kind, await measure(client, cluster, order));
+async function measureLoads(bench: Bench): Promise<void> {
+  const { servers, tls, only } = bench;
+  const chosen = groups
+    .map((group) => ({ ...group, loads: group.loads.filter((load) => only.test(nameOf(load))) }))
+    .filter(({ loads }) => loads.length > 0);
+  if (chosen.length === 0) return;
+  const all: Contender[] = [];
+  const sampling = setInterval(() => all.forEach(sampleMemory), memorySampleMs);
+  try {
+    for (const [i, kind] of kinds.entries()) {
+      const place = { directory: join(servers.directory, kind), portBase: servers.portBase + 10 * i };
+      all.push({ cluster: await startCluster({ ...servers, kind, tls, ...place }), peakMb: 0 });
+    }
+    for (const group of chosen) await measureGroup(bench, all, group);
+  } finally {
+    clearInterval(sampling);
+    await Promise.all(all.map(({ cluster }) => cluster.stop()));
   }
-  for (const { cluster, peakMb } of all) table.note(memoryRow, cluster.kind, { figure: peakMb });
 }
 
-/** Requests per second, and the CPU time of all members for one request. */
-async function measure(
-  { program, tls, flags }: Client,
-  { members }: BenchCluster,
-  { load, inFlight }: { readonly load: string; readonly inFlight: number },
-): Promise<{ readonly figure: number; readonly cpuMicros: number }> {
+async function measureGroup(
+  bench: Bench,
+  all: readonly Contender[],
+  { valueBytes, loads }: (typeof groups)[number],
+): Promise<void> {
+  // Not counted: servers run for months, not for seconds.
+  for (const load of ["fill", "swap"])
+    for (const { cluster } of all) await measure(bench, cluster, { load, inFlight: 256, valueBytes });
+  for (const load of loads) {
+    const row = { name: nameOf(load), unit: "/s", digits: 0, wanted: load.wanted };
+    for (let turn = 0; turn < bench.turns; turn++)
+      for (const { cluster } of turn % 2 === 0 ? all : all.toReversed())
+        bench.table.note(row, cluster.kind, await measure(bench, cluster, { ...load, valueBytes }));
+  }
+  const name = `peak anonymous memory of a member, values of up to ${valueBytes} bytes`;
+  for (const { cluster, peakMb } of all)
+    bench.table.note({ name, unit: "MB", digits: 0, wanted: "≤ 2" }, cluster.kind, { figure: peakMb });
+}
+
+function nameOf({ name, inFlight }: Load): string {
+  return `${name}, ${inFlight} in flight`;
+}
+
+/** The space that one member takes after a fixed number of writes, without a compaction. */
+async function measureDisk(bench: Bench): Promise<void> {
+  const { servers, tls, table, keys } = bench;
+  const directory = join(servers.directory, "disk");
+  for (const { name, ...values } of diskLoads.filter((load) => bench.only.test(`disk after ${load.name}`))) {
+    for (const kind of Array.from({ length: bench.turns }, () => kinds).flat()) {
+      const place = { directory, portBase: servers.portBase + 20, profileTo: undefined };
+      const cluster = await startCluster({ ...servers, kind, tls, members: 1, ...place });
+      try {
+        await measure(bench, cluster, { load: "fill", inFlight: 250, ...values });
+        await measure(bench, cluster, { load: "put", inFlight: 250, requests: diskPutsPerKey * keys, ...values });
+      } finally {
+        await cluster.stop();
+      }
+      const row = { unit: "MB", digits: 0, wanted: "≤ 1" };
+      const member = join(directory, "m1");
+      table.note({ ...row, name: `disk after ${name}` }, kind, { figure: allocatedMb(member) });
+      const database = allocatedMb(join(member, databaseDirectory[kind]));
+      table.note({ ...row, name: `disk after ${name}, without the WAL` }, kind, { figure: database });
+      rmSync(directory, { recursive: true });
+    }
+  }
+}
+
+function allocatedMb(directory: string): number {
+  const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
+  return names.reduce((sum, name) => sum + statSync(join(directory, name)).blocks * 512, 0) / 1024 ** 2;
+}
+
+/** Requests per second, and the CPU time of all members and of the client for one request. */
+async function measure(bench: Bench, { members }: BenchCluster, order: Order): Promise<Figures> {
+  const { program, tls } = bench;
   const cpu = (): number => members.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
-  const endpoints = members.map(({ clientPort }) => `https://127.0.0.1:${clientPort}`).join(",");
-  const access = [`-endpoints=${endpoints}`, `-cacert=${tls.caFile}`, `-cert=${tls.certFile}`, `-key=${tls.keyFile}`];
+  const flags = {
+    endpoints: members.map(({ clientPort }) => `https://127.0.0.1:${clientPort}`).join(","),
+    cacert: tls.caFile,
+    cert: tls.certFile,
+    key: tls.keyFile,
+    keys: bench.keys,
+    duration: `${bench.seconds}s`,
+    load: order.load,
+    "in-flight": order.inFlight,
+    "value-bytes": order.valueBytes,
+    objects: order.objects,
+    requests: order.requests,
+  };
   const cpuBefore = cpu();
-  const { stdout } = await run(program, [...access, ...flags, `-load=${load}`, `-in-flight=${inFlight}`]);
-  const { requests, seconds } = JSON.parse(stdout) as { readonly requests: number; readonly seconds: number };
-  return { figure: requests / seconds, cpuMicros: ((cpu() - cpuBefore) * 1e6) / requests };
+  const { stdout } = await run(
+    program,
+    Object.entries(flags).flatMap(([name, value]) => (value === undefined ? [] : `-${name}=${value}`)),
+  );
+  const done = JSON.parse(stdout) as Readonly<Record<"requests" | "seconds" | "cpuSeconds", number>>;
+  return {
+    figure: done.requests / done.seconds,
+    cpuMicros: ((cpu() - cpuBefore) * 1e6) / done.requests,
+    clientMicros: (done.cpuSeconds * 1e6) / done.requests,
+  };
 }
 
 function sampleMemory(contender: Contender): void {

@@ -14,6 +14,8 @@ export interface Figures {
   readonly figure: number;
   /** CPU time of the servers for each request. */
   readonly cpuMicros?: number;
+  /** CPU time of the load generator for each request, where it shares the cores with the servers. */
+  readonly clientMicros?: number;
 }
 
 export class ComparisonTable {
@@ -30,8 +32,8 @@ export class ComparisonTable {
 
   toString(): string {
     const lines = [
-      ["Load", "etcd", "store", "ratio", "etcd's CPU", "store's CPU", "ratio", "wanted"],
-      ["---", "---:", "---:", "---:", "---:", "---:", "---:", "---"],
+      ["Load", "etcd", "store", "ratio", "etcd's CPU", "store's CPU", "ratio", "client's CPU", "wanted"],
+      ["---", "---:", "---:", "---:", "---:", "---:", "---:", "---:", "---"],
     ];
     for (const { row, kinds } of this.#rows.values()) {
       const [etcd, ours] = [kinds.get("etcd") ?? [], kinds.get("keelson") ?? []];
@@ -44,7 +46,7 @@ export class ComparisonTable {
         const ratio = theirs === undefined || mine === undefined ? "" : (mine / theirs).toFixed(2);
         cells.push(shown(theirs, unit, digits), shown(mine, unit, digits), ratio);
       }
-      lines.push([...cells, row.wanted]);
+      lines.push([...cells, shown(median(ours.map((one) => one.clientMicros)), "µs", 0), row.wanted]);
     }
     return lines.map((cells) => `| ${cells.join(" | ")} |\n`).join("");
   }
