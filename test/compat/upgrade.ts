@@ -6,8 +6,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type StoreClient } from "@keelson/client";
 import { storeMain } from "../harness/store-members.ts";
 import { StoreProcesses } from "../e2e/store-processes.ts";
+import { mixedFormats } from "./mixed-formats.ts";
 
 const perSecond = 200;
+const largeValueBytes = 4_096;
 const members = [1, 2, 3] as const;
 
 /** Puts of new keys and reads of earlier ones in turns, at a steady rate whatever the answers take. */
@@ -47,8 +49,9 @@ class SteadyLoad {
     const key = `steady/${number}`;
     try {
       if (number % 2 === 0) {
-        await this.#store.put(key, `value ${number}`);
-        this.#written.set(key, `value ${number}`);
+        const value = `value ${number}`.padEnd(number % 8 === 0 ? largeValueBytes : 0, ".");
+        await this.#store.put(key, value);
+        this.#written.set(key, value);
       } else await this.#store.get(`steady/${number - 101}`);
       this.#answered++;
       const now = performance.now();
@@ -60,23 +63,27 @@ class SteadyLoad {
   }
 }
 
-/** `checkout`: of the earlier release, with its dependencies installed. Returns how many requests failed. */
+/** `checkout`: of the earlier release, with its dependencies installed. Returns the number of failures. */
 export async function upgrade(checkout: string): Promise<number> {
   const earlier = join(checkout, "services/store/src/main.ts");
   if (!existsSync(earlier)) throw new Error(`${earlier} is not there: give the path of a checkout`);
+  const problems = await mixedFormats(earlier);
+  process.stdout.write(`mixed formats: ${problems.join("; ") || "all members agree"}\n`);
   const store = await StoreProcesses.start({ main: earlier });
   const client = connect({ endpoints: store.endpoints });
   try {
     const load = new SteadyLoad(client);
-    for (const [direction, main] of [
-      ["upgrade", storeMain],
-      ["way back", earlier],
-      ["upgrade again", storeMain],
+    for (const [direction, main, flags] of [
+      ["upgrade", storeMain, {}],
+      ["way back", earlier, {}],
+      ["upgrade to format 3", storeMain, { "data-format": "3" }],
+      ["back to format 2", storeMain, { "data-format": "2" }],
+      ["way back again", earlier, {}],
     ] as const) {
       for (const member of members) {
         await sleep(2_000);
         const code = await store.kill(member, "SIGTERM");
-        store.spawn(member, { main });
+        store.spawn(member, { main, flags });
         await store.ready();
         process.stdout.write(`${direction}: member ${member} ended with ${code} and is ready again\n`);
       }
@@ -87,7 +94,7 @@ export async function upgrade(checkout: string): Promise<number> {
     process.stdout.write(
       `${answered} requests answered, ${load.failures.length} failed; longest time without an answer ${longestMs.toFixed(0)} ms\n`,
     );
-    return load.failures.length;
+    return problems.length + load.failures.length;
   } finally {
     client.close();
     await store.stop();

@@ -1,5 +1,6 @@
 // Builds the store's configuration from flags, ETCD_* variables and a configuration file. It is pure, and reports all
 // problems at once.
+import type { DataFormat } from "@keelson/etcd";
 import type { HistoryIndexKind } from "@keelson/mvcc";
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
@@ -58,6 +59,8 @@ export type StoreConfig = BootstrapConfig & {
   readonly electionMs: number;
   /** Undefined: keep the data directory's index. */
   readonly historyIndex: HistoryIndexKind | undefined;
+  /** Undefined: keep the data directory's format. */
+  readonly dataFormat: DataFormat | undefined;
   readonly snapshotCount: number;
   readonly snapshotCatchupEntries: number;
   /** Undefined: no limit. */
@@ -146,6 +149,14 @@ function withDefaults(values: Values): Values {
 
 type Findings = { readonly problems: string[]; readonly warnings: string[] };
 
+function dataFormatOf(values: Values, problems: string[]): DataFormat | undefined {
+  const format = ([1, 2, 3] as const).find((number) => String(number) === values["data-format"]);
+  const index = values["history-index"];
+  if (format !== undefined && index === (format === 1 ? "sparse" : "full"))
+    problems.push(`--history-index=${index} contradicts --data-format=${format}`);
+  return format;
+}
+
 function build(values: Values, given: ReadonlySet<string>, findings: Findings): StoreConfig {
   const { problems, warnings } = findings;
   const listenClientUrls = parseUrls("listen-client-urls", values["listen-client-urls"], problems);
@@ -203,6 +214,7 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
     heartbeatMs,
     electionMs,
     historyIndex: (["sparse", "full"] as const).find((kind) => kind === values["history-index"]),
+    dataFormat: dataFormatOf(values, problems),
     snapshotCount: values["snapshot-count"],
     snapshotCatchupEntries: renamed("snapshot-catchup-entries"),
     quotaBytes: quota < 0 ? undefined : quota === 0 ? defaultQuotaBytes : quota,

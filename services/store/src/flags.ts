@@ -95,7 +95,13 @@ export const storeFlags = {
     kind: "string",
     default: "keep",
     oneOf: ["keep", "sparse", "full"],
-    help: "sparse writes faster; full can also be read by earlier releases; keep uses the existing index (sparse if new)",
+    help: "sparse writes faster; full is --data-format=1; keep uses the existing index (sparse if new)",
+  },
+  "data-format": {
+    kind: "string",
+    default: "keep",
+    oneOf: ["keep", "1", "2", "3"],
+    help: "convert the data directory at startup: 3 takes the least space, 2 can also be read by 0.1 to 0.4; keep uses the existing format (3 if new)",
   },
   "snapshot-count": count("applied entries between two log compactions", 10_000),
   "snapshot-catchup-entries": count(

@@ -327,6 +327,7 @@ async function startMember(
     maxRequestBytes: config.maxRequestBytes,
     maxTxnOps: config.maxTxnOps,
     historyIndex: config.historyIndex,
+    dataFormat: config.dataFormat,
     quotaBytes: config.quotaBytes,
     disks: () => [config.dataDir, config.walDir].flatMap((directory) => world.diskSpace?.(directory) ?? []),
     progressNotifyMs: config.progressNotifyMs,

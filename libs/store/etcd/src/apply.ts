@@ -229,7 +229,7 @@ function removeLease(context: Context, lease: LeaseInfo): void {
   const { store, leases } = context.state;
   store.foldIntoHash(encodeLease({ ...lease, deadlineMs: 0 }));
   transact(context, (txn) => {
-    for (const key of leases.keys(lease.id)) assert(txn.delete(key) !== undefined, "an attached key exists");
+    for (const key of leases.keys(lease.id)) assert(txn.drop(key), "an attached key exists");
   });
   leases.remove(lease.id);
 }

@@ -7,6 +7,7 @@ import type { BoltReading } from "@keelson/bolt";
 import type { FlushTime, RpcStatusCode } from "@keelson/ports";
 import type { Erasure, HistoryIndexKind, RevisionRecord, StorageSizes } from "@keelson/mvcc";
 import type { authpb, etcdserverpb, mvccpb, storepb } from "@keelson/wire";
+import type { DataFormat } from "./data-format.ts";
 import type { Permissions } from "./permissions.ts";
 
 /** An etcd error: the gRPC status and the full message text. */
@@ -255,6 +256,12 @@ export interface StoreState {
   readonly historyIndex: HistoryIndexKind;
   /** Converts the index in steps. The caller flushes after each step and applies nothing until the last. */
   reindex(kind: HistoryIndexKind): Iterable<void>;
+  readonly dataFormat: DataFormat;
+  /**
+   * Converts the tables in steps, between which the caller flushes. Nothing else may change the state until the last
+   * one. After an interruption the state is whole, and can be converted again.
+   */
+  convert(format: DataFormat): Iterable<void>;
   /** True while compacted rows wait for `sweep`. */
   readonly sweepPending: boolean;
 

@@ -16,6 +16,7 @@ export class DumpLoader implements StateLoader {
   readonly #state: StateInstance;
   readonly #makeCurrent: () => Generation;
   readonly #rebirth: LoadOptions["rebirth"];
+  readonly #firstRevision: number | undefined;
   #phase: Phase = "head";
   readonly #frames = new DumpFrames();
   #currentCount = 0;
@@ -26,12 +27,13 @@ export class DumpLoader implements StateLoader {
   constructor(
     storage: OrderedStorage,
     state: StateInstance,
-    options: LoadOptions & { readonly makeCurrent: () => Generation },
+    options: LoadOptions & { readonly makeCurrent: () => Generation; readonly firstRevision?: number },
   ) {
     this.#storage = storage;
     this.#state = state;
     this.#makeCurrent = options.makeCurrent;
     this.#rebirth = options.rebirth;
+    this.#firstRevision = options.firstRevision;
   }
 
   push(chunk: Uint8Array): void {
@@ -44,7 +46,7 @@ export class DumpLoader implements StateLoader {
     if (this.#phase !== "ended" || meta === undefined || !this.#frames.complete) throw badDump("it is incomplete");
     this.#phase = "over";
     const old = this.#storage.write(() => {
-      this.#state.store.load(meta);
+      this.#state.store.load(meta, this.#firstRevision);
       return this.#makeCurrent();
     });
     clearState(this.#storage, old);

@@ -3,7 +3,7 @@
 // tombstones, lease attachments) is omitted. The stream shows the state at the time of the call however long it takes:
 // small data is copied at once, keys are read at that revision in short scans, and the sweep is held back.
 import { AppError, concatBytes, crc32c, emptyBytes, keyAfter, logIndex, revision, term } from "@keelson/base";
-import { lastOf, type PastView, recordsBetween, scanAt } from "@keelson/mvcc";
+import { type PastView, recordsBetween, scanAt, segmentsBetween } from "@keelson/mvcc";
 import { storepb } from "@keelson/wire";
 import type { StateDump } from "./contract.ts";
 import { dumpChunkBytes, dumpPieceBytes } from "./limits.ts";
@@ -15,8 +15,15 @@ export const dumpFormatVersion = 2;
 /** Length and checksum before each part. */
 export const framePrefixBytes = 8;
 
-/** Dumps the state as it is now. `isCurrent` returns false once a snapshot has replaced its tables. */
-export function dumpState(state: StateInstance, isCurrent: (state: StateInstance) => boolean): StateDump {
+/**
+ * Dumps the state as it is now. `isCurrent` returns false once a snapshot has replaced its tables. The loader must be
+ * told a `firstRevision` other than the default.
+ */
+export function dumpState(
+  state: StateInstance,
+  isCurrent: (state: StateInstance) => boolean,
+  firstRevision = Math.max(state.store.compactedRevision, 0),
+): StateDump {
   const meta = state.store.meta();
   const head: storepb.DumpHead = {
     formatVersion: dumpFormatVersion,
@@ -37,7 +44,7 @@ export function dumpState(state: StateInstance, isCurrent: (state: StateInstance
     index: logIndex(meta.appliedIndex),
     term: term(meta.appliedTerm),
     revision: revision(meta.revision),
-    chunks: releasing(chunksOf(head, view, { check, firstRevision: Math.max(meta.compactedRevision, 0) }), release),
+    chunks: releasing(chunksOf(head, view, { check, firstRevision }), release),
   };
 }
 
@@ -84,16 +91,13 @@ function* chunksOf(head: storepb.DumpHead, view: PastView, options: ChunkOptions
     from = slice.next;
     yield framed({ current: slice.current });
   }
-  for (let from = options.firstRevision; from <= view.revision;) {
-    options.check();
-    const segment = view.log.segmentFrom(from);
-    if (segment === undefined) break;
-    const records = recordsBetween(segment, from, view.revision);
-    if (records.length === 0) break;
+  options.check();
+  for (const segment of segmentsBetween(view.log, options.firstRevision, view.revision)) {
+    const records = recordsBetween(segment, options.firstRevision, view.revision);
     revisionCount += records.length;
     const part = framed({ events: concatBytes(records) });
     for (let at = 0; at < part.length; at += dumpPieceBytes) yield part.subarray(at, at + dumpPieceBytes);
-    from = lastOf(segment) + 1;
+    options.check();
   }
   yield framed({ end: { currentCount, revisionCount } });
 }

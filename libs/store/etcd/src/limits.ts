@@ -34,3 +34,6 @@ export const databaseStepBytes = 512 * 1024;
 
 /** Bytes of imported revisions that are buffered in memory before they are stored. */
 export const importUnsettledBytes = 8 * 1024 * 1024;
+
+/** Bytes that one step of a conversion to another data format copies. */
+export const convertStepBytes = 8 * 1024 * 1024;

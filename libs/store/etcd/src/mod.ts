@@ -50,6 +50,7 @@ export {
 } from "./request-checks.ts";
 export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
 export { readLiveKeys } from "./database/live-keys.ts";
+export type { DataFormat } from "./data-format.ts";
 export { badDump, DumpFrames } from "./dump-frames.ts";
 export { restoredPosition } from "./dump-loader.ts";
 export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "./snapshot-file.ts";

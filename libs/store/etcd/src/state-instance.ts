@@ -1,7 +1,14 @@
 // One complete state: the MVCC, lease, alarm, auth and downgrade stores on one set of tables. The state machine owns
 // the current one, and a loader fills a second one beside it.
 import type { OrderedStorage } from "@keelson/ports";
-import { clearTables, type Generation, type HistoryIndexKind, MvccStore, openTables } from "@keelson/mvcc";
+import {
+  clearTables,
+  type Generation,
+  type HistoryIndexKind,
+  MvccStore,
+  openTables,
+  type ValueLayout,
+} from "@keelson/mvcc";
 import { AlarmStore } from "./alarm-store.ts";
 import { AuthStore } from "./auth-store.ts";
 import { DowngradeStore } from "./downgrade-store.ts";
@@ -16,13 +23,14 @@ export interface StateInstance {
   readonly downgrade: DowngradeStore;
 }
 
-/** `historyIndex` applies only to empty tables. */
+/** `historyIndex` and `valueLayout` apply only to empty tables. */
 export function openState(
   storage: OrderedStorage,
   generation: Generation,
   historyIndex?: HistoryIndexKind,
+  valueLayout?: ValueLayout,
 ): StateInstance {
-  const store = new MvccStore(storage, generation, historyIndex);
+  const store = new MvccStore(storage, generation, historyIndex, valueLayout);
   const { tables } = store;
   return {
     generation,

@@ -43,10 +43,12 @@ import type {
 } from "./contract.ts";
 import { EtcdDatabaseLoader } from "./database/database-loader.ts";
 import { databaseOf } from "./database/write-database.ts";
+import { type DataFormat, dataFormatOf, dataFormats, type TableLayout } from "./data-format.ts";
 import { dumpState } from "./dump.ts";
 import { DumpLoader } from "./dump-loader.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
 import { hashSteps } from "./hash-kv.ts";
+import { convertStepBytes } from "./limits.ts";
 import { answerRange, queryOf, revisionError } from "./range-request.ts";
 import { clearState, openState, otherGeneration, type StateInstance } from "./state-instance.ts";
 import { checkPath, decidePath, TxnRun } from "./txn.ts";
@@ -217,12 +219,43 @@ class StateMachine implements StoreState, DeferredChanges {
     return this.#state.store.historyIndex;
   }
 
-  *reindex(kind: HistoryIndexKind): Generator<void, void> {
-    const steps = this.#state.store.reindex(kind);
+  reindex(kind: HistoryIndexKind): Generator<void, void> {
+    return this.convert(kind === "full" ? 1 : this.dataFormat === 3 ? 3 : 2);
+  }
+
+  get dataFormat(): DataFormat {
+    return dataFormatOf(this.#state.store);
+  }
+
+  *convert(format: DataFormat): Generator<void, void> {
+    const layout = dataFormats[format];
+    if (layout.valueLayout !== this.#state.store.valueLayout) return yield* this.#copyTo(layout);
+    const steps = this.#state.store.reindex(layout.historyIndex);
     for (let done = false; !done;) {
       done = this.#write(() => steps.next().done === true);
       yield;
     }
+  }
+
+  /** Loads a dump of the state into the other generation, so that an interruption leaves the current one as it is. */
+  *#copyTo(layout: TableLayout): Generator<void, void> {
+    const firstRevision = this.#state.store.meta().sweptRevision;
+    const { state, makeCurrent } = this.#createSibling(layout);
+    const loader = new DumpLoader(this.#storage, state, { makeCurrent, firstRevision });
+    try {
+      let bytes = 0;
+      for (const chunk of dumpState(this.#state, (dumped) => dumped === this.#state, firstRevision).chunks) {
+        loader.push(chunk);
+        bytes += chunk.length;
+        if (bytes < convertStepBytes) continue;
+        bytes = 0;
+        yield;
+      }
+      loader.finish();
+    } finally {
+      loader.abort(); // does nothing after `finish`
+    }
+    yield;
   }
 
   dump(): StateDump {
@@ -244,10 +277,13 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   /** Creates an empty state beside the current one, and a function that makes it current. */
-  #createSibling(): { readonly state: StateInstance; readonly makeCurrent: () => Generation } {
+  #createSibling({ historyIndex, valueLayout }: TableLayout = this.#state.store): {
+    readonly state: StateInstance;
+    readonly makeCurrent: () => Generation;
+  } {
     const generation = otherGeneration(this.#state.generation);
     clearState(this.#storage, generation);
-    const state = openState(this.#storage, generation, this.historyIndex);
+    const state = openState(this.#storage, generation, historyIndex, valueLayout);
     const makeCurrent = (): Generation => {
       setCurrentGeneration(this.#storage, generation);
       const old = this.#state.generation;
@@ -274,8 +310,8 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   sizes(): StorageSizes {
-    const { liveBytes, keyCount } = this.#state.store;
-    return { ...this.#storage.size(), liveBytes, keys: keyCount };
+    const { liveBytes, keyCount, replacedBytes } = this.#state.store;
+    return { ...this.#storage.size(), replacedBytes, liveBytes, keys: keyCount };
   }
 
   flush(when?: FlushTime): Promise<void> {

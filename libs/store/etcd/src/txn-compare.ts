@@ -2,7 +2,7 @@
 // false. For a range, every key must pass; an empty range counts as one missing key.
 import { compareBytes } from "@keelson/base";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
-import { modRevisionOf, type MvccStore } from "@keelson/mvcc";
+import type { MvccStore } from "@keelson/mvcc";
 import { keyRange } from "./key-range.ts";
 
 const target = etcdserverpb.CompareTarget;
@@ -15,11 +15,11 @@ export function allHold(store: MvccStore, compares: readonly etcdserverpb.Compar
 
 function holds(store: MvccStore, compare: etcdserverpb.Compare): boolean {
   if (compare.rangeEnd.length === 0) {
-    const kv = store.get(compare.key);
-    if (kv === undefined) return holdsForNone(compare);
     // Fast path for the compare that Kubernetes sends with every update.
-    if (compare.target === target.MOD) return agrees(compare, modRevisionOf(kv) - (compare.modRevision ?? 0));
-    return holdsFor(compare, mvccpb.KeyValue.decode(kv));
+    if (compare.target === target.MOD)
+      return agrees(compare, (store.modRevision(compare.key) ?? 0) - (compare.modRevision ?? 0));
+    const kv = store.get(compare.key);
+    return kv === undefined ? holdsForNone(compare) : holdsFor(compare, mvccpb.KeyValue.decode(kv));
   }
   const range = keyRange(compare.key, compare.rangeEnd);
   let found = false;

@@ -83,7 +83,7 @@ export function checkPutState(
   request: etcdserverpb.PutRequest,
   hasLease: HasLease,
 ): EtcdError | undefined {
-  if (keepsAnything(request) && store.get(request.key) === undefined) return etcdErrors.keyNotFound;
+  if (keepsAnything(request) && store.modRevision(request.key) === undefined) return etcdErrors.keyNotFound;
   return request.lease !== 0n && !hasLease(request.lease) ? etcdErrors.leaseNotFound : undefined;
 }
 
@@ -124,16 +124,21 @@ export class TxnRun {
     const before = keepsAnything(request) ? this.#before(request.key) : undefined;
     const value = request.ignoreValue ? must(before, "the key was checked").value : request.value;
     const lease = request.ignoreLease ? must(before, "the key was checked").lease : request.lease;
-    const prevKv = txn.put({ key: request.key, value, lease });
-    return { header: this.#header(), prevKv: request.prevKv ? prevKv : undefined };
+    const prevKv = request.prevKv ? this.#store.get(request.key) : undefined;
+    txn.set({ key: request.key, value, lease });
+    return { header: this.#header(), prevKv };
   }
 
   deleteRange(request: etcdserverpb.DeleteRangeRequest): Init<etcdserverpb.DeleteRangeResponse> {
     const txn = must(this.#txn, "writes come with a write transaction");
     const { from, to, single } = keyRange(request.key, request.rangeEnd);
+    if (!request.prevKv) {
+      const deleted = single ? Number(txn.drop(from)) : txn.dropRange(from, to);
+      return { header: this.#header(), deleted, prevKvs: [] };
+    }
     const one = single ? txn.delete(from) : undefined;
     const deleted = single ? (one === undefined ? [] : [one]) : txn.deleteRange(from, to);
-    return { header: this.#header(), deleted: deleted.length, prevKvs: request.prevKv ? deleted : [] };
+    return { header: this.#header(), deleted: deleted.length, prevKvs: deleted };
   }
 
   #range(request: etcdserverpb.RangeRequest): Init<etcdserverpb.RangeResponse> {

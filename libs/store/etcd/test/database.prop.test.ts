@@ -62,7 +62,8 @@ function randomHistory(prng: Prng): Harness {
   harness.apply({ auth: { userAdd: { name: "u", password: utf8("hash") } } });
   harness.apply({ auth: { userGrant: { user: "u", role: "r" } } });
   for (let i = prng.below(120); i > 0; i--) {
-    if (prng.chance(0.6)) harness.put(name(), "v".repeat(prng.below(300)), BigInt(prng.below(3)));
+    if (prng.chance(0.6))
+      harness.put(name(), "v".repeat(prng.below(300) * (i % 2 === 0 ? 1 : 16)), BigInt(prng.below(3)));
     else if (prng.chance(0.5))
       harness.apply({ deleteRange: { key: key(name()), rangeEnd: key(prng.pick(["", "\0"])) } });
     else {

@@ -1,6 +1,7 @@
 // Proves that the history of keys with many versions and recreations reads the same with either history index, during a
 // conversion, and after a snapshot; and that a sweep leaves no index rows.
 import { createPrng, emptyBytes, text, utf8 } from "@keelson/base";
+import { currentGeneration } from "@keelson/mvcc";
 import { MemoryStorage } from "@keelson/sim";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { expect, test } from "vitest";
@@ -11,7 +12,7 @@ type Kind = StoreState["historyIndex"];
 const names = ["a", "b", "c\0", "d"];
 
 async function reindex(state: StoreState, kind: Kind): Promise<void> {
-  for (const _ of state.reindex(kind)) await state.flush();
+  for (const _ of state.convert(kind === "full" ? 1 : 2)) await state.flush();
 }
 
 /** The same 400 changes for each of `kinds`, whichever they are; `past` has what every revision held. */
@@ -56,7 +57,9 @@ function compact(harness: Harness, revision: number): void {
   for (let steps = 0; steps < 1_000 && harness.state.sweep(50); steps++);
 }
 
-const rowsOf = ({ storage }: Harness, table: string) => [...storage.table(table).range(emptyBytes, undefined)];
+const rowsOf = ({ storage }: Harness, table: string) => [
+  ...storage.table(`${currentGeneration(storage)}.${table}`).range(emptyBytes, undefined),
+];
 
 test.each<Kind[]>([
   ["sparse", "sparse"],
@@ -73,15 +76,15 @@ test.each<Kind[]>([
   expect(again.state.historyIndex).toBe(kinds[1]);
   again.put("last");
   compact(again, again.state.revision);
-  expect(rowsOf(again, "a.history")).toHaveLength(kinds[1] === "full" ? 1 : 0);
+  expect(rowsOf(again, "history")).toHaveLength(kinds[1] === "full" ? 1 : 0);
 });
 
 test("a sparse index has a fraction of the rows, and made full it is one that always was", async () => {
   const { harness: sparse } = await written(["sparse"]);
   const { harness: full } = await written(["full"]);
-  expect(rowsOf(sparse, "a.history").length).toBeLessThan(rowsOf(full, "a.history").length / 6);
+  expect(rowsOf(sparse, "history").length).toBeLessThan(rowsOf(full, "history").length / 6);
   await reindex(sparse.state, "full");
-  for (const table of ["a.history", "a.meta"]) expect(rowsOf(sparse, table)).toEqual(rowsOf(full, table));
+  for (const table of ["history", "meta"]) expect(rowsOf(sparse, table)).toEqual(rowsOf(full, table));
 });
 
 test.each<[Kind, Kind]>([
@@ -100,16 +103,17 @@ test.each<[Kind, Kind]>([
 
 test("a change of the index that is broken off leaves tables that say they are sparse", async () => {
   const harness = new Harness();
+  await reindex(harness.state, "sparse");
   for (let i = 0; i < 1_200; i++) {
     harness.put("a", String(i));
     await harness.state.flush();
   }
   const [_firstStep] = harness.state.reindex("full");
   await harness.state.flush();
-  expect(rowsOf(harness, "a.history").length).toBeGreaterThan(1_000);
+  expect(rowsOf(harness, "history").length).toBeGreaterThan(1_000);
   const again = new Harness(harness.storage);
   expect(again.state.historyIndex).toBe("sparse");
   again.put("last");
   compact(again, again.state.revision);
-  expect(rowsOf(again, "a.history")).toEqual([]);
+  expect(rowsOf(again, "history")).toEqual([]);
 });

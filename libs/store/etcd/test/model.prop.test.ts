@@ -29,7 +29,7 @@ const end = fc.oneof(
   { weight: 3, arbitrary: fc.constant("") },
   { weight: 2, arbitrary: fc.constantFrom("\0", "b", "c", "/registry0", `${long}y`) },
 );
-const value = fc.constantFrom("", "1", "2", "x".repeat(300));
+const value = fc.constantFrom("", "1", "2", "x".repeat(300), "y".repeat(1_100), "z".repeat(4_100));
 const lease = fc.oneof({ weight: 4, arbitrary: fc.constant(0n) }, fc.constantFrom(1n, 2n, 9n));
 
 const put = fc

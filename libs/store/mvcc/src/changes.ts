@@ -1,6 +1,17 @@
 // Iterates over the changes of past revisions, for export to another format.
 import type { EventLog } from "./event-log.ts";
-import { eventCountAt, flagDeleted, lastOf, newCursor, seekEvent, recordHeadBytes, type Segment } from "./segment.ts";
+import { segmentBytes } from "./limits.ts";
+import { rewriteSegment } from "./rewrite-segment.ts";
+import {
+  eventCountAt,
+  flagDeleted,
+  lastOf,
+  newCursor,
+  previousAt,
+  seekEvent,
+  recordHeadBytes,
+  type Segment,
+} from "./segment.ts";
 
 export interface Change {
   readonly revision: number;
@@ -13,8 +24,20 @@ export interface Change {
   readonly kv: Uint8Array;
 }
 
-/** The segments that hold revisions `from` to `to`. Iteration may continue across later writes. */
+/** Plain segments that hold the readable revisions `from` to `to`. Iteration may continue across later writes. */
 export function* segmentsBetween(log: EventLog, from: number, to: number): Generator<Segment, void> {
+  for (let next = from; next <= to;) {
+    const stored = log.segmentFrom(next);
+    if (stored === undefined || stored.first > to) return;
+    const plain = { replace: log.whole, deltas: false, from: next, to, bytesMax: segmentBytes };
+    const segment = log.values === undefined ? stored : rewriteSegment(stored, plain);
+    next = lastOf(segment) + 1;
+    yield segment;
+  }
+}
+
+/** The same for segments as they are stored, whose key-values may be references. */
+export function* storedSegmentsBetween(log: EventLog, from: number, to: number): Generator<Segment, void> {
   for (let next = from; next <= to;) {
     const segment = log.segmentFrom(next);
     if (segment === undefined || segment.first > to) return;
@@ -39,6 +62,20 @@ export function* changesOf(
       const deleted = (cursor.flags & flagDeleted) !== 0;
       const created = cursor.prevEnd === 0;
       yield { revision: first + i, sub, deleted, created, kv: bytes.subarray(cursor.kvStart, cursor.kvEnd) };
+    }
+  }
+}
+
+/** The key-values that the events of revisions `from` to `to` replaced, as they are stored. */
+export function* replacedIn({ bytes, first, offsets }: Segment, from: number, to: number): Generator<Uint8Array, void> {
+  const cursor = newCursor();
+  for (let i = Math.max(0, from - first); i < offsets.length && first + i <= to; i++) {
+    const record = offsets[i] as number;
+    cursor.at = record + recordHeadBytes;
+    for (let left = eventCountAt(bytes, record); left > 0; left--) {
+      seekEvent(bytes, cursor.at, cursor);
+      const previous = previousAt(bytes, cursor);
+      if (previous !== undefined) yield previous;
     }
   }
 }

@@ -34,6 +34,8 @@ export interface StorageSizes {
   /** Bytes on disk, and bytes of it that hold data. */
   readonly totalBytes: number;
   readonly usedBytes: number;
+  /** Those of `usedBytes` that are kept only as the previous values of the compacted revision. */
+  readonly replacedBytes?: number;
   /** Keys and values that are current, plus a fixed overhead per key: the same on every member. */
   readonly liveBytes: number;
   readonly keys: number;

@@ -1,12 +1,15 @@
-// Overwrites the past values of one key in the event log. Lengths, revisions and state hashes stay as they are, so
-// nothing that refers to a segment changes, and erasing twice is harmless.
-import { equalBytes, must } from "@keelson/base";
+// Overwrites the past values of one key. Their lengths, revisions and state hashes stay as they are, so nothing that
+// refers to them changes, and erasing twice is harmless.
+import { equalBytes } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
-import { valueAt } from "./history.ts";
-import { modRevisionOf } from "./key-value-bytes.ts";
+import { storedAt } from "./history.ts";
+import { keyOf, modRevisionOf, valueSpan } from "./key-value-bytes.ts";
+import { eraseStepBytes } from "./limits.ts";
+import { rewriteSegment } from "./rewrite-segment.ts";
 import { decodeU64, historyKey } from "./row-keys.ts";
-import { eventCountAt, isOf, newCursor, recordHeadBytes, seekEvent, type Segment } from "./segment.ts";
 import type { StoreParts } from "./store-parts.ts";
+import { hasValue, putValue, whole } from "./value-rows.ts";
+import type { WideTable } from "./wide-table.ts";
 
 export interface Erasure {
   readonly key: Uint8Array;
@@ -17,10 +20,10 @@ export interface Erasure {
 
 const space = 0x20;
 
-/** Each step rewrites one segment and runs inside a write. Transactions and sweeps may run between steps. */
+/** Each step rewrites one segment or some large values, inside a write. Transactions and sweeps may run between steps. */
 export function* eraseSteps({ tables, log }: StoreParts, erasure: Erasure): Generator<void, void> {
-  const { key, revision } = erasure;
-  const kept = valueAt({ tables, log, revision }, key);
+  const { key, revision, replacement } = erasure;
+  const kept = storedAt({ tables, log, revision }, key);
   const keptFrom = kept === undefined ? revision : modRevisionOf(kept);
   // A chain of versions ends at the kept value or at a deletion, and every deletion has a history row.
   const pending = [keptFrom];
@@ -32,29 +35,46 @@ export function* eraseSteps({ tables, log }: StoreParts, erasure: Erasure): Gene
     const segment = log.segmentFrom(next);
     if (segment === undefined || segment.first > next || visited.has(segment.first)) continue;
     visited.add(segment.first);
-    const copy = { ...segment, bytes: new Uint8Array(segment.bytes) };
-    for (const kv of keyValuesOf(copy, key)) {
-      if (kv.modRevision >= keptFrom) continue;
-      pending.push(kv.modRevision);
-      kv.value.fill(space);
-      if (erasure.replacement.length <= kv.value.length) kv.value.set(erasure.replacement);
-    }
+    const references = new Map<number, Uint8Array>();
+    const replace = (kv: Uint8Array): Uint8Array => {
+      const changed = modRevisionOf(kv);
+      if (changed >= keptFrom || !equalBytes(keyOf(kv), key)) return kv;
+      pending.push(changed);
+      if (!valueSpan(kv).isReference) return erased(kv, replacement);
+      references.set(changed, kv);
+      return kv;
+    };
+    const copy = rewriteSegment(segment, { replace, deltas: log.values !== undefined });
     if (!equalBytes(copy.bytes, segment.bytes)) log.replace(copy);
+    yield;
+    yield* eraseValues(tables.values, references.values(), replacement);
+  }
+}
+
+function* eraseValues(
+  values: WideTable,
+  references: Iterable<Uint8Array>,
+  replacement: Uint8Array,
+): Generator<void, void> {
+  let bytes = 0;
+  for (const reference of references) {
+    if (!hasValue(values, reference)) continue;
+    const before = whole(values, reference);
+    const after = erased(before, replacement);
+    const kv = mvccpb.KeyValue.decode(after);
+    if (!equalBytes(after, before)) putValue(values, kv, kv.value);
+    bytes += before.length;
+    if (bytes < eraseStepBytes) continue;
+    bytes = 0;
     yield;
   }
 }
 
-/** The new and previous key-values of every event on `key`. Their values are views of the segment. */
-function* keyValuesOf({ bytes, offsets }: Segment, key: Uint8Array): Generator<mvccpb.KeyValue, void> {
-  const cursor = newCursor();
-  for (let i = 0; i < offsets.length; i++) {
-    const record = must(offsets[i], "the index is in range");
-    cursor.at = record + recordHeadBytes;
-    for (let left = eventCountAt(bytes, record); left > 0; left--) {
-      seekEvent(bytes, cursor.at, cursor);
-      if (!isOf(bytes, cursor, key)) continue;
-      yield mvccpb.KeyValue.decode(bytes.subarray(cursor.kvStart, cursor.kvEnd));
-      if (cursor.prevEnd !== 0) yield mvccpb.KeyValue.decode(bytes.subarray(cursor.prevStart, cursor.prevEnd));
-    }
-  }
+/** A copy of the key-value, with a value of the same length that holds only the replacement and spaces. */
+function erased(kv: Uint8Array, replacement: Uint8Array): Uint8Array {
+  const copy = new Uint8Array(kv);
+  const { value } = mvccpb.KeyValue.decode(copy);
+  value.fill(space);
+  if (replacement.length <= value.length) value.set(replacement);
+  return copy;
 }

@@ -15,16 +15,21 @@ import {
   lastOf,
   newCursor,
   parseSegment,
+  previousAt,
   seekEvent,
   readU32,
   recordHeadBytes,
   type Segment,
 } from "./segment.ts";
 import { type RecordEnd, SegmentWriter } from "./segment-writer.ts";
+import { whole } from "./value-rows.ts";
+import type { WideTable } from "./wide-table.ts";
 
 export class EventLog {
   readonly #table: OrderedTable;
-  readonly #writer = new SegmentWriter();
+  /** The table of large values; undefined when segments are plain. */
+  readonly values: WideTable | undefined;
+  readonly #writer: SegmentWriter;
   /** Closed segments in memory, oldest first. Those from index `#settled` on are not stored yet. */
   #cached: Segment[] = [];
   #settled = 0;
@@ -33,9 +38,15 @@ export class EventLog {
   /** A cache of the row that was read last. */
   #read: Segment | undefined;
 
-  constructor(table: OrderedTable) {
+  constructor(table: OrderedTable, values?: WideTable) {
     this.#table = table;
+    this.values = values;
+    this.#writer = new SegmentWriter(values);
   }
+
+  /** The whole key-value for a stored one. */
+  readonly whole = (stored: Uint8Array): Uint8Array =>
+    this.values === undefined ? stored : whole(this.values, stored);
 
   /** Bytes that are not stored yet. */
   get unsettledBytes(): number {
@@ -52,7 +63,7 @@ export class EventLog {
     this.#writer.begin(revision, hash);
   }
 
-  /** Adds an event to the open record; returns its encoded key-value. */
+  /** Adds an event to the open record; returns its key-value as it is stored. */
   event(deleted: boolean, kv: KeyValueFields, previous: Uint8Array | undefined): Uint8Array {
     return this.#writer.event(deleted, kv, previous);
   }
@@ -91,10 +102,11 @@ export class EventLog {
     this.#table.put(encodeU64(segment.first), segment.bytes);
   }
 
-  /** Replaces a stored segment with one of the same revisions and length. */
+  /** Replaces a stored segment with one of the same revisions. */
   replace(segment: Segment): void {
     this.#table.put(encodeU64(segment.first), segment.bytes);
     this.#cached = this.#cached.map((cached) => (cached.first === segment.first ? segment : cached));
+    this.#cachedBytes = this.#cached.reduce((sum, { bytes }) => sum + bytes.length, 0);
     this.#read = undefined;
   }
 
@@ -118,7 +130,7 @@ export class EventLog {
   record(revision: number): RevisionRecord | undefined {
     const segment = this.segmentFrom(revision);
     const offset = segment?.offsets[revision - segment.first];
-    return segment === undefined || offset === undefined ? undefined : decodeRecord(segment.bytes, offset);
+    return segment === undefined || offset === undefined ? undefined : decodeRecord(segment.bytes, offset, this.whole);
   }
 
   /**
@@ -133,16 +145,17 @@ export class EventLog {
       const { bytes, first, offsets } = segment;
       for (let i = Math.max(0, next - first); i < offsets.length && records.length < limit; i++) {
         const offset = must(offsets[i], "the index is in range");
-        left -= readU32(bytes, offset);
+        const record = decodeRecord(bytes, offset, this.whole);
+        left -= Math.max(readU32(bytes, offset), keyValueBytesOf(record));
         if (left < 0 && records.length > 0) return records;
-        records.push(decodeRecord(bytes, offset));
+        records.push(record);
       }
       next = lastOf(segment) + 1;
     }
     return records;
   }
 
-  /** The first event on `key` after `revision` in the segment that has the revision `within`. */
+  /** The first event on `key` after `revision` in the segment that has the revision `within`, as stored. */
   firstChange(
     within: number,
     key: Uint8Array,
@@ -155,8 +168,7 @@ export class EventLog {
       cursor.at = record + recordHeadBytes;
       for (let left = eventCountAt(bytes, record); left > 0; left--) {
         seekEvent(bytes, cursor.at, cursor);
-        if (!isOf(bytes, cursor, key)) continue;
-        return { previous: cursor.prevEnd === 0 ? undefined : bytes.subarray(cursor.prevStart, cursor.prevEnd) };
+        if (isOf(bytes, cursor, key)) return { previous: previousAt(bytes, cursor) };
       }
     }
     return undefined;
@@ -223,4 +235,10 @@ export class EventLog {
     }
     return undefined;
   }
+}
+
+function keyValueBytesOf({ events }: RevisionRecord): number {
+  let bytes = 0;
+  for (const { kvBytes, prevKvBytes } of events) bytes += kvBytes.length + (prevKvBytes?.length ?? 0);
+  return bytes;
 }

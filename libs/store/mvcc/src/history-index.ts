@@ -4,19 +4,15 @@
 //
 // A sparse index has a row for every deletion, where a chain ends, and for every few versions. A full index has a row
 // for every change, as releases that do not walk the chain require. The format row records which kind is in use.
-import { AppError, concatBytes } from "@keelson/base";
 import { changesOf } from "./changes.ts";
 import { keyOf, versionOf } from "./key-value-bytes.ts";
 import { versionsPerHistoryRow } from "./limits.ts";
-import { decodeU64, encodeU64, historyKey } from "./row-keys.ts";
+import { historyKey } from "./row-keys.ts";
 import type { Segment } from "./segment.ts";
 import type { Tables } from "./tables.ts";
 
 export type HistoryIndexKind = "sparse" | "full";
 
-const formatKey = new Uint8Array([0]);
-/** The table format version of each kind of index. */
-const formats = { full: 2, sparse: 3 } as const;
 /** A row with a value, because some storages cannot tell an empty value from none. */
 const present = new Uint8Array([1]);
 
@@ -26,18 +22,6 @@ export class HistoryIndex {
   /** In a sparse index, segments that begin at or before this revision may still have the rows of a full index. */
   #fullUpTo: number;
 
-  /** Opens the index of existing tables. Throws AppError `store.other-format` for a format that would be misread. */
-  static stored(tables: Tables): HistoryIndex {
-    const row = tables.meta.get(formatKey) ?? new Uint8Array([1]);
-    if (row[0] === formats.full) return new HistoryIndex(tables, "full");
-    if (row[0] === formats.sparse) return new HistoryIndex(tables, "sparse", decodeU64(row, 1));
-    throw new AppError(
-      "store.other-format",
-      `the data directory has tables of format ${row[0]}, this version reads format ${formats.full} or ${formats.sparse}: ` +
-        "start the version that wrote it, save a snapshot with etcdctl, and restore that here",
-    );
-  }
-
   constructor(tables: Tables, kind: HistoryIndexKind, fullUpTo = 0) {
     this.#tables = tables;
     this.#kind = kind;
@@ -46,6 +30,10 @@ export class HistoryIndex {
 
   get kind(): HistoryIndexKind {
     return this.#kind;
+  }
+
+  get fullUpTo(): number {
+    return this.#fullUpTo;
   }
 
   /** Indexes a change of `key` to `version` (0 for a deletion) in the segment that begins at `first`. */
@@ -67,12 +55,6 @@ export class HistoryIndex {
   become(kind: HistoryIndexKind, revision: number): void {
     this.#kind = kind;
     this.#fullUpTo = revision;
-  }
-
-  /** Writes the format row. Call it inside a write. */
-  persist(): void {
-    const format = new Uint8Array([formats[this.#kind]]);
-    this.#tables.meta.put(formatKey, this.#kind === "full" ? format : concatBytes([format, encodeU64(this.#fullUpTo)]));
   }
 }
 

@@ -10,6 +10,7 @@ import { countEventsMax } from "./limits.ts";
 import type { KeyCounts } from "./key-counts.ts";
 import { decodeU64, historyKey } from "./row-keys.ts";
 import type { Tables } from "./tables.ts";
+import { whole } from "./value-rows.ts";
 
 /** Reads the state at `revision`, which must be readable (not compacted, not in the future). */
 export interface PastView {
@@ -20,6 +21,12 @@ export interface PastView {
 
 /** The encoded key-value at the view's revision, undefined if there was none. */
 export function valueAt(view: PastView, key: Uint8Array): Uint8Array | undefined {
+  const stored = storedAt(view, key);
+  return stored === undefined ? undefined : whole(view.tables.values, stored);
+}
+
+/** As `valueAt`, but the result may be a reference. */
+export function storedAt(view: PastView, key: Uint8Array): Uint8Array | undefined {
   const current = view.tables.current.get(key);
   if (current !== undefined && modRevisionOf(current) <= view.revision) return current;
   return valueBefore(view, key, current);
@@ -27,6 +34,15 @@ export function valueAt(view: PastView, key: Uint8Array): Uint8Array | undefined
 
 /** Entries of the range at the view's revision, in key order; values are encoded key-values. */
 export function* scanAt(view: PastView, from: Uint8Array, to: Uint8Array | undefined): Generator<TableEntry, void> {
+  for (const { key, value } of scanStoredAt(view, from, to)) yield { key, value: whole(view.tables.values, value) };
+}
+
+/** As `scanAt`, but values may be references. */
+export function* scanStoredAt(
+  view: PastView,
+  from: Uint8Array,
+  to: Uint8Array | undefined,
+): Generator<TableEntry, void> {
   const graves = view.tables.graves.range(from, to);
   try {
     let tombstone = graves.next();
@@ -59,7 +75,7 @@ export function countAt(view: PastView, counts: KeyCounts, from: Uint8Array, to:
 
 function countByScan(view: PastView, from: Uint8Array, to: Uint8Array | undefined): number {
   let count = 0;
-  for (const _ of scanAt(view, from, to)) count++;
+  for (const _ of scanStoredAt(view, from, to)) count++;
   return count;
 }
 

@@ -17,7 +17,7 @@ interface Block {
 const rowPrefix = new Uint8Array([1]);
 
 export class KeyCounts {
-  readonly #keys: Pick<WideTable, "range">;
+  readonly #keys: Pick<WideTable, "range" | "count">;
   readonly #rows: WideTable;
   readonly #blocks: Block[] = [];
   readonly #changed = new Set<Block>();
@@ -25,7 +25,7 @@ export class KeyCounts {
   #total = 0;
 
   /** `keys` is what is counted, `rows` where block rows are kept. */
-  constructor(keys: Pick<WideTable, "range">, rows: WideTable) {
+  constructor(keys: Pick<WideTable, "range" | "count">, rows: WideTable) {
     this.#keys = keys;
     this.#rows = rows;
     for (const { key, value } of rows.range(emptyBytes, undefined)) {
@@ -78,12 +78,12 @@ export class KeyCounts {
     if (to !== undefined && compareBytes(from, to) >= 0) return 0;
     const first = this.#blockOf(byteString(from));
     const last = to === undefined ? this.#blocks.length - 1 : this.#blockOf(byteString(to));
-    if (first === last && to !== undefined) return this.#read(from, to);
+    if (first === last && to !== undefined) return this.#keys.count(from, to);
     const second = this.#blocks[first + 1];
-    let sum = this.#startsWith(first, from) ? this.#countOf(first) : this.#read(from, second?.start);
+    let sum = this.#startsWith(first, from) ? this.#countOf(first) : this.#keys.count(from, second?.start);
     const whole = to === undefined ? last + 1 : last;
     for (let i = first + 1; i < whole; i++) sum += this.#countOf(i);
-    if (to !== undefined) sum += this.#read(must(this.#blocks[last], "the last block exists").start, to);
+    if (to !== undefined) sum += this.#keys.count(must(this.#blocks[last], "the last block exists").start, to);
     return sum;
   }
 
@@ -93,12 +93,6 @@ export class KeyCounts {
 
   #startsWith(index: number, from: Uint8Array): boolean {
     return compareBytes(must(this.#blocks[index], "a block below the last").start, from) === 0;
-  }
-
-  #read(from: Uint8Array, to: Uint8Array | undefined): number {
-    let count = 0;
-    for (const _ of this.#keys.range(from, to, { keysOnly: true })) count++;
-    return count;
   }
 
   #blockOf(name: string): number {

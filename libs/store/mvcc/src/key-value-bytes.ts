@@ -1,12 +1,17 @@
 // Encodes mvccpb.KeyValue in one allocation, and reads single fields without decoding it. Fields are in tag order, so
 // key, create revision, mod revision and version come before value and lease.
-import { allocateBytes, assert, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
+//
+// A reference is a key-value whose value is stored apart (value-rows.ts): it has `tagReference` in place of the value's
+// tag, and lacks the value's bytes. The functions here read both forms. The generated decoder rejects a reference.
+import { allocateBytes, assert, concatBytes, crc32c, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
+import { mvccpb } from "@keelson/wire";
 
 const tagKey = 0x0a;
 const tagCreate = 0x10;
 const tagMod = 0x18;
 const tagVersion = 0x20;
-const tagValue = 0x2a;
+export const tagValue = 0x2a;
+const tagReference = 0x2b;
 const tagLease = 0x30;
 
 export interface KeyValueFields {
@@ -36,8 +41,13 @@ export function keyValueLength(kv: KeyValueFields): number {
   return kv.lease === 0n ? size : size + 1 + leaseLength(kv.lease);
 }
 
-/** Writes the encoded key-value at `start`; returns the offset after it. */
-export function writeKeyValue(out: Uint8Array, start: number, kv: KeyValueFields): number {
+/** Writes the encoded key-value, or the reference to it, at `start`; returns the offset after it. */
+export function writeKeyValue(
+  out: Uint8Array,
+  start: number,
+  kv: KeyValueFields,
+  form: "whole" | "reference" = "whole",
+): number {
   out[start] = tagKey;
   let at = putVarint(out, start + 1, kv.key.length);
   out.set(kv.key, at);
@@ -45,7 +55,8 @@ export function writeKeyValue(out: Uint8Array, start: number, kv: KeyValueFields
   if (kv.createRevision !== 0) at = putVarint(out, putVarint(out, at, tagCreate), kv.createRevision);
   if (kv.modRevision !== 0) at = putVarint(out, putVarint(out, at, tagMod), kv.modRevision);
   if (kv.version !== 0) at = putVarint(out, putVarint(out, at, tagVersion), kv.version);
-  if (kv.value.length > 0) {
+  if (form === "reference") at = putVarint(out, putVarint(out, at, tagReference), kv.value.length);
+  else if (kv.value.length > 0) {
     at = putVarint(out, putVarint(out, at, tagValue), kv.value.length);
     out.set(kv.value, at);
     at += kv.value.length;
@@ -103,7 +114,8 @@ export function readFront(kv: Uint8Array, out: KeyValueFront): void {
     else if (tag === tagValue) {
       out.valueLength = number.value;
       at += number.value;
-    } else if (tag === tagLease) out.hasLease = true;
+    } else if (tag === tagReference) out.valueLength = number.value;
+    else if (tag === tagLease) out.hasLease = true;
   }
 }
 
@@ -138,6 +150,50 @@ export function versionOf(kv: Uint8Array): number {
 export function withoutValue(kv: Uint8Array): Uint8Array {
   return kv.subarray(0, fieldOffset(kv, tagValue));
 }
+
+/** Where a key-value's value is. In a reference, `start` is where it would begin. */
+export interface ValueSpan {
+  readonly tagAt: number;
+  readonly start: number;
+  readonly length: number;
+  readonly isReference: boolean;
+}
+
+export function valueSpan(kv: Uint8Array): ValueSpan {
+  const tagAt = fieldOffset(kv, tagValue);
+  if (tagAt === kv.length || kv[tagAt] === tagLease) return { tagAt, start: tagAt, length: 0, isReference: false };
+  readVarint(kv, tagAt + 1, number);
+  return { tagAt, start: number.next, length: number.value, isReference: kv[tagAt] === tagReference };
+}
+
+/** The lease, 0n without one. */
+export function leaseOf(kv: Uint8Array): bigint {
+  const { start, length, isReference } = valueSpan(kv);
+  return mvccpb.KeyValue.decode(kv.subarray(isReference ? start : start + length)).lease;
+}
+
+/** The reference for a whole key-value that has a value. */
+export function referenceTo(kv: Uint8Array): Uint8Array {
+  const { tagAt, start, length } = valueSpan(kv);
+  const reference = concatBytes([kv.subarray(0, start), kv.subarray(start + length)]);
+  reference[tagAt] = tagReference;
+  return reference;
+}
+
+/** The length of the key-value with its value. */
+export function wholeLengthOf(kv: Uint8Array): number {
+  const { length, isReference } = valueSpan(kv);
+  return isReference ? kv.length + length : kv.length;
+}
+
+/** Continues a CRC-32C over the whole key-value that a reference and its value make. */
+export function checksumWith(reference: Uint8Array, value: Uint8Array, seed: number): number {
+  const { tagAt, start } = valueSpan(reference);
+  const front = crc32c(reference, crc32c(valueTag, crc32c(reference, seed, 0, tagAt)), tagAt + 1, start);
+  return crc32c(reference, crc32c(value, front), start);
+}
+
+const valueTag = Uint8Array.of(tagValue);
 
 function numberField(kv: Uint8Array, tag: number): number {
   const at = fieldOffset(kv, tag);

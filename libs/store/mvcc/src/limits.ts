@@ -29,6 +29,9 @@ export const versionsPerHistoryRow = 16;
 /** Segments indexed per step when converting to a full history index. */
 export const reindexStepSegments = 1_000;
 
+/** Bytes of large values that one step of an erasure overwrites. */
+export const eraseStepBytes = 256 * 1024;
+
 /** A segment is closed at this size. A revision is never split, so a segment can be larger. */
 export const segmentBytes = 32 * 1024;
 
@@ -37,6 +40,17 @@ export const segmentSlabBytes = 256 * 1024;
 
 /** Bytes of stored segments that stay cached, so that up-to-date watchers read from memory. */
 export const cachedSegmentBytesMax = 4 * 1024 * 1024;
+
+/** A value of at least this size is stored apart. Smaller ones stay in the current table, where ranges read them faster. */
+export const separateValueBytesMin = 1024;
+
+/**
+ * lmdb's page, the header of a run of pages, and about the largest row that shares a page with others. They are part of
+ * the table format, because the sweep derives a value's rows from them.
+ */
+export const pageBytes = 4096;
+export const pageHeadBytes = 24;
+export const leafRowBytesMax = 2000;
 
 /** Fixed cost added to each key and value when live bytes are counted. */
 export const liveBytesPerKey = 64;

@@ -3,13 +3,13 @@
 // Every mutating method runs inside one `storage.write`. After a write that threw, discard the object, because its
 // memory is ahead of the tables.
 import type { OrderedStorage } from "@keelson/ports";
-import { assert, crc32c, emptyBytes, must, text, utf8 } from "@keelson/base";
+import { assert, crc32c, emptyBytes, text, utf8 } from "@keelson/base";
 import { mvccpb, storepb } from "@keelson/wire";
-import { segmentsBetween } from "./changes.ts";
+import { replacedIn, storedSegmentsBetween } from "./changes.ts";
 import type { RevisionRecord } from "./contract.ts";
 import { eraseSteps, type Erasure } from "./erase.ts";
 import { EventLog } from "./event-log.ts";
-import { countAt, scanAt, valueAt, type PastView } from "./history.ts";
+import { countAt, scanStoredAt, storedAt, type PastView } from "./history.ts";
 import { HistoryIndex, type HistoryIndexKind } from "./history-index.ts";
 import { KeyCounts } from "./key-counts.ts";
 import { runRange, type RangeQuery, type RangeResult, type RangeSource } from "./range-query.ts";
@@ -19,7 +19,9 @@ import { loadSegment } from "./load-segment.ts";
 import { openTables, type Generation, type Tables } from "./tables.ts";
 import type { StoreParts } from "./store-parts.ts";
 import { sweepRows } from "./sweep.ts";
-import { keyOf } from "./key-value-bytes.ts";
+import { keyOf, modRevisionOf, wholeLengthOf } from "./key-value-bytes.ts";
+import { readFormat, type TableFormat, type ValueLayout, writeFormat } from "./table-format.ts";
+import { deleteValue, separated } from "./value-rows.ts";
 import { type LeaseChange, liveBytesOf, WriteTxn, type StoreCounters, type TxnOrigin } from "./write-txn.ts";
 
 /** The log position and cluster time that a batch has reached. */
@@ -45,16 +47,25 @@ export class MvccStore {
   #swept: number;
   #position: AppliedPosition;
   #holds: number[] = [];
+  /** A cache of `replacedBytes`. */
+  #replaced = { revision: -1, bytes: 0 };
   /** The sweep stops at this revision. */
   sweepLimit = Number.POSITIVE_INFINITY;
   readonly #writer: WriteTxn;
   #txn: WriteTxn | undefined;
 
-  /** `historyIndex` applies only to empty tables. Existing tables keep their index. */
-  constructor(storage: OrderedStorage, generation: Generation, historyIndex: HistoryIndexKind = "sparse") {
+  /** `historyIndex` and `valueLayout` apply only to empty tables. Existing tables keep their format. */
+  constructor(
+    storage: OrderedStorage,
+    generation: Generation,
+    historyIndex: HistoryIndexKind = "sparse",
+    valueLayout: ValueLayout = historyIndex === "full" ? "inline" : "separate",
+  ) {
     this.tables = openTables(storage, generation);
     const row = this.tables.meta.get(metaKey);
-    const history = row === undefined ? new HistoryIndex(this.tables, historyIndex) : HistoryIndex.stored(this.tables);
+    const format: TableFormat =
+      row === undefined ? { historyIndex, fullUpTo: 0, valueLayout } : readFormat(this.tables);
+    const history = new HistoryIndex(this.tables, format.historyIndex, format.fullUpTo);
     const meta = row === undefined ? freshMeta : storepb.MetaRow.decode(row);
     this.#counts = new KeyCounts(this.tables.current, this.tables.counts);
     const heads = new Map<string, number>();
@@ -64,7 +75,7 @@ export class MvccStore {
     this.#compacted = meta.compactedRevision;
     this.#swept = meta.sweptRevision;
     this.#position = meta;
-    this.log = new EventLog(this.tables.events);
+    this.log = new EventLog(this.tables.events, format.valueLayout === "separate" ? this.tables.values : undefined);
     this.#parts = { tables: this.tables, log: this.log, history, counts: this.#counts };
     this.#writer = new WriteTxn(this.#parts, this.#counters);
   }
@@ -172,7 +183,8 @@ export class MvccStore {
       this.tables.heads.put(utf8(resource), encodeU64(this.#counters.heads.get(resource) ?? 0));
     }
     this.#counters.headsChanged.clear();
-    this.#parts.history.persist();
+    const { kind: historyIndex, fullUpTo } = this.#parts.history;
+    writeFormat(this.tables, { historyIndex, fullUpTo, valueLayout: this.valueLayout });
     this.tables.meta.put(metaKey, storepb.MetaRow.encode(this.meta()));
   }
 
@@ -185,12 +197,19 @@ export class MvccStore {
 
   /** The encoded key-value now; inside a transaction with its changes. */
   get(key: Uint8Array): Uint8Array | undefined {
-    return this.tables.current.get(key);
+    const stored = this.tables.current.get(key);
+    return stored === undefined ? undefined : this.log.whole(stored);
+  }
+
+  /** The key's mod revision now, without reading its value; undefined when it does not exist. */
+  modRevision(key: Uint8Array): number | undefined {
+    const stored = this.tables.current.get(key);
+    return stored === undefined ? undefined : modRevisionOf(stored);
   }
 
   /** Encoded key-values of a range now, in key order. */
   *scan(from: Uint8Array, to: Uint8Array | undefined): Generator<Uint8Array, void> {
-    for (const { value } of this.tables.current.range(from, to)) yield value;
+    for (const { value } of this.tables.current.range(from, to)) yield this.log.whole(value);
   }
 
   /** Answers a query at a revision that `checkRevision` allows. */
@@ -225,6 +244,18 @@ export class MvccStore {
     };
   }
 
+  /** Bytes of the large values that the compacted revision replaced. Only a later compaction frees them. */
+  get replacedBytes(): number {
+    const revision = this.#compacted;
+    if (this.#replaced.revision !== revision) {
+      let bytes = 0;
+      for (const segment of storedSegmentsBetween(this.log, revision, revision))
+        for (const kv of replacedIn(segment, revision, revision)) bytes += wholeLengthOf(kv) - kv.length;
+      this.#replaced = { revision, bytes };
+    }
+    return this.#replaced.bytes;
+  }
+
   get sweepPending(): boolean {
     return this.#swept < this.#sweepEnd();
   }
@@ -244,6 +275,10 @@ export class MvccStore {
     return this.#parts.history.kind;
   }
 
+  get valueLayout(): ValueLayout {
+    return this.log.values === undefined ? "inline" : "separate";
+  }
+
   /**
    * Converts the history index to the other kind. Each step runs inside a write and leaves the tables consistent.
    * Nothing else may change them until the last step.
@@ -254,7 +289,7 @@ export class MvccStore {
     history.become("sparse", this.revision);
     if (kind === "sparse") return;
     let segments = 0;
-    for (const segment of segmentsBetween(this.log, this.#swept, this.revision)) {
+    for (const segment of storedSegmentsBetween(this.log, this.#swept, this.revision)) {
       history.addSegment(segment, "full");
       if (++segments % reindexStepSegments === 0) yield;
     }
@@ -271,13 +306,15 @@ export class MvccStore {
   loadCurrent(bytes: Uint8Array): mvccpb.KeyValue {
     const kv = mvccpb.KeyValue.decode(bytes);
     const key = new Uint8Array(kv.key);
-    this.tables.current.put(key, new Uint8Array(bytes));
+    const { values } = this.log;
+    const own = new Uint8Array(bytes);
+    this.tables.current.put(key, values === undefined ? own : separated(values, own));
     this.#counts.added(key);
     this.#counters.liveBytes += liveBytesOf(kv);
     return kv;
   }
 
-  /** Loads consecutive revisions, which must arrive in order. Throws AppError `mvcc.bad-segment`. */
+  /** Loads consecutive plain revisions, which must arrive in order. Throws AppError `mvcc.bad-segment`. */
   loadEvents(run: Uint8Array): number {
     return loadSegment(this.#parts, new Uint8Array(run));
   }
@@ -302,17 +339,18 @@ export class MvccStore {
   }
 
   #forget(key: Uint8Array): mvccpb.KeyValue | undefined {
-    const bytes = this.tables.current.get(key);
-    if (bytes === undefined) return undefined;
-    const kv = mvccpb.KeyValue.decode(bytes);
+    const stored = this.tables.current.get(key);
+    if (stored === undefined) return undefined;
+    const kv = mvccpb.KeyValue.decode(this.log.whole(stored));
+    deleteValue(this.tables.values, stored);
     this.tables.current.delete(key);
     this.#counts.removed(key);
     this.#counters.liveBytes -= liveBytesOf(kv);
     return kv;
   }
 
-  /** Adopts a dump's metadata and persists it. */
-  load(meta: storepb.MetaRow): void {
+  /** Adopts a dump's metadata and persists it. `firstRevision` is where the dump's revisions begin. */
+  load(meta: storepb.MetaRow, firstRevision = Math.max(meta.compactedRevision, 0)): void {
     assert(meta.liveBytes === this.#counters.liveBytes, "a dump's live bytes match its keys", {
       said: meta.liveBytes,
       loaded: this.#counters.liveBytes,
@@ -320,7 +358,7 @@ export class MvccStore {
     this.#counters.revision = meta.revision;
     this.#counters.stateHash = meta.stateHash;
     this.#compacted = meta.compactedRevision;
-    this.#swept = Math.max(meta.compactedRevision, 0);
+    this.#swept = firstRevision;
     this.reached(meta);
     this.settle();
   }
@@ -332,11 +370,12 @@ export class MvccStore {
   #currentSource(): RangeSource {
     const { current } = this.tables;
     return {
+      whole: this.log.whole,
       get: (key) => current.get(key),
       count: (from, to) => this.#counts.count(from, to),
-      scan: function* (from, to, options) {
-        const limit = Number.isFinite(options.limit) ? { limit: options.limit } : {};
-        for (const { value } of current.range(from, to, { reverse: options.reverse, ...limit })) yield value;
+      scan: ({ from, to }, reverse, visitor) => {
+        if (!reverse) return current.visit(from, to, visitor);
+        for (const { value } of current.range(from, to, { reverse })) if (!visitor(value)) return;
       },
     };
   }
@@ -344,15 +383,12 @@ export class MvccStore {
   #pastSource(revision: number): RangeSource {
     const view = this.viewAt(revision);
     return {
-      get: (key) => valueAt(view, key),
+      whole: this.log.whole,
+      get: (key) => storedAt(view, key),
       count: (from, to) => countAt(view, this.#counts, from, to),
-      scan: function* (from, to, options) {
-        if (!options.reverse) {
-          for (const { value } of scanAt(view, from, to)) yield value;
-          return;
-        }
-        const all = [...scanAt(view, from, to)];
-        for (let i = all.length - 1; i >= 0; i--) yield must(all[i], "the index is in range").value;
+      scan: ({ from, to }, reverse, visitor) => {
+        const entries = scanStoredAt(view, from, to);
+        for (const { value } of reverse ? [...entries].reverse() : entries) if (!visitor(value)) return;
       },
     };
   }

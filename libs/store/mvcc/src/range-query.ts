@@ -3,7 +3,7 @@
 // to the range.
 import { assert, compareBytes, emptyBytes, must } from "@keelson/base";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
-import { keyOf, withoutValue } from "./key-value-bytes.ts";
+import { keyOf, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
 
 export interface RangeQuery {
   readonly from: Uint8Array;
@@ -33,13 +33,12 @@ export interface RangeResult {
   readonly lastKey: Uint8Array | undefined;
 }
 
-/** What a query reads from: encoded key-values of a range in key order or backwards, and a count. */
+/** What a query reads from: stored key-values of a range in key order or backwards, and a count. */
 export interface RangeSource {
-  scan(
-    from: Uint8Array,
-    to: Uint8Array | undefined,
-    options: { reverse: boolean; limit: number },
-  ): Iterable<Uint8Array>;
+  /** Resolves a reference. Only the key-values that a result needs are resolved. */
+  readonly whole: (stored: Uint8Array) => Uint8Array;
+  /** Calls `visitor` until it returns false. */
+  scan(range: Pick<RangeQuery, "from" | "to">, reverse: boolean, visitor: (kv: Uint8Array) => boolean): void;
   get(key: Uint8Array): Uint8Array | undefined;
   count(from: Uint8Array, to: Uint8Array | undefined): number;
 }
@@ -53,25 +52,26 @@ export function runRange(source: RangeSource, query: RangeQuery): RangeResult {
   if (query.countOnly) return { kvs: [], more: false, count, lastKey: undefined };
   const page =
     isFiltered(query) || query.sortTarget !== target.KEY ? decodedPage(source, query) : directPage(source, query);
-  const kvs = query.keysOnly ? page.kvs.map(keysOnlyEncoder(query)) : page.kvs;
+  const kvs = page.kvs.map(encoderOf(source, query));
   const last = page.kvs.at(-1);
   return { kvs, more: page.more, count, lastKey: last === undefined ? undefined : keyOf(last) };
 }
 
 /** etcd 3.7 answers keys_only from an index without leases, unless it had to read the values to sort by them. */
-function keysOnlyEncoder(query: RangeQuery): (kv: Uint8Array) => Uint8Array {
+function encoderOf({ whole }: RangeSource, query: RangeQuery): (kv: Uint8Array) => Uint8Array {
+  if (!query.keysOnly) return whole;
   if (query.sortTarget !== target.VALUE) return withoutValue;
-  return (kv) => mvccpb.KeyValue.encode({ ...mvccpb.KeyValue.decode(kv), value: emptyBytes });
+  return (kv) => mvccpb.KeyValue.encode({ ...mvccpb.KeyValue.decode(whole(kv)), value: emptyBytes });
 }
 
 function runGet(source: RangeSource, query: RangeQuery): RangeResult {
   const kv = source.get(query.from);
   const count = kv === undefined || query.skipCount ? 0 : 1;
-  const isHidden = kv !== undefined && isFiltered(query) && !passes(mvccpb.KeyValue.decode(kv), query);
+  const isHidden = kv !== undefined && isFiltered(query) && !passes(mvccpb.KeyValue.decode(withoutValue(kv)), query);
   if (kv === undefined || query.countOnly || isHidden) {
     return { kvs: [], more: false, count, lastKey: undefined };
   }
-  return { kvs: [query.keysOnly ? keysOnlyEncoder(query)(kv) : kv], more: false, count, lastKey: query.from };
+  return { kvs: [encoderOf(source, query)(kv)], more: false, count, lastKey: query.from };
 }
 
 function isFiltered(query: RangeQuery): boolean {
@@ -89,14 +89,14 @@ function directPage(source: RangeSource, query: RangeQuery): Page {
   const kvs: Uint8Array[] = [];
   const limit = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
   let bytes = 0;
-  const options = { reverse: query.sortOrder === DESCEND, limit: limit + 1 };
-  for (const kv of source.scan(query.from, query.to, options)) {
-    bytes += kv.length;
-    const full = kvs.length >= limit || (query.maxBytes > 0 && bytes > query.maxBytes && kvs.length > 0);
-    if (full) return { kvs, more: true };
-    kvs.push(kv);
-  }
-  return { kvs, more: false };
+  let more = false;
+  source.scan(query, query.sortOrder === DESCEND, (kv) => {
+    bytes += wholeLengthOf(kv);
+    more = kvs.length >= limit || (query.maxBytes > 0 && bytes > query.maxBytes && kvs.length > 0);
+    if (!more) kvs.push(kv);
+    return !more;
+  });
+  return { kvs, more };
 }
 
 type Row = { readonly bytes: Uint8Array; readonly kv: mvccpb.KeyValue };
@@ -104,11 +104,13 @@ type Row = { readonly bytes: Uint8Array; readonly kv: mvccpb.KeyValue };
 function decodedPage(source: RangeSource, query: RangeQuery): Page {
   const rows: Row[] = [];
   const limit = scanLimit(query);
-  for (const bytes of source.scan(query.from, query.to, { reverse: false, limit })) {
-    if (rows.length >= limit) break;
-    const kv = mvccpb.KeyValue.decode(bytes);
+  const byValue = query.sortTarget === target.VALUE;
+  source.scan(query, false, (stored) => {
+    const bytes = byValue ? source.whole(stored) : stored;
+    const kv = mvccpb.KeyValue.decode(byValue ? bytes : withoutValue(bytes));
     if (passes(kv, query)) rows.push({ bytes, kv });
-  }
+    return rows.length < limit;
+  });
   const order = query.sortOrder === NONE && query.sortTarget !== target.KEY ? ASCEND : query.sortOrder;
   if (order !== NONE) {
     const compare = comparatorOf(query.sortTarget);

@@ -1,9 +1,12 @@
 // Appends revisions to the open segment. Key-values are encoded in place, so a change allocates only a view. Written
 // bytes are never overwritten, so views stay valid.
 import { assert, crc32c, utf8, lengthOfVarint, putVarint } from "@keelson/base";
-import { type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
+import { encodeDelta } from "./delta.ts";
+import { checksumWith, type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
 import { segmentBytes, segmentSlabBytes } from "./limits.ts";
-import { flagDeleted, flagPrevious, recordHeadBytes, type Segment, writeU32 } from "./segment.ts";
+import { flagDeleted, flagDelta, flagPrevious, recordHeadBytes, type Segment, writeU32 } from "./segment.ts";
+import { isLarge, putValue } from "./value-rows.ts";
+import type { WideTable } from "./wide-table.ts";
 
 const two32 = 0x1_0000_0000;
 
@@ -20,6 +23,7 @@ export interface RecordEnd {
 }
 
 export class SegmentWriter {
+  readonly #values: WideTable | undefined;
   #slab = new Uint8Array(0);
   #used = 0;
   /** Where the open segment begins in the slab. */
@@ -32,6 +36,11 @@ export class SegmentWriter {
   #events = 0;
   #hash = 0;
   readonly #names = new Map<string, Uint8Array>();
+
+  /** Without `values`, segments are plain. */
+  constructor(values?: WideTable) {
+    this.#values = values;
+  }
 
   /** First revision of the open segment, or of the one that the next record opens. */
   get first(): number | undefined {
@@ -70,26 +79,34 @@ export class SegmentWriter {
     this.#hash = hash;
   }
 
-  /** Adds an event; returns the encoded key-value. */
+  /** Adds an event; returns the key-value as it is stored. */
   event(deleted: boolean, kv: KeyValueFields, previous: Uint8Array | undefined): Uint8Array {
-    const length = keyValueLength(kv);
+    const values = isLarge(kv.value.length) ? this.#values : undefined;
+    const wholeLength = keyValueLength(kv);
+    const length = values === undefined ? wholeLength : wholeLength - kv.value.length;
     const previousLength = previous === undefined ? 0 : previous.length + lengthOfVarint(previous.length);
-    this.#reserve(1 + lengthOfVarint(length) + length + previousLength);
+    this.#reserve(1 + lengthOfVarint(wholeLength) + length + previousLength);
     const slab = this.#slab;
     const at = this.#used;
     slab[at] = (deleted ? flagDeleted : 0) | (previous === undefined ? 0 : flagPrevious);
+    // The hash is that of the plain form, so it takes the whole length before the stored one overwrites it.
+    const hash = crc32c(slab, this.#hash, at, putVarint(slab, at + 1, wholeLength));
     const start = putVarint(slab, at + 1, length);
-    const end = writeKeyValue(slab, start, kv);
-    assert(end === start + length, "a key-value has its computed length");
-    this.#hash = crc32c(slab, this.#hash, at, end);
-    this.#used = end;
+    this.#used = writeKeyValue(slab, start, kv, values === undefined ? "whole" : "reference");
+    assert(this.#used === start + length, "a key-value has its computed length");
+    const stored = slab.subarray(start, this.#used);
+    this.#hash = values === undefined ? crc32c(stored, hash) : checksumWith(stored, kv.value, hash);
+    if (values !== undefined) putValue(values, kv, kv.value);
     if (previous !== undefined) {
-      this.#used = putVarint(slab, end, previous.length);
-      slab.set(previous, this.#used);
-      this.#used += previous.length;
+      const delta = this.#values === undefined ? undefined : encodeDelta(stored, previous);
+      if (delta !== undefined) slab[at] |= flagDelta;
+      const replaced = delta ?? previous;
+      this.#used = putVarint(slab, this.#used, replaced.length);
+      slab.set(replaced, this.#used);
+      this.#used += replaced.length;
     }
     this.#events++;
-    return slab.subarray(start, end);
+    return stored;
   }
 
   /** Drops the open record, which has no events. */

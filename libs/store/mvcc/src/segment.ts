@@ -6,14 +6,19 @@
 //
 // and an event: u8 flags │ varint length, key-value │ with a previous one: varint length, previous key-value. Fixed
 // numbers are little-endian, key-values are encoded mvccpb.KeyValue. Within a segment revisions are dense.
+//
+// A plain segment holds whole key-values. In tables with separate values, a key-value may be a reference, and a previous
+// one may be a difference to the event's own (`flagDelta`). Dumps and the state hash always use the plain form.
 import { AppError, assert, revision as toRevision, term as toTerm, text, readVarint } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
 import type { RevisionRecord, StoredEvent } from "./contract.ts";
+import { applyDelta } from "./delta.ts";
 import { keySpan } from "./key-value-bytes.ts";
 
 export const recordHeadBytes = 20;
 export const flagDeleted = 1;
 export const flagPrevious = 2;
+export const flagDelta = 4;
 
 const two32 = 0x1_0000_0000;
 
@@ -103,6 +108,13 @@ export function seekEvent(bytes: Uint8Array, at: number, cursor: EventCursor): v
 
 const varint = { value: 0, next: 0 };
 
+/** The previous key-value of the event at the cursor, which may be a reference. */
+export function previousAt(bytes: Uint8Array, cursor: EventCursor): Uint8Array | undefined {
+  if (cursor.prevEnd === 0) return undefined;
+  const stored = bytes.subarray(cursor.prevStart, cursor.prevEnd);
+  return (cursor.flags & flagDelta) === 0 ? stored : applyDelta(bytes.subarray(cursor.kvStart, cursor.kvEnd), stored);
+}
+
 /** True when the event at the cursor is for `key`. */
 export function isOf(bytes: Uint8Array, cursor: EventCursor, key: Uint8Array): boolean {
   const { start, end } = keySpan(bytes, cursor.kvStart);
@@ -111,21 +123,26 @@ export function isOf(bytes: Uint8Array, cursor: EventCursor, key: Uint8Array): b
   return true;
 }
 
-/** The record at `offset`, decoded; its parts are views of the segment. */
-export function decodeRecord(bytes: Uint8Array, offset: number): RevisionRecord {
+/** The record at `offset`, decoded. `whole` resolves references. */
+export function decodeRecord(
+  bytes: Uint8Array,
+  offset: number,
+  whole: (stored: Uint8Array) => Uint8Array,
+): RevisionRecord {
   const cursor = newCursor();
   cursor.at = offset + recordHeadBytes;
   const events: StoredEvent[] = [];
   for (let left = eventCountAt(bytes, offset); left > 0; left--) {
     seekEvent(bytes, cursor.at, cursor);
-    const kvBytes = bytes.subarray(cursor.kvStart, cursor.kvEnd);
+    const kvBytes = whole(bytes.subarray(cursor.kvStart, cursor.kvEnd));
+    const replaced = previousAt(bytes, cursor);
     const kv = mvccpb.KeyValue.decode(kvBytes);
     events.push({
       type: (cursor.flags & flagDeleted) === 0 ? "put" : "delete",
       key: kv.key,
       kv,
       kvBytes,
-      prevKvBytes: cursor.prevEnd === 0 ? undefined : bytes.subarray(cursor.prevStart, cursor.prevEnd),
+      prevKvBytes: replaced === undefined ? undefined : whole(replaced),
     });
   }
   readVarint(bytes, cursor.at, varint);

@@ -8,8 +8,10 @@ import { WideTable } from "./wide-table.ts";
 export type Generation = "a" | "b";
 
 export interface Tables {
-  /** key -> encoded mvccpb.KeyValue. */
+  /** key -> encoded mvccpb.KeyValue, or a reference to it. */
   readonly current: WideTable;
+  /** (mod revision, part, key) -> a part of a large value: value-rows.ts. */
+  readonly values: WideTable;
   /** Tombstones: key -> revision that deleted it, for deleted keys that existed at a readable revision. */
   readonly graves: WideTable;
   /** First revision of a segment -> its records, see segment.ts. */
@@ -50,6 +52,7 @@ export function openTables(storage: OrderedStorage, generation: Generation): Tab
   const wide = (name: string): WideTable => new WideTable(table(name), table(`${name}.long`));
   return {
     current: wide("current"),
+    values: wide("values"),
     graves: wide("graves"),
     events: table("events"),
     history: wide("history"),

@@ -34,6 +34,33 @@ export class WideTable {
     return last === undefined || last.rest.length >= segment ? undefined : last.table.get(rowKey(last));
   }
 
+  /** As OrderedTable.copyTo. */
+  copyTo(key: Uint8Array, target: Uint8Array, at: number): number {
+    if (key.length < segment && this.#main.copyTo !== undefined) return this.#main.copyTo(key, target, at);
+    const value = this.get(key) ?? emptyBytes;
+    target.set(value, at);
+    return value.length;
+  }
+
+  /** The number of keys with from <= key < to. */
+  count(from: Uint8Array, to: Uint8Array | undefined): number {
+    if (this.#main.count !== undefined && this.#isNarrow(from, to)) return this.#main.count(from, to);
+    let count = 0;
+    for (const _ of this.range(from, to, { keysOnly: true })) count++;
+    return count;
+  }
+
+  /** As OrderedTable.visit. */
+  visit(from: Uint8Array, to: Uint8Array | undefined, visitor: (value: Uint8Array) => boolean): void {
+    if (this.#main.visit !== undefined && this.#isNarrow(from, to)) return this.#main.visit(from, to, visitor);
+    for (const { value } of this.range(from, to)) if (!visitor(value)) return;
+  }
+
+  /** True when the bounds are short and the table never had a long key, so that the main table alone has the range. */
+  #isNarrow(from: Uint8Array, to: Uint8Array | undefined): boolean {
+    return from.length < segment && (to?.length ?? 0) < segment && this.#overflow.get(counterKey) === undefined;
+  }
+
   put(key: Uint8Array, value: Uint8Array): void {
     assert(key.length > 0 && key.length <= rowKeyBytesMax, "a key is within its bounds", { length: key.length });
     if (key.length < segment) {

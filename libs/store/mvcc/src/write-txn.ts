@@ -1,11 +1,11 @@
 // A write transaction. All its changes share one revision, each with its own sub-revision. Changes go to the tables and
 // the event log immediately, so later reads in the transaction see them. The store's revision advances at `commit`,
 // unless nothing changed. Each store reuses one instance, always inside one storage write.
-import { mvccpb, resourceOfKey } from "@keelson/wire";
+import { resourceOfKey } from "@keelson/wire";
 import type { EventLog } from "./event-log.ts";
 import type { HistoryIndex } from "./history-index.ts";
 import type { KeyCounts } from "./key-counts.ts";
-import { type KeyValueFields, type KeyValueFront, keyOf, readFront } from "./key-value-bytes.ts";
+import { type KeyValueFields, type KeyValueFront, keyOf, leaseOf, readFront } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
 import { encodeU64 } from "./row-keys.ts";
 import type { PreviousHead } from "./segment-writer.ts";
@@ -88,7 +88,15 @@ export class WriteTxn {
   }
 
   /** Sets a key; returns its encoded key-value before. */
-  put({ key, value, lease }: PutInput): Uint8Array | undefined {
+  put(input: PutInput): Uint8Array | undefined {
+    const stored = this.#tables.current.get(input.key);
+    const before = stored === undefined ? undefined : this.#log.whole(stored);
+    this.set(input);
+    return before;
+  }
+
+  /** As `put`, without reading the previous value. A transaction sets a key at most once. */
+  set({ key, value, lease }: PutInput): void {
     const before = this.#tables.current.get(key);
     const front = this.#front;
     if (before !== undefined) readFront(before, front);
@@ -96,7 +104,6 @@ export class WriteTxn {
     const createRevision = before === undefined ? modRevision : front.createRevision;
     const version = before === undefined ? 1 : front.version + 1;
     this.#set({ key, createRevision, modRevision, version, value, lease }, before);
-    return before;
   }
 
   /** Imports a key-value of this revision from another store, unchanged. */
@@ -108,16 +115,27 @@ export class WriteTxn {
 
   /** Removes the keys of a range in key order; returns their encoded key-values before. */
   deleteRange(from: Uint8Array, to: Uint8Array | undefined): Uint8Array[] {
-    const deleted = [...this.#tables.current.range(from, to)];
-    for (const { key, value } of deleted) this.#delete(key, value);
-    return deleted.map((entry) => entry.value);
+    return this.#deleteRange(from, to).map(this.#log.whole);
+  }
+
+  /** As `deleteRange`, without reading the values; returns the number of keys. */
+  dropRange(from: Uint8Array, to: Uint8Array | undefined): number {
+    return this.#deleteRange(from, to).length;
   }
 
   /** Removes one key; returns its encoded key-value before, undefined if there was none. */
   delete(key: Uint8Array): Uint8Array | undefined {
     const before = this.#tables.current.get(key);
+    if (before === undefined) return undefined;
+    this.#delete(key, before);
+    return this.#log.whole(before);
+  }
+
+  /** As `delete`, without reading the value; returns whether the key existed. */
+  drop(key: Uint8Array): boolean {
+    const before = this.#tables.current.get(key);
     if (before !== undefined) this.#delete(key, before);
-    return before;
+    return before !== undefined;
   }
 
   /** Ends the transaction; true when it made a revision. */
@@ -142,9 +160,15 @@ export class WriteTxn {
     if (before === undefined) this.#created(key);
     else this.#counters.liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
     this.#counters.liveBytes += liveBytesPerKey + key.length + value.length;
-    const leaseBefore = before !== undefined && front.hasLease ? mvccpb.KeyValue.decode(before).lease : 0n;
+    const leaseBefore = before !== undefined && front.hasLease ? leaseOf(before) : 0n;
     if (leaseBefore !== lease) this.leaseChanges.push({ key: keyOf(kvBytes), from: leaseBefore, to: lease });
     this.#touched(key);
+  }
+
+  #deleteRange(from: Uint8Array, to: Uint8Array | undefined): Uint8Array[] {
+    const deleted = [...this.#tables.current.range(from, to)];
+    for (const { key, value } of deleted) this.#delete(key, value);
+    return deleted.map((entry) => entry.value);
   }
 
   #delete(key: Uint8Array, before: Uint8Array): void {
@@ -158,7 +182,7 @@ export class WriteTxn {
     this.#counters.liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
     this.#history.add(key, 0, this.#log.openFirst);
     this.#tables.graves.put(ownKey, encodeU64(revision));
-    if (front.hasLease) this.leaseChanges.push({ key: ownKey, from: mvccpb.KeyValue.decode(before).lease, to: 0n });
+    if (front.hasLease) this.leaseChanges.push({ key: ownKey, from: leaseOf(before), to: 0n });
     this.#touched(key);
   }
 

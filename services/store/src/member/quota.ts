@@ -27,7 +27,9 @@ export class Quota {
     // Never reject on a cached value: a compaction may have finished since.
     if (this.#exceeded || now - this.#askedMs >= quotaCacheMs) {
       this.#askedMs = now;
-      this.#exceeded = state.sizes().usedBytes > bytesMax;
+      // After a large delete and a compaction there, only a new revision lets the deleted values be compacted.
+      const { usedBytes, replacedBytes = 0 } = state.sizes();
+      this.#exceeded = usedBytes - replacedBytes > bytesMax;
     }
     return this.#exceeded || state.liveBytes > bytesMax;
   }

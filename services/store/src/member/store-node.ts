@@ -1,7 +1,7 @@
 // Assembles one store member: the state machine, the Raft group and the loops around them. Request handlers use nothing
 // else. Start order: the state, the loops that the state machine calls, the Raft group, then whatever needs the group.
 // `stop` transfers leadership before it closes anything.
-import { clusterTimeStamp, createStoreState, type ApplyResult, type StoreState } from "@keelson/etcd";
+import { clusterTimeStamp, createStoreState, type DataFormat, type ApplyResult, type StoreState } from "@keelson/etcd";
 import type { HistoryIndexKind } from "@keelson/mvcc";
 import type { Clock, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
 import type { Init } from "@keelson/base";
@@ -55,6 +55,8 @@ export type StoreNodeOptions = {
   readonly disks?: (() => readonly DiskSpace[]) | undefined;
   /** Undefined: keep the existing index. */
   readonly historyIndex?: HistoryIndexKind | undefined;
+  /** Undefined: keep the existing format. */
+  readonly dataFormat?: DataFormat | undefined;
   readonly progressNotifyMs: number;
   readonly autoCompaction: AutoCompactionPolicy | undefined;
   readonly authTokens: AuthTokenKind;
@@ -257,8 +259,12 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   };
 }
 
-async function openState({ storage, historyIndex, telemetry }: StoreNodeOptions): Promise<StoreState> {
+async function openState({ storage, historyIndex, dataFormat, telemetry }: StoreNodeOptions): Promise<StoreState> {
   const state = createStoreState({ storage });
+  if (dataFormat !== undefined && dataFormat !== state.dataFormat) {
+    telemetry.logger.log("info", "converting the data directory", { from: state.dataFormat, to: dataFormat });
+    for (const _ of state.convert(dataFormat)) await state.flush();
+  }
   if (historyIndex === undefined || historyIndex === state.historyIndex) return state;
   telemetry.logger.log("info", "changing the history index", { from: state.historyIndex, to: historyIndex });
   for (const _ of state.reindex(historyIndex)) await state.flush();

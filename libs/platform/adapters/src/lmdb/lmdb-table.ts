@@ -2,12 +2,13 @@
 // committed, then lmdb. The last committed layer stays as a cache until the next is sealed, because every write reads
 // the key's previous value and clients tend to revisit their keys.
 import type { Database } from "lmdb";
-import { assert, equalBytes } from "@keelson/base";
+import { assert, compareBytes, equalBytes } from "@keelson/base";
 import type { OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
 import { type Change, ChangeLayer, deleted } from "./change-layer.ts";
 import { hashOf } from "./key-numbers.ts";
 import { keyBytesMax } from "./limits.ts";
 import { mergeChanges, presentEntries } from "./merged-range.ts";
+import { viewOf } from "./plain-bytes.ts";
 
 type Store = Database<Uint8Array, Uint8Array>;
 
@@ -48,7 +49,7 @@ export class LmdbTable implements OrderedTable {
   get(key: Uint8Array): Uint8Array | undefined {
     if (key.length === 0 || key.length > keyBytesMax) return undefined;
     const hash = hashOf(key);
-    const value = this.#open.get(key, hash) ?? (this.#sealed ?? this.#committed)?.get(key, hash);
+    const value = this.#changed(key, hash);
     if (value !== undefined) return value === deleted ? undefined : value;
     if (!this.#changes.writing) return this.#store.get(key);
     if (this.#read?.hash !== hash || !equalBytes(this.#read.key, key))
@@ -66,6 +67,40 @@ export class LmdbTable implements OrderedTable {
       merged = layer.cleared ? changes : mergeChanges(changes, merged, { reverse });
     }
     return presentEntries(merged, limit);
+  }
+
+  copyTo(key: Uint8Array, target: Uint8Array, at: number): number {
+    if (key.length === 0 || key.length > keyBytesMax) return 0;
+    const value = this.#changed(key, hashOf(key)) ?? viewOf(this.#store.getBinaryFast(key) ?? empty);
+    target.set(value, at);
+    return value.length;
+  }
+
+  count(from: Uint8Array, to: Uint8Array | undefined): number {
+    if (to !== undefined && compareBytes(from, to) >= 0) return 0;
+    const isCleared = this.#isCleared;
+    let count = isCleared ? 0 : this.#store.getKeysCount(given(lowerBound(from), to));
+    for (const [key, value] of this.#changesIn(from, to))
+      count += Number(value !== deleted) - Number(!isCleared && this.#store.doesExist(key));
+    return count;
+  }
+
+  /** Merges by hand, because the generators of `range` cost more than reading a row. */
+  visit(from: Uint8Array, to: Uint8Array | undefined, visitor: (value: Uint8Array) => boolean): void {
+    if (to?.length === 0) return;
+    const changes = this.#changesIn(from, to)[Symbol.iterator]();
+    let change = changes.next();
+    for (const { key, value } of this.#isCleared ? [] : this.#store.getRange(given(lowerBound(from), to))) {
+      let order = 1;
+      for (; change.done !== true && order !== 0; change = changes.next()) {
+        order = compareBytes(change.value[0], key);
+        if (order > 0) break;
+        if (change.value[1] !== deleted && !visitor(change.value[1])) return;
+      }
+      if (order !== 0 && !visitor(value)) return;
+    }
+    for (; change.done !== true; change = changes.next())
+      if (change.value[1] !== deleted && !visitor(change.value[1])) return;
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
@@ -134,6 +169,23 @@ export class LmdbTable implements OrderedTable {
     return this.#store.getStats() as TreeStats;
   }
 
+  /** What the layers have for the key. */
+  #changed(key: Uint8Array, hash: number): Uint8Array | undefined {
+    return this.#open.get(key, hash) ?? (this.#sealed ?? this.#committed)?.get(key, hash);
+  }
+
+  /** True when the layers hide all of lmdb's rows. */
+  get #isCleared(): boolean {
+    return this.#open.cleared || this.#sealed?.cleared === true;
+  }
+
+  /** The changes that lmdb does not have yet, deletions included. */
+  #changesIn(from: Uint8Array, to: Uint8Array | undefined): Iterable<Change> {
+    const open = this.#open.isEmpty ? [] : this.#open.range(from, to, false);
+    if (this.#sealed === undefined || this.#open.cleared) return open;
+    return mergeChanges(open, this.#sealed.range(from, to, false), { reverse: false });
+  }
+
   #beginChange(): void {
     assert(this.#changes.writing, "tables change only inside write");
     this.#changes.count++;
@@ -141,8 +193,7 @@ export class LmdbTable implements OrderedTable {
   }
 
   *#stored(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions): Generator<Change, void> {
-    // Always pass a start key, because lmdb-js's default depends on the key encoding.
-    const lower = from.length === 0 ? firstKey : from;
+    const lower = lowerBound(from);
     if (to?.length === 0) return;
     const bounds =
       options.reverse === true
@@ -160,6 +211,11 @@ export class LmdbTable implements OrderedTable {
 const empty = new Uint8Array(0);
 /** The smallest possible key. */
 const firstKey = new Uint8Array([0]);
+
+/** Always pass a start key, because lmdb-js's default depends on the key encoding. */
+function lowerBound(from: Uint8Array): Uint8Array {
+  return from.length === 0 ? firstKey : from;
+}
 
 function given(start: Uint8Array | undefined, end: Uint8Array | undefined): { start?: Uint8Array; end?: Uint8Array } {
   return { ...(start === undefined ? {} : { start }), ...(end === undefined ? {} : { end }) };

@@ -17,8 +17,17 @@ export const keyEncoder = {
   readKey: (source: Uint8Array, start: number, end: number): Uint8Array => copy(source, start, end),
 };
 
+/** A plain view of lmdb-js's read buffer, whose `length` property is overridden and whose own `subarray` is slow. */
+export function viewOf(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
+  return new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start);
+}
+
+/** Up to this length, a loop is faster than a view. */
+const shortBytes = 64;
+
 function copy(bytes: Uint8Array, start: number, end: number): Uint8Array {
   const out = allocateBytes(end - start);
-  out.set(bytes.subarray(start, end));
+  if (end - start > shortBytes) out.set(viewOf(bytes, start, end));
+  else for (let i = start; i < end; i++) out[i - start] = bytes[i] as number;
   return out;
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, test, vi } from "vitest";
-import { compareBytes } from "@keelson/base";
+import { compareBytes, createPrng } from "@keelson/base";
 import type { OrderedStorage, RangeOptions } from "@keelson/ports";
 import { MemoryStorage } from "@keelson/sim";
 import { burstChangesMin, calmMs, commitDelayMs } from "./limits.ts";
@@ -191,4 +191,39 @@ test("memory: a crash leaves the last flushed state", async () => {
   storage.write(() => table.put(b(1), b(2)));
   storage.crash();
   expect(table.get(b(1))).toEqual(b(1));
+});
+
+test("lmdb's faster reads agree with `range` and `get`, whichever layer has a row", async () => {
+  const storage = openLmdbStorage({ directory: scratch() });
+  opened.push(storage);
+  const table = storage.table("t");
+  const prng = createPrng("faster reads");
+  const someKey = (): Uint8Array => b(prng.below(40));
+  const check = (): void => {
+    const [from, to] = [prng.chance(0.2) ? b() : someKey(), prng.chance(0.3) ? undefined : someKey()];
+    const values = [...table.range(from, to)].map(({ value }) => hex(value));
+    expect(table.count?.(from, to)).toBe(values.length);
+    const [limit, visited] = [1 + prng.below(40), [] as string[]];
+    table.visit?.(from, to, (value) => visited.push(hex(value)) < limit);
+    expect(visited).toEqual(values.slice(0, limit));
+    const [key, target] = [someKey(), new Uint8Array(20_001)];
+    const length = table.copyTo?.(key, target, 1) ?? 0;
+    expect(hex(target.subarray(1, 1 + length))).toBe(hex(table.get(key) ?? b()));
+  };
+  const change = (): void => {
+    if (prng.chance(0.05)) table.clear();
+    for (let i = prng.below(20); i > 0; i--) {
+      if (prng.chance(0.3)) table.delete(someKey());
+      else table.put(someKey(), new Uint8Array(prng.chance(0.02) ? 20_000 : prng.below(100)).fill(i));
+    }
+    for (let i = 0; i < 3; i++) check();
+  };
+  for (let round = 0; round < 30; round++) {
+    storage.write(change);
+    const flushed = storage.flush();
+    await Promise.resolve(); // the layer is sealed now
+    storage.write(change);
+    await flushed;
+    check();
+  }
 });

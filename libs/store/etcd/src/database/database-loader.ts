@@ -1,7 +1,7 @@
 // Fills an empty state from an etcd database. Compacted history holds the last change of each key and becomes the
 // initial state. Every later revision is replayed as a transaction, so the event log, previous values and counts are
 // the same as if this store had written them.
-import { AppError, assert, emptyBytes } from "@keelson/base";
+import { AppError, assert, byteString, emptyBytes } from "@keelson/base";
 import { type BoltFile, type BoltReading, type BoltRow, openBolt, readBucket } from "@keelson/bolt";
 import { type Generation, keyBytesMax, type LeaseChange } from "@keelson/mvcc";
 import type { OrderedStorage } from "@keelson/ports";
@@ -159,10 +159,13 @@ export class EtcdDatabaseLoader implements DatabaseLoader {
     const [first] = this.#waiting;
     if (first === undefined) return;
     const { store, leases } = this.#state;
+    const puts = this.#waiting.filter(({ deleted }) => !deleted);
+    if (puts.length > 1 && new Set(puts.map(({ kv }) => byteString(kv.key))).size < puts.length)
+      throw badDatabase(`revision ${first.revision} puts a key twice`);
     store.skipTo(first.revision - 1);
     const txn = store.begin({ term: restoredPosition.term, cause: emptyBytes });
     for (const { kv, deleted } of this.#waiting) {
-      if (deleted) txn.delete(kv.key);
+      if (deleted) txn.drop(kv.key);
       else txn.take(kv);
     }
     leases.reattach(txn.leaseChanges);

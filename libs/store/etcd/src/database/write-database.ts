@@ -11,8 +11,9 @@ import {
   modRevisionOf,
   type PastView,
   scanAt,
-  segmentsBetween,
+  storedSegmentsBetween,
   valueAt,
+  wholeLengthOf,
 } from "@keelson/mvcc";
 import { mvccpb } from "@keelson/wire";
 import type { StateDatabase } from "../contract.ts";
@@ -101,7 +102,9 @@ class HistoryRows {
         continue;
       }
       this.#last = change.revision;
-      this.#count(change.deleted ? deletionKeyBytes + deletedBytes(change) : revisionKeyBytes + change.kv.length);
+      this.#count(
+        change.deleted ? deletionKeyBytes + deletedBytes(change) : revisionKeyBytes + wholeLengthOf(change.kv),
+      );
     }
     if (this.#isAhead) this.#count(revisionKeyBytes);
   }
@@ -120,7 +123,11 @@ class HistoryRows {
     }
     for (const change of this.#changes()) {
       if (change === undefined) yield undefined;
-      else yield { key: encodeRowName(change), value: change.deleted ? deletion(change) : change.kv };
+      else
+        yield {
+          key: encodeRowName(change),
+          value: change.deleted ? deletion(change) : this.#compacted.log.whole(change.kv),
+        };
     }
     // A restored store's revision may be above its last change. etcd records that with an empty row.
     if (this.#isAhead) {
@@ -181,14 +188,18 @@ class HistoryRows {
     }
   }
 
+  /** The key-values may be references. */
   *#changes(): Generator<Change | undefined, void> {
     let step = 0;
-    for (const segment of segmentsBetween(this.#compacted.log, this.#logged, this.#revision)) {
-      yield* changesOf(segment, this.#logged, this.#revision);
-      step += segment.bytes.length;
-      if (step < databaseStepBytes) continue;
-      step = 0;
-      yield undefined;
+    for (const segment of storedSegmentsBetween(this.#compacted.log, this.#logged, this.#revision)) {
+      for (const change of changesOf(segment, this.#logged, this.#revision)) {
+        this.#check();
+        yield change;
+        step += wholeLengthOf(change.kv);
+        if (step < databaseStepBytes) continue;
+        step = 0;
+        yield undefined;
+      }
       this.#check();
     }
   }

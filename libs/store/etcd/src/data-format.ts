@@ -1,0 +1,21 @@
+// The formats of a member's tables, numbered as in docs/compatibility.md. Each member has its own: dumps, state hashes
+// and responses are the same in all of them.
+import type { HistoryIndexKind, ValueLayout } from "@keelson/mvcc";
+
+export type DataFormat = 1 | 2 | 3;
+
+export interface TableLayout {
+  readonly historyIndex: HistoryIndexKind;
+  readonly valueLayout: ValueLayout;
+}
+
+export const dataFormats: Readonly<Record<DataFormat, TableLayout>> = {
+  1: { historyIndex: "full", valueLayout: "inline" },
+  2: { historyIndex: "sparse", valueLayout: "inline" },
+  3: { historyIndex: "sparse", valueLayout: "separate" },
+};
+
+export function dataFormatOf({ historyIndex, valueLayout }: TableLayout): DataFormat {
+  if (valueLayout === "separate") return 3;
+  return historyIndex === "sparse" ? 2 : 1;
+}

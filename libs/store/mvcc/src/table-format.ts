@@ -1,0 +1,42 @@
+// The format row of a set of tables: which history index they have, and where their values are. A release rejects
+// tables whose row begins with a number that it does not know.
+//
+//   2: full index │ 3: sparse index, then a u64 (history-index.ts) │ 4: separate values, then one of the other two
+import { AppError, concatBytes } from "@keelson/base";
+import type { HistoryIndexKind } from "./history-index.ts";
+import { decodeU64, encodeU64 } from "./row-keys.ts";
+import type { Tables } from "./tables.ts";
+
+/** `inline`: whole key-values in the current table and the events. `separate`: see value-rows.ts and delta.ts. */
+export type ValueLayout = "inline" | "separate";
+
+export interface TableFormat {
+  readonly historyIndex: HistoryIndexKind;
+  readonly fullUpTo: number;
+  readonly valueLayout: ValueLayout;
+}
+
+const formatKey = new Uint8Array([0]);
+const formats = { full: 2, sparse: 3, separate: 4 } as const;
+
+/** The format of existing tables. Throws AppError `store.other-format` for one that would be misread. */
+export function readFormat(tables: Tables): TableFormat {
+  const row = tables.meta.get(formatKey) ?? new Uint8Array([1]);
+  const valueLayout = row[0] === formats.separate ? "separate" : "inline";
+  const index = valueLayout === "separate" ? row.subarray(1) : row;
+  if (index[0] === formats.full) return { historyIndex: "full", fullUpTo: 0, valueLayout };
+  if (index[0] === formats.sparse) return { historyIndex: "sparse", fullUpTo: decodeU64(index, 1), valueLayout };
+  throw new AppError(
+    "store.other-format",
+    `the data directory has tables of format ${row[0]}, this version reads format ${formats.full} to ${formats.separate}: ` +
+      "start the version that wrote it, save a snapshot with etcdctl, and restore that here",
+  );
+}
+
+/** Call it inside a write. */
+export function writeFormat(tables: Tables, { historyIndex, fullUpTo, valueLayout }: TableFormat): void {
+  const parts: Uint8Array[] = valueLayout === "separate" ? [Uint8Array.of(formats.separate)] : [];
+  parts.push(Uint8Array.of(formats[historyIndex]));
+  if (historyIndex === "sparse") parts.push(encodeU64(fullUpTo));
+  tables.meta.put(formatKey, concatBytes(parts));
+}
