@@ -15,6 +15,7 @@ const ofStore: readonly string[] = [
   ...["bus lost", "bus duplicated", "bus late", "bus rewound", "bus outages", "bus refusedCaptures"],
   ...["follower delivered", "follower snapshot", "leaders", "auth turned on"],
   ...["member added", "member promoted", "member removed", "member left"],
+  ...["archive scan", "archive revisions", "archive range", "archive thinned", "archive expired secret"],
   ...["ended itself: disk.sync", "ended itself: wal.damaged"],
 ];
 

@@ -5,11 +5,13 @@ import type { HistoryIndexKind } from "@keelson/mvcc";
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
 import { flagsHelp, parseFlags, type FlagSpec, type FlagValues, type TlsFiles } from "@keelson/process";
+import { archiveSettings } from "./archive-config.ts";
 import { type BootstrapConfig, bootstrapConfig } from "./bootstrap/bootstrap-config.ts";
 import { type LoadFile, readConfigFile } from "./config-file.ts";
 import { storeFlags } from "./flags.ts";
 import { findIgnored, findRefusals, ignoredFlags, refusedFlags, withoutObsoleteFlags } from "./unsupported-flags.ts";
 import type { WebRules } from "./gateway/web-guard.ts";
+import type { ArchiveSettings } from "./member/archive/parts.ts";
 import { asClient, requireTls, tlsFiles, tlsWarnings } from "./tls-config.ts";
 import { parseUrls, type StoreUrl } from "./urls.ts";
 
@@ -66,6 +68,8 @@ export type StoreConfig = BootstrapConfig & {
   /** Undefined: no limit. */
   readonly quotaBytes: number | undefined;
   readonly autoCompaction: AutoCompaction | undefined;
+  /** Undefined: compacted revisions are gone, as in etcd. */
+  readonly archive?: ArchiveSettings | undefined;
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
   readonly clientTls: TlsFiles | undefined;
@@ -219,6 +223,7 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
     snapshotCatchupEntries: renamed("snapshot-catchup-entries"),
     quotaBytes: quota < 0 ? undefined : quota === 0 ? defaultQuotaBytes : quota,
     autoCompaction: autoCompaction(values, findings),
+    archive: archiveSettings(values, { dataDir, given, ...findings }),
     maxRequestBytes: values["max-request-bytes"],
     maxTxnOps: values["max-txn-ops"],
     clientTls,

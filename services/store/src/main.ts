@@ -1,4 +1,5 @@
 // Entry point of keelson-store: runs the store service with the Node.js adapters.
+import { existsSync } from "node:fs";
 import {
   createGrpcClient,
   createGrpcServer,
@@ -7,6 +8,7 @@ import {
   createNodeNetProbe,
   createNodeSecrets,
   createYoungCollection,
+  createZstd,
   diskSpace,
   lockDirectory,
   openLmdbStorage,
@@ -15,6 +17,7 @@ import {
   requireFreeSpace,
   runMain,
 } from "@keelson/adapters/store";
+import { archiveDirectory } from "@keelson/archive";
 import { must } from "@keelson/base";
 import { configFileOf } from "./config-file.ts";
 import { parseStoreConfig, storeHelp } from "./config.ts";
@@ -42,6 +45,11 @@ await runMain({
       commitSeconds,
     );
     commits.declare?.();
+    const archive = `${config.dataDir}/${archiveDirectory}`;
+    if (config.archive === undefined && existsSync(archive))
+      logger.log("warn", "without --archive nothing is erased from the archive; remove it if it is not needed", {
+        archive,
+      });
     return createStoreService(
       {
         ...world,
@@ -50,6 +58,7 @@ await runMain({
         readRevocationList,
         requireRoom: requireFreeSpace,
         diskSpace,
+        compression: createZstd(),
         collect: world.tunesGc ? createYoungCollection() : () => undefined,
         secrets: createNodeSecrets(config.bcryptCost),
         rpcServer: createGrpcServer({ logger }),

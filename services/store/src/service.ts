@@ -1,8 +1,9 @@
 // The store service: starts one member, serves it, and shuts it down without losing anything: it rejects new requests,
 // transfers leadership, ends streams, and closes the WAL and the database.
-import { AppError, utf8 } from "@keelson/base";
+import { AppError, must, utf8 } from "@keelson/base";
 import type {
   Clock,
+  Compression,
   Disk,
   Entropy,
   EventBus,
@@ -44,6 +45,7 @@ import { claimIdentity, identityFromFlags, requireKnownFormat } from "./identity
 import { drainMs, firstStartBytesMin, streamBytesMax, streamReplicasMax } from "./limits.ts";
 import { logLostQuorum } from "./lost-quorum.ts";
 import { makeSelfSigned } from "./self-signed.ts";
+import { archiveTransferService } from "./rpc/archive-transfer.ts";
 import { authService } from "./rpc/auth.ts";
 import { backupService } from "./rpc/backup.ts";
 import { clusterService } from "./rpc/cluster.ts";
@@ -64,6 +66,8 @@ export type StoreWorld = {
   readonly entropy: Entropy;
   readonly secrets: Secrets;
   readonly disk: Disk;
+  /** Required with --archive. */
+  readonly compression?: Compression;
   readonly scope: OwnedScope;
   readonly telemetry: Telemetry;
   readonly rpcServer: RpcServer;
@@ -275,27 +279,27 @@ async function startMember(
 ): Promise<StoreNode> {
   const scope = world.scope.child("store");
   const storage = await world.openStorage(`${config.dataDir}/data`);
-  return startStoreNode({
+  const started: { node?: StoreNode } = {};
+  const transport = createRpcPeerTransport({
+    server: world.rpcServer,
+    client: world.rpcClient,
+    probe: world.netProbe,
+    scope,
+    telemetry: world.telemetry,
+    listenAddresses: portsOf(config.listenPeerUrls).map(({ address }) => address),
+    serverTls: config.listenPeerUrls.some(({ secure }) => secure) ? peerTls : undefined,
+    clientTls: peerClientTls,
+    urlsOf: (peer) => peers.urlsOf(peer),
+    registrations: config.archive && archiveTransferService(() => started.node?.archive),
+  });
+  started.node = await startStoreNode({
     clock: world.clock,
     entropy: world.entropy,
     scope,
     telemetry: world.telemetry,
     disk: world.disk,
     storage,
-    transport: meterTransport(
-      createRpcPeerTransport({
-        server: world.rpcServer,
-        client: world.rpcClient,
-        probe: world.netProbe,
-        scope,
-        telemetry: world.telemetry,
-        listenAddresses: portsOf(config.listenPeerUrls).map(({ address }) => address),
-        serverTls: config.listenPeerUrls.some(({ secure }) => secure) ? peerTls : undefined,
-        clientTls: peerClientTls,
-        urlsOf: (peer) => peers.urlsOf(peer),
-      }),
-      { clock: world.clock, metrics: world.telemetry.metrics },
-    ),
+    transport: meterTransport(transport, { clock: world.clock, metrics: world.telemetry.metrics }),
     raft: {
       clusterId: identity.clusterId,
       memberId: identity.memberId,
@@ -332,12 +336,18 @@ async function startMember(
     disks: () => [config.dataDir, config.walDir].flatMap((directory) => world.diskSpace?.(directory) ?? []),
     progressNotifyMs: config.progressNotifyMs,
     autoCompaction: config.autoCompaction,
+    archive: config.archive && {
+      settings: config.archive,
+      compression: must(world.compression, "a store with an archive can compress"),
+      peers: transport,
+    },
     authTokens: authTokens(world, config),
     certificateUsers: config.certificateUsers,
     collect: world.collect,
     onFatal: world.fatal,
     onRemoved: world.removed,
   });
+  return started.node;
 }
 
 function authTokens(world: StoreWorld, { authToken }: StoreConfig): AuthTokenKind {

@@ -5,6 +5,7 @@ import { incidentBugs } from "../../history/incidents/planted-bugs.ts";
 import { rightsBugs } from "../../history/rights/planted-bugs.ts";
 import { twinBugs } from "../../history/twins/planted-bugs.ts";
 import { crashes, deposed, disorder, snapshots, leases, slowReaders, torn } from "../store/corners.ts";
+import { archiveBugs } from "./archive-bugs.ts";
 import { clusterBugs } from "./cluster-bugs.ts";
 import { lifecycleBugs } from "./lifecycle-bugs.ts";
 import type { PlantedBug } from "./planted-bug.ts";
@@ -432,6 +433,7 @@ const storeBugs: readonly PlantedBug[] = [
 
 export const plantedBugs: readonly PlantedBug[] = [
   ...storeBugs,
+  ...archiveBugs,
   ...clusterBugs,
   ...lifecycleBugs,
   ...rightsBugs,

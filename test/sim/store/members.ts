@@ -1,5 +1,6 @@
 // The members of the simulated store: the real service over simulated ports, and the ways its process and machine
 // end and come back. What a machine keeps (disk, tables) outlives its processes.
+import { noCompression } from "@keelson/archive/testing";
 import { messageOf, text, utf8, type Prng } from "@keelson/base";
 import type { EventBus } from "@keelson/ports";
 import { createScope, type Service } from "@keelson/process";
@@ -22,6 +23,7 @@ import {
 } from "@keelson/sim";
 import { raftpb } from "@keelson/wire";
 import { type Addresses, addressesFile } from "./addresses.ts";
+import { archiveFlags } from "./archive-client.ts";
 import type { SimContext } from "./context.ts";
 import type { Ledger } from "./ledger.ts";
 
@@ -196,6 +198,7 @@ export class Member {
         scope,
         telemetry: silentTelemetry,
         disk: createSimDisk(disk),
+        compression: noCompression,
         rpcServer: createSimRpcServer(rpc),
         rpcClient: createSimRpcClient(rpc),
         netProbe: createSimNetProbe(rpc),
@@ -307,6 +310,7 @@ function configOf(context: SimContext, { name, joins, peerUrl }: Member): StoreC
       ["--event-log-servers", "nats://bus:4222"],
       ["--initial-cluster-state", joins === undefined ? "new" : "existing"],
       ["--quota-backend-bytes", String(options.quotaBytes === 0 ? -1 : options.quotaBytes)],
+      archiveFlags(options),
     ].flat(),
     {},
   );

@@ -72,6 +72,8 @@ export type SimOptions = {
   readonly syncMs: number;
   /** Machines return from a power loss with new addresses. Never generated; a test sets it. */
   readonly moves?: boolean;
+  /** Members keep an archive, with or without a size limit that the run exceeds. */
+  readonly archive?: "whole" | "small";
   /** The fraction of bus messages that are lost, duplicated or delayed. */
   readonly busChaos: number;
   /** A minority that stays broken in the liveness phase. */
@@ -123,6 +125,12 @@ export function generateOptions(seed: number): SimOptions {
     keepaliveMs: !leaveMinorityDown && prng.chance(0.3) ? 60_000 : 3_000,
   };
   return prng.chance(0.3) ? { ...options, ...prng.pick(corners) } : options;
+}
+
+/** Which seeds run the archive. It draws no random number, and spares the low seeds, which find the planted bugs. */
+export function archiveOf(seed: number): Pick<SimOptions, "archive"> {
+  if (seed < 1_000 || seed % 11 !== 0) return {};
+  return { archive: seed % 3 === 0 ? "small" : "whole" };
 }
 
 function subset<T>(prng: Prng, all: readonly T[]): T[] {

@@ -3,7 +3,9 @@ import { type DiskCounts, SimBusServers, SimNetwork } from "@keelson/sim";
 import type { StoreNode } from "@keelson/service-store/member";
 import { pass, runWorld, type WorldResult } from "../run-world.ts";
 import { Addresses } from "./addresses.ts";
+import { ArchiveClient } from "./archive-client.ts";
 import { plainChannels, turnAuthOn } from "./channels.ts";
+import { type ArchiveRun, checkArchives, unsettledArchives } from "./check-archive.ts";
 import { checkBlackBox } from "./check-blackbox.ts";
 import { checkHistory, Replay } from "./check-history.ts";
 import { checkWatch } from "./check-watches.ts";
@@ -16,7 +18,7 @@ import { checkLateLeases, checkLeases, LeaseClient } from "./leases.ts";
 import { Ledger } from "./ledger.ts";
 import { Member } from "./members.ts";
 import { Operator } from "./operator.ts";
-import { generateOptions, type SimOptions } from "./options.ts";
+import { archiveOf, generateOptions, type SimOptions } from "./options.ts";
 import { WatchClient } from "./watchers.ts";
 
 export type SeedResult = WorldResult<SimOptions>;
@@ -38,7 +40,7 @@ const livenessMs = 15_000;
 const eventsPerCheck = 200;
 
 export function runSeed(seed: number, how: RunOptions = {}): Promise<SeedResult> {
-  const generated = generateOptions(seed);
+  const generated = { ...generateOptions(seed), ...archiveOf(seed) };
   const options = how.change?.(generated) ?? generated;
   const tell = how.tell ?? (() => undefined);
   return runWorld({
@@ -88,6 +90,7 @@ class StoreWorldUnderTest {
   readonly #leases: readonly LeaseClient[];
   readonly #followers: readonly FollowingClient[];
   readonly #compactions: { stop(): void };
+  readonly #archive: ArchiveClient | undefined;
   readonly #operator: Operator;
   readonly #history: Operation[] = [];
   readonly #diskCounts: DiskCounts = { syncs: 0, failedSyncs: 0, stalledSyncs: 0, fullWrites: 0, writes: 0 };
@@ -139,6 +142,7 @@ class StoreWorldUnderTest {
       (number) => new FollowingClient(clientParts, this.#bus, this.#ledger, number),
     );
     this.#compactions = runCompactions(clientParts, this.#ledger);
+    this.#archive = options.archive && new ArchiveClient(clientParts, this.#ledger, this.#members);
     const operator = new Operator(clientParts, this.#members);
     this.#operator = operator;
     if (options.auth) this.#turnAuthOn(clientParts);
@@ -182,6 +186,7 @@ class StoreWorldUnderTest {
     for (const lease of this.#leases) lease.stopped = true;
     for (const watcher of this.#watchers) watcher.slow = false;
     this.#compactions.stop();
+    this.#archive?.audit(this.#core);
   }
 
   /** Everybody agrees, has seen everything, and no lease is left over. */
@@ -214,19 +219,26 @@ class StoreWorldUnderTest {
     for (const follower of this.#followers)
       if (follower.revision < this.#ledger.head)
         return `${follower.name} has ${follower.revision} of ${this.#ledger.head}`;
-    return undefined;
+    const archiveRun = this.#archiveRun();
+    return archiveRun && unsettledArchives(archiveRun);
+  }
+
+  #archiveRun(): ArchiveRun | undefined {
+    return this.#archive && { context: this.#context, client: this.#archive, ledger: this.#ledger, core: this.#core };
   }
 
   checkEnd(): void {
     const late = this.#unsettled();
     const replay = new Replay(this.#ledger);
     const stories = this.#leases.flatMap(({ stories: all }) => all);
+    const archiveRun = this.#archiveRun();
     const problems = [
       ...checkHistory(this.#history, this.#ledger, replay),
       ...this.#watchers.flatMap((watcher) => checkWatch(watcher, this.#ledger, replay, late === undefined)),
       ...checkBlackBox(this.#history),
       ...checkLeases(stories, this.#ledger),
       ...checkLateLeases(stories, this.#ledger, this.#healedMs),
+      ...(archiveRun === undefined ? [] : checkArchives(archiveRun, replay)),
       ...this.#checkProgress(),
       ...(late === undefined ? [] : [`${livenessMs} ms after the faults ended: ${late}`]),
     ];

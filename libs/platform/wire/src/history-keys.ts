@@ -2,8 +2,8 @@
 // resource can be stored below them, because resource names are lower-case.
 
 /**
- * Automatic compaction by age stops at the lowest revision that a key below this prefix holds. The value is a JSON
- * object with the field `revision`.
+ * Automatic compaction by age stops at the lowest revision that a key below this prefix holds. A store with an archive
+ * keeps the history from there on in the archive instead. The value is a JSON object with the field `revision`.
  */
 export const holdsPrefix = "/registry/history.keelson.io/Holds/";
 
@@ -12,6 +12,13 @@ export const holdsPrefix = "/registry/history.keelson.io/Holds/";
  * replaced with the written value, padded with spaces to their length.
  */
 export const erasuresPrefix = "/registry/history.keelson.io/Erasures/";
+
+/** What an erasure leaves of a value of that length. A replacement that does not fit is left out. */
+export function erasedValue(length: number, replacement: Uint8Array): Uint8Array {
+  const value = new Uint8Array(length).fill(0x20);
+  if (replacement.length <= length) value.set(replacement);
+  return value;
+}
 
 /** The revision in the value of a hold; undefined if the value is malformed. */
 export function heldRevision(value: string): number | undefined {

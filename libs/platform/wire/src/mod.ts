@@ -8,7 +8,7 @@ export * as etcdserverpb from "./gen/etcdserverpb.ts";
 export * as healthpb from "./gen/grpc-health-v1.ts";
 export * as raftpb from "./gen/keelson-raft-v1.ts";
 export * as storepb from "./gen/keelson-store-v1.ts";
-export { erasuresPrefix, heldRevision, holdsPrefix } from "./history-keys.ts";
+export { erasedValue, erasuresPrefix, heldRevision, holdsPrefix } from "./history-keys.ts";
 export { jsonMethods } from "./gen/json-table.ts";
 export * as kmsv2 from "./gen/v2.ts";
 export * as leasepb from "./gen/leasepb.ts";

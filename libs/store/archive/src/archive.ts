@@ -251,8 +251,15 @@ export class Archive {
       if (this.#overlapping(summary).some((segment) => !replaced.includes(segment))) return false;
       const name = segmentName(summary);
       await disk.rename(temporary, this.#path(name));
-      await disk.syncDirectory(directory);
-      const installed = await this.#openFile(this.#path(name), name);
+      let installed: SegmentFile;
+      try {
+        await disk.syncDirectory(directory);
+        installed = await this.#openFile(this.#path(name), name);
+      } catch (error) {
+        // No erasure would reach a file that is not in the list.
+        if (!replaced.some((segment) => segment.name === name)) await disk.remove(this.#path(name));
+        throw error;
+      }
       const obsolete = this.#overlapping(summary);
       const kept = this.#segments.filter((segment) => !obsolete.includes(segment));
       this.#segments = [...kept, installed].sort((a, b) => a.summary.after - b.summary.after);

@@ -12,6 +12,8 @@ export type ApplyLoopOptions = {
   readonly onApplied: (results: readonly ApplyResult[]) => void;
   /** Reports the size of the applied entries, whose transport buffers are now garbage. */
   readonly onPassed: (bytes: number) => void;
+  /** Awaited before a snapshot is loaded. */
+  readonly beforeReplace?: (() => Promise<void>) | undefined;
   /** The state was replaced by a snapshot. */
   readonly onReplaced: () => void;
 };
@@ -47,6 +49,7 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
     flush: (when) => state.flush(when),
     readSnapshot: () => readSnapshot(state),
     installSnapshot: async (_position, chunks) => {
+      if (options.beforeReplace !== undefined) await options.beforeReplace();
       await install(state, chunks);
       // Notify in the same turn, so that no watcher or reader sees the new state first.
       options.onReplaced();

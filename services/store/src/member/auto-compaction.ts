@@ -28,6 +28,8 @@ export type AutoCompactionOptions = {
   readonly policy: AutoCompactionPolicy;
   /** The database quota. History is compacted to leave room for live data. */
   readonly quotaBytes?: number | undefined;
+  /** The archive keeps what holds name, so they do not delay compaction. */
+  readonly hasArchive?: boolean;
 };
 
 const revisionModeMs = 5 * 60_000;
@@ -40,11 +42,12 @@ const quotaFraction = 0.75;
 /** Runs until the scope stops. */
 export function runAutoCompaction(options: AutoCompactionOptions): void {
   const { policy, state } = options;
+  const held = (): number => (options.hasArchive === true ? Infinity : lowestHold(state));
   options.scope.run("auto-compaction", async (scope) => {
     if (policy.mode === "revision") {
       while (!scope.stopped) {
         await scope.sleep(revisionModeMs);
-        if (!scope.stopped) await compactTo(Math.min(state.revision - policy.revisions, lowestHold(state)), options);
+        if (!scope.stopped) await compactTo(Math.min(state.revision - policy.revisions, held()), options);
       }
       return;
     }
@@ -57,7 +60,7 @@ export function runAutoCompaction(options: AutoCompactionOptions): void {
     while (!scope.stopped) {
       samples.add(state.revision);
       const outgrown = beyondSize(options, policy.historyBytesMax);
-      const expired = Math.min(samples.currentBefore(retentionMs), lowestHold(state));
+      const expired = Math.min(samples.currentBefore(retentionMs), held());
       await compactTo(Math.max(expired, outgrown), options);
       await scope.sleep(checkMs);
     }

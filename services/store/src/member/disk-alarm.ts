@@ -41,6 +41,6 @@ export class DiskAlarm {
   }
 }
 
-function isNearlyFull({ totalBytes, freeBytes }: DiskSpace): boolean {
+export function isNearlyFull({ totalBytes, freeBytes }: DiskSpace): boolean {
   return freeBytes < Math.min(diskFreeBytesMin, totalBytes * diskFreeFractionMin);
 }

@@ -1,19 +1,39 @@
 // Acts on the keys that control the history: holds, which delay automatic compaction, and erasures.
 import { prefixEnd, text, utf8 } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
+import type { Erasure } from "@keelson/mvcc";
 import type { Scope } from "@keelson/ports";
 import { erasuresPrefix, etcdserverpb, heldRevision, holdsPrefix, mvccpb, resourceOfKey } from "@keelson/wire";
 import { sweepPauseMs } from "./limits.ts";
 
-/** The lowest revision that a hold keeps readable; Infinity if there is none. */
-export function lowestHold(state: Pick<StoreState, "range" | "compactedRevision">): number {
-  const held = keysBelow(state, holdsPrefix).flatMap(({ value }) => heldRevision(text(value)) ?? []);
-  return held.reduce((lowest, one) => (one >= state.compactedRevision ? Math.min(lowest, one) : lowest), Infinity);
+/** The revisions that holds name, ascending. */
+export function heldRevisions(state: Pick<StoreState, "range">): number[] {
+  return keysBelow(state, holdsPrefix)
+    .flatMap(({ value }) => heldRevision(text(value)) ?? [])
+    .sort((a, b) => a - b);
 }
 
-type ErasingState = Pick<StoreState, "range" | "heads" | "compactedRevision" | "erase">;
+/** The lowest revision that a hold keeps readable; Infinity if there is none. */
+export function lowestHold(state: Pick<StoreState, "range" | "compactedRevision">): number {
+  return heldRevisions(state).find((revision) => revision >= state.compactedRevision) ?? Infinity;
+}
 
 const erasuresResource = resourceOfKey(utf8(erasuresPrefix));
+
+/** The revision of the last change of an erasure key; 0 if there was none. */
+export function erasuresHead(state: Pick<StoreState, "heads">): number {
+  return state.heads.get(erasuresResource) ?? 0;
+}
+
+export function listErasures(state: Pick<StoreState, "range">): Erasure[] {
+  return keysBelow(state, erasuresPrefix).map(({ key, value, modRevision }) => ({
+    key: key.subarray(erasuresPrefix.length),
+    revision: modRevision,
+    replacement: value,
+  }));
+}
+
+type ErasingState = Pick<StoreState, "range" | "heads" | "retainedRevision" | "erase">;
 
 /** Carries out erasures in the background. Progress is not stored: a member repeats them when it starts. */
 export class EraseLoop {
@@ -30,7 +50,7 @@ export class EraseLoop {
 
   /** Call it after each applied batch. */
   poke(): void {
-    const head = this.#state.heads.get(erasuresResource) ?? 0;
+    const head = erasuresHead(this.#state);
     if (this.#isRunning || head <= this.#done) return;
     const after = this.#done;
     this.#done = head;
@@ -50,9 +70,8 @@ export class EraseLoop {
   }
 
   async #erase(after: number, scope: Scope): Promise<void> {
-    for (const { key, value, modRevision } of keysBelow(this.#state, erasuresPrefix)) {
-      if (modRevision <= after || modRevision < this.#state.compactedRevision) continue;
-      const erasure = { key: key.subarray(erasuresPrefix.length), revision: modRevision, replacement: value };
+    for (const erasure of listErasures(this.#state)) {
+      if (erasure.revision <= after || erasure.revision < this.#state.retainedRevision) continue;
       for (const _ of this.#state.erase(erasure)) {
         await scope.sleep(sweepPauseMs);
         if (scope.stopped) return;

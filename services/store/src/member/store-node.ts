@@ -3,11 +3,12 @@
 // `stop` transfers leadership before it closes anything.
 import { clusterTimeStamp, createStoreState, type DataFormat, type ApplyResult, type StoreState } from "@keelson/etcd";
 import type { HistoryIndexKind } from "@keelson/mvcc";
-import type { Clock, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
+import type { Clock, Compression, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
 import type { Init } from "@keelson/base";
 import { etcdserverpb, type storepb } from "@keelson/wire";
 import type { EventSource } from "@keelson/feeds";
 import {
+  type PeerChannels,
   type PeerTransport,
   type RaftGroup,
   type RaftGroupConfig,
@@ -17,6 +18,9 @@ import {
 } from "@keelson/replication";
 import { Admission } from "./admission/admission.ts";
 import { createStoreStateMachine } from "./apply-loop.ts";
+import { MemberArchive } from "./archive/member-archive.ts";
+import type { ArchiveSettings } from "./archive/parts.ts";
+import { registerArchiveMetrics } from "./archive/status.ts";
 import { ApplyCounters } from "./apply-counters.ts";
 import { AuthTokens, type AuthTokenKind } from "./auth-tokens.ts";
 import { runAutoCompaction, type AutoCompactionPolicy } from "./auto-compaction.ts";
@@ -59,6 +63,9 @@ export type StoreNodeOptions = {
   readonly dataFormat?: DataFormat | undefined;
   readonly progressNotifyMs: number;
   readonly autoCompaction: AutoCompactionPolicy | undefined;
+  readonly archive?:
+    | { readonly settings: ArchiveSettings; readonly compression: Compression; readonly peers: PeerChannels }
+    | undefined;
   readonly authTokens: AuthTokenKind;
   /** Whether the common name of a verified client certificate authenticates a user. */
   readonly certificateUsers: boolean;
@@ -79,6 +86,8 @@ export interface StoreNode {
   readonly barrier: ReadBarrier;
   readonly renewals: LeaseRenewals;
   readonly sweep: SweepLoop;
+  /** Undefined when compacted revisions are not kept. */
+  readonly archive: MemberArchive | undefined;
   readonly leaderWatch: LeaderWatch;
   readonly tokens: AuthTokens;
   readonly headers: ResponseHeaders;
@@ -114,6 +123,17 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const sweep = new SweepLoop(state, scope, { clock, metrics });
   const erasures = new EraseLoop(state, scope);
   const admission = new Admission({ clock, metrics, collect: options.collect });
+  const archive =
+    options.archive &&
+    new MemberArchive({
+      ...options,
+      ...options.archive,
+      state,
+      clusterId: raft.clusterId,
+      turns: admission.turns,
+      diskSpace: () => options.disks?.()[0],
+      onReleased: () => sweep.poke(),
+    });
   const term = { current: 0 };
   const headers = new ResponseHeaders({
     clusterId: raft.clusterId,
@@ -139,7 +159,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     caughtUp: () => barrier.wait(),
   });
   const counters = new ApplyCounters(metrics);
-  const appliedListeners: (() => void)[] = [];
+  const appliedListeners: (() => void)[] = archive === undefined ? [] : [() => archive.applied()];
   const stateMachine = createStoreStateMachine({
     state,
     clock,
@@ -158,6 +178,8 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       erasures.poke();
       for (const listener of appliedListeners) listener();
     },
+    // No other member may have the compacted revisions that wait for the archive.
+    beforeReplace: archive && (() => archive.compactedArchived()),
     onReplaced: () => {
       erasures.restart();
       time.applied();
@@ -208,7 +230,8 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   if (options.autoCompaction !== undefined) {
     const { storage, autoCompaction: policy } = options;
     const { quotaBytes } = options;
-    runAutoCompaction({ scope, logger, clock, storage, state, leads, proposer, policy, quotaBytes });
+    const hasArchive = archive !== undefined;
+    runAutoCompaction({ scope, logger, clock, storage, state, leads, proposer, policy, quotaBytes, hasArchive });
   }
   registerStoreMetrics({ metrics, state, group, scope, barrier, quotaBytes: options.quotaBytes });
   const { NOSPACE, CORRUPT } = etcdserverpb.AlarmType;
@@ -221,6 +244,11 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     isWaiting: () => group.isWalFull || options.storage.isFull === true,
   });
   const overQuota = (): boolean => quota.exceeded || diskAlarm.isRaised || raised(NOSPACE);
+  if (archive !== undefined) {
+    scope.onStop(registerArchiveMetrics(metrics, archive));
+    const peers = { status: () => group.status(), connect: (id: bigint) => options.archive?.peers.connect(id) };
+    await archive.start({ peers, isOutOfSpace: overQuota });
+  }
   return {
     options,
     state,
@@ -229,6 +257,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     proposer,
     barrier,
     sweep,
+    archive,
     headers,
     tokens,
     admission,
@@ -251,6 +280,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     stop: async () => {
       await group.stop();
       await scope.stop();
+      await archive?.close();
       await state.flush().catch((error: unknown) => {
         if (!isDiskFull(error)) throw error; // otherwise the next start replays the WAL
       });

@@ -78,6 +78,7 @@ export function kvService(node: StoreNode): RpcRegistration[] {
       const result = await node.proposer.propose({ compaction: request });
       const message = messageOf("compaction", result);
       if (request.physical) {
+        if (node.archive !== undefined) await node.archive.compactedArchived();
         await node.sweep.finished();
         await node.state.flush().catch((error: unknown) => {
           throw isDiskFull(error) ? toRpcError(loopErrors.noSpace) : error;

@@ -1,5 +1,5 @@
 // Proves that every RPC has a policy, and which ones need no user or any authenticated user.
-import { etcdserverpb, healthpb, v3electionpb, v3lockpb } from "@keelson/wire";
+import { etcdserverpb, healthpb, storepb, v3electionpb, v3lockpb } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { policyOf } from "./policy.ts";
 
@@ -15,6 +15,10 @@ test("every RPC has a policy, and an unknown one has none", () => {
   expect(paths.length).toBeGreaterThan(45);
   expect(paths.filter((path) => policyOf(path) === undefined)).toEqual([]);
   expect(policyOf("/etcdserverpb.KV/Unheard")).toBeUndefined();
+});
+
+test("the history, which shows every key, is for root", () => {
+  expect(Object.values(storepb.History).map(({ path }) => policyOf(path)?.kind)).toEqual(Array(4).fill("root"));
 });
 
 test("few RPCs are open", () => {

@@ -47,6 +47,9 @@ export const SegmentListRequest = {
 export type SegmentList = {
   readonly segments: readonly ListedSegment[];
   readonly pendingAfter: number;
+  readonly droppedRevision: number;
+  readonly droppedTimeMs: number;
+  readonly isDroppedBySize: boolean;
 };
 
 export const SegmentList = {
@@ -66,6 +69,18 @@ export const SegmentList = {
       w.uint32(16);
       w.int64(m.pendingAfter);
     }
+    if (m.droppedRevision !== undefined && m.droppedRevision !== 0) {
+      w.uint32(24);
+      w.int64(m.droppedRevision);
+    }
+    if (m.droppedTimeMs !== undefined && m.droppedTimeMs !== 0) {
+      w.uint32(32);
+      w.int64(m.droppedTimeMs);
+    }
+    if (m.isDroppedBySize === true) {
+      w.uint32(40);
+      w.bool(m.isDroppedBySize);
+    }
   },
   encode(message: Init<SegmentList>): Uint8Array {
     const w = new ByteWriter();
@@ -75,6 +90,9 @@ export const SegmentList = {
   read(r: ByteReader): SegmentList {
     let segments: ListedSegment[] = [];
     let pendingAfter: number = 0;
+    let droppedRevision: number = 0;
+    let droppedTimeMs: number = 0;
+    let isDroppedBySize: boolean = false;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -86,11 +104,23 @@ export const SegmentList = {
           pendingAfter = r.int64();
           break;
         }
+        case 24: {
+          droppedRevision = r.int64();
+          break;
+        }
+        case 32: {
+          droppedTimeMs = r.int64();
+          break;
+        }
+        case 40: {
+          isDroppedBySize = r.bool();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { segments, pendingAfter };
+    return { segments, pendingAfter, droppedRevision, droppedTimeMs, isDroppedBySize };
   },
   decode(bytes: Uint8Array): SegmentList {
     return SegmentList.read(new ByteReader(bytes));
@@ -102,7 +132,6 @@ export type ListedSegment = {
   readonly name: string;
   readonly after: number;
   readonly last: number;
-  readonly lastTimeMs: number;
   readonly bytes: number;
 };
 
@@ -120,12 +149,8 @@ export const ListedSegment = {
       w.uint32(24);
       w.int64(m.last);
     }
-    if (m.lastTimeMs !== undefined && m.lastTimeMs !== 0) {
-      w.uint32(32);
-      w.int64(m.lastTimeMs);
-    }
     if (m.bytes !== undefined && m.bytes !== 0) {
-      w.uint32(40);
+      w.uint32(32);
       w.int64(m.bytes);
     }
   },
@@ -138,7 +163,6 @@ export const ListedSegment = {
     let name: string = "";
     let after: number = 0;
     let last: number = 0;
-    let lastTimeMs: number = 0;
     let bytes: number = 0;
     while (!r.done) {
       const key = r.tag();
@@ -156,10 +180,6 @@ export const ListedSegment = {
           break;
         }
         case 32: {
-          lastTimeMs = r.int64();
-          break;
-        }
-        case 40: {
           bytes = r.int64();
           break;
         }
@@ -167,7 +187,7 @@ export const ListedSegment = {
           r.skip(key);
       }
     }
-    return { name, after, last, lastTimeMs, bytes };
+    return { name, after, last, bytes };
   },
   decode(bytes: Uint8Array): ListedSegment {
     return ListedSegment.read(new ByteReader(bytes));

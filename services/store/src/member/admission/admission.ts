@@ -56,6 +56,7 @@ export class Admission {
       [KV.Range.path, { lane: reads, costOf: baseCost }],
       [storepb.History.Revisions.path, { lane: reads, costOf: baseCost }],
       [storepb.History.Scan.path, { lane: reads, costOf: baseCost }],
+      [storepb.History.Range.path, { lane: reads, costOf: baseCost }],
       [Lease.LeaseGrant.path, { lane: leases, costOf: baseCost }],
       [Lease.LeaseRevoke.path, { lane: leases, costOf: baseCost }],
       [Lease.LeaseTimeToLive.path, { lane: leases, costOf: baseCost }],

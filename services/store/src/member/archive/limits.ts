@@ -1,0 +1,31 @@
+// The limits and intervals of a member's archive.
+
+/** How often the archive's loops look for work, and the longest wait before a failed task is tried again. */
+export const tickMs = 1_000;
+export const retryMsMax = 30_000;
+
+/** The longest time that an applied revision waits to be archived. */
+export const sealDelayMsMax = 5 * 60_000;
+
+/** What one step reads from the database. */
+export const stepRevisionsMax = 256;
+export const stepKeysMax = 256;
+export const stepBytesMax = 1024 * 1024;
+
+/** The resolution with which a member notes when it applied a revision, and how many notes it keeps. */
+export const timeSampleMs = 1_000;
+export const timeSamplesMax = 100_000;
+
+/** Secrets are erased in this many rounds per retention period, each up to two rounds early and so never late. */
+export const secretRoundsPerRetention = 48;
+
+/** How often the peers are asked again for revisions that none of them had, and while one has not responded. */
+export const askAgainMs = 30_000;
+export const askSilentMs = 3_000;
+export const listTimeoutMs = 2_000;
+/** The first read of a segment waits until the peer has checked all of it. */
+export const readTimeoutMs = 60_000;
+export const transferBytes = 256 * 1024;
+
+/** One segment's checksums are checked at this interval, so that damage is found while a peer has a good copy. */
+export const scrubMs = 10 * 60_000;

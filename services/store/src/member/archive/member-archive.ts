@@ -1,0 +1,203 @@
+// A member's archive: the directory of segments, the loop that seals new revisions, and the loop that maintains the
+// rest. Both run in the background, and nothing in the write path waits for them.
+import { Archive, batchRevisionsMax } from "@keelson/archive";
+import { AppError } from "@keelson/base";
+import type { StoreState } from "@keelson/etcd";
+import type { Clock, Compression, Disk, FlushTime, Scope, Telemetry } from "@keelson/ports";
+import type { Turns } from "../admission/turns.ts";
+import { type DiskSpace, isNearlyFull } from "../disk-alarm.ts";
+import { CatchUp, type Peers } from "./catch-up.ts";
+import { Eraser } from "./eraser.ts";
+import { Failures } from "./failures.ts";
+import { tickMs } from "./limits.ts";
+import type { ArchiveParts, ArchiveSettings } from "./parts.ts";
+import { RevisionTimes } from "./revision-times.ts";
+import { Sealer } from "./sealer.ts";
+import { Upkeep } from "./upkeep.ts";
+
+export interface MemberArchiveOptions {
+  readonly settings: ArchiveSettings;
+  readonly state: StoreState;
+  readonly clusterId: bigint;
+  readonly clock: Clock;
+  readonly disk: Disk;
+  readonly compression: Compression;
+  readonly scope: Scope;
+  readonly telemetry: Telemetry;
+  readonly turns: Turns;
+  readonly diskSpace: () => DiskSpace | undefined;
+  /** The sweep may go further than before. */
+  readonly onReleased: () => void;
+}
+
+export interface RunningMember {
+  readonly peers: Peers;
+  /** True while the member refuses writes for lack of space. */
+  readonly isOutOfSpace: () => boolean;
+}
+
+const opening = "be opened";
+const sealing = "write new revisions";
+
+export class MemberArchive {
+  readonly parts: ArchiveParts;
+  readonly catchUp: CatchUp;
+  readonly eraser: Eraser;
+  readonly upkeep: Upkeep;
+  readonly failures: Failures;
+  /** When the first revision after `readableFrom` was made, as of the last round of upkeep; 0 when unknown. */
+  oldestTimeMs = 0;
+  readonly #options: MemberArchiveOptions;
+  readonly #times: RevisionTimes;
+  readonly #sealer: Sealer;
+  #member: RunningMember | undefined;
+  #sealing: Promise<void> | undefined;
+  #flushTime: FlushTime = "soon";
+  #pendingAfter: number;
+  #oldestTimeFrom: number | undefined;
+
+  /** Holds back the sweep from now on, so it must be made before the first one. */
+  constructor(options: MemberArchiveOptions) {
+    const { settings, state, clock, scope, turns, diskSpace } = options;
+    const { logger } = options.telemetry;
+    const pause = async (): Promise<void> => {
+      await turns.next();
+      if (scope.stopped) throw new AppError("raft.stopped", "the member is stopping");
+    };
+    const requireRoom = (bytes: number): void => {
+      const space = diskSpace();
+      if (space !== undefined && isNearlyFull({ ...space, freeBytes: space.freeBytes - bytes }))
+        throw new AppError("disk.full", `the disk has no room for ${bytes} more bytes`);
+    };
+    const onFault = (problem: string): void => logger.log("error", "the archive cannot use a segment", { problem });
+    const archive = new Archive({ ...options, directory: settings.directory, pause, onFault });
+    this.#options = options;
+    this.parts = { ...options, archive, pause, requireRoom };
+    this.failures = new Failures({ clock, logger, scope });
+    this.catchUp = new CatchUp(this.parts);
+    this.eraser = new Eraser(this.parts);
+    this.upkeep = new Upkeep({ ...this.parts, catchUp: this.catchUp, eraser: this.eraser, failures: this.failures });
+    this.#times = new RevisionTimes(clock, state.revision);
+    this.#sealer = new Sealer(this.parts, this.#times);
+    this.#pendingAfter = state.retainedRevision;
+    state.retainFrom(this.#pendingAfter);
+  }
+
+  get isOpen(): boolean {
+    return this.#member !== undefined;
+  }
+
+  /** False while new revisions cannot be archived. */
+  get isSealing(): boolean {
+    return this.isOpen && !this.failures.has(sealing);
+  }
+
+  /** Every revision up to this one is archived, unless it has been dropped or is in a hole. */
+  get archivedRevision(): number {
+    return this.#sealer.pending?.after ?? this.parts.state.revision;
+  }
+
+  /** The oldest revision whose state and later changes can all be read. */
+  get readableFrom(): number {
+    const { archive, state } = this.parts;
+    const unbroken = Math.max(this.catchUp.holes.at(-1)?.last ?? 0, archive.horizon?.revision ?? 0);
+    const kept = Math.max(Math.min(unbroken, state.retainedRevision), this.upkeep.expiredRevision);
+    return Math.min(kept, Math.max(state.compactedRevision, 0));
+  }
+
+  /** True while older history than `readableFrom` may still come from another member. */
+  get isIncomplete(): boolean {
+    return this.isOpen && this.catchUp.isActive && this.readableFrom > this.upkeep.expiredRevision;
+  }
+
+  get thinnedRevision(): number {
+    return this.parts.archive.segments.findLast(({ summary }) => summary.isThinned)?.summary.last ?? 0;
+  }
+
+  /** Opens the directory, or goes on trying in the background. The loops run until the scope stops. */
+  async start(member: RunningMember): Promise<void> {
+    const { scope } = this.#options;
+    await this.#open(member);
+    scope.run("archive-sealing", async () => {
+      for (; !scope.stopped; await scope.sleep(tickMs)) {
+        await (this.isOpen ? this.#seal() : this.#open(member));
+        this.#limitSweep(member);
+      }
+    });
+    scope.run("archive-upkeep", async () => {
+      while (!scope.stopped) {
+        const isBusy = this.isOpen && (await this.upkeep.round(member.peers));
+        await this.failures.attempt("find its oldest revision", () => this.#noteOldestTime());
+        if (!isBusy) await scope.sleep(tickMs);
+      }
+    });
+  }
+
+  /** Call it after the scope has stopped. */
+  close(): Promise<void> {
+    return this.parts.archive.close();
+  }
+
+  /** Call it after each applied batch, and after a snapshot has replaced the state. */
+  applied(): void {
+    const { revision, compactedRevision } = this.parts.state;
+    this.#times.applied(revision);
+    const isDue = compactedRevision > this.#pendingAfter || revision - this.#pendingAfter >= batchRevisionsMax;
+    if (isDue && this.isSealing) void this.#seal();
+  }
+
+  /** Resolves when what is compacted is also archived, or cannot be. */
+  async compactedArchived(): Promise<void> {
+    const { state } = this.parts;
+    const { compactedRevision } = state;
+    while (this.isSealing && !this.#options.scope.stopped && this.archivedRevision < compactedRevision) {
+      this.#flushTime = "now";
+      await this.#seal();
+    }
+  }
+
+  async #open(member: RunningMember): Promise<void> {
+    await this.failures.attempt(opening, async () => {
+      await this.parts.archive.open(this.parts.state.revision);
+      this.#member = member;
+      this.#limitSweep(member);
+    });
+  }
+
+  /** Seals one segment if one is due, or joins the attempt that is under way. */
+  #seal(): Promise<void> {
+    const { scope, turns } = this.#options;
+    const member = this.#member;
+    if (this.#sealing !== undefined || member === undefined || scope.stopped) return this.#sealing ?? Promise.resolve();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#sealing = promise;
+    scope.run("seal", async () => {
+      await turns.next();
+      const flushTime = this.#flushTime;
+      this.#flushTime = "soon";
+      const hasSealed = await this.failures.attempt(sealing, () => this.#sealer.sealDue(flushTime));
+      this.#limitSweep(member);
+      this.#sealing = undefined;
+      resolve();
+      if (hasSealed === true) void this.#seal();
+    });
+    return promise;
+  }
+
+  /** The sweep waits for the archive, unless the archive cannot be written and the store needs the space. */
+  #limitSweep({ isOutOfSpace }: RunningMember): void {
+    const { state, onReleased } = this.#options;
+    this.#pendingAfter = this.isOpen ? this.archivedRevision : state.retainedRevision;
+    state.retainFrom(!this.isSealing && isOutOfSpace() ? Infinity : this.#pendingAfter);
+    if (!this.#options.scope.stopped) onReleased();
+  }
+
+  async #noteOldestTime(): Promise<void> {
+    const after = this.readableFrom;
+    if (after === this.#oldestTimeFrom) return;
+    const size = { limit: 1, bytesMax: 1 };
+    const [first] = await this.parts.archive.read((reader) => reader.scan({ after, last: Infinity }, size));
+    this.oldestTimeMs = first?.timeMs ?? 0;
+    this.#oldestTimeFrom = first === undefined ? undefined : after;
+  }
+}

@@ -1,0 +1,24 @@
+// What the parts of a member's archive share.
+import type { Archive, KeyRange, Retention } from "@keelson/archive";
+import type { StoreState } from "@keelson/etcd";
+import type { Clock, Compression } from "@keelson/ports";
+
+/** Infinity stands for no limit. */
+export interface ArchiveSettings extends Retention {
+  readonly directory: string;
+  readonly secrets: { readonly ranges: readonly KeyRange[]; readonly retentionMs: number };
+  readonly heartbeats: { readonly ranges: readonly KeyRange[]; readonly retentionMs: number };
+}
+
+export interface ArchiveParts {
+  readonly archive: Archive;
+  readonly settings: ArchiveSettings;
+  readonly state: StoreState;
+  readonly clusterId: bigint;
+  readonly clock: Clock;
+  readonly compression: Compression;
+  /** Lets other work run. Throws AppError once the member stops. */
+  readonly pause: () => Promise<void>;
+  /** Throws AppError `disk.full` unless this many more bytes leave the store room to accept writes. */
+  readonly requireRoom: (bytes: number) => void;
+}

@@ -1,0 +1,60 @@
+// When a revision was made. The log has no wall time, so it is what the revision's cause says, or else when this member
+// applied it. Causes are untrusted: a time is never in the future, and never before that of an earlier revision.
+import type { ArchivedRevision } from "@keelson/archive";
+import { Deque, text } from "@keelson/base";
+import type { Clock } from "@keelson/ports";
+import { timeSampleMs, timeSamplesMax } from "./limits.ts";
+
+type Sample = { readonly revision: number; readonly timeMs: number };
+
+export class RevisionTimes {
+  readonly #clock: Clock;
+  /** Each says when the revisions after its own began to be applied. */
+  readonly #samples = new Deque<Sample>();
+  #revision: number;
+  #sampledMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock, revision: number) {
+    this.#clock = clock;
+    this.#revision = revision;
+    this.#samples.pushBack({ revision: 0, timeMs: clock.wallMs() });
+  }
+
+  /** Call it after each applied batch. */
+  applied(revision: number): void {
+    if (revision === this.#revision) return;
+    const monoMs = this.#clock.monoMs();
+    if (monoMs - this.#sampledMs >= timeSampleMs) {
+      this.#sampledMs = monoMs;
+      this.#samples.pushBack({ revision: this.#revision, timeMs: this.#clock.wallMs() });
+      if (this.#samples.size > timeSamplesMax) this.#samples.popFront();
+    }
+    this.#revision = revision;
+  }
+
+  /** Gives ascending revisions their times, none before `earliestMs`. Forgets those of earlier revisions. */
+  stamp(revisions: readonly Omit<ArchivedRevision, "timeMs">[], earliestMs: number): ArchivedRevision[] {
+    const stated = revisions.map(({ cause }) => statedTimeMs(cause));
+    // A revision may have been applied long after it was made, but not made after the next one.
+    const bounds = [...stated];
+    for (let i = bounds.length - 2; i >= 0; i--) bounds[i] ??= bounds[i + 1];
+    const nowMs = this.#clock.wallMs();
+    let timeMs = earliestMs;
+    return revisions.map((one, i) => {
+      const madeMs = stated[i] ?? Math.min(this.#appliedMs(one.revision), bounds[i] ?? nowMs);
+      timeMs = Math.floor(Math.min(Math.max(madeMs, timeMs), nowMs));
+      return { revision: one.revision, timeMs, cause: one.cause, events: one.events };
+    });
+  }
+
+  #appliedMs(revision: number): number {
+    while (this.#samples.size > 1 && this.#samples.at(1).revision < revision) this.#samples.popFront();
+    return this.#samples.at(0).timeMs;
+  }
+}
+
+/** The field `at` of a cause. Inside a JSON string its quotes would be escaped. */
+function statedTimeMs(cause: Uint8Array): number | undefined {
+  const digits = /[{,]"at":(\d{1,15})[,}]/.exec(text(cause))?.[1];
+  return digits === undefined ? undefined : Number(digits);
+}

@@ -1,0 +1,74 @@
+// What a member reports about its archive, by RPC and as metrics.
+import type { Metrics } from "@keelson/ports";
+import type { storepb } from "@keelson/wire";
+import type { MemberArchive } from "./member-archive.ts";
+
+export function archiveStatus(member: MemberArchive): storepb.HistoryStatusResponse {
+  const { archive, settings } = member.parts;
+  const { horizon } = archive;
+  const stated = (limit: number): number => (limit === Infinity ? 0 : Math.round(limit));
+  const jumps = archive.segments.filter(({ summary }) => summary.revisions === 0 && !summary.isThinned);
+  return {
+    hasArchive: true,
+    archivedFrom: member.readableFrom,
+    oldestTimeMs: member.oldestTimeMs,
+    archivedRevision: member.archivedRevision,
+    thinnedRevision: member.thinnedRevision,
+    bytes: archive.bytes,
+    bytesMax: stated(settings.bytesMax),
+    retentionMs: stated(settings.retentionMs),
+    secretRetentionMs: stated(settings.secrets.retentionMs),
+    isCutBySize: horizon?.reason === "size" && horizon.timeMs > member.upkeep.nowMs - settings.retentionMs,
+    warnings: warningsOf(member),
+    jumps: jumps.map(({ summary: { after, last } }) => ({ after, last })),
+  };
+}
+
+function warningsOf({ parts: { archive, settings }, catchUp, upkeep, failures, isOpen }: MemberArchive): string[] {
+  if (!isOpen) return failures.warnings;
+  const warnings = [...failures.warnings, ...archive.faults.map(({ message }) => `the archive's ${message}`)];
+  for (const hole of catchUp.holes) {
+    const revisions = `revisions ${hole.after + 1} to ${hole.last}`;
+    if (!catchUp.isLost(hole)) warnings.push(`this member is asking the others for ${revisions}`);
+    else if (catchUp.silent.length > 0)
+      warnings.push(`${revisions} are missing here, and member ${catchUp.silent[0]?.toString(16)} does not respond`);
+    // What was compacted before any member had an archive was never promised.
+    else if (hole.after > 0) warnings.push(`${revisions} are missing, so the history up to them cannot be read`);
+  }
+  const held = archive.bytes > settings.bytesMax ? upkeep.held[0] : undefined;
+  if (held !== undefined)
+    warnings.push(`the archive exceeds its size limit, because a tag holds the history since revision ${held}`);
+  return warnings;
+}
+
+export function registerArchiveMetrics(metrics: Metrics, member: MemberArchive): () => void {
+  const gauge = (name: string, help: string, read: (status: storepb.HistoryStatusResponse) => number) => ({
+    instrument: metrics.gauge(name, help),
+    read,
+  });
+  const gauges = [
+    gauge("keelson_store_archive_bytes", "Size of the archive.", ({ bytes }) => bytes),
+    gauge("keelson_store_archive_limit_bytes", "Size limit of the archive; 0: none.", ({ bytesMax }) => bytesMax),
+    gauge("keelson_store_archive_oldest_revision", "Where the history begins.", ({ archivedFrom }) => archivedFrom),
+    gauge(
+      "keelson_store_archive_oldest_timestamp_seconds",
+      "Time of the oldest change in the history; 0: unknown.",
+      ({ oldestTimeMs }) => oldestTimeMs / 1000,
+    ),
+    gauge(
+      "keelson_store_archive_pending_revisions",
+      "Applied revisions that are not archived yet.",
+      ({ archivedRevision }) => member.parts.state.revision - archivedRevision,
+    ),
+    gauge(
+      "keelson_store_archive_cut_by_size",
+      "1 while the size limit makes the history shorter than the retention period.",
+      ({ isCutBySize }) => Number(isCutBySize),
+    ),
+    gauge("keelson_store_archive_warnings", "Problems of the archive.", ({ warnings }) => warnings.length),
+  ];
+  return metrics.onCollect(() => {
+    const status = archiveStatus(member);
+    for (const { instrument, read } of gauges) instrument.set(read(status));
+  });
+}

@@ -1,0 +1,113 @@
+// Everything that changes existing segments, one task at a time: fetching, dropping, erasing, thinning, merging and
+// checking. A task that fails is reported and tried again later, and does not keep the others from running.
+import { nextHorizon, nextMerge, thinning } from "@keelson/archive";
+import { heldRevisions } from "../history-keys.ts";
+import type { CatchUp, Peers } from "./catch-up.ts";
+import type { Eraser } from "./eraser.ts";
+import type { Failures } from "./failures.ts";
+import { scrubMs, secretRoundsPerRetention } from "./limits.ts";
+import type { ArchiveParts } from "./parts.ts";
+
+export type UpkeepParts = ArchiveParts & {
+  readonly catchUp: CatchUp;
+  readonly eraser: Eraser;
+  readonly failures: Failures;
+};
+
+const fetching = "fetch history from other members";
+
+export class Upkeep {
+  readonly #parts: UpkeepParts;
+  readonly #wallOffsetMs: number;
+  /** Changes up to this revision are older than the retention period, even if their segment still exists. */
+  expiredRevision = 0;
+  #secrets = { expiredRevision: 0, dueMs: Number.NEGATIVE_INFINITY };
+  #scrubbed: { readonly last: number; readonly atMs: number };
+
+  constructor(parts: UpkeepParts) {
+    const { clock } = parts;
+    this.#parts = parts;
+    this.#wallOffsetMs = clock.wallMs() - clock.monoMs();
+    this.#scrubbed = { last: 0, atMs: clock.monoMs() };
+  }
+
+  /** The wall clock without its jumps ahead since the start, so that a wrong setting does not age the history. */
+  get nowMs(): number {
+    const { clock } = this.#parts;
+    return Math.min(clock.wallMs(), this.#wallOffsetMs + clock.monoMs());
+  }
+
+  /** The revisions that holds keep, ascending. A hold on history that is already gone keeps nothing. */
+  get held(): number[] {
+    const { archive, catchUp, state } = this.#parts;
+    const start = catchUp.isActive ? archive.horizon?.revision : archive.segments[0]?.summary.after;
+    const reach = Math.min(Math.max(start ?? 0, this.expiredRevision), Math.max(state.compactedRevision, 0));
+    return heldRevisions(state).filter((revision) => revision >= reach);
+  }
+
+  /** Runs each task once. True if there may be more to do at once. */
+  async round(peers: Peers): Promise<boolean> {
+    const { archive, catchUp, failures } = this.#parts;
+    await failures.attempt("mark damaged segments", () => archive.settleFaults());
+    const hasFetched = await failures.attempt(fetching, () => catchUp.step(peers));
+    await failures.attempt("drop old history", () => this.#drop());
+    // Which version was current at a revision is not known for certain until the holes are filled.
+    if (!catchUp.isActive || failures.has(fetching)) await failures.attempt("erase values", () => this.#erase());
+    const hasThinned = await failures.attempt("thin heartbeats", () => this.#thin());
+    const hasMerged = await failures.attempt("merge segments", () => this.#merge());
+    await failures.attempt("check segments", () => this.#scrub());
+    return hasFetched === true || hasThinned === true || hasMerged === true;
+  }
+
+  async #drop(): Promise<void> {
+    const { archive, settings } = this.#parts;
+    const { nowMs } = this;
+    const expired = await this.#revisionAt(nowMs - settings.retentionMs);
+    const held = this.held[0] ?? Infinity;
+    this.expiredRevision = Math.max(this.expiredRevision, Math.min(expired, held));
+    const horizon = nextHorizon(archive.segments, { ...settings, nowMs, held });
+    if (horizon !== undefined) await archive.dropThrough(horizon);
+  }
+
+  async #erase(): Promise<void> {
+    const { settings, eraser, clock } = this.#parts;
+    const { retentionMs } = settings.secrets;
+    if (retentionMs < Infinity && clock.monoMs() >= this.#secrets.dueMs) {
+      const roundMs = retentionMs / secretRoundsPerRetention;
+      const expiredRevision = await this.#revisionAt(this.nowMs - retentionMs + 2 * roundMs);
+      this.#secrets = { expiredRevision, dueMs: clock.monoMs() + roundMs };
+    }
+    await eraser.erase(Math.min(this.#secrets.expiredRevision, this.held[0] ?? Infinity));
+  }
+
+  async #thin(): Promise<boolean> {
+    const { archive, settings, requireRoom } = this.#parts;
+    const { ranges, retentionMs } = settings.heartbeats;
+    const segment = archive.segments.find(
+      ({ summary }) => !summary.isThinned && summary.revisions > 0 && summary.lastTimeMs <= this.nowMs - retentionMs,
+    );
+    if (segment === undefined || ranges.length === 0) return false;
+    requireRoom(segment.bytes);
+    return archive.edit(segment, await thinning(segment, { ranges, held: this.held }));
+  }
+
+  async #merge(): Promise<boolean> {
+    const { archive, settings, requireRoom } = this.#parts;
+    const sources = nextMerge(archive.segments, settings);
+    if (sources.length === 0) return false;
+    requireRoom(sources.reduce((sum, { bytes }) => sum + bytes, 0));
+    return archive.merge(sources);
+  }
+
+  async #scrub(): Promise<void> {
+    const { archive, clock } = this.#parts;
+    if (clock.monoMs() - this.#scrubbed.atMs < scrubMs) return;
+    const segment = archive.segments.find(({ summary }) => summary.after >= this.#scrubbed.last);
+    this.#scrubbed = { last: segment?.summary.last ?? 0, atMs: clock.monoMs() };
+    await segment?.verify();
+  }
+
+  #revisionAt(timeMs: number): Promise<number> {
+    return timeMs > 0 ? this.#parts.archive.read((reader) => reader.revisionAt(timeMs)) : Promise.resolve(0);
+  }
+}
