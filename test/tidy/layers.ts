@@ -101,7 +101,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   },
   "libs/installer/backup": {
     layer: 4,
-    sameLayer: ["@keelson/adapters/http1-pool"],
+    sameLayer: ["@keelson/adapters/http1-pool", "@keelson/adapters/zstd"],
     libraries: [/^node:/, "aws4fetch"],
   },
   "libs/installer/components": {

@@ -1,7 +1,9 @@
 // All sub-commands of `keelson`, in the order in which `keelson --help` lists them.
 import type { Command } from "./command.ts";
+import { backupContinuousCommand } from "./commands/backup-continuous.ts";
 import { backupExtractCommand, backupListCommand } from "./commands/backup-read.ts";
 import { backupScheduleCommand } from "./commands/backup-schedule.ts";
+import { backupVerifyCommand } from "./commands/backup-verify.ts";
 import { backupCommand } from "./commands/backup.ts";
 import { certificateKeyCommand, certsCheckCommand, certsRenewCommand } from "./commands/certs.ts";
 import { certsRotateCommand } from "./commands/certs-rotate.ts";
@@ -36,6 +38,7 @@ import { nodeCommands } from "./commands/node.ts";
 import { restoreCommand } from "./commands/restore.ts";
 import { downCommand, processCommands, statusCommand } from "./commands/running.ts";
 import { snapshotRestoreCommand, snapshotStatusCommand } from "./commands/snapshot.ts";
+import { storeBackupCommand } from "./commands/store-backup.ts";
 import { etcdctlCommand, kubectlCommand } from "./commands/tools.ts";
 import { storeUpCommand, upCommand } from "./commands/up.ts";
 
@@ -67,6 +70,8 @@ export const commands: readonly Command[] = [
   // The first match wins, so these come before `backup`.
   backupListCommand,
   backupScheduleCommand,
+  backupContinuousCommand,
+  backupVerifyCommand,
   backupExtractCommand,
   backupCommand,
   restoreCommand,
@@ -87,6 +92,7 @@ export const commands: readonly Command[] = [
   machineRunCommand,
   storeUpCommand,
   chaosCommand,
+  storeBackupCommand,
   snapshotStatusCommand,
   snapshotRestoreCommand,
   memberReplaceCommand,

@@ -1,29 +1,84 @@
-// A backup's verified snapshot as a temporary file, for the length of one command.
+// A verified backup as temporary files, for the length of one command, and the flags that choose a moment in it.
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { fetchBackup, type FetchedBackup } from "@keelson/backup";
+import { fetchSource, type FetchedSource, type Moment, type SourceRequest } from "@keelson/backup";
+import { AppError } from "@keelson/base";
+import { isTagName, parseMoment } from "@keelson/history";
+import type { FlagSpec, FlagValues } from "@keelson/process";
 import type { CommandContext } from "./command.ts";
 
 /** /tmp is often in memory, and a snapshot may have gigabytes. */
 const onDisk = "/var/tmp";
 
+export const momentFlags = {
+  to: {
+    kind: "string",
+    default: undefined,
+    help: "of a continuous backup: a revision, a time (UTC unless it has a zone), a time ago or a tag (default: the latest)",
+  },
+  timeline: {
+    kind: "string",
+    default: undefined,
+    help: "of a continuous backup: the timeline, as keelson backup list shows it (default: the one that --to falls in)",
+  },
+} as const satisfies FlagSpec;
+
+export const skipHistoryFlag = {
+  "skip-history": {
+    kind: "bool",
+    default: false,
+    help: "of a continuous backup: restore the state without the history before it, which is faster",
+  },
+} as const satisfies FlagSpec;
+
 export type BackupRequest = {
   readonly location: string;
-  readonly values: Parameters<typeof fetchBackup>[1];
+  readonly values: SourceRequest["values"] & Partial<FlagValues<typeof momentFlags & typeof skipHistoryFlag>>;
   readonly env: CommandContext["env"];
-  /** Where the snapshot is written; a temporary directory by default. */
+  /** Where the files are written; a temporary directory by default. */
   readonly directory?: string;
 };
 
-export async function withBackup<T>(request: BackupRequest, use: (backup: FetchedBackup) => Promise<T>): Promise<T> {
-  const { location, values, env } = request;
-  const directory = request.directory ?? (env["TMPDIR"] === undefined && existsSync(onDisk) ? onDisk : tmpdir());
+export async function withBackup<T>(request: BackupRequest, use: (backup: FetchedSource) => Promise<T>): Promise<T> {
   // Exiting runs the cleanup that removes the plaintext; being killed by the signal would not.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(1));
-  const backup = await fetchBackup(location, values, env, directory);
+  const backup = await fetchSource(sourceRequestOf(request), scratchDirectoryOf(request));
   try {
     return await use(backup);
   } finally {
     backup.dispose();
   }
+}
+
+export function sourceRequestOf({ location, values, env }: BackupRequest): SourceRequest {
+  const moment = values.to === undefined ? undefined : momentOf(values.to);
+  return { location, values, env, moment, timeline: values.timeline, skipHistory: values["skip-history"] };
+}
+
+export function scratchDirectoryOf({ directory, env }: BackupRequest): string {
+  return directory ?? (env["TMPDIR"] === undefined && existsSync(onDisk) ? onDisk : tmpdir());
+}
+
+/** For a command's output: which state a continuous backup gives, and how far back its history goes. */
+export function describePoint({
+  revision,
+  timeMs,
+  timeline,
+  historyAfter,
+}: NonNullable<FetchedSource["point"]>): string {
+  const history = historyAfter < revision ? `with the history from revision ${historyAfter + 1}` : "without history";
+  return `revision ${revision} of timeline ${timeline}, from ${new Date(timeMs).toISOString()}, ${history}`;
+}
+
+/** The forms are those of the history commands. */
+function momentOf(when: string): Moment {
+  if (when.toLowerCase() === "now") return { kind: "latest" };
+  const [, digits] = /^(?:[#~]|revision )?(\d+)$/i.exec(when) ?? [];
+  if (digits !== undefined) return { kind: "revision", revision: Number(digits) };
+  if (isTagName(when)) return { kind: "tag", name: when };
+  const timeMs = parseMoment(when, Date.now());
+  // A time as the history commands print it has lost its milliseconds, and includes the changes of that second.
+  if (timeMs !== undefined) return { kind: "time", timeMs: timeMs + (/(?:^| )\d\d?:\d\d:\d\d$/.test(when) ? 999 : 0) };
+  const forms = "a revision, a time (20:40:05 or 2026-01-31T12:00:00Z), a time ago (10m) or a tag";
+  throw new AppError("cli.usage", `--to ${JSON.stringify(when)} is not ${forms}`);
 }

@@ -5,3 +5,4 @@ export type { StoreWorld } from "./service.ts";
 export { createStoreService } from "./service.ts";
 export type { ClusterEntry } from "./urls.ts";
 export { parseInitialCluster } from "./urls.ts";
+export { databaseVersion } from "./version.ts";

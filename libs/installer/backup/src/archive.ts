@@ -84,7 +84,7 @@ async function readManifest(contents: ChunkReader, name: string): Promise<Backup
 }
 
 /** An etcd snapshot ends with the SHA-256 of all that comes before. */
-async function readSnapshot(snapshot: Chunks, { name, skipHashCheck, onSnapshot }: ReadOptions): Promise<void> {
+export async function readSnapshot(snapshot: Chunks, { name, skipHashCheck, onSnapshot }: ReadOptions): Promise<void> {
   const hash = createHash("sha256");
   let tail = Buffer.alloc(0);
   for await (const bytes of snapshot) {

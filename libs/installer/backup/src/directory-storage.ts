@@ -3,8 +3,11 @@ import { randomBytes } from "node:crypto";
 import { createReadStream, rmSync, statSync } from "node:fs";
 import { open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { Chunks } from "./chunks.ts";
 import { fileError } from "./errors.ts";
 import type { BackupStorage } from "./storage.ts";
+
+type Verify = Parameters<BackupStorage["write"]>[2];
 
 const partEnding = /\.[0-9a-f]{8}\.part$/;
 
@@ -20,13 +23,29 @@ export function directoryStorage(directory: string): BackupStorage {
       throw fileError(`read ${locate(file)}`, error);
     }
   }
+  const write = (file: string, contents: Chunks | Uint8Array, verify: Verify | undefined): Promise<void> =>
+    explained(`write ${locate(file)}`, async () => {
+      const part = `${file}.${randomBytes(4).toString("hex")}.part`;
+      const handle = await open(locate(part), "wx", 0o600);
+      try {
+        await writeFile(handle, contents);
+        await handle.sync();
+        await verify?.(read(part));
+        await rename(locate(part), locate(file));
+      } finally {
+        await handle.close();
+        rmSync(locate(part), { force: true });
+      }
+      await syncDirectory(directory);
+    });
   return {
     locate,
     read,
     remove,
-    list: () =>
+    list: ({ prefix, after = "" } = { prefix: "" }) =>
       explained(`list ${directory}`, async () =>
         (await names()).flatMap((file) => {
+          if (!file.startsWith(prefix) || file <= after) return [];
           const stats = statSync(locate(file), { throwIfNoEntry: false });
           return stats?.isFile() === true ? [{ file, bytes: stats.size }] : [];
         }),
@@ -35,21 +54,8 @@ export function directoryStorage(directory: string): BackupStorage {
       (await names())
         .filter((part) => partEnding.test(part))
         .map((part) => ({ file: part.replace(partEnding, ""), discard: () => remove(part) })),
-    write: (file, contents, verify) =>
-      explained(`write ${locate(file)}`, async () => {
-        const part = `${file}.${randomBytes(4).toString("hex")}.part`;
-        const handle = await open(locate(part), "wx", 0o600);
-        try {
-          await writeFile(handle, contents);
-          await handle.sync();
-          await verify(read(part));
-          await rename(locate(part), locate(file));
-        } finally {
-          await handle.close();
-          rmSync(locate(part), { force: true });
-        }
-        await syncDirectory(directory);
-      }),
+    write,
+    put: (file, contents) => write(file, contents, undefined),
   };
 }
 

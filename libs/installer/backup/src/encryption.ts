@@ -18,12 +18,33 @@ export async function isEncrypted(reader: ChunkReader): Promise<boolean> {
   return magic.equals(await reader.peek(magic.length));
 }
 
+/** A passphrase's key, and the header from which the passphrase gives it again. */
+export type DerivedKey = { readonly header: Buffer; readonly key: Buffer };
+
 /** `cost` is log2 of scrypt's N. */
 export async function* encrypt(plain: Chunks, passphrase: string, cost: number): AsyncGenerator<Uint8Array> {
+  yield* encryptChunks(plain, await newKey(magic, passphrase, cost));
+}
+
+/**
+ * Yields authenticated bytes only; they are complete once the generator ends. Throws AppError `backup.wrong-passphrase`,
+ * `backup.damaged` or `backup.newer-format`.
+ */
+export async function* decrypt(reader: ChunkReader, passphrase: string, name: string): AsyncGenerator<Uint8Array> {
+  const header = await reader.read(headerBytes);
+  yield* decryptChunks(reader, { header, key: await keyOfHeader(header, passphrase, name) }, name);
+}
+
+/** With a new salt. `marker` has 14 bytes. */
+export async function newKey(marker: Buffer, passphrase: string, cost: number): Promise<DerivedKey> {
   const salt = randomBytes(offsets.keyCheck - offsets.salt);
   const { key, keyCheck } = await deriveKey(passphrase, salt, cost);
-  const fields = Buffer.concat([magic, Buffer.of(formatVersion, cost), salt, keyCheck]);
-  const header = Buffer.concat([fields, checksumOf(fields)]);
+  const fields = Buffer.concat([marker, Buffer.of(formatVersion, cost), salt, keyCheck]);
+  return { header: Buffer.concat([fields, checksumOf(fields)]), key };
+}
+
+/** The header, then the chunks. A key must encrypt only one stream, since the nonces are positions. */
+export async function* encryptChunks(plain: Chunks, { header, key }: DerivedKey): AsyncGenerator<Uint8Array> {
   const reader = new ChunkReader(plain);
   try {
     yield header;
@@ -38,13 +59,12 @@ export async function* encrypt(plain: Chunks, passphrase: string, cost: number):
   }
 }
 
-/**
- * Yields authenticated bytes only; they are complete once the generator ends. Throws AppError `backup.wrong-passphrase`,
- * `backup.damaged` or `backup.newer-format`.
- */
-export async function* decrypt(reader: ChunkReader, passphrase: string, name: string): AsyncGenerator<Uint8Array> {
-  const header = await reader.read(headerBytes);
-  const key = await keyOfHeader(header, passphrase, name);
+/** The chunks that follow the header. */
+export async function* decryptChunks(
+  reader: ChunkReader,
+  { header, key }: DerivedKey,
+  name: string,
+): AsyncGenerator<Uint8Array> {
   for (let index = 0, isLast = false; !isLast; index++) {
     const chunk = await reader.read(chunkBytes + tagBytes);
     isLast = await reader.isAtEnd();
@@ -54,7 +74,7 @@ export async function* decrypt(reader: ChunkReader, passphrase: string, name: st
     try {
       decipher.final();
     } catch {
-      const offset = headerBytes + index * (chunkBytes + tagBytes);
+      const offset = header.length + index * (chunkBytes + tagBytes);
       throw damaged(name, `it is ${isLast ? "truncated or " : ""}altered after byte ${offset}`);
     }
     yield plain;
@@ -62,7 +82,7 @@ export async function* decrypt(reader: ChunkReader, passphrase: string, name: st
 }
 
 /** The checksum needs no key: where it holds and the key check fails, the passphrase is wrong. */
-async function keyOfHeader(header: Buffer, passphrase: string, name: string): Promise<Buffer> {
+export async function keyOfHeader(header: Buffer, passphrase: string, name: string): Promise<Buffer> {
   if (header.length < headerBytes) throw damaged(name, "it is truncated");
   if (!checksumOf(header.subarray(0, offsets.checksum)).equals(header.subarray(offsets.checksum)))
     throw damaged(name, "its header is altered");

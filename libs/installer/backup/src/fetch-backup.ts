@@ -87,7 +87,7 @@ async function findBackup(location: BackupLocation): Promise<Found> {
   );
 }
 
-function isDirectory(path: string): boolean {
+export function isDirectory(path: string): boolean {
   try {
     return statSync(path).isDirectory();
   } catch (error) {

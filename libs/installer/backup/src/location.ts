@@ -1,6 +1,6 @@
 // Where backups are, as people write it: a path or `s3://bucket/prefix`, with the flags and variables that give access.
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
 import type { FlagSpec, FlagValues } from "@keelson/process";
@@ -53,6 +53,15 @@ export function parseLocation(text: string, values: FlagValues<typeof s3Flags>, 
 /** The location as a directory or prefix. */
 export function openStorage(location: BackupLocation, signal?: AbortSignal): BackupStorage {
   return location.kind === "s3" ? s3Storage(location, signal) : directoryStorage(location.path);
+}
+
+/** Creates a directory that is missing. Throws AppError `backup.file-error`. */
+export function ensureDirectory({ kind, path }: BackupLocation): void {
+  try {
+    if (kind === "local") mkdirSync(path, { recursive: true, mode: 0o700 });
+  } catch (error) {
+    throw fileError(`create the directory ${path}`, error);
+  }
 }
 
 function readAccess(values: FlagValues<typeof s3Flags>, env: Environment): S3Access {

@@ -25,6 +25,11 @@ export function parseManifest(text: string, name: string): BackupManifest {
   } catch {
     throw damaged(name, "its manifest is not JSON");
   }
+  return checkManifest(value, name);
+}
+
+/** Throws like `parseManifest`. */
+export function checkManifest(value: unknown, name: string): BackupManifest {
   const problem = problemOf(value);
   if (problem !== undefined) throw damaged(name, `its manifest has ${problem}`);
   return value as BackupManifest;
@@ -48,7 +53,7 @@ function isPlainPath(path: string): boolean {
   return !/[\p{Cc}\\]/u.test(path) && path.split("/").every((part) => !["", ".", ".."].includes(part));
 }
 
-function isRecord(value: unknown): value is Record<string, unknown> {
+export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 

@@ -1,10 +1,32 @@
-// Backups of a cluster: the encrypted archive, directories and S3, names, retention, and reading one back.
+// Single and continuous backups of a cluster: their formats, directories and S3, retention, and reading them back.
 export { type ArchiveOptions, isArchiveFile } from "./archive.ts";
 export { fileError } from "./errors.ts";
 export { fetchBackup, type FetchedBackup } from "./fetch-backup.ts";
-export { type BackupLocation, backupSourceFlags, openStorage, parseLocation, s3Flags } from "./location.ts";
+export {
+  type BackupLocation,
+  backupSourceFlags,
+  ensureDirectory,
+  openStorage,
+  parseLocation,
+  s3Flags,
+} from "./location.ts";
 export type { BackupManifest } from "./manifest.ts";
 export { formatName } from "./names.ts";
 export { readPassphrase } from "./passphrase.ts";
 export { applyRetention, type BackupOrigin, nextName, probeStorage, saveBackup } from "./save-backup.ts";
 export { type BackupStorage, listBackups } from "./storage.ts";
+export { fetchSource, type FetchedSource, findContinuous, type SourceRequest } from "./fetch-source.ts";
+export type { Moment } from "./continuous/choose-revision.ts";
+export {
+  ContinuousBackup,
+  type ContinuousBackupOptions,
+  type ContinuousStatus,
+} from "./continuous/continuous-backup.ts";
+export type { RestorePoint } from "./continuous/fetch-point.ts";
+export { summarize, type TimelineSummary, type Verification, verifyFiles } from "./continuous/inspect.ts";
+export { keepMsMin, processLimits } from "./continuous/limits.ts";
+export { storeTag } from "./continuous/names.ts";
+export { listFiles } from "./continuous/repository.ts";
+export { requireOwnLocation } from "./continuous/resume.ts";
+export { type ContinuousSettings, openRepository } from "./continuous/settings.ts";
+export { type StoreLog, storeLogOver } from "./continuous/store-log.ts";

@@ -4,7 +4,7 @@ import { ChunkReader } from "./chunks.ts";
 import { s3ListPagesMax, s3PartBytes, s3PartsMax } from "./limits.ts";
 import { type S3Access, S3Client } from "./s3-client.ts";
 import { element, elementsOf, textOf } from "./s3-xml.ts";
-import type { BackupStorage, StoredFile } from "./storage.ts";
+import type { BackupStorage, NameRange, StoredFile } from "./storage.ts";
 
 /** `path` has no slash at either end, and may be empty. */
 export type S3Place = { readonly bucket: string; readonly path: string; readonly access: S3Access };
@@ -19,9 +19,11 @@ export function s3Storage({ bucket, path, access }: S3Place, signal?: AbortSigna
   const remove = (file: string): Promise<void> => deleteIfThere(client, prefix + file, {});
   return {
     locate: (file) => `s3://${bucket}/${prefix}${file}`,
-    list: () => listObjects(session, prefix),
+    list: (range = { prefix: "" }) => listObjects(session, prefix, range),
     read: (file) => client.download(prefix + file, signal),
     remove,
+    // The service checks the request's checksum, and shows an object only when it is whole.
+    put: async (file, body) => void (await client.call({ method: "PUT", key: prefix + file, body, signal })),
     // One page is enough: what it leaves out is found the next time.
     listUnfinished: async () => {
       const { text } = await client.call({ method: "GET", query: { uploads: "", prefix }, signal });
@@ -50,11 +52,15 @@ export function s3Storage({ bucket, path, access }: S3Place, signal?: AbortSigna
   };
 }
 
-async function listObjects({ client, signal }: Session, prefix: string): Promise<readonly StoredFile[]> {
+async function listObjects(
+  { client, signal }: Session,
+  prefix: string,
+  range: NameRange,
+): Promise<readonly StoredFile[]> {
   const files: StoredFile[] = [];
-  let continuation = {};
+  let continuation: Record<string, string> = range.after === undefined ? {} : { "start-after": prefix + range.after };
   for (let page = 0; page < s3ListPagesMax; page++) {
-    const query = { "list-type": "2", delimiter: "/", prefix, ...continuation };
+    const query = { "list-type": "2", delimiter: "/", prefix: prefix + range.prefix, ...continuation };
     const { text } = await client.call({ method: "GET", query, signal });
     if (!text.includes("<ListBucketResult")) throw notS3("a list of objects");
     for (const entry of elementsOf(text, "Contents"))

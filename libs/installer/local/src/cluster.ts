@@ -29,6 +29,7 @@ import {
 import { certificatesOf, ensureCertificates } from "./certificates.ts";
 import { clearCluster } from "./clear-cluster.ts";
 import { type ClusterIdentity, loadOrCreateIdentity } from "./cluster-file.ts";
+import { keepBackedUp } from "./continuous-backup.ts";
 import { offerDashboard } from "./dashboard.ts";
 import { describeCluster } from "./describe.ts";
 import { ports, portsInUse } from "./layout.ts";
@@ -116,6 +117,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   const dashboard = identity.options.storeOnly
     ? undefined
     : await offerDashboard(layout, ports.dashboard(identity.options), (warning) => warnings.push(warning));
+  const backup = keepBackedUp(dataDir);
   let ended: Promise<void> | undefined;
   const end = (): Promise<void> => {
     renewal.stop();
@@ -123,7 +125,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
     manifests?.stop();
     dashboard?.close();
     stopReloading();
-    ended ??= Promise.all([supervisor.stop(), forwarding?.stop()]).then(() =>
+    ended ??= Promise.all([backup.stop().then(() => supervisor.stop()), forwarding?.stop()]).then(() =>
       realNodes === undefined ? undefined : powerOffAll(realNodes),
     );
     return ended;
@@ -157,6 +159,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
           ...(forwarding?.warnings() ?? []),
           ...(images?.warnings() ?? []),
           ...(manifests?.warnings() ?? []),
+          ...backup.warnings(),
           ...certificateWarnings(certificates, Date.now(), renewal.trouble()),
         ],
       }),

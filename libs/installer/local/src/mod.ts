@@ -13,6 +13,7 @@ export {
   type UpRequest,
 } from "./up.ts";
 export { type MemberToRestore, restoreCluster } from "./restore.ts";
+export { readLocalBackupSettings, writeLocalBackupSettings } from "./continuous-backup.ts";
 export { createFork, freePortBase } from "./fork.ts";
 export { localCertificates } from "./certificates.ts";
 export { ensureClusterPki } from "./cluster-pki.ts";

@@ -49,7 +49,6 @@ export {
   checkTxn,
 } from "./request-checks.ts";
 export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
-export { readLiveKeys } from "./database/live-keys.ts";
 export type { DataFormat } from "./data-format.ts";
 export { badDump, DumpFrames } from "./dump-frames.ts";
 export { restoredPosition } from "./dump-loader.ts";

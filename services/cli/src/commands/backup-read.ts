@@ -1,23 +1,44 @@
 // `keelson backup list` and `keelson backup extract`: the backups at a location, and the etcd snapshot in one. Neither needs
 // a running cluster.
+import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { renameDurably } from "@keelson/adapters/whole-file";
-import { backupSourceFlags, fileError, listBackups, openStorage, parseLocation, s3Flags } from "@keelson/backup";
+import {
+  backupSourceFlags,
+  fileError,
+  listBackups,
+  listFiles,
+  openStorage,
+  parseLocation,
+  s3Flags,
+  summarize,
+} from "@keelson/backup";
+import type { StoreState } from "@keelson/etcd";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import { databaseVersion } from "@keelson/service-store";
 import type { Command } from "../command.ts";
-import { withBackup } from "../with-backup.ts";
+import { asText, timelineLines } from "../render-timelines.ts";
+import { withScratchMember } from "../scratch-member.ts";
+import { momentFlags, withBackup } from "../with-backup.ts";
 import { checkBackup, usage } from "./snapshot.ts";
 
 const listFlags = {
   ...s3Flags,
-  json: { kind: "bool", default: false, help: "print one JSON array" },
+  json: { kind: "bool", default: false, help: "print one JSON array of the single backups" },
+  timelines: {
+    kind: "bool",
+    default: false,
+    help: "list only the timelines of the continuous backup, also with --json",
+  },
 } as const satisfies FlagSpec;
 
 export const backupListCommand: Command = {
   name: "backup list",
   summary: "list the backups in a directory or in S3",
-  help: `keelson backup list DIRECTORY|s3://BUCKET/PREFIX: list the backups with generated names, by cluster, oldest first.
+  help: `keelson backup list DIRECTORY|s3://BUCKET/PREFIX: list the backups with generated names, by cluster, oldest first,
+and the timelines of a continuous backup with the revisions that its names promise. keelson backup verify checks them.
 
 ${flagsHelp(listFlags)}`,
   flags: listFlags,
@@ -27,42 +48,58 @@ ${flagsHelp(listFlags)}`,
     const [target, ...more] = parsed.positional;
     if (target === undefined || more.length > 0) throw usage(["specify one directory or s3://BUCKET/PREFIX"]);
     const storage = openStorage(parseLocation(target, parsed.values, context.env));
+    const timelines = summarize(await listFiles(storage));
+    if (parsed.values.timelines) {
+      context.out(parsed.values.json ? `${JSON.stringify(timelines)}\n` : asText(timelines.flatMap(timelineLines)));
+      return 0;
+    }
     const backups = (await listBackups(storage)).map((backup) => ({
       location: storage.locate(backup.file),
       ...backup,
     }));
     if (parsed.values.json) context.out(`${JSON.stringify(backups)}\n`);
-    else if (backups.length === 0) context.err(`no backups in ${storage.locate("")}\n`);
+    else if (backups.length + timelines.length === 0) context.err(`no backups in ${storage.locate("")}\n`);
     else {
       const row = (bytes: string, isEncrypted: string, location: string): string =>
         `${bytes.padStart(12)}  ${isEncrypted.padEnd(9)}  ${location}\n`;
-      context.out(row("BYTES", "ENCRYPTED", "BACKUP"));
+      if (backups.length > 0) context.out(row("BYTES", "ENCRYPTED", "BACKUP"));
       for (const { bytes, isEncrypted, location } of backups)
         context.out(row(String(bytes), isEncrypted ? "yes" : "no", location));
+      context.out(asText(timelines.flatMap(timelineLines)));
     }
     return 0;
   },
 };
 
+const extractFlags = { ...backupSourceFlags, ...momentFlags } as const satisfies FlagSpec;
+
 export const backupExtractCommand: Command = {
   name: "backup extract",
   summary: "verify a backup and extract its etcd snapshot to a file",
   help: `keelson backup extract BACKUP FILE: verify a backup and write its etcd snapshot to FILE, for etcdutl or keelson store snapshot.
-BACKUP is a file, an S3 object, or a directory or S3 prefix (the newest backup is used). FILE holds every Secret unencrypted.
+BACKUP is a file, an S3 object, or a directory or S3 prefix (the newest backup, or a moment of a continuous one).
+FILE holds every Secret unencrypted.
 
-${flagsHelp(backupSourceFlags)}`,
-  flags: backupSourceFlags,
+${flagsHelp(extractFlags)}`,
+  flags: extractFlags,
   run: async (argv, context) => {
-    const parsed = parseFlags(backupSourceFlags, { argv });
+    const parsed = parseFlags(extractFlags, { argv });
     if (!parsed.ok) throw usage(parsed.problems);
     const [source, target, ...more] = parsed.positional;
     if (source === undefined || target === undefined || more.length > 0)
       throw usage(["specify a backup and the file to write"]);
     const file = resolve(target);
     if (existsSync(file)) throw usage([`${file} exists; specify a new file`]);
-    const request = { location: source, values: parsed.values, env: context.env, directory: dirname(file) };
-    return withBackup(request, async ({ name, snapshotFile }) => {
+    const values = { ...parsed.values, "skip-history": true };
+    const request = { location: source, values, env: context.env, directory: dirname(file) };
+    return withBackup(request, async (backup) => {
+      const { name, snapshotFile } = backup;
+      for (const warning of backup.warnings) context.err(`warning: ${warning}\n`);
       try {
+        if (backup.point !== undefined)
+          await withScratchMember(backup, request, (state) =>
+            writeFile(snapshotFile, snapshotOf(state), { flush: true }),
+          );
         const { revision, totalKey, totalSize } = await checkBackup(snapshotFile);
         renameDurably(snapshotFile, file);
         context.out(`extracted ${name} to ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes\n`);
@@ -73,3 +110,13 @@ ${flagsHelp(backupSourceFlags)}`,
     });
   },
 };
+
+/** The database, then its SHA-256. */
+function* snapshotOf(state: StoreState): Generator<Uint8Array> {
+  const hash = createHash("sha256");
+  for (const chunk of state.database(databaseVersion).chunks) {
+    hash.update(chunk);
+    yield chunk;
+  }
+  yield hash.digest();
+}

@@ -1,12 +1,10 @@
 // `keelson backup schedule`: sets, shows and disables the cluster's backup schedule. Agents call it with `--run-now` to
 // take a scheduled backup.
 import { randomUUID } from "node:crypto";
-import { mkdirSync } from "node:fs";
 import {
   applyRetention,
-  type BackupLocation,
   backupSourceFlags,
-  fileError,
+  ensureDirectory,
   formatName,
   nextName,
   openStorage,
@@ -57,7 +55,7 @@ ${flagsHelp(flags)}`,
     const machine = controlPlaneOf(values["data-dir"]);
     if (machine === undefined)
       throw usage([
-        "a schedule needs a machine set up by keelson init or join; for a local cluster, run keelson backup from cron",
+        "a schedule needs a machine set up by keelson init or join; for a local cluster, use keelson backup continuous, or run keelson backup from cron",
       ]);
     if (values.off) {
       await withScheduleStore(machine.files, machine.settings.address, (store) => store.write(undefined));
@@ -123,14 +121,6 @@ async function runNow({ files, settings }: Machine): Promise<string> {
     }
     return saved;
   });
-}
-
-function ensureDirectory({ kind, path }: BackupLocation): void {
-  try {
-    if (kind === "local") mkdirSync(path, { recursive: true, mode: 0o700 });
-  } catch (error) {
-    throw fileError(`create the directory ${path}`, error);
-  }
 }
 
 function describe({ everyMs, keep, location, passphrase }: BackupSchedule): string {

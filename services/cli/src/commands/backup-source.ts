@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { createGrpcClient } from "@keelson/adapters/grpc";
-import type { ArchiveOptions, BackupOrigin } from "@keelson/backup";
+import type { ArchiveOptions, BackupManifest, BackupOrigin } from "@keelson/backup";
 import { AppError, messageOf } from "@keelson/base";
 import { loadSettings, type MachineFiles, machineFiles, machineManifest, type MachineSettings } from "@keelson/machine";
 import type { RpcChannel, TlsMaterial } from "@keelson/ports";
@@ -55,10 +55,7 @@ export async function withBackupSource<T>(dataDir: string, use: (source: BackupS
       origin: async (kind) => ({ ...(await identityOf(machine, channel)), kind, now: new Date() }),
       archive: async (passphrase) => {
         if (passphrase === undefined) return undefined;
-        if (machine === undefined) return { passphrase, manifest: undefined };
-        const { members } = await listMembers(channel);
-        const hosts = members.flatMap(({ peerURLs }) => peerURLs.slice(0, 1)).map(hostOfUrl);
-        return { passphrase, manifest: machineManifest(machine.files, machine.settings, hosts) };
+        return { passphrase, manifest: machine && (await manifestOf(machine, channel)) };
       },
     });
   } catch (error) {
@@ -68,6 +65,11 @@ export async function withBackupSource<T>(dataDir: string, use: (source: BackupS
     for (const name of signals) process.off(name, interrupt);
     channel.close();
   }
+}
+
+export async function manifestOf({ files, settings }: Machine, channel: RpcChannel): Promise<BackupManifest> {
+  const { members } = await listMembers(channel);
+  return machineManifest(files, settings, members.flatMap(({ peerURLs }) => peerURLs.slice(0, 1)).map(hostOfUrl));
 }
 
 async function* snapshotOf(channel: RpcChannel): AsyncGenerator<Uint8Array> {

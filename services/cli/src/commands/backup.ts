@@ -28,7 +28,7 @@ export const backupCommand: Command = {
   summary: "back up a running cluster to a file, a directory or S3",
   help: `keelson backup FILE|DIRECTORY|s3://BUCKET/PREFIX: save a consistent snapshot of all objects, for keelson restore.
 Without a passphrase it is an etcd snapshot, which holds every Secret: keep it safe. With a passphrase it is encrypted, and on a
-machine it also includes the cluster's keys. See also: keelson backup list, schedule, extract (write ./list for a file of that name).
+machine it also includes the cluster's keys. See also: keelson backup continuous, schedule, list, verify, extract (write ./list for a file of that name).
 
 ${flagsHelp(flags)}`,
   flags,

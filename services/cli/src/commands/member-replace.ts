@@ -1,21 +1,19 @@
 // `keelson store member replace OLD NEW-URL`: replaces a member in one joint-consensus change, so that the number of
 // voters never drops. A new member with a different address first catches up as a learner.
-import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { AppError, messageOf } from "@keelson/base";
-import { type RpcChannel, RpcError, type RpcMetadata, rpcStatus, type TlsMaterial } from "@keelson/ports";
+import { type RpcChannel, RpcError, type RpcMetadata, rpcStatus } from "@keelson/ports";
 import { type FlagSpec, type FlagValues, flagsHelp, parseFlags } from "@keelson/process";
 import { replacesMetadata } from "@keelson/service-store/member";
 import { etcdserverpb } from "@keelson/wire";
 import type { Command, CommandContext } from "../command.ts";
+import { parseCredentials, readTls, storeTlsFlags } from "../store-access.ts";
 
 const { Auth, Cluster } = etcdserverpb;
 
 const flags = {
   endpoints: { kind: "list", default: ["127.0.0.1:2379"], help: "client URLs of the members that remain" },
-  cacert: { kind: "string", default: undefined, help: "CA of the store (PEM)" },
-  cert: { kind: "string", default: undefined, help: "client certificate (PEM)" },
-  key: { kind: "string", default: undefined, help: "key of the client certificate (PEM)" },
+  ...storeTlsFlags,
   user: { kind: "string", default: undefined, help: "name:password, if authentication is enabled" },
   timeout: { kind: "duration", default: 600_000, help: "how long the new member may take to catch up" },
 } as const satisfies FlagSpec;
@@ -112,7 +110,7 @@ async function connect(values: Values): Promise<Store> {
   for (const endpoint of values.endpoints) {
     const secure = endpoint.startsWith("https:") || values.cacert !== undefined;
     const address = endpoint.replace(/^https?:\/\//, "");
-    const channel = createGrpcClient().connect(address, secure ? tlsOf(values) : undefined);
+    const channel = createGrpcClient().connect(address, secure ? readTls(values) : undefined);
     try {
       const metadata = await logIn(channel, values.user);
       const { members } = await channel.unary(Cluster.MemberList, {}, { metadata, timeoutMs: callTimeoutMs });
@@ -127,22 +125,9 @@ async function connect(values: Values): Promise<Store> {
 
 async function logIn(channel: RpcChannel, user: string | undefined): Promise<RpcMetadata> {
   if (user === undefined) return {};
-  const colon = user.indexOf(":");
-  if (colon < 1) throw usage(["--user must be name:password"]);
-  const request = { name: user.slice(0, colon), password: user.slice(colon + 1) };
-  const { token } = await channel.unary(Auth.Authenticate, request, { timeoutMs: callTimeoutMs });
+  const { user: name, password } = parseCredentials(user);
+  const { token } = await channel.unary(Auth.Authenticate, { name, password }, { timeoutMs: callTimeoutMs });
   return { token };
-}
-
-function tlsOf({ cacert, cert, key }: Values): Partial<TlsMaterial> {
-  const read = (path: string | undefined): string | undefined =>
-    path === undefined ? undefined : readFileSync(path, "utf8");
-  const [ca, certificate, secret] = [read(cacert), read(cert), read(key)];
-  return {
-    ...(ca === undefined ? {} : { ca }),
-    ...(certificate === undefined ? {} : { certificate }),
-    ...(secret === undefined ? {} : { key: secret }),
-  };
 }
 
 function hex(id: bigint): string {

@@ -6,18 +6,24 @@ import { clearCluster, restoreCluster } from "@keelson/local";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { isRunning } from "../is-running.ts";
-import { withBackup } from "../with-backup.ts";
+import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../with-backup.ts";
 import { isForMachine, machineRestoreFlags, machineRestoreHelp, restoreOnMachine } from "./machine/restore.ts";
 import { dataDirFlag } from "./running.ts";
 import { restoreMember, skipHashCheckFlag, usage } from "./snapshot.ts";
 
-const flags = { ...dataDirFlag, ...backupSourceFlags, ...skipHashCheckFlag } as const satisfies FlagSpec;
+const flags = {
+  ...dataDirFlag,
+  ...backupSourceFlags,
+  ...momentFlags,
+  ...skipHistoryFlag,
+  ...skipHashCheckFlag,
+} as const satisfies FlagSpec;
 
 export const restoreCommand: Command = {
   name: "restore",
   summary: "restore a cluster from a backup",
   help: `keelson restore BACKUP: restore a cluster from a backup written by keelson backup or etcdctl snapshot save. BACKUP is a file, an S3
-object, or a directory or S3 prefix (the newest backup is used).
+object, or a directory or S3 prefix. Of single backups the newest is used; a continuous backup is restored --to any moment.
 
 A local cluster must be down. It keeps its certificates, ports and nodes, and its previous state stays in the data directory.
 
@@ -37,10 +43,12 @@ ${machineRestoreHelp}`,
     if (await isRunning(dataDir))
       throw new AppError("cli.already-running", `a cluster runs on ${dataDir}; first: keelson down`);
     let revision = 0;
-    const old = await withBackup({ location, values, env: context.env }, async ({ snapshotFile }) => {
+    const old = await withBackup({ location, values, env: context.env }, async (backup) => {
+      for (const warning of backup.warnings) context.err(`warning: ${warning}\n`);
+      if (backup.point !== undefined) context.out(`restoring ${describePoint(backup.point)}\n`);
       await clearCluster(dataDir);
       return restoreCluster(dataDir, async ({ peerUrl, ...member }) => {
-        revision = await restoreMember(snapshotFile, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck });
+        revision = await restoreMember(backup, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck });
       });
     });
     context.out(`restored at revision ${revision}; start it with keelson up\n`);

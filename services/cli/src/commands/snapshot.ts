@@ -1,16 +1,19 @@
 // `keelson store snapshot status|restore`: inspects a snapshot from `etcdctl snapshot save`, or creates a member's data
 // directory from it. Neither needs a running store.
+import { existsSync, rmSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { createNodeClock, createNodeDisk, createNodeSecrets } from "@keelson/adapters/node";
 import { createNodeTelemetry } from "@keelson/adapters/telemetry";
-import { isArchiveFile } from "@keelson/backup";
+import { createZstd } from "@keelson/adapters/zstd";
+import { backupSourceFlags, type FetchedSource, isArchiveFile } from "@keelson/backup";
 import { AppError } from "@keelson/base";
 import { firstIdentity, readBackupStatus, restoreBackup } from "@keelson/service-store/member";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { parseInitialCluster } from "@keelson/service-store";
-import type { Command } from "../command.ts";
+import type { Command, CommandContext } from "../command.ts";
 import { backupStatusText, type StatusForm, statusForms } from "../snapshot-status.ts";
+import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../with-backup.ts";
 
 const world = { disk: createNodeDisk(), secrets: createNodeSecrets() };
 
@@ -77,6 +80,9 @@ const restoreFlags = {
     help: "mark earlier revisions as compacted, so that watchers relist",
   },
   ...skipHashCheckFlag,
+  ...backupSourceFlags,
+  ...momentFlags,
+  ...skipHistoryFlag,
 } as const satisfies FlagSpec;
 
 export const snapshotRestoreCommand: Command = {
@@ -84,6 +90,7 @@ export const snapshotRestoreCommand: Command = {
   summary: "create a member's data directory from a snapshot",
   help: `keelson store snapshot restore FILE: create a member's data directory from a Keelson or etcd snapshot. Run it once per member of
 the new cluster with the same file, then start the members with the same names, peer URLs and token.
+FILE may also be an encrypted backup, or the directory or S3 prefix of a continuous one: give every member the same --to.
 
 ${flagsHelp(restoreFlags)}`,
   flags: restoreFlags,
@@ -100,19 +107,40 @@ ${flagsHelp(restoreFlags)}`,
       problems.push(`--initial-cluster must name ${values.name} with the URLs of --initial-advertise-peer-urls`);
     if (problems.length > 0) throw usage(problems);
     const dataDir = resolve(values["data-dir"] ?? `${values.name}.etcd`);
-    const revision = await restoreMember(onlyFile(parsed.positional), {
+    const member: NewMember = {
       dataDir,
       initialCluster,
       advertisePeerUrls,
       token: values["initial-cluster-token"],
-      bumpRevision: values["bump-revision"],
+      ...(parsed.given.has("bump-revision") && { bumpRevision: values["bump-revision"] }),
       markCompacted: values["mark-compacted"],
       skipHashCheck: values["skip-hash-check"],
-    });
+    };
+    const file = onlyFile(parsed.positional);
+    const [location = ""] = parsed.positional;
+    const needsFetching =
+      Object.keys({ ...backupSourceFlags, ...momentFlags }).some((flag) => parsed.given.has(flag)) ||
+      location.includes("://") ||
+      statSync(file, { throwIfNoEntry: false })?.isDirectory() === true ||
+      (context.env["KEELSON_BACKUP_PASSPHRASE"] !== undefined && (await isArchiveFile(file)));
+    const revision = needsFetching
+      ? await withBackup({ location, values, env: context.env }, (backup) => restoreFetched(backup, member, context))
+      : await restoreMember(file, member);
     context.out(`restored ${dataDir} at revision ${revision}\n`);
     return 0;
   },
 };
+
+function restoreFetched(backup: FetchedSource, member: NewMember, context: CommandContext): Promise<number> {
+  const { point, warnings } = backup;
+  for (const warning of warnings) context.err(`warning: ${warning}\n`);
+  if (point === undefined) return restoreMember(backup, member);
+  context.out(`restoring ${describePoint(point)}\n`);
+  if (member.initialCluster.length > 1) context.out(`restore the other members with --to ${point.revision}\n`);
+  // Members that were restored to different moments get different cluster IDs, and so refuse each other.
+  const token = [member.token, point.timeline, point.revision, member.bumpRevision ?? point.bumpRevision].join("/");
+  return restoreMember(backup, { ...member, token });
+}
 
 export type NewMember = Parameters<typeof firstIdentity>[0] & {
   readonly dataDir: string;
@@ -121,9 +149,12 @@ export type NewMember = Parameters<typeof firstIdentity>[0] & {
   readonly skipHashCheck?: boolean;
 };
 
-/** Resolves with the revision at which the new member begins. */
-export async function restoreMember(file: string, member: NewMember): Promise<number> {
-  const { dataDir, bumpRevision = bumpRevisionDefault, markCompacted = true, skipHashCheck = false } = member;
+/** `source` is a snapshot file or a backup. Resolves with the revision at which the new member begins. */
+export async function restoreMember(source: string | FetchedSource, member: NewMember): Promise<number> {
+  const { snapshotFile: file, point } =
+    typeof source === "string" ? { snapshotFile: source, point: undefined } : source;
+  const { dataDir, markCompacted = true, skipHashCheck = false } = member;
+  const { bumpRevision = point?.bumpRevision ?? bumpRevisionDefault } = member;
   await requireSnapshot(file);
   const telemetry = await createNodeTelemetry({
     service: "keelson",
@@ -131,11 +162,24 @@ export async function restoreMember(file: string, member: NewMember): Promise<nu
     level: "warn",
     otlpEndpoint: undefined,
   });
-  return restoreBackup(
-    { ...world, clock: createNodeClock(), telemetry, openStorage: (directory) => openLmdbStorage({ directory }) },
-    file,
-    { dataDir, identity: firstIdentity(member), bumpRevision, markCompacted, skipHashCheck },
-  );
+  const isNew = !existsSync(dataDir);
+  try {
+    return await restoreBackup(
+      { ...world, clock: createNodeClock(), telemetry, openStorage: (directory) => openLmdbStorage({ directory }) },
+      file,
+      {
+        dataDir,
+        identity: firstIdentity(member),
+        bumpRevision,
+        markCompacted,
+        skipHashCheck,
+        later: point && { ...point, compression: createZstd() },
+      },
+    );
+  } catch (error) {
+    if (isNew) rmSync(dataDir, { recursive: true, force: true });
+    throw error;
+  }
 }
 
 /** Reads the whole file; throws AppError `backup.damaged` when it is truncated or corrupt. */

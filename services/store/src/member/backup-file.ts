@@ -1,19 +1,13 @@
 // Verifies a backup, reports its status, and restores a member's data directory from it. Every member of the new
 // cluster is restored from the same file with the same flags, so all start with the same state.
+import { archiveDirectory, type ArchivedRevision, fillArchive } from "@keelson/archive";
 import { AppError } from "@keelson/base";
 import { createStoreState, restoredPosition, type StoreState } from "@keelson/etcd";
-import type { Clock, Disk, OrderedStorage, Secrets, Telemetry } from "@keelson/ports";
+import type { Clock, Compression, Disk, OrderedStorage, Secrets, Telemetry } from "@keelson/ports";
 import { confOfMembers, encodeLogMark, openWal } from "@keelson/replication";
-import type { mvccpb, storepb } from "@keelson/wire";
+import type { storepb } from "@keelson/wire";
 import { type BackupFile, type BackupStatus, damagedBackup } from "./backup-contract.ts";
-import {
-  checkDigest,
-  databaseBytes,
-  hasDigest,
-  liveKeysOf,
-  readStatusOfDatabase,
-  runOnFile,
-} from "./database-backup.ts";
+import { checkDigest, databaseBytes, hasDigest, readStatusOfDatabase, runOnFile } from "./database-backup.ts";
 import { isDumpBackup, readDump, readDumpStatus } from "./dump-backup.ts";
 import { restoreFlushBytes } from "./limits.ts";
 import { identityFile, writeIdentity, type StoreIdentity } from "./store-identity.ts";
@@ -27,27 +21,22 @@ export async function readBackupStatus(world: BackupWorld, path: string): Promis
   );
 }
 
-/** The keys that exist at the revision of a snapshot in etcd's format. Throws AppError `backup.damaged`. */
-export async function* readSnapshotKeys(
-  { disk }: Pick<BackupWorld, "disk">,
-  path: string,
-): AsyncGenerator<mvccpb.KeyValue> {
-  const file = await disk.open(path);
-  try {
-    yield* liveKeysOf({ file, path, size: await file.size() });
-  } finally {
-    await file.close();
-  }
-}
-
 /** What a continuous backup adds to its snapshot. */
 export type LaterChanges = {
   /** Replaces the snapshot's users and roles. */
   readonly auth: storepb.AuthDump;
   /** Of the leases that keys may be attached to after the last revision. */
   readonly leaseTtlSeconds: ReadonlyMap<bigint, number>;
-  /** From the one after the snapshot's. A change with version 0 is a deletion. */
-  revisions(): AsyncIterable<{ readonly revision: number; readonly changes: readonly mvccpb.KeyValue[] }>;
+  /** The snapshot's revision. */
+  readonly baseRevision: number;
+  /** The last revision. */
+  readonly revision: number;
+  /** The member's archive gets the revisions after this one. */
+  readonly historyAfter: number;
+  /** Those after `after`, in order. */
+  revisions(after: number): AsyncIterable<readonly ArchivedRevision[]>;
+  /** For the archive. */
+  readonly compression: Compression;
 };
 
 export type RestoreOptions = {
@@ -85,6 +74,7 @@ export async function restoreBackup(world: RestoreWorld, path: string, options: 
     else await loadDatabase(state, backup, options);
     await state.flush();
     await storage.close();
+    await restoreHistory(disk, options, state.revision);
     await writeFirstLog(world, options);
     await writeIdentity(disk, `${dataDir}/${identityFile}`, identity);
     return state.revision;
@@ -139,11 +129,30 @@ async function loadDatabase(state: StoreState, backup: BackupFile, rebirth: Rest
   if (later !== undefined) loader.replaceAuth(later.auth);
   await runOnFile(backup, loader.read(databaseBytes(backup)), keepPace);
   for (const [id, ttlSeconds] of later?.leaseTtlSeconds ?? []) loader.addLease(id, ttlSeconds);
-  for await (const { revision, changes } of later?.revisions() ?? []) {
-    loader.replay(revision, changes);
+  for await (const batch of later?.revisions(later.baseRevision) ?? []) {
+    for (const { revision, events } of batch)
+      loader.replay(
+        revision,
+        events.flatMap(({ kv }) => kv ?? []),
+      );
     await keepPace();
   }
   loader.finish();
+}
+
+async function restoreHistory(disk: Disk, options: RestoreOptions, resumesAt: number): Promise<void> {
+  const { dataDir, identity, later } = options;
+  if (later === undefined || later.historyAfter >= later.revision) return;
+  await fillArchive(
+    { disk, compression: later.compression },
+    {
+      directory: `${dataDir}/${archiveDirectory}`,
+      clusterId: identity.clusterId,
+      after: later.historyAfter,
+      revisions: later.revisions(later.historyAfter),
+      resumesAt,
+    },
+  );
 }
 
 /** Writes a WAL that starts after the backup, so a member that joins later gets a snapshot, not an incomplete log. */

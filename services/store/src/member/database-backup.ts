@@ -2,9 +2,8 @@
 // digest, or `member/snap/db` from etcd's data directory, which has none.
 import { AppError, equalBytes, toHex } from "@keelson/base";
 import type { BoltReading } from "@keelson/bolt";
-import { readDatabaseStatus, readLiveKeys, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
+import { readDatabaseStatus, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
 import type { Secrets } from "@keelson/ports";
-import type { mvccpb } from "@keelson/wire";
 import { type BackupFile, type BackupStatus, damagedBackup } from "./backup-contract.ts";
 import { backupBlockBytes, backupBlocksMax, backupReadBytes } from "./limits.ts";
 
@@ -46,25 +45,10 @@ export async function checkDigest({ file, path, size }: BackupFile, secrets: Sec
 
 /** Runs a bbolt reader on the file. Awaits `between` after each read. */
 export async function runOnFile<T>(
-  backup: BackupFile,
+  { file, path }: BackupFile,
   reading: BoltReading<T>,
   between: () => Promise<void> | undefined = () => undefined,
 ): Promise<T> {
-  for (const steps = stepsOnFile(backup, reading); ; await between()) {
-    const step = await steps.next();
-    if (step.done === true) return step.value;
-  }
-}
-
-/** The keys that exist at the database's revision. */
-export async function* liveKeysOf(backup: BackupFile): AsyncGenerator<mvccpb.KeyValue> {
-  const found: mvccpb.KeyValue[] = [];
-  const reading = readLiveKeys(databaseBytes(backup), (kv) => found.push(kv));
-  for await (const _ of stepsOnFile(backup, reading)) yield* found.splice(0);
-}
-
-/** Yields after each read. */
-async function* stepsOnFile<T>({ file, path }: BackupFile, reading: BoltReading<T>): AsyncGenerator<void, T> {
   const blocks = new FileBlocks(file);
   try {
     for (let step = reading.next(); ;) {
@@ -72,7 +56,8 @@ async function* stepsOnFile<T>({ file, path }: BackupFile, reading: BoltReading<
       const { offset, length } = step.value;
       const bytes = blocks.cached(offset, length) ?? (await blocks.read(offset, length));
       step = reading.next(bytes);
-      yield;
+      const pause = between();
+      if (pause !== undefined) await pause;
     }
   } catch (error) {
     if (error instanceof AppError && error.code === "bolt.damaged") throw damagedBackup(path, error.message);

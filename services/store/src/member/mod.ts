@@ -11,7 +11,7 @@ export { passwordChecksMax, passwordChecksWaitingMax, rangeStreamFirstKeys, snap
 export { taken } from "./stalled-readers.ts";
 export type { BackupStatus } from "./backup-contract.ts";
 export type { BackupWorld, LaterChanges, RestoreOptions, RestoreWorld } from "./backup-file.ts";
-export { readBackupStatus, readSnapshotKeys, restoreBackup } from "./backup-file.ts";
+export { readBackupStatus, restoreBackup } from "./backup-file.ts";
 export type { StoreIdentity } from "./store-identity.ts";
 export { firstIdentity, identityFile, membersAtJoin, writeIdentity } from "./store-identity.ts";
 export type { AuthTokenKind } from "./auth-tokens.ts";

@@ -55,7 +55,11 @@ function readLog(state: LogState, request: storepb.ReadLogRequest): Init<storepb
     revisions: records.map(({ revision, cause, events }) => ({
       revision,
       cause,
-      events: events.map(({ type, kv }) => ({ type: mvccpb.EventType[type === "put" ? "PUT" : "DELETE"], kv })),
+      events: events.map(({ type, kvBytes, prevKvBytes }) => ({
+        type: mvccpb.EventType[type === "put" ? "PUT" : "DELETE"],
+        kv: kvBytes,
+        prevKv: prevKvBytes,
+      })),
     })),
     leases: [...leaseIds].flatMap((id) => {
       const lease = state.leases.get(id);

@@ -2,7 +2,7 @@
 import { discardJoinToken } from "../access/bootstrap-kubeconfig.ts";
 import { keepClusterAccess } from "../access/cluster-access.ts";
 import { keepNetworkCredentials } from "../access/network-credentials.ts";
-import { runScheduledBackups } from "../backup/backup-task.ts";
+import { runContinuousBackup, runScheduledBackups } from "../backup/backup-task.ts";
 import { keepDnsScaled } from "../dns/dns-task.ts";
 import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
 import { removeDisabledParts } from "../host/disabled-parts.ts";
@@ -27,6 +27,7 @@ export const agentTasks: readonly AgentTask[] = [
   keepPodsForwarded,
   holdFloatingIp,
   runScheduledBackups,
+  runContinuousBackup,
   applyManifests,
   keepDnsScaled,
   keepImages,

@@ -1,9 +1,11 @@
-// The agent's task for scheduled backups. Each backup runs in a separate process, because the agent's event loop also
+// The agent's tasks for scheduled and continuous backups. Each backup runs in a separate process, because the agent's event loop also
 // relays API traffic.
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import { BackupProcess } from "@keelson/backup/process";
 import { formatDuration } from "@keelson/base";
-import { sourceEnding } from "@keelson/supervisor";
+import { ownModulesFlag, sourceEnding } from "@keelson/supervisor";
+import { findSettings } from "../settings/machine-settings.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { cleanUpLimitMs, messageCharsMax, pollMs, runLimitMs } from "./limits.ts";
 import { withScheduleStore } from "./schedule-store.ts";
@@ -30,6 +32,21 @@ export function runScheduledBackups({ files, settings }: AgentContext): RunningT
       return scheduler.stop();
     },
   };
+}
+
+export function runContinuousBackup({ files, settings }: AgentContext): RunningTask | undefined {
+  if (settings.role !== "control-plane") return undefined;
+  const backup = new BackupProcess({
+    commandLine: [ownModulesFlag, commandLine],
+    dataDir: files.layout.dataDir,
+    pollMs,
+    readSettings: async () => {
+      // A restore that is rolled back must not leave a timeline behind.
+      if (findSettings(files.settings)?.operation?.kind === "restore") return undefined;
+      return withScheduleStore(files, settings.address, (store) => store.readContinuous());
+    },
+  });
+  return { warnings: () => backup.warnings(), stop: () => backup.stop() };
 }
 
 function runBackupProcess(dataDir: string, cancelled: AbortSignal): Promise<RunOutcome> {

@@ -1,10 +1,11 @@
-// The backup schedule and its results, as keys of the store outside /registry: they are replicated and part of every
-// snapshot, and no Kubernetes client can read them. The schedule holds a passphrase and credentials, so it is sealed.
+// The backup schedule, its results and the settings of the continuous backup, as keys of the store outside /registry: they
+// are replicated and part of every snapshot, and no Kubernetes client can read them. Settings hold a passphrase and
+// credentials, so they are sealed.
 import { hkdfSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
-import { type BackupLocation, fileError } from "@keelson/backup";
+import { type BackupLocation, type ContinuousSettings, fileError } from "@keelson/backup";
 import { AppError } from "@keelson/base";
 import { createEtcdClient, type EtcdClient, prefixRange, type StoreEntry } from "@keelson/feeds";
 import type { Logger } from "@keelson/ports";
@@ -40,7 +41,20 @@ export type RunRecord = {
 /** `revision` is 0 when there is no record. */
 export type StoredRun = { readonly record: RunRecord | undefined; readonly revision: number };
 
-const scheduleKey = "/keelson/backup/schedule";
+type SealedSettings = { readonly key: string; readonly what: string; readonly command: string };
+
+const sealedSettings = {
+  schedule: {
+    key: "/keelson/backup/schedule",
+    what: "the backup schedule",
+    command: "keelson backup schedule --every 6h",
+  },
+  continuous: {
+    key: "/keelson/backup/continuous",
+    what: "the continuous backup's configuration",
+    command: "keelson backup continuous",
+  },
+} as const satisfies Record<string, SealedSettings>;
 const runsPrefix = "/keelson/backup/runs/";
 
 export class ScheduleStore {
@@ -53,39 +67,37 @@ export class ScheduleStore {
   }
 
   /** Throws AppError `backup.schedule-unreadable` after a restore without the cluster's keys. */
-  async read(): Promise<BackupSchedule | undefined> {
-    const { entry } = await this.#client.get(scheduleKey);
-    if (entry === undefined) return undefined;
-    try {
-      return JSON.parse(open(Buffer.from(entry.value).toString(), this.#key)) as BackupSchedule;
-    } catch (error) {
-      const text =
-        "the backup schedule was sealed with keys that this cluster lacks; set it again: keelson backup schedule";
-      throw new AppError("backup.schedule-unreadable", `${text} --every 6h --to LOCATION`, { cause: error });
-    }
+  read(): Promise<BackupSchedule | undefined> {
+    return this.#open(sealedSettings.schedule);
   }
 
   /** Undefined disables the schedule. */
-  async write(schedule: BackupSchedule | undefined): Promise<void> {
-    const revision = (await this.#client.get(scheduleKey)).entry?.modRevision ?? 0;
-    const isDone =
-      schedule === undefined
-        ? revision === 0 || (await this.#client.delete(scheduleKey, revision)).ok
-        : await this.#put(scheduleKey, seal(Buffer.from(JSON.stringify(schedule)), this.#key), revision);
-    if (!isDone)
-      throw new AppError("backup.schedule-conflict", "the schedule was changed concurrently; check it and try again");
+  write(schedule: BackupSchedule | undefined): Promise<void> {
+    return this.#seal(sealedSettings.schedule, schedule, this.#key);
+  }
+
+  /** Throws like `read`. */
+  readContinuous(): Promise<ContinuousSettings | undefined> {
+    return this.#open(sealedSettings.continuous);
+  }
+
+  /** Undefined turns the continuous backup off. */
+  writeContinuous(settings: ContinuousSettings | undefined): Promise<void> {
+    return this.#seal(sealedSettings.continuous, settings, this.#key);
   }
 
   /**
-   * Call before the seed is replaced. A schedule that cannot be decrypted was already re-encrypted by another control
+   * Call before the seed is replaced. Settings that cannot be decrypted were already re-encrypted by another control
    * plane.
    */
   async sealAgain(newSeed: string): Promise<void> {
-    try {
-      const schedule = await this.read();
-      if (schedule !== undefined) await new ScheduleStore(this.#client, sealingKey(newSeed)).write(schedule);
-    } catch (error) {
-      if (!(error instanceof AppError && error.code === "backup.schedule-unreadable")) throw error;
+    for (const sealed of Object.values(sealedSettings)) {
+      try {
+        const settings = await this.#open<object>(sealed);
+        if (settings !== undefined) await this.#seal(sealed, settings, sealingKey(newSeed));
+      } catch (error) {
+        if (!(error instanceof AppError && error.code === "backup.schedule-unreadable")) throw error;
+      }
     }
   }
 
@@ -103,6 +115,27 @@ export class ScheduleStore {
     const { from, end } = prefixRange(runsPrefix);
     const { entries } = await this.#client.range(from, end);
     return entries.map(recordOf).filter(({ scheduleId }) => scheduleId === id);
+  }
+
+  async #open<T>({ key, what, command }: SealedSettings): Promise<T | undefined> {
+    const { entry } = await this.#client.get(key);
+    if (entry === undefined) return undefined;
+    try {
+      return JSON.parse(open(Buffer.from(entry.value).toString(), this.#key)) as T;
+    } catch (error) {
+      const text = `${what} was sealed with keys that this cluster lacks; set it again: ${command} --to LOCATION`;
+      throw new AppError("backup.schedule-unreadable", text, { cause: error });
+    }
+  }
+
+  async #seal({ key, what }: SealedSettings, settings: object | undefined, secret: Buffer): Promise<void> {
+    const revision = (await this.#client.get(key)).entry?.modRevision ?? 0;
+    const isDone =
+      settings === undefined
+        ? revision === 0 || (await this.#client.delete(key, revision)).ok
+        : await this.#put(key, seal(Buffer.from(JSON.stringify(settings)), secret), revision);
+    if (!isDone)
+      throw new AppError("backup.schedule-conflict", `${what} was changed concurrently; check it and try again`);
   }
 
   async #put(key: string, text: string, revision: number): Promise<boolean> {

@@ -1,7 +1,7 @@
 // `keelson restore` on a machine: from a backup, or from the machine's own data when the other control planes are lost.
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { backupSourceFlags, type FetchedBackup } from "@keelson/backup";
+import { backupSourceFlags, type FetchedSource } from "@keelson/backup";
 import { AppError } from "@keelson/base";
 import {
   type BackupOrigin,
@@ -16,12 +16,14 @@ import {
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { CommandContext } from "../../command.ts";
-import { withBackup } from "../../with-backup.ts";
+import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../../with-backup.ts";
 import { restoreMember, skipHashCheckFlag } from "../snapshot.ts";
 
 export const machineRestoreFlags = {
   ...newMachineFlags,
   ...backupSourceFlags,
+  ...momentFlags,
+  ...skipHistoryFlag,
   ...skipHashCheckFlag,
   "force-new-cluster": {
     kind: "bool",
@@ -52,6 +54,11 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
   const [location, ...more] = parsed.positional;
   if (more.length > 0 || (location === undefined) !== isForced)
     throw new AppError("cli.usage", isForced ? "--force-new-cluster takes no backup" : "specify one backup");
+  if (isForced && Object.keys(momentFlags).some((flag) => given.has(flag)))
+    throw new AppError(
+      "cli.usage",
+      "--force-new-cluster goes on with the newest data; --to and --timeline need a backup",
+    );
   const files = machineFiles(root);
   const present = findSettings(files.settings);
   const isNew = present === undefined || (present.operation?.kind === "restore" && !present.operation.previous);
@@ -61,12 +68,15 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
     if (!isNew && given.has(flag) && !always.includes(flag))
       context.err(`--${flag} has no effect: this machine keeps its settings\n`);
   const say = (text: string): void => (values.json ? undefined : context.out(`[restore] ${text}\n`));
-  const fromBackup = ({ name, snapshotFile, manifest }: FetchedBackup): Promise<Restored> => {
-    say(`verified ${name}${manifest === undefined ? "" : `, made at ${manifest.createdAt}`}`);
+  const fromBackup = (backup: FetchedSource): Promise<Restored> => {
+    const { name, manifest, point } = backup;
+    for (const warning of backup.warnings) context.err(`warning: ${warning}\n`);
+    const made = manifest === undefined ? "" : `, made at ${manifest.createdAt}`;
+    say(`verified ${name}${point === undefined ? made : `: ${describePoint(point)}`}`);
     return restoreMachine(
       files,
       async ({ peerUrl, ...member }) => {
-        await restoreMember(snapshotFile, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck });
+        await restoreMember(backup, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck });
       },
       {
         origin: manifest as BackupOrigin | undefined,

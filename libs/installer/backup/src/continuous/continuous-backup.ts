@@ -1,0 +1,112 @@
+// Runs a shipper and its upkeep until the scope stops, and says how they are doing. Machines, local clusters and the
+// standalone store all use this.
+import { backoffMs, formatDuration, messageOf } from "@keelson/base";
+import type { Scope } from "@keelson/ports";
+import { lagWarningMs, noticeMs, retryMsMax, shipEveryMs, upkeepEveryMs, upkeepRetryMs } from "./limits.ts";
+import { Shipper, type ShipperOptions } from "./shipper.ts";
+import { Upkeep, type UpkeepOptions } from "./upkeep.ts";
+
+export type ContinuousBackupOptions = Omit<ShipperOptions & UpkeepOptions, "onNotice">;
+
+export type ContinuousStatus = {
+  readonly state: "starting" | "shipping" | "standby";
+  /** The last revision at the location. */
+  readonly revision: number;
+  readonly lagMs: number;
+  readonly warnings: readonly string[];
+};
+
+/** One failure may be a leader change. */
+const silentUpkeepFailuresMax = 2;
+const noticesMax = 5;
+/** At a stop, a longer backlog is left to the next shipper. */
+const lastStepsMax = 8;
+
+export class ContinuousBackup {
+  readonly #options: ContinuousBackupOptions;
+  readonly #shipper: Shipper;
+  readonly #upkeep: Upkeep;
+  #notices: readonly { readonly text: string; readonly atMs: number }[] = [];
+  #shipProblem: string | undefined;
+  #upkeepProblem: string | undefined;
+  #upkeepFailures = 0;
+  #upkeepDueMs = -Infinity;
+
+  constructor(options: ContinuousBackupOptions) {
+    const onNotice = (text: string): void => {
+      this.#notices = [...this.#notices, { text, atMs: options.clock.monoMs() }].slice(-noticesMax);
+    };
+    this.#options = options;
+    this.#shipper = new Shipper({ ...options, onNotice });
+    this.#upkeep = new Upkeep(this.#shipper, { ...options, onNotice });
+  }
+
+  /** When the scope stops, the last revisions are still shipped. */
+  start(scope: Scope): void {
+    scope.run("ship", (own) => this.#ship(own));
+    scope.run("upkeep", (own) => this.#keepUp(own));
+  }
+
+  status(): ContinuousStatus {
+    const { clock, repository } = this.#options;
+    const { revision, lagMs, isStandingBy, hasBase, position } = this.#shipper;
+    const warnings = this.#notices.filter(({ atMs }) => clock.monoMs() - atMs < noticeMs).map(({ text }) => text);
+    const subject = `the continuous backup to ${repository.storage.locate("")}`;
+    if (lagMs > (isStandingBy ? lagWarningMs.standby : lagWarningMs.shipping))
+      warnings.unshift(
+        `${subject} is ${formatDuration(1000 * Math.floor(lagMs / 1000))} behind: ${this.#reasonOfLag()}`,
+      );
+    else if (this.#upkeepFailures > silentUpkeepFailuresMax)
+      warnings.unshift(`${subject} cannot take a base snapshot, merge or remove files: ${this.#upkeepProblem}`);
+    const state = isStandingBy ? "standby" : position !== undefined && hasBase ? "shipping" : "starting";
+    return { state, revision, lagMs, warnings };
+  }
+
+  #reasonOfLag(): string {
+    if (this.#shipProblem !== undefined) return this.#shipProblem;
+    const { position, hasBase } = this.#shipper;
+    if (position !== undefined && !hasBase) return this.#upkeepProblem ?? "its base snapshot is being written";
+    return "the location is slow, or the store has no leader";
+  }
+
+  async #ship(scope: Scope): Promise<void> {
+    const { clock } = this.#options;
+    for (let failures = 0; !scope.stopped;) {
+      const startMs = clock.monoMs();
+      try {
+        const hasMore = await this.#shipper.step();
+        // After an outage, the location may have come back without its files.
+        if (failures > 1) this.#upkeepDueMs = -Infinity;
+        failures = 0;
+        this.#shipProblem = undefined;
+        await scope.sleep(hasMore ? 0 : Math.max(0, startMs + shipEveryMs - clock.monoMs()));
+      } catch (error) {
+        this.#shipProblem = messageOf(error);
+        await scope.sleep(backoffMs(++failures, 25, retryMsMax));
+      }
+    }
+    try {
+      for (let left = lastStepsMax; left > 0 && (await this.#shipper.step({ isLast: true }));) left--;
+    } catch (error) {
+      this.#shipProblem = messageOf(error);
+    }
+  }
+
+  async #keepUp(scope: Scope): Promise<void> {
+    const { clock } = this.#options;
+    for (; !scope.stopped; await scope.sleep(shipEveryMs)) {
+      const { position, hasBase } = this.#shipper;
+      const isUrgent = !hasBase && this.#upkeepFailures === 0;
+      if (position === undefined || (!isUrgent && clock.monoMs() < this.#upkeepDueMs)) continue;
+      try {
+        await this.#upkeep.run();
+        this.#upkeepFailures = 0;
+        this.#upkeepProblem = undefined;
+        this.#upkeepDueMs = clock.monoMs() + upkeepEveryMs;
+      } catch (error) {
+        this.#upkeepProblem = messageOf(error);
+        this.#upkeepDueMs = clock.monoMs() + backoffMs(++this.#upkeepFailures, upkeepRetryMs.min, upkeepRetryMs.max);
+      }
+    }
+  }
+}

@@ -1,0 +1,67 @@
+// Intervals and bounds of a continuous backup.
+
+/** From the start of one segment's upload to the next. The rest of the promised second is for the upload. */
+export const shipEveryMs = 400;
+/** In S3, where each request is paid for, revisions that only renew leases wait this long for company. */
+export const heartbeatDelayMs = 10_000;
+/** Of values in one segment that is shipped. A backlog is sent in segments of this size, without a pause. */
+export const readBytesMax = 4 * 1024 * 1024;
+/** The longest pause after failures of the store or the location. */
+export const retryMsMax = 2_000;
+/** A member that does not answer within this time is left for another. The next read may take `slowCallMs`. */
+export const quickCallMs = 500;
+export const slowCallMs = 15_000;
+export const snapshotMsMax = 3_600_000;
+/** How often the cluster's keys are compared with those in the backup. */
+export const manifestEveryMs = 5_000;
+/** While the location is down, the shipper remembers when it first saw this many revisions. */
+export const sightingsMax = 4_096;
+
+/** How often a standby looks whether the revisions of its previous look have arrived. Above `heartbeatDelayMs`. */
+export const standbyCheckMs = 12_000;
+/** A longer lag is a warning. A standby learns of progress only at its checks. */
+export const lagWarningMs = { shipping: 10_000, standby: 40_000 } as const;
+/** How long a gap or a damaged segment stays a warning. */
+export const noticeMs = 24 * 3_600_000;
+
+/** Merging, bases and retention. */
+export const upkeepEveryMs = 120_000;
+export const upkeepRetryMs = { min: 1_000, max: upkeepEveryMs } as const;
+/** This many segments of the first merge, an hour's worth, are merged again. */
+export const mergedPerHour = 30;
+/** Of values in one part of a merged segment. A part is encoded in one step, during which nothing is shipped. */
+export const partBytesMax = 4 * 1024 * 1024;
+/** A merged segment is closed at this size, after compression. */
+export const mergedBytesMax = 16 * 1024 * 1024;
+/** No segment or record is larger. It bounds the memory that reading one takes. */
+export const objectBytesMax = 1024 * 1024 * 1024;
+export const headerBytesMax = 64 * 1024 * 1024;
+export const removalsAtOnce = 8;
+/** A new base is taken at this age, or after this many revisions, which bounds the time of a restore. */
+export const baseEveryMs = 24 * 3_600_000;
+export const baseEveryRevisions = 2_000_000;
+/** An upload that was begun longer ago belongs to a process that is gone. */
+export const abandonedMs = 2 * snapshotMsMax;
+export const keepMsMin = 3_600_000;
+
+/** Keys that stay derived. All files of a location normally share one. */
+export const keysMax = 16;
+/** How often a reader lists the location again because a shipper merged the files that it was about to read. */
+export const relistsMax = 100;
+/** For a key whose lease had ended before the shipper read it. The store deleted that key moments later. */
+export const endedLeaseTtlSeconds = 60;
+/** A restore raises the revision by a multiple of this. */
+export const restoreBump = 1_000_000_000;
+
+export const processLimits = {
+  /** After the settings could not be read, and after a process that ended at its start. */
+  retryMs: 2_000,
+  /** The process prints its status this often, and is missed after `silentMs`. */
+  statusMs: 1_000,
+  silentMs: 20_000,
+  /** For the last revisions, at a stop. */
+  stopMs: 3_000,
+  /** A rotation of the CAs seals the settings again before this machine has the new key. */
+  failedReadsMax: 15,
+  errorCharsMax: 1_000,
+} as const;

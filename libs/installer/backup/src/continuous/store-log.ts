@@ -1,0 +1,70 @@
+// The store as a continuous backup sees it, and its implementation over gRPC.
+import { AppError, messageOf, text } from "@keelson/base";
+import { prefixRange } from "@keelson/feeds";
+import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
+import { etcdserverpb, heldRevision, holdsPrefix, storepb } from "@keelson/wire";
+import type { Chunks } from "../chunks.ts";
+import { quickCallMs, slowCallMs, snapshotMsMax } from "./limits.ts";
+
+export type OpenSnapshot = {
+  readonly clusterId: bigint;
+  readonly revision: number;
+  /** An etcd snapshot with its digest. */
+  readonly chunks: Chunks;
+  readonly close: () => void;
+};
+
+/** All methods throw AppError `backup.no-store`. */
+export interface StoreLog {
+  read(request: Partial<storepb.ReadLogRequest>): Promise<storepb.ReadLogResponse>;
+  auth(): Promise<storepb.AuthDump>;
+  /** Revisions by name. */
+  tags(): Promise<Readonly<Record<string, number>>>;
+  snapshot(): Promise<OpenSnapshot>;
+}
+
+export function storeLogOver(channel: RpcChannel): StoreLog {
+  const slow = { timeoutMs: slowCallMs };
+  let hasFailed = false;
+  return {
+    read: async (request) => {
+      const timeoutMs = hasFailed || request.linearizable === true ? slowCallMs : quickCallMs;
+      hasFailed = true;
+      const response = await channel.unary(storepb.Backup.ReadLog, request, { timeoutMs }).catch(failed);
+      hasFailed = false;
+      return response;
+    },
+    auth: () => channel.unary(storepb.Backup.ReadAuth, {}, slow).catch(failed),
+    tags: async () => {
+      const { from, end } = prefixRange(holdsPrefix);
+      const { kvs } = await channel.unary(etcdserverpb.KV.Range, { key: from, rangeEnd: end }, slow).catch(failed);
+      return Object.fromEntries(
+        kvs.flatMap(({ key, value }) => {
+          const revision = heldRevision(text(value));
+          return revision === undefined ? [] : [[text(key).slice(holdsPrefix.length), revision]];
+        }),
+      );
+    },
+    snapshot: () => openSnapshot(channel),
+  };
+}
+
+async function openSnapshot(channel: RpcChannel): Promise<OpenSnapshot> {
+  const stream = channel.stream(etcdserverpb.Maintenance.Snapshot, { timeoutMs: snapshotMsMax });
+  stream.send({});
+  stream.end();
+  const responses = stream.responses[Symbol.asyncIterator]();
+  const first = await responses.next().catch(failed);
+  const header = first.done === true ? undefined : first.value.header;
+  if (header === undefined) return failed(new Error("its snapshot does not state a revision"));
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (let next = first; next.done !== true; next = await responses.next().catch(failed)) yield next.value.blob;
+  }
+  return { clusterId: header.clusterId, revision: header.revision, chunks: chunks(), close: () => stream.cancel() };
+}
+
+function failed(cause: unknown): never {
+  const isOld = cause instanceof RpcError && cause.status === rpcStatus.unimplemented;
+  const reason = isOld ? "it is etcd, or a release of Keelson without continuous backup" : messageOf(cause);
+  throw new AppError("backup.no-store", `cannot read the store: ${reason}`, { cause });
+}

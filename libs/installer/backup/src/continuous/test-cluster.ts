@@ -1,0 +1,59 @@
+// For tests: shippers on a store and a location in memory, which a test steps by hand.
+import { shipEveryMs } from "./limits.ts";
+import { Shipper, type ShipperOptions } from "./shipper.ts";
+import { MemoryLocation, MemoryStore, repositoryAt, SteppedClock } from "./test-world.ts";
+import { Upkeep } from "./upkeep.ts";
+
+export const dayMs = 24 * 3_600_000;
+
+export type Machine = { readonly shipper: Shipper; readonly upkeep: Upkeep };
+
+export class TestCluster {
+  readonly store = new MemoryStore();
+  readonly location = new MemoryLocation();
+  readonly clock = new SteppedClock();
+  readonly notices: string[] = [];
+
+  /** `name` is a hexadecimal digit. */
+  machine(name = "a", options: Partial<ShipperOptions> = {}): Machine {
+    const shared = {
+      repository: options.repository ?? repositoryAt(this.location),
+      log: this.store.member(name),
+      clock: this.clock,
+      onNotice: (text: string) => void this.notices.push(text),
+    };
+    const shipper = new Shipper({
+      ...shared,
+      id: name.repeat(7),
+      mayStandBy: false,
+      delaysHeartbeats: false,
+      ...options,
+    });
+    return { shipper, upkeep: new Upkeep(shipper, { ...shared, keepMs: 3 * dayMs }) };
+  }
+
+  /** A machine that has taken its base. */
+  async started(name?: string, options?: Partial<ShipperOptions>): Promise<Machine> {
+    const machine = this.machine(name, options);
+    await this.tick(machine);
+    await machine.upkeep.run();
+    return machine;
+  }
+
+  /** One interval, in which each machine ships all that it can. */
+  async tick(...machines: readonly Machine[]): Promise<void> {
+    this.clock.nowMs += shipEveryMs;
+    for (const { shipper } of machines) for (let hasMore = true; hasMore;) hasMore = await shipper.step();
+  }
+
+  /** Each interval has two writes. */
+  async work(intervals: number, ...machines: readonly Machine[]): Promise<void> {
+    for (let i = 0; i < intervals; i++) {
+      const { store, clock } = this;
+      const key = `key-${store.revision % 5}`;
+      store.write(key, `made at ${clock.nowMs}`);
+      store.write(key, i % 3 === 0 ? undefined : `changed at ${clock.nowMs}`);
+      await this.tick(...machines);
+    }
+  }
+}

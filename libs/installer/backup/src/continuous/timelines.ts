@@ -1,0 +1,93 @@
+// What the names at a location say: its timelines, how far each base reaches, and what retention may remove. Pure.
+import type { ListedFile, TimelineId } from "./names.ts";
+
+/** Each list is in the order of revisions, then of time. Segments may overlap, since two shippers may write at once. */
+export type Timeline = TimelineId & {
+  readonly bases: readonly ListedFile[];
+  readonly metas: readonly ListedFile[];
+  readonly segments: readonly ListedFile[];
+};
+
+/** Oldest first. */
+export function timelinesOf(files: readonly ListedFile[]): readonly Timeline[] {
+  const groups = Map.groupBy(files.toSorted(compareFiles), ({ timeline, store }) => `${timeline}-${store}`);
+  return [...groups.values()]
+    .flatMap((own) => own.slice(0, 1).map((id) => timelineOf(id, own)))
+    .sort((a, b) => a.timeline - b.timeline || (a.store < b.store ? -1 : 1));
+}
+
+/** The timeline `id` among `files`; it may be empty. */
+export function timelineOf({ timeline, store }: TimelineId, files: readonly ListedFile[]): Timeline {
+  const own = files.filter((file) => file.timeline === timeline && file.store === store).sort(compareFiles);
+  return {
+    timeline,
+    store,
+    bases: own.filter(({ kind }) => kind === "base"),
+    metas: own.filter(({ kind }) => kind === "meta"),
+    segments: own.filter(({ kind }) => kind !== "base" && kind !== "meta"),
+  };
+}
+
+export function compareFiles(a: ListedFile, b: ListedFile): number {
+  return a.first - b.first || a.timeMs - b.timeMs || (a.file < b.file ? -1 : 1);
+}
+
+export function filesOf({ bases, metas, segments }: Timeline): readonly ListedFile[] {
+  return [...bases, ...metas, ...segments];
+}
+
+export function lastRevisionOf(files: readonly ListedFile[]): number {
+  return files.reduce((highest, { last }) => Math.max(highest, last), 0);
+}
+
+export function lastTimeOf(files: readonly ListedFile[]): number {
+  return files.reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0);
+}
+
+/** The last revision that the segments lead to from `revision` without a hole. */
+export function reachFrom(revision: number, segments: readonly ListedFile[]): number {
+  return segments.reduce((reach, { first, last }) => (first <= reach + 1 ? Math.max(reach, last) : reach), revision);
+}
+
+/** The last revision that a restore from the newest base can reach; undefined without a base. */
+export function reachOf({ bases, segments }: Timeline): number | undefined {
+  const base = bases.at(-1);
+  return base === undefined ? undefined : reachFrom(base.last, segments);
+}
+
+/** The revisions that a restore can reach: each range from its oldest base on. */
+export function restorableRanges({
+  bases,
+  segments,
+}: Timeline): readonly { readonly base: ListedFile; readonly last: number }[] {
+  const ranges: { base: ListedFile; last: number }[] = [];
+  for (const base of bases)
+    if (base.last > (ranges.at(-1)?.last ?? 0)) ranges.push({ base, last: reachFrom(base.last, segments) });
+  return ranges;
+}
+
+/** The segments that hold `revision`, the one that reaches furthest first. */
+export function segmentsWith(revision: number, segments: readonly ListedFile[]): readonly ListedFile[] {
+  return segments.filter(({ first, last }) => first <= revision && revision <= last).sort((a, b) => b.last - a.last);
+}
+
+/**
+ * The files that no restore to a time from `cutoffMs` on needs, bases first: if the removal is interrupted, no base is
+ * left without its segments. `current` must have a base that reaches its end.
+ */
+export function expiredFiles(current: Timeline, all: readonly Timeline[], cutoffMs: number): readonly ListedFile[] {
+  const superseded = all
+    .filter(({ timeline }) => timeline < current.timeline)
+    .map(filesOf)
+    .filter((files) => lastTimeOf(files) < cutoffMs)
+    .flat();
+  const oldest = current.bases.findLast(({ timeMs }) => timeMs <= cutoffMs);
+  if (oldest === undefined) return superseded;
+  const metas = current.metas.filter(({ last, timeMs }) => last <= oldest.last && timeMs <= cutoffMs);
+  return [
+    ...superseded,
+    ...current.bases.slice(0, current.bases.indexOf(oldest)),
+    ...metas.slice(0, -1),
+    ...current.segments.filter(({ last }) => last <= oldest.last),
+  ];
+}

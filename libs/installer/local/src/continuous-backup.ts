@@ -1,0 +1,47 @@
+// The continuous backup of a local cluster. Its settings are a file in the data directory, so they outlast a restore,
+// and a copy of the cluster that is restored elsewhere does not write to the same location.
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { writeWhole } from "@keelson/adapters/whole-file";
+import type { ContinuousSettings } from "@keelson/backup";
+import { BackupProcess } from "@keelson/backup/process";
+import { AppError, messageOf } from "@keelson/base";
+import { ownModulesFlag, sourceEnding } from "@keelson/supervisor";
+
+const commandLine = fileURLToPath(new URL(`../../../../services/cli/src/main${sourceEnding}`, import.meta.url));
+const pollMs = 2_000;
+
+export function keepBackedUp(dataDir: string): BackupProcess {
+  return new BackupProcess({
+    commandLine: [ownModulesFlag, commandLine],
+    dataDir,
+    pollMs,
+    readSettings: async () => readLocalBackupSettings(dataDir),
+  });
+}
+
+/** Throws AppError `backup.file-error`. */
+export function readLocalBackupSettings(dataDir: string): ContinuousSettings | undefined {
+  const file = settingsFile(dataDir);
+  try {
+    return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ContinuousSettings) : undefined;
+  } catch (error) {
+    // A JSON error may quote the text, which holds the passphrase.
+    const reason = error instanceof SyntaxError ? "it is not JSON" : messageOf(error);
+    throw new AppError(
+      "backup.file-error",
+      `cannot read ${file}: ${reason}; set it again with keelson backup continuous`,
+    );
+  }
+}
+
+/** Undefined turns the backup off. */
+export function writeLocalBackupSettings(dataDir: string, settings: ContinuousSettings | undefined): void {
+  if (settings === undefined) rmSync(settingsFile(dataDir), { force: true });
+  else writeWhole(settingsFile(dataDir), JSON.stringify(settings));
+}
+
+function settingsFile(dataDir: string): string {
+  return join(dataDir, "continuous-backup.json");
+}

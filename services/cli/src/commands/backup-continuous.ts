@@ -1,0 +1,177 @@
+// `keelson backup continuous`: sets, shows and turns off the continuous backup of a cluster on machines or of a local
+// one. Agents and supervisors call it with `--run` to do the shipping.
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  type ContinuousSettings,
+  ensureDirectory,
+  listFiles,
+  openStorage,
+  storeLogOver,
+  storeTag,
+  summarize,
+} from "@keelson/backup";
+import { formatDuration } from "@keelson/base";
+import { readLocalBackupSettings, writeLocalBackupSettings } from "@keelson/local";
+import { loadSettings, withScheduleStore } from "@keelson/machine";
+import type { RpcChannel } from "@keelson/ports";
+import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
+import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
+import type { Command, CommandContext } from "../command.ts";
+import { checkLocation, continuousFlags, runContinuousBackup, settingsOf } from "../continuous-backup.ts";
+import { asText, timelineLines } from "../render-timelines.ts";
+import { connectToStore } from "../store-access.ts";
+import { controlPlaneOf, type Machine, manifestOf } from "./backup-source.ts";
+import { dataDirFlag } from "./running.ts";
+import { usage } from "./snapshot.ts";
+
+const flags = {
+  ...dataDirFlag,
+  ...continuousFlags,
+  off: { kind: "bool", default: false, help: "turn the continuous backup off; its files are kept" },
+  run: {
+    kind: "bool",
+    default: false,
+    help: "ship in this process, with the settings on stdin; the cluster calls this",
+  },
+} as const satisfies FlagSpec;
+
+/** Where the settings are kept: in a machine's store, or in a local cluster's data directory. */
+type Cluster = {
+  readonly dataDir: string;
+  readonly machine: Machine | undefined;
+  read(): Promise<ContinuousSettings | undefined>;
+  write(settings: ContinuousSettings | undefined): Promise<void>;
+};
+
+/** How long the command waits for the first base snapshot, and how often it looks. */
+const firstBase = { limitMs: 120_000, everyMs: 500 };
+const dayMs = 24 * 3_600_000;
+const membersMax = 9;
+
+export const backupContinuousCommand: Command = {
+  name: "backup continuous",
+  summary: "set, show or turn off the continuous backup",
+  help: `keelson backup continuous --to LOCATION: copy every change to a directory or to S3 within a second, encrypted, so that keelson restore
+can go to any moment. It replaces earlier settings, and needs a running cluster. On machines, run it on any control plane.
+Without flags it shows the settings and what can be restored.
+
+${flagsHelp(flags)}`,
+  flags,
+  run: async (argv, context) => {
+    const parsed = parseFlags(flags, { argv });
+    if (!parsed.ok) throw usage(parsed.problems);
+    const { values } = parsed;
+    if (parsed.positional.length > 0) throw usage(["specify the location with --to"]);
+    const given = [...parsed.given].filter((name) => name !== "data-dir");
+    if ((values.off || values.run) && given.length > 1) throw usage(["--off and --run take no other flags"]);
+    const cluster = clusterIn(resolve(values["data-dir"]));
+    if (values.run) await ship(cluster, context);
+    else if (values.off) {
+      await cluster.write(undefined);
+      context.out("the continuous backup is off; its files are kept\n");
+    } else if (given.length === 0) context.out(await show(cluster));
+    else await set(cluster, values, context);
+    return 0;
+  },
+};
+
+function clusterIn(dataDir: string): Cluster {
+  const machine = controlPlaneOf(dataDir);
+  if (machine === undefined) {
+    if (!existsSync(layoutOf(dataDir).clusterFile)) throw usage([`${dataDir} holds no cluster; see --data-dir`]);
+    return {
+      dataDir,
+      machine,
+      read: async () => readLocalBackupSettings(dataDir),
+      write: async (settings) => writeLocalBackupSettings(dataDir, settings),
+    };
+  }
+  const { files, settings: own } = machine;
+  return {
+    dataDir,
+    machine,
+    read: () => withScheduleStore(files, own.address, (store) => store.readContinuous()),
+    write: (settings) => withScheduleStore(files, own.address, (store) => store.writeContinuous(settings)),
+  };
+}
+
+/** A machine reads from its own member alone, which tells it whether it is beside the leader. */
+async function withStore<T>({ dataDir, machine }: Cluster, use: (channel: RpcChannel) => Promise<T>): Promise<T> {
+  const { store, processes } = (await askControl(layoutOf(dataDir).controlSocket, "GET", "/cluster")) as ClusterReport;
+  const own = processes.filter(({ kind }) => kind === "store").map(({ address }) => address);
+  const endpoints = machine === undefined || own.length === 0 ? store.endpoints : own;
+  const channel = connectToStore({ endpoints, cacert: store.ca, cert: store.cert, key: store.key });
+  try {
+    return await use(channel);
+  } finally {
+    channel.close();
+  }
+}
+
+async function set(cluster: Cluster, values: FlagValues<typeof flags>, context: CommandContext): Promise<void> {
+  const settings = settingsOf(values, context.env);
+  const { location } = settings;
+  const { clusterId, currentRevision } = await withStore(cluster, async (channel) => {
+    const log = storeLogOver(channel);
+    if (cluster.machine !== undefined) await manifestOf(cluster.machine, channel);
+    await checkLocation(settings, log, values["take-over"]);
+    return log.read({ linearizable: true });
+  });
+  await cluster.write(settings);
+  context.out(`${describe(settings, cluster)}\n`);
+  if (location.kind === "s3" && location.access.sessionToken !== undefined)
+    context.err("warning: the backup stops once AWS_SESSION_TOKEN expires; it needs a long-lived access key\n");
+  const storage = openStorage(location);
+  for (const endMs = performance.now() + firstBase.limitMs; performance.now() < endMs; await sleep(firstBase.everyMs)) {
+    const own = summarize(await listFiles(storage)).findLast(({ store }) => store === storeTag(clusterId));
+    if (own?.ranges.some(({ to }) => to.revision >= currentRevision) === true)
+      return context.out(asText(timelineLines(own)));
+  }
+  context.err("warning: nothing can be restored until the first base snapshot is written; see keelson status\n");
+}
+
+async function show(cluster: Cluster): Promise<string> {
+  const settings = await cluster.read();
+  if (settings === undefined)
+    return "there is no continuous backup; keelson backup continuous --to LOCATION starts one\n";
+  const timelines = summarize(await listFiles(openStorage(settings.location)));
+  return asText([
+    describe(settings, cluster),
+    ...(timelines.length > 0 ? timelines.flatMap(timelineLines) : ["it has no files"]),
+  ]);
+}
+
+function describe({ location, keepMs }: ContinuousSettings, { machine }: Cluster): string {
+  const onDisk = machine === undefined ? "" : " on each control plane";
+  const where = location.kind === "s3" ? ` at ${location.access.endpoint}` : onDisk;
+  const keep = keepMs % dayMs === 0 ? `${keepMs / dayMs}d` : formatDuration(keepMs);
+  const keys = machine === undefined ? "without" : "with";
+  return `continuous backup to ${openStorage(location).locate("")}${where}, keeping ${keep}; encrypted, ${keys} the cluster's keys`;
+}
+
+/** Ends with its parent, which holds the other end of stdin. A further line on stdin says that the backup is off. */
+async function ship(cluster: Cluster, context: CommandContext): Promise<void> {
+  const lines = createInterface(process.stdin)[Symbol.asyncIterator]();
+  const first = await lines.next();
+  if (first.done === true) throw usage(["--run is for the cluster's own use, and reads its settings from stdin"]);
+  const settings = JSON.parse(first.value) as ContinuousSettings;
+  const { machine } = cluster;
+  ensureDirectory(settings.location);
+  await withStore(cluster, async (channel) => {
+    const log = storeLogOver(channel);
+    let isOff = false;
+    await runContinuousBackup(settings, {
+      log,
+      ended: lines.next().then(({ done }) => (isOff = done !== true)),
+      manifest: machine && (() => manifestOf({ ...machine, settings: loadSettings(machine.files.settings) }, channel)),
+      mayStandBy: machine !== undefined && settings.location.kind === "s3",
+      onStatus: (status) => context.out(`${JSON.stringify(status)}\n`),
+    });
+    // The calls go to the members in turn.
+    const progress = { revision: 0, lagMs: 0, isOff };
+    if (isOff) await Promise.allSettled(Array.from({ length: membersMax }, () => log.read({ progress })));
+  });
+}

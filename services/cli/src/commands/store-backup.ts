@@ -1,0 +1,62 @@
+// `keelson store backup`: the continuous backup of a standalone store, as a process in the foreground.
+import { storeLogOver } from "@keelson/backup";
+import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import type { Command } from "../command.ts";
+import { checkLocation, continuousFlags, runContinuousBackup, settingsOf } from "../continuous-backup.ts";
+import { connectToStore, parseCredentials, storeTlsFlags } from "../store-access.ts";
+import { usage } from "./snapshot.ts";
+
+const flags = {
+  ...continuousFlags,
+  endpoints: { kind: "list", default: ["127.0.0.1:2379"], help: "client URLs of all members" },
+  ...storeTlsFlags,
+  user: {
+    kind: "string",
+    default: undefined,
+    help: "name:password of a user with the role root, if authentication is enabled; or set ETCDCTL_USER",
+  },
+} as const satisfies FlagSpec;
+
+/** A warning that lasts is printed again after this long. */
+const repeatMs = 60_000;
+
+export const storeBackupCommand: Command = {
+  name: "store backup",
+  summary: "run the continuous backup of a standalone store",
+  help: `keelson store backup --to LOCATION: copy every change of a standalone store to a directory or to S3 within a second, encrypted,
+until it is stopped. It keeps no state of its own. Run it on two hosts to survive the loss of one.
+keelson store snapshot restore restores any moment of it.
+
+${flagsHelp(flags)}`,
+  flags,
+  run: async (argv, context) => {
+    const parsed = parseFlags(flags, { argv, env: {} });
+    if (!parsed.ok) throw usage(parsed.problems);
+    const { values } = parsed;
+    if (parsed.positional.length > 0) throw usage(["specify the location with --to"]);
+    const settings = settingsOf(values, context.env);
+    const user = values.user ?? context.env["ETCDCTL_USER"];
+    const channel = connectToStore({ ...values, credentials: user === undefined ? undefined : parseCredentials(user) });
+    try {
+      const log = storeLogOver(channel);
+      await checkLocation(settings, log, values["take-over"]);
+      let printed = { state: "starting", warnings: 0, atMs: 0 };
+      await runContinuousBackup(settings, {
+        log,
+        mayStandBy: false,
+        onStatus: ({ state, revision, warnings }) => {
+          const isRepeatDue = warnings.length > 0 && performance.now() - printed.atMs >= repeatMs;
+          if (state === printed.state && warnings.length === printed.warnings && !isRepeatDue) return;
+          printed = { state, warnings: warnings.length, atMs: performance.now() };
+          for (const warning of warnings) context.problem(`warning: ${warning}`);
+          context.out(
+            `${state === "shipping" ? "shipping" : "waiting for a base snapshot"}, at revision ${revision}\n`,
+          );
+        },
+      });
+    } finally {
+      channel.close();
+    }
+    return 0;
+  },
+};

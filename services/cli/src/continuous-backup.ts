@@ -1,0 +1,91 @@
+// What `keelson backup continuous` and `keelson store backup` share: their flags, the checks of a location, and running
+// the backup in this process.
+import { randomBytes } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createNodeClock } from "@keelson/adapters/node";
+import {
+  backupSourceFlags,
+  ContinuousBackup,
+  type ContinuousBackupOptions,
+  type ContinuousSettings,
+  type ContinuousStatus,
+  ensureDirectory,
+  keepMsMin,
+  openRepository,
+  parseLocation,
+  probeStorage,
+  processLimits,
+  readPassphrase,
+  requireOwnLocation,
+  type StoreLog,
+} from "@keelson/backup";
+import { parseDuration } from "@keelson/base";
+import { createScope, type FlagSpec, type FlagValues } from "@keelson/process";
+import type { CommandContext } from "./command.ts";
+import { usage } from "./commands/snapshot.ts";
+
+export const continuousFlags = {
+  to: { kind: "string", default: undefined, help: "a directory, or s3://BUCKET/PREFIX" },
+  keep: { kind: "string", default: "30d", help: "how far back a restore can go, such as 7d or 36h" },
+  "take-over": {
+    kind: "bool",
+    default: false,
+    help: "use a location that holds the backup of another cluster, which this one replaces",
+  },
+  ...backupSourceFlags,
+} as const satisfies FlagSpec;
+
+const dayMs = 24 * 3_600_000;
+
+/** Throws AppError `cli.usage` or `backup.*`. */
+export function settingsOf(values: FlagValues<typeof continuousFlags>, env: CommandContext["env"]): ContinuousSettings {
+  if (values.to === undefined) throw usage(["specify the location with --to"]);
+  const [, days] = /^(\d{1,5})d$/i.exec(values.keep) ?? [];
+  const keepMs = days === undefined ? (parseDuration(values.keep) ?? 0) : Number(days) * dayMs;
+  if (keepMs < keepMsMin) throw usage(["--keep must be a duration of at least 1h, such as 30d"]);
+  const location = parseLocation(values.to, values, env);
+  const passphrase = readPassphrase(values["passphrase-file"], env);
+  if (passphrase === undefined)
+    throw usage(["a continuous backup is always encrypted: give --passphrase-file or KEELSON_BACKUP_PASSPHRASE"]);
+  return { location, passphrase, keepMs };
+}
+
+/** Proves that the store can be read, and that the location works and is this store's. */
+export async function checkLocation(settings: ContinuousSettings, log: StoreLog, isTakeover: boolean): Promise<void> {
+  await log.read({ linearizable: true });
+  ensureDirectory(settings.location);
+  const repository = openRepository(settings);
+  await probeStorage(repository.storage);
+  await requireOwnLocation(repository, log, { isTakeover });
+}
+
+export type RunOptions = Pick<ContinuousBackupOptions, "log" | "manifest" | "mayStandBy"> & {
+  /** Called every second. */
+  readonly onStatus: (status: ContinuousStatus) => void;
+  /** Ends the backup, as SIGTERM does. */
+  readonly ended?: Promise<unknown>;
+};
+
+/** Resolves after a signal, once the last revisions are shipped or a few seconds have passed. */
+export async function runContinuousBackup(settings: ContinuousSettings, options: RunOptions): Promise<void> {
+  const clock = createNodeClock();
+  const end = Promise.withResolvers<unknown>();
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, end.resolve);
+  const scope = createScope("backup", { clock, onFailure: (_, error) => end.reject(error) });
+  const backup = new ContinuousBackup({
+    ...options,
+    repository: openRepository(settings),
+    keepMs: settings.keepMs,
+    delaysHeartbeats: settings.location.kind === "s3",
+    id: randomBytes(4).toString("hex").slice(1),
+    clock,
+  });
+  backup.start(scope);
+  const reporter = setInterval(() => options.onStatus(backup.status()), processLimits.statusMs);
+  try {
+    await Promise.race([end.promise, options.ended ?? end.promise]);
+  } finally {
+    clearInterval(reporter);
+    await Promise.race([scope.stop(), sleep(processLimits.stopMs, undefined, { ref: false })]);
+  }
+}
