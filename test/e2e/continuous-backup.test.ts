@@ -1,5 +1,5 @@
-// Proves on a local cluster that a continuous backup reports a lost location and catches up, that a restore to a tag has
-// that state and the history before it, and that a damaged segment fails a restore without changing the cluster.
+// Proves on a local cluster that a continuous backup reports a lost location and catches up across a compaction, that a
+// restore to a tag has that state and the history before it, and that a damaged segment fails a restore and changes nothing.
 import { readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ownModulesFlag } from "@keelson/supervisor";
@@ -48,6 +48,8 @@ test("a cluster is restored to a tag, with the history before it", async () => {
   await setColor("red");
   renameSync(location, `${location}.away`);
   await setColor("green");
+  const { header } = JSON.parse((await cluster.etcdctl("get", "none", "-w", "json")).out);
+  expect((await cluster.etcdctl("compaction", "--physical", String(header.revision))).code).toBe(0);
   await expect.poll(warnings, patience).toMatch(/continuous backup to .* behind: cannot .*no such file/);
   renameSync(`${location}.away`, location);
   await expect.poll(warnings, patience).not.toContain("continuous backup");

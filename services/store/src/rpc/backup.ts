@@ -1,22 +1,21 @@
 // keelson.store.v1.Backup: the log and the users and roles, for a continuous backup. The backup is a client like any
-// other: the member keeps nothing for it, so it cannot delay a write or a compaction.
-import type { Init } from "@keelson/base";
+// other: the member keeps nothing for it, so it cannot delay a write or a compaction. What was compacted is read
+// from the member's archive, as far as that has it.
+import { AppError, type Init } from "@keelson/base";
 import type { AuthView } from "@keelson/etcd";
 import { unary, type RpcRegistration } from "@keelson/ports";
-import { mvccpb, storepb } from "@keelson/wire";
+import { storepb } from "@keelson/wire";
 import { BackupMetrics } from "../member/backup-metrics.ts";
+import { eventsOf } from "../member/revision-events.ts";
 import type { StoreNode } from "../member/store-node.ts";
 
 /** What one call reads, so that it delays other requests by only a few milliseconds. */
 const revisionsMax = 4_096;
+const archivedRevisionsMax = 512;
 const bytesMax = 4 * 1024 * 1024;
 
-type LogState = Pick<
-  StoreNode["state"],
-  "revision" | "compactedRevision" | "readRevision" | "scanRevisions" | "leases"
->;
-
-export function backupService({ state, barrier, group, options }: StoreNode): RpcRegistration[] {
+export function backupService(node: StoreNode): RpcRegistration[] {
+  const { state, barrier, group, options } = node;
   const metrics = new BackupMetrics(options.telemetry.metrics, options.clock);
   return [
     unary(storepb.Backup.ReadLog, async (request) => {
@@ -24,7 +23,7 @@ export function backupService({ state, barrier, group, options }: StoreNode): Rp
       if (request.linearizable) await barrier.wait();
       const { leader, role } = group.status();
       return {
-        ...readLog(state, request),
+        ...(await readLog(node, request)),
         clusterId: options.raft.clusterId,
         hasLeader: leader !== undefined,
         isLeader: role === "leader",
@@ -38,34 +37,61 @@ export function backupService({ state, barrier, group, options }: StoreNode): Rp
   ];
 }
 
-function readLog(state: LogState, request: storepb.ReadLogRequest): Init<storepb.ReadLogResponse> {
+async function readLog(
+  { state, archive }: StoreNode,
+  request: storepb.ReadLogRequest,
+): Promise<Init<storepb.ReadLogResponse>> {
   const { after } = request;
-  const status = { currentRevision: state.revision, afterHash: state.readRevision(after)?.stateHash ?? 0 };
-  if (after >= state.revision || request.bytesMax <= 0) return status;
-  const scanned =
-    after < Math.max(state.compactedRevision - 1, 1)
-      ? []
-      : state.scanRevisions(after + 1, revisionsMax, Math.min(request.bytesMax, bytesMax));
-  const records = scanned.filter(({ revision }, i) => revision === after + 1 + i);
-  const leaseIds = new Set(records.flatMap(({ events }) => events.map(({ kv }) => kv.lease)));
+  const hashAt = (revision: number): number => state.readRevision(revision)?.stateHash ?? 0;
+  if (after >= state.revision || request.bytesMax <= 0)
+    return { currentRevision: state.revision, afterHash: hashAt(after) };
+  const bytes = Math.min(request.bytesMax, bytesMax);
+  const revisions =
+    after >= Math.max(state.retainedRevision, 1)
+      ? fromDatabase(state, after, bytes)
+      : await fromArchive(archive, after, bytes);
+  const leaseIds = new Set(revisions.flatMap(({ events }) => events.map(({ kv }) => kv?.lease ?? 0n)));
   return {
-    ...status,
-    isCompacted: records.length === 0,
-    lastHash: records.at(-1)?.stateHash ?? 0,
-    revisions: records.map(({ revision, cause, events }) => ({
-      revision,
-      cause,
-      events: events.map(({ type, kvBytes, prevKvBytes }) => ({
-        type: mvccpb.EventType[type === "put" ? "PUT" : "DELETE"],
-        kv: kvBytes,
-        prevKv: prevKvBytes,
-      })),
-    })),
+    currentRevision: state.revision,
+    isCompacted: revisions.length === 0,
+    afterHash: hashAt(after),
+    lastHash: revisions.length === 0 ? 0 : hashAt(after + revisions.length),
+    revisions,
     leases: [...leaseIds].flatMap((id) => {
       const lease = state.leases.get(id);
       return lease === undefined ? [] : [{ id, ttlSeconds: lease.grantedTtlSeconds }];
     }),
   };
+}
+
+function fromDatabase(state: StoreNode["state"], after: number, bytes: number): storepb.StoredRevision[] {
+  return state
+    .scanRevisions(after + 1, revisionsMax, bytes)
+    .filter(({ revision }, i) => revision === after + 1 + i)
+    .map((record) => ({ revision: record.revision, cause: record.cause, events: eventsOf(record) }));
+}
+
+/** Up to the first revision that the archive lacks, such as a heartbeat that was thinned. */
+async function fromArchive(
+  archive: StoreNode["archive"],
+  after: number,
+  bytes: number,
+): Promise<storepb.StoredRevision[]> {
+  const revisions: storepb.StoredRevision[] = [];
+  try {
+    await archive?.parts.archive.read(async (reader) => {
+      for (let left = bytes; left > 0 && revisions.length < archivedRevisionsMax;) {
+        const archived = await reader.revision(after + revisions.length + 1);
+        if (archived === undefined) return;
+        revisions.push(archived);
+        for (const { kv, prevKv } of archived.events) left -= 1 + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
+      }
+    });
+  } catch (error) {
+    // The archive reports a damaged segment itself. For the backup it is a gap, which must not hold up later revisions.
+    if (!(error instanceof AppError)) throw error;
+  }
+  return revisions;
 }
 
 function dumpAuth(auth: AuthView): storepb.AuthDump {

@@ -1,0 +1,76 @@
+// Proves that a snapshot with the revisions, leases and roles that the Backup service gives after it equals the store.
+import { must, utf8 } from "@keelson/base";
+import { createStoreState, type StoreState } from "@keelson/etcd";
+import type { RpcCallContext } from "@keelson/ports";
+import { MemoryStorage } from "@keelson/sim";
+import { etcdserverpb, storepb } from "@keelson/wire";
+import { expect, onTestFinished, test } from "vitest";
+import { Cluster, ids } from "../../../../test/sim/store/virtual-cluster.ts";
+import { backupService } from "./backup.ts";
+
+const everything = etcdserverpb.RangeRequest.decode(
+  etcdserverpb.RangeRequest.encode({ key: utf8("\0"), rangeEnd: utf8("\0") }),
+);
+
+function contentsOf(state: StoreState): unknown {
+  const answer = state.range(everything);
+  return {
+    revision: state.revision,
+    kvs: answer.ok && answer.value.kvs.map((kv) => [...kv]),
+    leases: state.leases
+      .list()
+      .map(({ id, grantedTtlSeconds }) => [id, grantedTtlSeconds, state.leases.keys(id).length]),
+    roles: state.auth.roles(),
+  };
+}
+
+test("a snapshot and the log after it restore the store", async () => {
+  const cluster = new Cluster();
+  for (const id of ids) await cluster.start(id);
+  onTestFinished(() => ids.forEach((id) => cluster.kill(id)));
+  const node = await cluster.leader();
+  const [readLog, readAuth] = backupService(node).map(
+    ({ handler }) =>
+      (request: unknown): Promise<never> =>
+        cluster.done((handler as (request: unknown, context?: RpcCallContext) => Promise<never>)(request)),
+  );
+  const logAfter = async (after: number): Promise<storepb.ReadLogResponse> => {
+    const response = await must(readLog, "it is served")({ after, bytesMax: 1_000_000 });
+    return storepb.ReadLogResponse.decode(storepb.ReadLogResponse.encode(response));
+  };
+  const propose = (proposal: Parameters<typeof node.proposer.propose>[0]): Promise<unknown> =>
+    cluster.done(node.proposer.propose(proposal));
+
+  await propose({ auth: { roleAdd: { name: "old" } } });
+  for (const key of ["a", "b", "c"]) await cluster.put(node, key);
+  const snapshot = Uint8Array.from([...node.state.database("3.6.0").chunks].flatMap((chunk) => [...chunk]));
+  await propose({ leaseGrant: { ID: 7n, TTL: 900 } });
+  await propose({ put: { key: utf8("c"), value: utf8("leased"), lease: 7n } });
+  await propose({ deleteRange: { key: utf8("a"), rangeEnd: utf8("c") } });
+  await cluster.put(node, "a");
+  await propose({ auth: { roleDelete: { role: "old" } } });
+  await propose({ auth: { roleAdd: { name: "new" } } });
+
+  const { revisions, leases, afterHash, lastHash } = await logAfter(4);
+  expect([afterHash, lastHash]).toEqual([4, 7].map((revision) => node.state.readRevision(revision)?.stateHash));
+  const restored = createStoreState({ storage: new MemoryStorage() });
+  const loader = restored.beginDatabaseLoad({ rebirth: { bumpRevision: 0, markCompacted: true } });
+  loader.replaceAuth(await must(readAuth, "it is served")({}));
+  const reading = loader.read(snapshot.length);
+  for (let step = reading.next(); step.done !== true;)
+    step = reading.next(snapshot.subarray(step.value.offset, step.value.offset + step.value.length));
+  for (const { id, ttlSeconds } of leases) loader.addLease(id, ttlSeconds);
+  expect(() => loader.replay(6, [])).toThrow("revision 6 does not follow 4");
+  for (const { revision, events } of revisions)
+    loader.replay(
+      revision,
+      events.flatMap(({ kv }) => kv ?? []),
+    );
+  loader.finish();
+  expect(contentsOf(restored)).toEqual(contentsOf(node.state));
+
+  await propose({ compaction: { revision: 7 } });
+  await cluster.done(node.sweep.finished());
+  expect(await logAfter(4)).toMatchObject({ isCompacted: true, revisions: [] });
+  expect(await logAfter(7)).toMatchObject({ isCompacted: false, revisions: [] });
+});
