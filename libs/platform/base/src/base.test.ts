@@ -40,6 +40,14 @@ test("nothing lies between a key and keyAfter", () => {
   );
 });
 
+test("CRC-32C of long bytes is that of each byte in turn", () => {
+  const bytes = Uint8Array.from({ length: 1_000 }, (_, i) => (i * i) >> 2).subarray(1);
+  for (const end of [258, 259, 300, 999])
+    expect(crc32c(bytes, 7, 3, end)).toBe(
+      bytes.slice(3, end).reduce((crc, byte) => crc32c(Uint8Array.of(byte), crc), 7),
+    );
+});
+
 test("CRC-32C of the check string, and in pieces", () => {
   expect(crc32c(utf8("123456789"))).toBe(0xe3069283);
   fc.assert(

@@ -5,10 +5,18 @@
 /** Sixteen tables of 256: the k-th is what a byte does to the sum k bytes later. */
 const table = buildTable();
 
+/** From this length on, a DataView saves more than it costs. */
+const wordwiseBytesMin = 256;
+
 /** Continues a CRC-32C over `bytes`; start with 0. Returns an unsigned 32-bit integer. */
 export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.length): number {
   let crc = ~seed;
   let at = start;
+  if (end - start >= wordwiseBytesMin) {
+    const length = (end - start) & ~15;
+    crc = wordwise(new DataView(bytes.buffer, bytes.byteOffset + start, length), length, crc);
+    at += length;
+  }
   for (; at + 16 <= end; at += 16) {
     crc =
       after(15, (crc ^ (bytes[at] as number)) & 0xff) ^
@@ -30,6 +38,28 @@ export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.lengt
   }
   for (; at < end; at++) crc = (crc >>> 8) ^ after(0, (crc ^ (bytes[at] as number)) & 0xff);
   return ~crc >>> 0;
+}
+
+/** Reads four bytes at a time. `length` is a multiple of 16. */
+function wordwise(view: DataView, length: number, seed: number): number {
+  let crc = seed;
+  for (let at = 0; at < length; at += 16) {
+    // The first word comes last, because only it depends on the previous round.
+    crc =
+      afterWord(8, view.getInt32(at + 4, true)) ^
+      afterWord(4, view.getInt32(at + 8, true)) ^
+      afterWord(0, view.getInt32(at + 12, true)) ^
+      afterWord(12, view.getInt32(at, true) ^ crc);
+  }
+  return crc;
+}
+
+function afterWord(bytesLater: number, word: number): number {
+  return (
+    after(bytesLater + 3, word & 0xff) ^
+    after(bytesLater + 2, (word >>> 8) & 0xff) ^
+    (after(bytesLater + 1, (word >>> 16) & 0xff) ^ after(bytesLater, word >>> 24))
+  );
 }
 
 function after(bytesLater: number, byte: number): number {

@@ -5,7 +5,7 @@
 import type { Init, LogIndex, Revision, Term } from "@keelson/base";
 import type { BoltReading } from "@keelson/bolt";
 import type { FlushTime, RpcStatusCode } from "@keelson/ports";
-import type { Erasure, HistoryIndexKind, RevisionRecord, StorageSizes } from "@keelson/mvcc";
+import type { Erasure, HistoryIndexKind, RevisionRecord, StorageSizes, WriteWhole } from "@keelson/mvcc";
 import type { authpb, etcdserverpb, mvccpb, storepb } from "@keelson/wire";
 import type { DataFormat } from "./data-format.ts";
 import type { Permissions } from "./permissions.ts";
@@ -72,6 +72,8 @@ export interface RangeAnswer {
   readonly count: number;
   /** The key of the last element of `kvs`. A stream continues after it. */
   readonly lastKey: Uint8Array | undefined;
+  /** Set with the option `references`. Call it in the same turn. */
+  readonly writeWhole?: WriteWhole;
 }
 
 export interface RangeReadOptions {
@@ -79,6 +81,8 @@ export interface RangeReadOptions {
   readonly skipCount?: boolean;
   /** Stops with `more` once the encoded answer would pass this size (never before the first key). */
   readonly maxBytes?: number;
+  /** `kvs` may hold references to large values, which `writeWhole` then reads straight into a response. */
+  readonly references?: boolean;
 }
 
 /** A revision that stays readable even if it is compacted meanwhile, for incremental readers. */

@@ -37,5 +37,6 @@ export function queryOf(request: etcdserverpb.RangeRequest, options: RangeReadOp
     maxCreateRevision: request.maxCreateRevision,
     skipCount: options.skipCount === true,
     maxBytes: options.maxBytes ?? 0,
+    references: options.references === true,
   };
 }

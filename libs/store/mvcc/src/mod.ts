@@ -10,7 +10,7 @@ export { keyOf, modRevisionOf, wholeLengthOf, withoutValue } from "./key-value-b
 export { keyBytesMax } from "./limits.ts";
 export { MvccStore } from "./mvcc-store.ts";
 export type { AppliedPosition, RevisionProblem } from "./mvcc-store.ts";
-export type { RangeQuery, RangeResult } from "./range-query.ts";
+export type { RangeQuery, RangeResult, WriteWhole } from "./range-query.ts";
 export { decodeU64, encodeU64 } from "./row-keys.ts";
 export { countRecords, lastOf, recordsBetween, type Segment } from "./segment.ts";
 export type { ValueLayout } from "./table-format.ts";

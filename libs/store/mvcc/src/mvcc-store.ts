@@ -21,7 +21,7 @@ import type { StoreParts } from "./store-parts.ts";
 import { sweepRows } from "./sweep.ts";
 import { keyOf, modRevisionOf, wholeLengthOf } from "./key-value-bytes.ts";
 import { readFormat, type TableFormat, type ValueLayout, writeFormat } from "./table-format.ts";
-import { deleteValue, separated } from "./value-rows.ts";
+import { deleteValue, separated, writeWhole } from "./value-rows.ts";
 import { type LeaseChange, liveBytesOf, WriteTxn, type StoreCounters, type TxnOrigin } from "./write-txn.ts";
 
 /** The log position and cluster time that a batch has reached. */
@@ -215,7 +215,12 @@ export class MvccStore {
   /** Answers a query at a revision that `checkRevision` allows. */
   range(query: RangeQuery, revision: number): RangeResult {
     const now = this.#txn?.readRevision ?? this.revision;
-    return runRange(revision <= 0 || revision === now ? this.#currentSource() : this.#pastSource(revision), query);
+    const result = runRange(
+      revision <= 0 || revision === now ? this.#currentSource() : this.#pastSource(revision),
+      query,
+    );
+    if (query.references !== true) return result;
+    return { ...result, writeWhole: (kv, out, at) => writeWhole(this.tables.values, kv, out, at) };
   }
 
   /** A view of a past revision, for incremental readers. */

@@ -24,13 +24,20 @@ export interface RangeQuery {
   readonly skipCount: boolean;
   /** 0: no limit. At least one key is returned. */
   readonly maxBytes: number;
+  /** Leaves large values unread: see `RangeResult.writeWhole`. */
+  readonly references?: boolean;
 }
+
+/** Writes a key-value of `wholeLengthOf(kv)` bytes to `out[at]`. */
+export type WriteWhole = (kv: Uint8Array, out: Uint8Array, at: number) => void;
 
 export interface RangeResult {
   readonly kvs: readonly Uint8Array[];
   readonly more: boolean;
   readonly count: number;
   readonly lastKey: Uint8Array | undefined;
+  /** Set if the query asked for references, which `kvs` may then hold. Call it before the store changes. */
+  readonly writeWhole?: WriteWhole;
 }
 
 /** What a query reads from: stored key-values of a range in key order or backwards, and a count. */
@@ -59,7 +66,7 @@ export function runRange(source: RangeSource, query: RangeQuery): RangeResult {
 
 /** etcd 3.7 answers keys_only from an index without leases, unless it had to read the values to sort by them. */
 function encoderOf({ whole }: RangeSource, query: RangeQuery): (kv: Uint8Array) => Uint8Array {
-  if (!query.keysOnly) return whole;
+  if (!query.keysOnly) return query.references === true ? (kv) => kv : whole;
   if (query.sortTarget !== target.VALUE) return withoutValue;
   return (kv) => mvccpb.KeyValue.encode({ ...mvccpb.KeyValue.decode(whole(kv)), value: emptyBytes });
 }

@@ -2,7 +2,7 @@
 // table and the events hold a reference (key-value-bytes.ts). New rows come last in the table, so writing them dirties
 // no old pages. A value is deleted when the event that replaced it is swept.
 import { allocateBytes, assert } from "@keelson/base";
-import { keyOf, modRevisionOf, referenceTo, tagValue, valueSpan } from "./key-value-bytes.ts";
+import { keyOf, modRevisionOf, referenceTo, tagValue, valueSpan, wholeLengthOf } from "./key-value-bytes.ts";
 import { leafRowBytesMax, pageBytes, pageHeadBytes, separateValueBytesMin } from "./limits.ts";
 import { valueKey } from "./row-keys.ts";
 import type { WideTable } from "./wide-table.ts";
@@ -48,16 +48,23 @@ export function hasValue(values: WideTable, kv: Uint8Array): boolean {
 
 /** The whole key-value for a stored one, whose value must not have been swept. */
 export function whole(values: WideTable, stored: Uint8Array): Uint8Array {
-  const { tagAt, start, length, isReference } = valueSpan(stored);
-  if (!isReference) return stored;
-  const { key, modRevision } = nameOf(stored);
-  const kv = allocateBytes(stored.length + length);
-  for (let i = 0; i < stored.length; i++) kv[i < start ? i : i + length] = stored[i] as number;
-  kv[tagAt] = tagValue;
-  let read = values.copyTo(valueKey(modRevision, "head", key), kv, start);
-  if (read < length) read += values.copyTo(valueKey(modRevision, "tail", key), kv, start + read);
-  assert(read === length, "a reference has its whole value", { modRevision, length, read });
+  const length = wholeLengthOf(stored);
+  if (length === stored.length) return stored;
+  const kv = allocateBytes(length);
+  writeWhole(values, stored, kv, 0);
   return kv;
+}
+
+/** As `whole`, but writes the key-value to `out[at]`. */
+export function writeWhole(values: WideTable, stored: Uint8Array, out: Uint8Array, at: number): void {
+  const { tagAt, start, length, isReference } = valueSpan(stored);
+  if (!isReference) return out.set(stored, at);
+  const { key, modRevision } = nameOf(stored);
+  for (let i = 0; i < stored.length; i++) out[at + (i < start ? i : i + length)] = stored[i] as number;
+  out[at + tagAt] = tagValue;
+  let read = values.copyTo(valueKey(modRevision, "head", key), out, at + start);
+  if (read < length) read += values.copyTo(valueKey(modRevision, "tail", key), out, at + start + read);
+  assert(read === length, "a reference has its whole value", { modRevision, length, read });
 }
 
 /** Deletes the rows of a stored key-value, if it has any. */

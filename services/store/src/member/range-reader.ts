@@ -47,7 +47,7 @@ export class RangeReader {
     const first = valueOf(
       isPlain(request) ? state.range({ ...request, ...slice.request }, slice.options) : state.range(request),
     );
-    const bytes = totalBytes(first.kvs);
+    const bytes = kvsBytes(first);
     const complete = !first.more || !isPlain(request) || first.kvs.length === request.limit;
     if (!complete) return this.#large(request, context, estimate(request, first, bytes));
     if (bytes < heldAnswerBytesMin) return encodeRangeResponse({ header: this.#options.header(), ...first });
@@ -100,8 +100,8 @@ export class RangeReader {
     try {
       const parts = [front];
       let tail = { more: false, count: 0 };
-      for await (const slice of this.#slices(request, pinned)) {
-        parts.push(encodeKvs(slice.kvs));
+      for await (const slice of this.#slices(request, pinned, encodeKvs)) {
+        parts.push(slice.read);
         tail = { more: slice.more, count: slice.total };
       }
       parts.push(etcdserverpb.RangeResponse.encode(tail));
@@ -119,16 +119,16 @@ export class RangeReader {
     try {
       let size = 0;
       let tail = { more: false, count: 0 };
-      for await (const slice of this.#slices(request, pinned)) {
-        size += kvsBytes(slice.kvs);
+      for await (const slice of this.#slices(request, pinned, kvsBytes)) {
+        size += slice.read;
         tail = { more: slice.more, count: slice.total };
         if (context.cancelled) throw toRpcError(loopErrors.callerGone);
       }
       const back = etcdserverpb.RangeResponse.encode(tail);
-      const slices = this.#slices(request, pinned);
+      const slices = this.#slices(request, pinned, encodeKvs);
       const pieces = async function* (): AsyncGenerator<Uint8Array> {
         yield front;
-        for await (const slice of slices) yield encodeKvs(slice.kvs);
+        for await (const slice of slices) yield slice.read;
         yield back;
       };
       this.#sizes.note(request, front.length + size + back.length);
@@ -140,11 +140,15 @@ export class RangeReader {
     }
   }
 
-  /** Slices of a plain range, each in a turn of its own. `total` is the number of keys, known from the first one on. */
-  async *#slices(
+  /**
+   * What `use` makes of each slice of a plain range, in a turn of its own. `total` is the number of keys, known from the
+   * first one on.
+   */
+  async *#slices<T>(
     request: Request,
     pinned: PinnedRevision,
-  ): AsyncGenerator<{ readonly kvs: readonly Uint8Array[]; readonly more: boolean; readonly total: number }> {
+    use: (slice: RangeAnswer) => T,
+  ): AsyncGenerator<{ readonly read: T; readonly more: boolean; readonly total: number }> {
     const { turns, passing } = this.#options.admission;
     let { key } = request;
     let total = 0;
@@ -155,8 +159,8 @@ export class RangeReader {
       const answer = valueOf(pinned.range({ ...request, ...slice.request, key }, options));
       if (read === 0) total = answer.count;
       read += answer.kvs.length;
-      yield { kvs: answer.kvs, more: answer.more, total };
-      passing.add(totalBytes(answer.kvs));
+      yield { read: use(answer), more: answer.more, total };
+      passing.add(kvsBytes(answer));
       if (!answer.more || answer.lastKey === undefined || read === request.limit) return;
       key = keyAfter(answer.lastKey);
     }
@@ -174,7 +178,7 @@ function isPlain(request: Request): boolean {
 /** Bounds of the next slice after `read` keys. */
 function sliceOf(request: Request, read: number) {
   const limit = request.limit > 0 ? Math.min(request.limit - read, sliceKeysMax) : sliceKeysMax;
-  return { request: { limit }, options: { maxBytes: sliceBytesMax } };
+  return { request: { limit }, options: { maxBytes: sliceBytesMax, references: true } };
 }
 
 function estimate(request: Request, first: RangeAnswer, bytes: number): number {
@@ -189,10 +193,4 @@ async function* iterate(parts: readonly Uint8Array[]): AsyncGenerator<Uint8Array
 function valueOf<T>(outcome: Outcome<T>): T {
   if (outcome.ok) return outcome.value;
   throw toRpcError(outcome.error);
-}
-
-function totalBytes(kvs: readonly Uint8Array[]): number {
-  let bytes = 0;
-  for (const kv of kvs) bytes += kv.length;
-  return bytes;
 }
