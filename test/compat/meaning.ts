@@ -6,7 +6,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { strictText, toHex } from "@keelson/base";
+import { crc32c, emptyBytes, strictText, toHex } from "@keelson/base";
 import { openLmdbStorage } from "@keelson/adapters";
 import { createStoreState, type StoreState } from "@keelson/etcd";
 import { parseStreamDescription } from "@keelson/eventlog";
@@ -101,13 +101,16 @@ function readLog(directory: string, { clusterId, memberId }: Identity): Recovere
 function stateMeaning(state: StoreState): readonly string[] {
   const { revision, compactedRevision, stateHash, clusterTimeMs, auth, leases, alarms } = state;
   const { enabled } = auth;
+  const records = state.scanRevisions(Math.max(compactedRevision, 2), revision);
   return [
     `state ${show({ revision, compactedRevision, stateHash, clusterTimeMs, enabled, alarms })}`,
     ...leases.list().map((lease) => `lease ${show({ ...lease, keys: leases.keys(lease.id) })}`),
     ...auth.users().map((name) => `user ${show({ ...auth.user(name), password: undefined })}`),
     ...auth.roles().map((name) => `role ${name} ${show(auth.role(name))}`),
     ...[...state.heads].map(([resource, head]) => `head ${resource} ${head}`),
-    ...state.scanRevisions(Math.max(compactedRevision, 2), revision).map((record) => {
+    // Long values are cut short below.
+    `checksum of all events ${checksumOf(records)}`,
+    ...records.map((record) => {
       const events = record.events.map(({ type, kv, prevKvBytes }) => ({
         type,
         kv,
@@ -116,6 +119,12 @@ function stateMeaning(state: StoreState): readonly string[] {
       return `revision ${show({ ...record, events, keys: keysAt(state, record.revision) })}`;
     }),
   ];
+}
+
+function checksumOf(records: ReturnType<StoreState["scanRevisions"]>): number {
+  return records
+    .flatMap(({ events }) => events)
+    .reduce((sum, { kvBytes, prevKvBytes = emptyBytes }) => crc32c(prevKvBytes, crc32c(kvBytes, sum)), 0);
 }
 
 /** A whole cluster has too many revisions to list. Its state hash covers them, and the shop's are listed. */
