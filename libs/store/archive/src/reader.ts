@@ -90,10 +90,11 @@ export class ArchiveReader {
   async revisionAt(timeMs: number): Promise<number> {
     const segment = this.segments.find(({ summary }) => summary.lastTimeMs > timeMs);
     if (segment === undefined) return this.segments.at(-1)?.summary.last ?? 0;
+    const before = this.segments[this.segments.indexOf(segment) - 1]?.summary.last ?? 0;
+    if (segment.summary.firstTimeMs > timeMs) return before;
     const block = (await segment.index()).log.find(({ lastTimeMs }) => lastTimeMs > timeMs);
     const first = block && (await segment.rows(block)).find((row) => row.timeMs > timeMs);
-    const before = this.segments[this.segments.indexOf(segment) - 1]?.summary.last ?? 0;
-    return first === undefined || first.revision === segment.summary.after + 1 ? before : first.revision - 1;
+    return first === undefined ? before : first.revision - 1;
   }
 
   /**

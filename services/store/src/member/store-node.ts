@@ -247,7 +247,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   if (archive !== undefined) {
     scope.onStop(registerArchiveMetrics(metrics, archive));
     const peers = { status: () => group.status(), connect: (id: bigint) => options.archive?.peers.connect(id) };
-    await archive.start({ peers, isOutOfSpace: overQuota });
+    await archive.start({ peers, caughtUp: () => barrier.wait(), isOutOfSpace: overQuota });
   }
   return {
     options,

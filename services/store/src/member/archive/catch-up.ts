@@ -39,6 +39,11 @@ export class CatchUp {
     return this.holes.some((hole) => !this.isLost(hole));
   }
 
+  /** Also true while a member that does not respond may have them. */
+  get mayGetMore(): boolean {
+    return this.isActive || (this.silent.length > 0 && this.holes.length > 0);
+  }
+
   isLost(hole: RevisionRange): boolean {
     return this.#lost.some(({ after, last }) => after <= hole.after && hole.last <= last);
   }
@@ -88,11 +93,12 @@ export class CatchUp {
   }
 
   async #fetch(peers: Peers, { peer, list }: Answer, wanted: RevisionRange): Promise<boolean> {
-    const { archive, state, requireRoom } = this.#parts;
+    const { archive, state, scope, requireRoom } = this.#parts;
     const segment = offerOf(list, wanted);
     const channel = segment && peers.connect(peer);
     if (segment === undefined || channel === undefined) return false;
     const name = `${segment.name} of member ${peer.toString(16)}`;
+    const forget = scope.onStop(() => channel.close());
     try {
       requireRoom(2 * segment.bytes);
       await state.flush(); // the archive must not be ahead of the database on disk
@@ -102,6 +108,7 @@ export class CatchUp {
       if (error.status === rpcStatus.notFound) return false; // it has been merged or rewritten meanwhile
       throw new AppError("archive.fetch", `cannot fetch segment ${name}: ${error.message}`, { cause: error });
     } finally {
+      forget();
       channel.close();
     }
   }

@@ -6,14 +6,14 @@ import type { StoreState } from "@keelson/etcd";
 import type { Clock, Compression, Disk, FlushTime, Scope, Telemetry } from "@keelson/ports";
 import type { Turns } from "../admission/turns.ts";
 import { type DiskSpace, isNearlyFull } from "../disk-alarm.ts";
-import { CatchUp, type Peers } from "./catch-up.ts";
+import { CatchUp } from "./catch-up.ts";
 import { Eraser } from "./eraser.ts";
 import { Failures } from "./failures.ts";
 import { tickMs } from "./limits.ts";
 import type { ArchiveParts, ArchiveSettings } from "./parts.ts";
 import { RevisionTimes } from "./revision-times.ts";
 import { Sealer } from "./sealer.ts";
-import { Upkeep } from "./upkeep.ts";
+import { type Membership, Upkeep } from "./upkeep.ts";
 
 export interface MemberArchiveOptions {
   readonly settings: ArchiveSettings;
@@ -30,8 +30,7 @@ export interface MemberArchiveOptions {
   readonly onReleased: () => void;
 }
 
-export interface RunningMember {
-  readonly peers: Peers;
+export interface RunningMember extends Membership {
   /** True while the member refuses writes for lack of space. */
   readonly isOutOfSpace: () => boolean;
 }
@@ -126,7 +125,7 @@ export class MemberArchive {
     });
     scope.run("archive-upkeep", async () => {
       while (!scope.stopped) {
-        const isBusy = this.isOpen && (await this.upkeep.round(member.peers));
+        const isBusy = this.isOpen && (await this.upkeep.round(member));
         await this.failures.attempt("find its oldest revision", () => this.#noteOldestTime());
         if (!isBusy) await scope.sleep(tickMs);
       }

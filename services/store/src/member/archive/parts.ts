@@ -1,7 +1,7 @@
 // What the parts of a member's archive share.
 import type { Archive, KeyRange, Retention } from "@keelson/archive";
 import type { StoreState } from "@keelson/etcd";
-import type { Clock, Compression } from "@keelson/ports";
+import type { Clock, Compression, Scope } from "@keelson/ports";
 
 /** Infinity stands for no limit. */
 export interface ArchiveSettings extends Retention {
@@ -16,6 +16,7 @@ export interface ArchiveParts {
   readonly state: StoreState;
   readonly clusterId: bigint;
   readonly clock: Clock;
+  readonly scope: Scope;
   readonly compression: Compression;
   /** Lets other work run. Throws AppError once the member stops. */
   readonly pause: () => Promise<void>;

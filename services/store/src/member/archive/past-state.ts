@@ -17,11 +17,11 @@ const noEnd = Uint8Array.of(0);
 export async function pastState({ state, archive, pause }: PastSources, query: PastQuery): Promise<KeyValuePage> {
   const pinned = state.pinRetained(Math.max(query.revision, state.retainedRevision));
   try {
-    if (archive === undefined || pinned.revision === query.revision) return pageOf(pinned, query.range, query);
+    if (archive === undefined || pinned.revision === query.revision) return readPinned(pinned, query.range, query);
     let pages = 0;
     const page = async (range: KeyRange): Promise<KeyValuePage> => {
       if (pages++ > 0) await pause();
-      return pageOf(pinned, range, { ...query, limit: stepKeysMax });
+      return readPinned(pinned, range, { ...query, limit: stepKeysMax });
     };
     return await archive.read((reader) => reader.stateAt(query, { revision: pinned.revision, page }));
   } finally {
@@ -29,7 +29,7 @@ export async function pastState({ state, archive, pause }: PastSources, query: P
   }
 }
 
-function pageOf(pinned: PinnedRevision, { from, to }: KeyRange, { limit, keysOnly }: PastQuery): KeyValuePage {
+function readPinned(pinned: PinnedRevision, { from, to }: KeyRange, { limit, keysOnly }: PastQuery): KeyValuePage {
   const { RangeRequest } = etcdserverpb;
   const request = RangeRequest.decode(RangeRequest.encode({ key: from, rangeEnd: to ?? noEnd, limit, keysOnly }));
   const read = pinned.range(request, { skipCount: true, maxBytes: stepBytesMax });

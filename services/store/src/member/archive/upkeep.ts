@@ -1,6 +1,7 @@
 // Everything that changes existing segments, one task at a time: fetching, dropping, erasing, thinning, merging and
 // checking. A task that fails is reported and tried again later, and does not keep the others from running.
 import { nextHorizon, nextMerge, thinning } from "@keelson/archive";
+import { RpcError } from "@keelson/ports";
 import { heldRevisions } from "../history-keys.ts";
 import type { CatchUp, Peers } from "./catch-up.ts";
 import type { Eraser } from "./eraser.ts";
@@ -14,6 +15,12 @@ export type UpkeepParts = ArchiveParts & {
   readonly failures: Failures;
 };
 
+export interface Membership {
+  readonly peers: Peers;
+  /** Resolves once this member has applied everything that was committed. Rejects with an RpcError. */
+  readonly caughtUp: () => Promise<void>;
+}
+
 const fetching = "fetch history from other members";
 
 export class Upkeep {
@@ -21,6 +28,8 @@ export class Upkeep {
   readonly #wallOffsetMs: number;
   /** Changes up to this revision are older than the retention period, even if their segment still exists. */
   expiredRevision = 0;
+  /** False while a hold may exist that this member has not applied. */
+  #knowsHolds = false;
   #secrets = { expiredRevision: 0, dueMs: Number.NEGATIVE_INFINITY };
   #scrubbed: { readonly last: number; readonly atMs: number };
 
@@ -40,16 +49,17 @@ export class Upkeep {
   /** The revisions that holds keep, ascending. A hold on history that is already gone keeps nothing. */
   get held(): number[] {
     const { archive, catchUp, state } = this.#parts;
-    const start = catchUp.isActive ? archive.horizon?.revision : archive.segments[0]?.summary.after;
+    const start = catchUp.mayGetMore ? archive.horizon?.revision : archive.segments[0]?.summary.after;
     const reach = Math.min(Math.max(start ?? 0, this.expiredRevision), Math.max(state.compactedRevision, 0));
     return heldRevisions(state).filter((revision) => revision >= reach);
   }
 
   /** Runs each task once. True if there may be more to do at once. */
-  async round(peers: Peers): Promise<boolean> {
+  async round(membership: Membership): Promise<boolean> {
     const { archive, catchUp, failures } = this.#parts;
     await failures.attempt("mark damaged segments", () => archive.settleFaults());
-    const hasFetched = await failures.attempt(fetching, () => catchUp.step(peers));
+    const hasFetched = await failures.attempt(fetching, () => catchUp.step(membership.peers));
+    this.#knowsHolds = await this.#isCurrent(membership);
     await failures.attempt("drop old history", () => this.#drop());
     // Which version was current at a revision is not known for certain until the holes are filled.
     if (!catchUp.isActive || failures.has(fetching)) await failures.attempt("erase values", () => this.#erase());
@@ -59,7 +69,19 @@ export class Upkeep {
     return hasFetched === true || hasThinned === true || hasMerged === true;
   }
 
+  async #isCurrent({ peers, caughtUp }: Membership): Promise<boolean> {
+    if (peers.status().leader === undefined) return false;
+    try {
+      if (!this.#knowsHolds) await caughtUp();
+      return true;
+    } catch (error) {
+      if (error instanceof RpcError) return false;
+      throw error;
+    }
+  }
+
   async #drop(): Promise<void> {
+    if (!this.#knowsHolds) return;
     const { archive, settings } = this.#parts;
     const { nowMs } = this;
     const expired = await this.#revisionAt(nowMs - settings.retentionMs);
@@ -72,7 +94,7 @@ export class Upkeep {
   async #erase(): Promise<void> {
     const { settings, eraser, clock } = this.#parts;
     const { retentionMs } = settings.secrets;
-    if (retentionMs < Infinity && clock.monoMs() >= this.#secrets.dueMs) {
+    if (this.#knowsHolds && retentionMs < Infinity && clock.monoMs() >= this.#secrets.dueMs) {
       const roundMs = retentionMs / secretRoundsPerRetention;
       const expiredRevision = await this.#revisionAt(this.nowMs - retentionMs + 2 * roundMs);
       this.#secrets = { expiredRevision, dueMs: clock.monoMs() + roundMs };
@@ -86,7 +108,7 @@ export class Upkeep {
     const segment = archive.segments.find(
       ({ summary }) => !summary.isThinned && summary.revisions > 0 && summary.lastTimeMs <= this.nowMs - retentionMs,
     );
-    if (segment === undefined || ranges.length === 0) return false;
+    if (segment === undefined || ranges.length === 0 || !this.#knowsHolds) return false;
     requireRoom(segment.bytes);
     return archive.edit(segment, await thinning(segment, { ranges, held: this.held }));
   }
