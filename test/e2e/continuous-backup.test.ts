@@ -59,7 +59,7 @@ test("a cluster is restored to a tag, with the history before it", async () => {
   const verified = await keelson("backup", "verify", location);
   expect(verified).toMatchObject({
     code: 0,
-    out: expect.stringMatching(/tag good[^]*a trial restore .* worked/) as string,
+    out: expect.stringMatching(/tag good[^]*a test restore .* worked/) as string,
   });
 
   const segment = join(

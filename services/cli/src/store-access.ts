@@ -42,8 +42,22 @@ export function parseCredentials(text: string): Credentials {
   return { user: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
+/** `use` gets a channel for each endpoint, and one that goes to any member that works. */
+export async function withStore<T>(
+  access: StoreAccess,
+  use: (members: readonly RpcChannel[], any: RpcChannel) => Promise<T>,
+): Promise<T> {
+  const members = access.endpoints.map((endpoint) => connectToStore({ ...access, endpoints: [endpoint] }));
+  const any = connectToStore(access);
+  try {
+    return await use(members, any);
+  } finally {
+    for (const channel of [...members, any]) channel.close();
+  }
+}
+
 /** For a process that runs for months: it connects again when the files of its certificates have changed. */
-export function connectToStore(access: StoreAccess): RpcChannel {
+function connectToStore(access: StoreAccess): RpcChannel {
   const clock = createNodeClock();
   const connect = (tls: Partial<TlsMaterial>): RpcChannel =>
     new BalancedChannel({

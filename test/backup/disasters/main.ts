@@ -49,15 +49,19 @@ try {
   for (let round = 1; round <= rounds; round++) {
     const kind = round <= rounds / 2 ? "directory" : "S3";
     const { line, isOk } = await disaster(locations[kind]);
-    console.log(`${String(round).padStart(2)} ${kind.padEnd(9)} ${isOk ? "ok    " : "FAILED"} ${line}`);
+    say(`${String(round).padStart(2)} ${kind.padEnd(9)} ${isOk ? "ok    " : "FAILED"} ${line}`);
     if (!isOk) failures++;
   }
-  for (const location of Object.values(locations)) console.log((await run("backup", "verify", ...location)).trim());
-  console.log(`${rounds - failures} of ${rounds} restores lost at most ${lossMsMax} ms and equal the observed state`);
+  for (const location of Object.values(locations)) say((await run("backup", "verify", ...location)).trim());
+  say(`${rounds - failures} of ${rounds} restores lost at most ${lossMsMax} ms and equal the observed state`);
   process.exitCode = failures === 0 ? 0 : 1;
 } finally {
   await Promise.all([...[...shippers].map(kill), members.stop(), s3?.stop()]);
   rmSync(directory, { recursive: true, force: true });
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
 }
 
 async function disaster(location: readonly string[]): Promise<{ readonly line: string; readonly isOk: boolean }> {

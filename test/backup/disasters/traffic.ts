@@ -3,7 +3,7 @@ import { randomBytes, randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
-import { must, text, utf8 } from "@keelson/base";
+import { messageOf, must, text, utf8 } from "@keelson/base";
 import { type ConnectedEtcdClient, createEtcdClient, prefixRange } from "@keelson/feeds";
 import { createScope } from "@keelson/process";
 import { silentTelemetry } from "@keelson/sim";
@@ -20,7 +20,10 @@ export type Contents = ReadonlyMap<string, string>;
 
 export class Traffic {
   readonly client: ConnectedEtcdClient;
-  readonly #scope = createScope("traffic", { clock: createNodeClock(), onFailure: (_, error) => console.error(error) });
+  readonly #scope = createScope("traffic", {
+    clock: createNodeClock(),
+    onFailure: (_, error) => process.stderr.write(`${messageOf(error)}\n`),
+  });
   readonly #writing = this.#scope.child("writers");
   readonly #acknowledged: { readonly revision: number; readonly atMs: number }[] = [];
   readonly #changes: mvccpb.KeyValue[] = [];

@@ -80,9 +80,12 @@ export async function findContinuous(request: SourceRequest): Promise<Continuous
       `${storage.locate(later.file)} is newer than the last change in the continuous backup beside it; name that file, or add --to now`,
     );
   const passphrase = readPassphrase(values["passphrase-file"], env);
-  if (passphrase !== undefined) return { repository: openRepository({ location, passphrase }), files };
-  throw new AppError(
-    "backup.encrypted",
-    `${storage.locate("")} is encrypted; give its passphrase with --passphrase-file or KEELSON_BACKUP_PASSPHRASE`,
-  );
+  if (passphrase === undefined)
+    throw new AppError(
+      "backup.encrypted",
+      `${storage.locate("")} is encrypted; give its passphrase with --passphrase-file or KEELSON_BACKUP_PASSPHRASE`,
+    );
+  const repository = openRepository({ location, passphrase });
+  await repository.checkPassphrase(files);
+  return { repository, files };
 }

@@ -29,4 +29,4 @@ export { storeTag } from "./continuous/names.ts";
 export { listFiles } from "./continuous/repository.ts";
 export { requireOwnLocation } from "./continuous/resume.ts";
 export { type ContinuousSettings, openRepository } from "./continuous/settings.ts";
-export { type StoreLog, storeLogOver } from "./continuous/store-log.ts";
+export { reportProgress, type StoreLog, storeLogOver } from "./continuous/store-log.ts";

@@ -9,6 +9,7 @@ import {
   ensureDirectory,
   listFiles,
   openStorage,
+  reportProgress,
   storeLogOver,
   storeTag,
   summarize,
@@ -22,7 +23,7 @@ import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
 import type { Command, CommandContext } from "../command.ts";
 import { checkLocation, continuousFlags, runContinuousBackup, settingsOf } from "../continuous-backup.ts";
 import { asText, timelineLines } from "../render-timelines.ts";
-import { connectToStore } from "../store-access.ts";
+import { withStore } from "../store-access.ts";
 import { controlPlaneOf, type Machine, manifestOf } from "./backup-source.ts";
 import { dataDirFlag } from "./running.ts";
 import { usage } from "./snapshot.ts";
@@ -49,7 +50,6 @@ type Cluster = {
 /** How long the command waits for the first base snapshot, and how often it looks. */
 const firstBase = { limitMs: 120_000, everyMs: 500 };
 const dayMs = 24 * 3_600_000;
-const membersMax = 9;
 
 export const backupContinuousCommand: Command = {
   name: "backup continuous",
@@ -99,23 +99,21 @@ function clusterIn(dataDir: string): Cluster {
 }
 
 /** A machine reads from its own member alone, which tells it whether it is beside the leader. */
-async function withStore<T>({ dataDir, machine }: Cluster, use: (channel: RpcChannel) => Promise<T>): Promise<T> {
+async function withMembers<T>(
+  { dataDir, machine }: Cluster,
+  use: (members: readonly RpcChannel[], any: RpcChannel) => Promise<T>,
+): Promise<T> {
   const { store, processes } = (await askControl(layoutOf(dataDir).controlSocket, "GET", "/cluster")) as ClusterReport;
   const own = processes.filter(({ kind }) => kind === "store").map(({ address }) => address);
   const endpoints = machine === undefined || own.length === 0 ? store.endpoints : own;
-  const channel = connectToStore({ endpoints, cacert: store.ca, cert: store.cert, key: store.key });
-  try {
-    return await use(channel);
-  } finally {
-    channel.close();
-  }
+  return withStore({ endpoints, cacert: store.ca, cert: store.cert, key: store.key }, use);
 }
 
 async function set(cluster: Cluster, values: FlagValues<typeof flags>, context: CommandContext): Promise<void> {
   const settings = settingsOf(values, context.env);
   const { location } = settings;
-  const { clusterId, currentRevision } = await withStore(cluster, async (channel) => {
-    const log = storeLogOver(channel);
+  const { clusterId, currentRevision } = await withMembers(cluster, async (_, channel) => {
+    const log = storeLogOver([channel]);
     if (cluster.machine !== undefined) await manifestOf(cluster.machine, channel);
     await checkLocation(settings, log, values["take-over"]);
     return log.read({ linearizable: true });
@@ -160,8 +158,8 @@ async function ship(cluster: Cluster, context: CommandContext): Promise<void> {
   const settings = JSON.parse(first.value) as ContinuousSettings;
   const { machine } = cluster;
   ensureDirectory(settings.location);
-  await withStore(cluster, async (channel) => {
-    const log = storeLogOver(channel);
+  await withMembers(cluster, async (members, channel) => {
+    const log = storeLogOver(members);
     let isOff = false;
     await runContinuousBackup(settings, {
       log,
@@ -170,8 +168,6 @@ async function ship(cluster: Cluster, context: CommandContext): Promise<void> {
       mayStandBy: machine !== undefined && settings.location.kind === "s3",
       onStatus: (status) => context.out(`${JSON.stringify(status)}\n`),
     });
-    // The calls go to the members in turn.
-    const progress = { revision: 0, lagMs: 0, isOff };
-    if (isOff) await Promise.allSettled(Array.from({ length: membersMax }, () => log.read({ progress })));
+    if (isOff) await reportProgress(members, { revision: 0, lagMs: 0, isOff });
   });
 }

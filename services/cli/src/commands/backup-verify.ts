@@ -17,7 +17,7 @@ const flags = {
   json: { kind: "bool", default: false, help: "print one JSON object" },
 } as const satisfies FlagSpec;
 
-type Trial = {
+type TestRestore = {
   readonly backup: string;
   readonly revision: number;
   readonly keys: number;
@@ -25,7 +25,7 @@ type Trial = {
   readonly hasClusterKeys: boolean;
 };
 
-type Report = Partial<Verification> & Pick<Verification, "problems"> & { readonly restored: Trial | undefined };
+type Report = Partial<Verification> & Pick<Verification, "problems"> & { readonly restored: TestRestore | undefined };
 
 export const backupVerifyCommand: Command = {
   name: "backup verify",
@@ -67,7 +67,7 @@ async function verify(request: BackupRequest): Promise<Report> {
   }
 }
 
-function tryRestore(request: BackupRequest): Promise<Trial> {
+function tryRestore(request: BackupRequest): Promise<TestRestore> {
   return withBackup(request, (backup) =>
     withScratchMember(backup, request, async (state) => ({
       backup: backup.name,
@@ -88,5 +88,5 @@ function linesOf({ files, timelines = [], restored }: Report): readonly string[]
   if (restored === undefined) return lines;
   const { backup, revision, keys, hasClusterKeys } = restored;
   const carries = `${hasClusterKeys ? "with" : "without"} the cluster's CAs`;
-  return [...lines, `a trial restore of ${backup} worked: revision ${revision}, ${keys} keys, ${carries}`];
+  return [...lines, `a test restore of ${backup} worked: revision ${revision}, ${keys} keys, ${carries}`];
 }

@@ -3,7 +3,7 @@ import { storeLogOver } from "@keelson/backup";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { checkLocation, continuousFlags, runContinuousBackup, settingsOf } from "../continuous-backup.ts";
-import { connectToStore, parseCredentials, storeTlsFlags } from "../store-access.ts";
+import { parseCredentials, storeTlsFlags, withStore } from "../store-access.ts";
 import { usage } from "./snapshot.ts";
 
 const flags = {
@@ -36,13 +36,13 @@ ${flagsHelp(flags)}`,
     if (parsed.positional.length > 0) throw usage(["specify the location with --to"]);
     const settings = settingsOf(values, context.env);
     const user = values.user ?? context.env["ETCDCTL_USER"];
-    const channel = connectToStore({ ...values, credentials: user === undefined ? undefined : parseCredentials(user) });
-    try {
-      const log = storeLogOver(channel);
-      await checkLocation(settings, log, values["take-over"]);
+    if (values.endpoints.length === 0) throw usage(["specify the store with --endpoints"]);
+    const credentials = user === undefined ? undefined : parseCredentials(user);
+    await withStore({ ...values, credentials }, async (members, any) => {
+      await checkLocation(settings, storeLogOver([any]), values["take-over"]);
       let printed = { state: "starting", warnings: 0, atMs: 0 };
       await runContinuousBackup(settings, {
-        log,
+        log: storeLogOver(members),
         mayStandBy: false,
         onStatus: ({ state, revision, warnings }) => {
           const isRepeatDue = warnings.length > 0 && performance.now() - printed.atMs >= repeatMs;
@@ -54,9 +54,7 @@ ${flagsHelp(flags)}`,
           );
         },
       });
-    } finally {
-      channel.close();
-    }
+    });
     return 0;
   },
 };

@@ -74,7 +74,7 @@ export class BackupProcess {
     if (this.#isStopped) return;
     this.#start();
     const isSettled = this.#failedReads === 0 && (this.#settings === undefined || this.#status !== undefined);
-    this.#timer = setTimeout(() => void this.#poll(), isSettled ? this.#options.pollMs : processLimits.retryMs);
+    this.#timer = setTimeout(() => void this.#poll(), isSettled ? this.#options.pollMs : processLimits.retryMs).unref();
   }
 
   #start(): void {

@@ -36,7 +36,7 @@ export function summarize(files: readonly ListedFile[]): readonly TimelineSummar
   return all.map((timeline) => summaryOf(timeline, all));
 }
 
-/** `files` is the listing. Throws only errors of the location, and a passphrase that opens nothing. */
+/** `files` is the listing. Throws only errors of the location. */
 export async function verifyFiles(
   repository: Repository,
   files: readonly ListedFile[],
@@ -103,8 +103,6 @@ async function readAll(
     const next = [...metas, ...bases, ...segments].find(({ file, first }) => first <= end && !read.has(file));
     if (next === undefined) break;
     await reader.attempt(next, check);
-    const problem = reader.problems.get(next.file);
-    if (read.size === 0 && problem?.code === "backup.wrong-passphrase") throw problem;
   }
   // Retention removes meta files that are older than the one that the oldest base needs.
   const oldest = reader.timeline.metas[0]?.file ?? "";

@@ -8,9 +8,11 @@ export const heartbeatDelayMs = 10_000;
 export const readBytesMax = 4 * 1024 * 1024;
 /** The longest pause after failures of the store or the location. */
 export const retryMsMax = 2_000;
-/** A member that does not answer within this time is left for another. The next read may take `slowCallMs`. */
+/** A member that does not answer within this time is left for another. Once all have failed, a read may take `slowCallMs`. */
 export const quickCallMs = 500;
 export const slowCallMs = 15_000;
+/** Every so many reads, the members that are not read from get the progress too, for their metrics. */
+export const progressEveryReads = 10;
 export const snapshotMsMax = 3_600_000;
 /** How often the cluster's keys are compared with those in the backup. */
 export const manifestEveryMs = 5_000;
@@ -46,6 +48,10 @@ export const keepMsMin = 3_600_000;
 
 /** Keys that stay derived. All files of a location normally share one. */
 export const keysMax = 16;
+/** The newest meta file may be a stray one of another cluster. */
+export const passphraseTriesMax = 3;
+/** Of the files that one error names. */
+export const namedProblemsMax = 5;
 /** How often a reader lists the location again because a shipper merged the files that it was about to read. */
 export const relistsMax = 100;
 /** For a key whose lease had ended before the shipper read it. The store deleted that key moments later. */

@@ -8,7 +8,7 @@ import { damaged } from "../errors.ts";
 import type { BackupStorage, NameRange } from "../storage.ts";
 import { type Meta, metaOf, parseHeader, type SegmentHeader, segmentHeaderOf } from "./headers.ts";
 import type { Keyring } from "./keyring.ts";
-import { headerBytesMax, objectBytesMax, removalsAtOnce } from "./limits.ts";
+import { headerBytesMax, objectBytesMax, passphraseTriesMax, removalsAtOnce } from "./limits.ts";
 import { type ListedFile, namePrefix, parseFileName } from "./names.ts";
 import type { Part } from "./parts.ts";
 
@@ -54,6 +54,26 @@ export class Repository {
   /** The path or URL. */
   locate({ file }: ListedFile): string {
     return this.storage.locate(file);
+  }
+
+  /**
+   * Throws AppError `backup.wrong-passphrase` if it opens none of the newest meta files among `files`. Reading one also
+   * makes the keyring adopt the location's salt.
+   */
+  async checkPassphrase(files: readonly ListedFile[]): Promise<void> {
+    const metas = files.filter(({ kind }) => kind === "meta").sort((a, b) => b.timeMs - a.timeMs);
+    let isWrong = false;
+    for (const meta of metas.slice(0, passphraseTriesMax)) {
+      try {
+        await this.readMeta(meta);
+        return;
+      } catch (error) {
+        if (!isUnusable(error) && !isGone(error)) throw error;
+        isWrong ||= isUnusable(error) && error.code === "backup.wrong-passphrase";
+      }
+    }
+    const text = `wrong passphrase for ${this.storage.locate("")}; give the one it was written with`;
+    if (isWrong) throw new AppError("backup.wrong-passphrase", text);
   }
 
   async putSegment({ file }: ListedFile, { parts, ...fields }: Segment): Promise<void> {

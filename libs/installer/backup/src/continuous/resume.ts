@@ -28,8 +28,9 @@ export type Resumption = {
 
 /** `clusterId` is the store's. Throws AppError `backup.*`. */
 export async function resume(repository: Repository, log: StoreLog, clusterId: bigint): Promise<Resumption> {
-  const timelines = timelinesOf(await repository.list());
-  await checkPassphrase(repository, timelines);
+  const files = await repository.list();
+  await repository.checkPassphrase(files);
+  const timelines = timelinesOf(files);
   const store = storeTag(clusterId);
   const own = timelines.findLast((timeline) => timeline.store === store);
   const tail = own && lastFileOf(own);
@@ -70,7 +71,7 @@ export async function requireOwnLocation(
 ): Promise<void> {
   const { clusterId, currentRevision } = await log.read({ linearizable: true });
   const files = await repository.list();
-  await checkPassphrase(repository, timelinesOf(files));
+  await repository.checkPassphrase(files);
   const isOwn = files.length === 0 || files.some(({ store }) => store === storeTag(clusterId));
   // A restore begins at least half a bump above all revisions of its location.
   if (isOwn || isTakeover || currentRevision >= lastRevisionOf(files) + restoreBump / 2) return;
@@ -78,16 +79,6 @@ export async function requireOwnLocation(
     "backup.foreign",
     `${repository.storage.locate("")} holds the continuous backup of another cluster; use another location, or --take-over if this cluster replaces that one`,
   );
-}
-
-/** One location has one passphrase. Reading also makes the keyring adopt the location's salt. */
-async function checkPassphrase(repository: Repository, timelines: readonly Timeline[]): Promise<void> {
-  const meta = timelines.flatMap(({ metas }) => metas).at(-1);
-  try {
-    if (meta !== undefined) await repository.readMeta(meta);
-  } catch (error) {
-    if (!isUnusable(error) || error.code === "backup.wrong-passphrase") throw error;
-  }
 }
 
 /** A base does not count: segments are written without regard to bases, so that history has no holes. */

@@ -113,7 +113,7 @@ export class Shipper {
       const isOnlyBehind =
         !answer.isCompacted && continues(await log.read({ after: position.revision, linearizable: true }), position);
       if (!isOnlyBehind) this.forgetPosition();
-      return !isOnlyBehind;
+      return true;
     }
     const isCaughtUp = position.revision + answer.revisions.length >= answer.currentRevision;
     if (answer.revisions.length > 0 && (isLast || !isCaughtUp || !this.#mayWait(answer)))

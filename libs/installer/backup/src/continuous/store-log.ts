@@ -1,10 +1,10 @@
 // The store as a continuous backup sees it, and its implementation over gRPC.
-import { AppError, messageOf, text } from "@keelson/base";
+import { AppError, messageOf, must, text } from "@keelson/base";
 import { prefixRange } from "@keelson/feeds";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import { etcdserverpb, heldRevision, holdsPrefix, storepb } from "@keelson/wire";
 import type { Chunks } from "../chunks.ts";
-import { quickCallMs, slowCallMs, snapshotMsMax } from "./limits.ts";
+import { progressEveryReads, quickCallMs, slowCallMs, snapshotMsMax } from "./limits.ts";
 
 export type OpenSnapshot = {
   readonly clusterId: bigint;
@@ -23,21 +23,41 @@ export interface StoreLog {
   snapshot(): Promise<OpenSnapshot>;
 }
 
-export function storeLogOver(channel: RpcChannel): StoreLog {
+/**
+ * `members` has a channel for each endpoint. It stays with the leader, which is never behind, and otherwise asks them in
+ * turn.
+ */
+export function storeLogOver(members: readonly RpcChannel[]): StoreLog {
   const slow = { timeoutMs: slowCallMs };
-  let hasFailed = false;
+  const current = (): RpcChannel => must(members[turn % members.length], "a store has an endpoint");
+  let turn = 0;
+  let reads = 0;
+  let failures = 0;
   return {
     read: async (request) => {
-      const timeoutMs = hasFailed || request.linearizable === true ? slowCallMs : quickCallMs;
-      hasFailed = true;
-      const response = await channel.unary(storepb.Backup.ReadLog, request, { timeoutMs }).catch(failed);
-      hasFailed = false;
-      return response;
+      const channel = current();
+      const { progress, linearizable = false } = request;
+      if (progress !== undefined && ++reads % progressEveryReads === 0)
+        void reportProgress(
+          members.filter((other) => other !== channel),
+          progress,
+        );
+      const timeoutMs = linearizable || failures >= members.length ? slowCallMs : quickCallMs;
+      try {
+        const answer = await channel.unary(storepb.Backup.ReadLog, request, { timeoutMs });
+        failures = 0;
+        if (!answer.isLeader) turn++;
+        return answer;
+      } catch (error) {
+        failures++;
+        turn++;
+        return failed(error);
+      }
     },
-    auth: () => channel.unary(storepb.Backup.ReadAuth, {}, slow).catch(failed),
+    auth: () => current().unary(storepb.Backup.ReadAuth, {}, slow).catch(failed),
     tags: async () => {
       const { from, end } = prefixRange(holdsPrefix);
-      const { kvs } = await channel.unary(etcdserverpb.KV.Range, { key: from, rangeEnd: end }, slow).catch(failed);
+      const { kvs } = await current().unary(etcdserverpb.KV.Range, { key: from, rangeEnd: end }, slow).catch(failed);
       return Object.fromEntries(
         kvs.flatMap(({ key, value }) => {
           const revision = heldRevision(text(value));
@@ -45,8 +65,15 @@ export function storeLogOver(channel: RpcChannel): StoreLog {
         }),
       );
     },
-    snapshot: () => openSnapshot(channel),
+    snapshot: () => openSnapshot(current()),
   };
+}
+
+/** For the members' metrics. One that does not answer keeps its old values. */
+export async function reportProgress(members: readonly RpcChannel[], progress: storepb.BackupProgress): Promise<void> {
+  await Promise.allSettled(
+    members.map((member) => member.unary(storepb.Backup.ReadLog, { progress }, { timeoutMs: quickCallMs })),
+  );
 }
 
 async function openSnapshot(channel: RpcChannel): Promise<OpenSnapshot> {

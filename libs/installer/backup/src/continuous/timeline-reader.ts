@@ -1,7 +1,7 @@
 // Reads one timeline while shippers may be writing, merging and removing its files. A file that cannot be used is
 // recorded and from then on counts as absent, so that a reader goes on with another that holds the same revisions.
 import { AppError } from "@keelson/base";
-import { relistsMax } from "./limits.ts";
+import { namedProblemsMax, relistsMax } from "./limits.ts";
 import type { ListedFile } from "./names.ts";
 import { isGone, isUnusable, type Repository, type Segment } from "./repository.ts";
 import { filesOf, restorableRanges, segmentsWith, type Timeline, timelineOf } from "./timelines.ts";
@@ -100,8 +100,9 @@ export function cannotRestore(reader: TimelineReader, reason: string, wanted: nu
   ];
   const advice = options.length === 0 ? "nothing can be restored from it" : `a restore can go ${options.join(", or ")}`;
   const problems = [...reader.problems.values()];
-  const text = [...problems.map(withoutRemedy), reason, advice].join("; ");
-  return new AppError(problems[0]?.code ?? "backup.incomplete", text);
+  const more = problems.length > namedProblemsMax ? ["keelson backup verify names the other unusable files"] : [];
+  const text = [...problems.slice(-namedProblemsMax).map(withoutRemedy), ...more, reason, advice].join("; ");
+  return new AppError(problems.at(-1)?.code ?? "backup.incomplete", text);
 }
 
 /** The name of the file and what is wrong with it. */

@@ -78,16 +78,16 @@ export function segmentsWith(revision: number, segments: readonly ListedFile[]):
 export function expiredFiles(current: Timeline, all: readonly Timeline[], cutoffMs: number): readonly ListedFile[] {
   const superseded = all
     .filter(({ timeline }) => timeline < current.timeline)
-    .map(filesOf)
-    .filter((files) => lastTimeOf(files) < cutoffMs)
-    .flat();
-  const oldest = current.bases.findLast(({ timeMs }) => timeMs <= cutoffMs);
-  if (oldest === undefined) return superseded;
-  const metas = current.metas.filter(({ last, timeMs }) => last <= oldest.last && timeMs <= cutoffMs);
+    .flatMap((earlier) => (lastTimeOf(filesOf(earlier)) < cutoffMs ? filesOf(earlier) : expiredIn(earlier, cutoffMs)));
+  return [...superseded, ...expiredIn(current, cutoffMs)];
+}
+
+function expiredIn({ bases, metas, segments }: Timeline, cutoffMs: number): readonly ListedFile[] {
+  const oldest = bases.findLast(({ timeMs }) => timeMs <= cutoffMs);
+  if (oldest === undefined) return [];
   return [
-    ...superseded,
-    ...current.bases.slice(0, current.bases.indexOf(oldest)),
-    ...metas.slice(0, -1),
-    ...current.segments.filter(({ last }) => last <= oldest.last),
+    ...bases.slice(0, bases.indexOf(oldest)),
+    ...metas.filter(({ last, timeMs }) => last <= oldest.last && timeMs <= cutoffMs).slice(0, -1),
+    ...segments.filter(({ last }) => last <= oldest.last),
   ];
 }
