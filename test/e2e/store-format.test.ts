@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { openLmdbStorage } from "@keelson/adapters";
 import { must, text, utf8 } from "@keelson/base";
+import { currentGeneration } from "@keelson/mvcc";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
@@ -74,16 +75,17 @@ test.each(["first", "second"])(
 test("the directory stays one that its release reads, until a flag says otherwise", async () => {
   const before = (await read(44)).kvs;
   const formats: unknown[] = [];
-  for (const next of ["sparse", "keep", "full", "keep"]) {
+  const starts = [{ "history-index": "sparse" }, { "data-format": "3" }, {}, { "history-index": "full" }, {}];
+  for (const next of starts) {
     await store.kill(1);
     const storage = openLmdbStorage({ directory: join(store.directory, "m1/data") });
-    formats.push(storage.table("a.meta").get(new Uint8Array(1))?.[0]);
+    formats.push(storage.table(`${currentGeneration(storage)}.meta`).get(new Uint8Array(1))?.[0]);
     await storage.close();
-    store.spawn(1, { flags: { ...flags, "history-index": next } });
+    store.spawn(1, { flags: { ...flags, ...next } });
     await store.ready();
     expect((await retried(() => read(44))).kvs).toEqual(before);
   }
-  expect(formats).toEqual([2, 3, 3, 2]);
+  expect(formats).toEqual([2, 3, 4, 4, 2]);
 }, 60_000);
 
 test("a member that was killed while it took over the state of another has its own, and then that", async () => {
