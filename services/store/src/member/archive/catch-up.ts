@@ -6,7 +6,7 @@ import { AppError } from "@keelson/base";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import type { PeerChannels, RaftGroup } from "@keelson/replication";
 import { storepb } from "@keelson/wire";
-import { askAgainMs, askSilentMs, listTimeoutMs, readTimeoutMs } from "./limits.ts";
+import { askAgainMs, listTimeoutMs, readTimeoutMs } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 
 export type Peers = PeerChannels & Pick<RaftGroup, "status">;
@@ -21,6 +21,8 @@ export class CatchUp {
   #lost: readonly RevisionRange[] = [];
   /** The members that have not been heard about those holes. */
   silent: readonly bigint[] = [];
+  /** A member had some of the missing revisions when they were last asked. */
+  hasSource = false;
   #askedMs = 0;
   /** Counts fetches, so that each member gets its turn and a failing one is not always chosen. */
   #fetches = 0;
@@ -52,8 +54,7 @@ export class CatchUp {
   async step(peers: Peers): Promise<boolean> {
     const { clock } = this.#parts;
     const { holes } = this;
-    const waitMs = this.isActive ? 0 : this.silent.length > 0 ? askSilentMs : askAgainMs;
-    if (holes.length === 0 || clock.monoMs() - this.#askedMs < waitMs) return false;
+    if (holes.length === 0 || (!this.mayGetMore && clock.monoMs() - this.#askedMs < askAgainMs)) return false;
     this.#askedMs = clock.monoMs();
     const { memberId, members } = peers.status();
     const others = members.filter(({ id }) => id !== memberId);
@@ -70,6 +71,7 @@ export class CatchUp {
       this.#lost = offers.flatMap(({ hole, sources }) => (sources.length > 0 || isComing(hole) ? [] : [hole]));
     }
     const newest = offers.findLast(({ sources }) => sources.length > 0);
+    this.hasSource = newest !== undefined;
     const source = newest?.sources[this.#fetches++ % newest.sources.length];
     if (newest !== undefined && source !== undefined) return this.#fetch(peers, source, newest.hole);
     await this.#adoptHorizon(answers);

@@ -4,6 +4,9 @@
 export const tickMs = 1_000;
 export const retryMsMax = 30_000;
 
+/** The size limit is at most this share of the file system, so that the archive alone never fills it. */
+export const diskShareMax = 0.5;
+
 /** The longest time that an applied revision waits to be archived. */
 export const sealDelayMsMax = 5 * 60_000;
 
@@ -19,9 +22,8 @@ export const timeSamplesMax = 100_000;
 /** Secrets are erased in this many rounds per retention period, each up to two rounds early and so never late. */
 export const secretRoundsPerRetention = 48;
 
-/** How often the peers are asked again for revisions that none of them had, and while one has not responded. */
+/** How often the peers are asked again for revisions that none of them had. */
 export const askAgainMs = 30_000;
-export const askSilentMs = 3_000;
 export const listTimeoutMs = 2_000;
 /** The first read of a segment waits until the peer has checked all of it. */
 export const readTimeoutMs = 60_000;

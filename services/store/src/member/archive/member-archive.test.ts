@@ -51,7 +51,7 @@ class Member {
       scope: createScope("member", { clock, onFailure: (_, error) => expect.unreachable(String(error)) }),
       telemetry: silentTelemetry,
       turns,
-      diskSpace: () => undefined,
+      diskSpace: () => ({ totalBytes: 1e9, freeBytes: 1e9 }),
       onReleased: () => state.sweep(Infinity),
     });
     const node = { state, archive: this.archive, barrier: { wait: () => Promise.resolve() }, admission: { turns } };
@@ -160,6 +160,10 @@ test("a member without a leader drops nothing, because it may not know of a tag"
   member.leader = 1n;
   await member.compact();
   expect((await member.status()).archivedFrom).toBe(2);
+});
+
+test("the size limit is at most half of the file system", async () => {
+  expect((await new Member("--archive-bytes=0").status()).bytesMax).toBe(5e8);
 });
 
 test("the size limit cuts history short and says so, and gives way to a tag", async () => {

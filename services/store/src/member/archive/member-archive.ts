@@ -9,7 +9,7 @@ import { type DiskSpace, isNearlyFull } from "../disk-alarm.ts";
 import { CatchUp } from "./catch-up.ts";
 import { Eraser } from "./eraser.ts";
 import { Failures } from "./failures.ts";
-import { tickMs } from "./limits.ts";
+import { diskShareMax, tickMs } from "./limits.ts";
 import type { ArchiveParts, ArchiveSettings } from "./parts.ts";
 import { RevisionTimes } from "./revision-times.ts";
 import { Sealer } from "./sealer.ts";
@@ -57,7 +57,9 @@ export class MemberArchive {
 
   /** Holds back the sweep from now on, so it must be made before the first one. */
   constructor(options: MemberArchiveOptions) {
-    const { settings, state, clock, scope, turns, diskSpace } = options;
+    const { state, clock, scope, turns, diskSpace } = options;
+    const bytesMax = Math.min(options.settings.bytesMax, (diskSpace()?.totalBytes ?? Infinity) * diskShareMax);
+    const settings = { ...options.settings, bytesMax };
     const { logger } = options.telemetry;
     const pause = async (): Promise<void> => {
       await turns.next();
@@ -71,7 +73,7 @@ export class MemberArchive {
     const onFault = (problem: string): void => logger.log("error", "the archive cannot use a segment", { problem });
     const archive = new Archive({ ...options, directory: settings.directory, pause, onFault });
     this.#options = options;
-    this.parts = { ...options, archive, pause, requireRoom };
+    this.parts = { ...options, settings, archive, pause, requireRoom };
     this.failures = new Failures({ clock, logger, scope });
     this.catchUp = new CatchUp(this.parts);
     this.eraser = new Eraser(this.parts);

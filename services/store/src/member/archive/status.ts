@@ -1,6 +1,8 @@
 // What a member reports about its archive, by RPC and as metrics.
+import type { RevisionRange } from "@keelson/archive";
 import type { Metrics } from "@keelson/ports";
 import type { storepb } from "@keelson/wire";
+import type { CatchUp } from "./catch-up.ts";
 import type { MemberArchive } from "./member-archive.ts";
 
 export function archiveStatus(member: MemberArchive): storepb.HistoryStatusResponse {
@@ -27,18 +29,21 @@ export function archiveStatus(member: MemberArchive): storepb.HistoryStatusRespo
 function warningsOf({ parts: { archive, settings }, catchUp, upkeep, failures, isOpen }: MemberArchive): string[] {
   if (!isOpen) return failures.warnings;
   const warnings = [...failures.warnings, ...archive.faults.map(({ message }) => `the archive's ${message}`)];
-  for (const hole of catchUp.holes) {
-    const revisions = `revisions ${hole.after + 1} to ${hole.last}`;
-    if (!catchUp.isLost(hole)) warnings.push(`this member is asking the others for ${revisions}`);
-    else if (catchUp.silent.length > 0)
-      warnings.push(`${revisions} are missing here, and member ${catchUp.silent[0]?.toString(16)} does not respond`);
-    // What was compacted before any member had an archive was never promised.
-    else if (hole.after > 0) warnings.push(`${revisions} are missing, so the history up to them cannot be read`);
-  }
+  warnings.push(...catchUp.holes.flatMap((hole) => holeWarning(catchUp, hole) ?? []));
   const held = archive.bytes > settings.bytesMax ? upkeep.held[0] : undefined;
   if (held !== undefined)
     warnings.push(`the archive exceeds its size limit, because a tag holds the history since revision ${held}`);
   return warnings;
+}
+
+/** A hole at the very beginning may only be what was compacted before any member had an archive. */
+function holeWarning(catchUp: CatchUp, hole: RevisionRange): string | undefined {
+  const revisions = `revisions ${hole.after + 1} to ${hole.last}`;
+  const [silent] = catchUp.silent;
+  if (!catchUp.isLost(hole))
+    return hole.after > 0 || catchUp.hasSource ? `this member is still fetching ${revisions}` : undefined;
+  if (silent !== undefined) return `this member lacks ${revisions}, and member ${silent.toString(16)} does not respond`;
+  return hole.after > 0 ? `${revisions} are missing, so the history up to them cannot be read` : undefined;
 }
 
 export function registerArchiveMetrics(metrics: Metrics, member: MemberArchive): () => void {
