@@ -1,14 +1,23 @@
-// An API server over an exported piece of history, without a cluster. It runs no controllers and calls nothing.
+// An API server over an exported piece of history or a backup, without a cluster. It runs no controllers and calls nothing.
 import { AppError, assert } from "@keelson/base";
-import { prefixRange } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/feeds";
 import type { HttpHandler } from "@keelson/ports";
 import { assemble } from "../assemble.ts";
+import { readSnapshot } from "../cache/feeder.ts";
 import { parseApiserverConfig } from "../config.ts";
 import { createHandler } from "../filters/handler.ts";
 import type { ApiserverWorld } from "../world.ts";
+import { freezeStore } from "./frozen-store.ts";
 import { createRecordedStore, type Recording } from "./recorded-store.ts";
 
-export type RecordedWorld = Pick<ApiserverWorld, "clock" | "entropy" | "scope" | "telemetry" | "compress">;
+export type RecordedWorld = Pick<ApiserverWorld, "clock" | "entropy" | "scope" | "telemetry" | "compress" | "ciphers" | "files" | "kmsClient">;
+
+/** A member that was restored from a backup, and the backup's last revision. */
+export type RestoredStore = {
+  readonly store: EtcdClient;
+  readonly revision: number;
+  readonly encryptionConfigFile: string | undefined;
+};
 
 const flags = [
   "--etcd-servers=none",
@@ -18,14 +27,23 @@ const flags = [
 ];
 
 /** A client that sends `token` may read everything. */
-export async function createRecordedServer(
+export async function createRecordedServer(world: RecordedWorld, recording: Recording, token: string): Promise<HttpHandler> {
+  return serve(world, { store: createRecordedStore(recording), encryptionConfigFile: undefined }, token);
+}
+
+/** Like `createRecordedServer`. */
+export function createBackupServer(world: RecordedWorld, restored: RestoredStore, token: string): Promise<HttpHandler> {
+  return serve(world, { ...restored, store: freezeStore(restored.store, restored.revision) }, token);
+}
+
+async function serve(
   world: RecordedWorld,
-  recording: Recording,
+  { store, encryptionConfigFile }: Omit<RestoredStore, "revision">,
   token: string,
 ): Promise<HttpHandler> {
-  const parsed = parseApiserverConfig([...flags, "--anonymous-auth=false"], {});
+  const encryption = encryptionConfigFile === undefined ? [] : [`--encryption-provider-config=${encryptionConfigFile}`];
+  const parsed = parseApiserverConfig([...flags, ...encryption, "--anonymous-auth=false"], {});
   assert(parsed.ok, "the flags are valid");
-  const store = createRecordedStore(recording);
   const reader = { name: "keelson", uid: "", groups: ["system:masters"], extra: {} };
   const { server, setBootstrapped } = assemble(
     { ...world, ...offline },
@@ -33,15 +51,14 @@ export async function createRecordedServer(
     store,
     new Map([[token, reader]]),
   );
-  const { from, end } = prefixRange("/registry/");
-  const { entries, revision } = await store.range(from, end);
+  const { entries, revision } = await readSnapshot(server.store);
   server.cache.reset(entries, revision);
   setBootstrapped();
   return createHandler(server, { record: () => undefined });
 }
 
 function unreachable(): never {
-  throw new AppError("net.unreachable", "an exported history is not connected to a cluster");
+  throw new AppError("net.unreachable", "an export or a backup is not connected to a cluster");
 }
 
 const offline: Omit<ApiserverWorld, keyof RecordedWorld> = {

@@ -76,11 +76,9 @@ export function createRecordedStore(recording: Recording): EtcdClient {
         ...{ hasArchive: false, archivedFrom: recording.revision, thinnedRevision: 0 },
       }),
       revisions: async (wanted) => wanted.flatMap((revision) => log.get(revision) ?? []),
-      erase: readOnly,
-      createPlain: readOnly,
+      ...readOnlyMethods.history,
     },
-    ...{ create: readOnly, update: readOnly, delete: readOnly, compact: readOnly },
-    ...{ grantLease: readOnly, renewLease: readOnly, rotation: readOnly },
+    ...readOnlyMethods.store,
     watch: async () => ({ kind: "compacted", revision: latest }),
     progressIsTrue: async () => true,
     close: () => undefined,
@@ -91,6 +89,11 @@ function scanned({ revision, cause, events }: storepb.StoredRevision): storepb.S
   return { revision, cause, keys: events.map(({ kv }) => must(kv, "an event has a key")) };
 }
 
+export const readOnlyMethods = {
+  store: { create: readOnly, update: readOnly, delete: readOnly, compact: readOnly, grantLease: readOnly, renewLease: readOnly, rotation: readOnly },
+  history: { erase: readOnly, createPlain: readOnly },
+} as const;
+
 function readOnly(): never {
-  throw new AppError("store.failed", "an exported history is read-only");
+  throw new AppError("store.failed", "an export or a backup is read-only");
 }

@@ -1,4 +1,5 @@
 // What the history commands share: their common flags, how they find the cluster, and how they name an object.
+import { backupSourceFlags } from "@keelson/backup";
 import { AppError } from "@keelson/base";
 import { hasStatus, type Query } from "@keelson/control";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
@@ -22,7 +23,23 @@ export const clusterFlags = {
   color: { kind: "string", default: "auto", oneOf: ["auto", "always", "never"], help: "when to use colour" },
 } as const satisfies FlagSpec;
 
+export const backupFlags = {
+  backup: {
+    kind: "string",
+    default: undefined,
+    help: "read a backup instead of a cluster: a file, a directory or s3://BUCKET/PREFIX",
+  },
+  timeline: {
+    kind: "string",
+    default: undefined,
+    help: "with --backup: the timeline, as keelson backup list shows it (default: the latest)",
+  },
+  ...backupSourceFlags,
+} as const satisfies FlagSpec;
+
+/** What a command that only reads can open instead of a cluster. */
 export const fileFlag = {
+  ...backupFlags,
   file: { kind: "string", default: undefined, help: "read a file of keelson export instead of a cluster" },
 } as const satisfies FlagSpec;
 
@@ -109,14 +126,25 @@ function namedIn(args: readonly string[], values: Readonly<Record<string, unknow
 
 export type ClusterChoice = Partial<FlagValues<typeof clusterFlags & typeof fileFlag>>;
 
-export async function connect(values: ClusterChoice, name: string, { env }: CommandContext): Promise<Connection> {
-  const { file, kubeconfig, context, as } = values;
-  const dataDir = values["data-dir"];
-  if (file === undefined)
+export async function connect(values: ClusterChoice, name: string, command: CommandContext): Promise<Connection> {
+  const { file, backup, kubeconfig, context, as } = values;
+  const [dataDir, { env }] = [values["data-dir"], command];
+  const stray = (Object.keys(backupFlags) as (keyof typeof backupFlags)[]).find((flag) => values[flag] !== undefined);
+  if (backup === undefined && stray !== undefined) throw new AppError("cli.usage", `--${stray} needs --backup`);
+  if (file !== undefined && backup !== undefined)
+    throw new AppError("cli.usage", "--file and --backup each name a history; give one of them");
+  const location = file ?? backup;
+  if (location === undefined)
     return new Connection(loadKubeconfig({ dataDir, kubeconfig, context }, env), { command: `keelson ${name}`, as });
-  if ([dataDir, kubeconfig, context, as].some((value) => value !== undefined))
-    throw new AppError("cli.usage", "--file cannot be combined with --data-dir, --kubeconfig, --context or --as");
+  if ([dataDir, kubeconfig, context, as].some((value) => value !== undefined)) {
+    const flag = file === undefined ? "--backup" : "--file";
+    throw new AppError("cli.usage", `${flag} cannot be combined with --data-dir, --kubeconfig, --context or --as`);
+  }
   // These load a whole API server.
+  if (file === undefined) {
+    const { connectToBackup } = await import("./backup-connection.ts");
+    return connectToBackup({ location, values: values as FlagValues<typeof backupFlags>, env }, command);
+  }
   const [{ connectToRecording }, { readExport }] = await Promise.all([
     import("./recorded-connection.ts"),
     import("./export-file.ts"),

@@ -1,13 +1,22 @@
-// Serves a recording from an API server in this process, on loopback and behind a random token.
+// Serves a recording or a backup from an API server in this process, on loopback and behind a random token.
 import { randomBytes } from "node:crypto";
 import { compressGzip, createNodeHttpServer } from "@keelson/adapters/http";
 import { createNodeClock, createNodeEntropy } from "@keelson/adapters/node";
 import { createNodeTelemetry } from "@keelson/adapters/telemetry";
+import type { HttpHandler } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createRecordedServer, type Recording } from "@keelson/service-apiserver";
+import { createRecordedServer, type RecordedWorld, type Recording } from "@keelson/service-apiserver";
 import { Connection } from "./connection.ts";
 
-export async function connectToRecording(recording: Recording): Promise<Connection> {
+export function connectToRecording(recording: Recording): Promise<Connection> {
+  return connectToOwnServer((world, token) => createRecordedServer(world, recording, token));
+}
+
+/** `release` runs when the connection has been closed. */
+export async function connectToOwnServer(
+  createServer: (world: RecordedWorld, token: string) => Promise<HttpHandler>,
+  release?: () => Promise<void>,
+): Promise<Connection> {
   const clock = createNodeClock();
   const telemetry = await createNodeTelemetry({
     service: "keelson",
@@ -21,11 +30,12 @@ export async function connectToRecording(recording: Recording): Promise<Connecti
   });
   const token = randomBytes(16).toString("hex");
   const world = { clock, scope, telemetry, entropy: createNodeEntropy(), compress: compressGzip };
-  const handler = await createRecordedServer(world, recording, token);
+  const handler = await createServer(world, token);
   const listener = await createNodeHttpServer().listen({ address: "127.0.0.1:0", tls: undefined }, handler);
   const onClose = async (): Promise<void> => {
     await listener.close(0);
     await scope.stop();
+    await release?.();
   };
   const config = { ca: undefined, certificate: undefined, key: undefined, namespace: undefined, token };
   return new Connection(

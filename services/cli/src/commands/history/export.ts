@@ -1,7 +1,7 @@
 // `keelson export`: writes a piece of the history to a file that the other commands open with --file.
 import { type ChangeRecord, isResource, type StoredObject } from "@keelson/history";
 import { writeExport } from "../../history/export-file.ts";
-import { historyCommand, namespaceFlag } from "../../history/history-command.ts";
+import { backupFlags, historyCommand, namespaceFlag } from "../../history/history-command.ts";
 
 export const exportCommand = historyCommand({
   name: "export",
@@ -11,6 +11,7 @@ export const exportCommand = historyCommand({
 Open it with --file in log, show, diff, blame, why, events, replay, at and fork.`,
   flags: {
     ...namespaceFlag,
+    ...backupFlags,
     since: { kind: "string", default: "1h", help: "the revision, time, time ago or tag at which it starts" },
     until: { kind: "string", default: "now", help: "where it ends" },
     output: { kind: "string", default: "history.jsonl.gz", help: "the file to write (-o)" },

@@ -39,8 +39,8 @@ controllers did. WHEN is a revision, a time (2026-01-31T12:00:00Z), a time ago (
   },
   args: [0, 2],
   run: async ({ values, args, connection, output }) => {
-    if (values.follow && (values.until ?? values.file) !== undefined)
-      throw new AppError("cli.usage", "--follow cannot be combined with --until or --file");
+    if (values.follow && (values.until ?? values.file ?? values.backup) !== undefined)
+      throw new AppError("cli.usage", "--follow cannot be combined with --until, --file or --backup");
     const scope = scopeOf(connection, onlyObject(args), values);
     const { all, patch, limit } = values;
     // The column WHO has the program after the user.
