@@ -79,14 +79,18 @@ async function generate(
   const kept = totals.values().reduce((sum, { count }) => sum + count, 0);
   print(`${days} days: ${revision} revisions, ${kept} kept, written in ${((user + system) / 1e6).toFixed(0)} s of CPU`);
   for (const [resource, total] of totals)
-    print(`  ${resource.padEnd(16)}${String(total.count).padStart(9)} changes, ${mebibytes(total.bytes)} MiB of values`);
+    print(
+      `  ${resource.padEnd(16)}${String(total.count).padStart(9)} changes, ${mebibytes(total.bytes)} MiB of values`,
+    );
   print(`archive: ${mebibytes(bytes)} MiB, ${(bytes / kept).toFixed(0)} bytes for each kept revision`);
 }
 
 async function measure(server: BenchServer, untilMs: number): Promise<void> {
   const [started, cpu, memoryMb] = [performance.now(), server.cpu(), server.memoryMb()];
   const { revision } = await ask<{ revision: number }>(server, `${root}/revisions/${new Date(untilMs).toISOString()}`);
-  print(`first query, which waits for the index: ${secondsSince(started)} s, ${(server.cpu() - cpu).toFixed(1)} s of CPU`);
+  print(
+    `first query, which waits for the index: ${secondsSince(started)} s, ${(server.cpu() - cpu).toFixed(1)} s of CPU`,
+  );
   print(`API server: ${memoryMb.toFixed(0)} MB before, ${server.memoryMb().toFixed(0)} MB with the index`);
   print(await ask<object>(server, `${root}/retention`).then((retention) => JSON.stringify(retention)));
   const chosen = await samplesAt(server, revision);
@@ -102,7 +106,9 @@ async function measure(server: BenchServer, untilMs: number): Promise<void> {
     const figures = [times[samples >> 1], times.at(-1), ((server.cpu() - before) * 1_000) / samples];
     print(`  ${name.padEnd(40)}${figures.map((ms) => (ms ?? 0).toFixed(0).padStart(6)).join("")}`);
   }
-  print(`afterwards: API server ${server.memoryMb().toFixed(0)} MB, store ${residentMb(server.pids.store).toFixed(0)} MB`);
+  print(
+    `afterwards: API server ${server.memoryMb().toFixed(0)} MB, store ${residentMb(server.pids.store).toFixed(0)} MB`,
+  );
 }
 
 /** Deployments that were rolled out before `until`, each with a pod that this deleted. */

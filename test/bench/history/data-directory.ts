@@ -17,7 +17,11 @@ import type { RevisionLog } from "./revision-log.ts";
 export type Member = { readonly dataDir: string; readonly peerUrl: string; readonly token: string };
 
 /** The last day has all of its heartbeats. Resolves with the size of the archive. */
-export async function writeDataDirectory({ dataDir, peerUrl, token }: Member, month: Month, days: number): Promise<number> {
+export async function writeDataDirectory(
+  { dataDir, peerUrl, token }: Member,
+  month: Month,
+  days: number,
+): Promise<number> {
   const identity = firstIdentity({ initialCluster: [{ peerUrls: [peerUrl] }], advertisePeerUrls: [peerUrl], token });
   const world = { disk: createNodeDisk(), compression: createZstd(), secrets: createNodeSecrets() };
   const [directory, snapshot] = [`${dataDir}.archive`, `${dataDir}.db`];
@@ -27,7 +31,13 @@ export async function writeDataDirectory({ dataDir, peerUrl, token }: Member, mo
     [days, false],
   ] as const) {
     const revisions = month.until(until * daySeconds, { isThinned });
-    await fillArchive(world, { directory, clusterId: identity.clusterId, after: month.log.taken, revisions, isThinned });
+    await fillArchive(world, {
+      directory,
+      clusterId: identity.clusterId,
+      after: month.log.taken,
+      revisions,
+      isThinned,
+    });
   }
   await writeFile(snapshot, snapshotOf(month.log));
   const openStorage = (directory: string): ReturnType<typeof openLmdbStorage> => openLmdbStorage({ directory });

@@ -105,7 +105,9 @@ const podStatusFields = json(
 export function podOf(meta: Meta, template: Template, state: PodState): string {
   const { node, ip, containerId, times, deletedAt, hasEnded = false } = state;
   const last = times.at(-1) ?? meta.createdAt;
-  const conditions = times.map((at, i) => `{"type":"${podConditions[i]}","status":"True","lastTransitionTime":"${at}"}`);
+  const conditions = times.map(
+    (at, i) => `{"type":"${podConditions[i]}","status":"True","lastTransitionTime":"${at}"}`,
+  );
   const isReady = times.length === podConditions.length && !hasEnded;
   const run = hasEnded ? `"terminated":{"exitCode":0,"reason":"Completed"}` : `"running":{"startedAt":"${times[2]}"}`;
   const running =
@@ -160,7 +162,9 @@ export function leaseOf(meta: Meta, timeMs: number): string {
   );
 }
 
-const eventFields = json(fieldsOf({ count: 0, involvedObject: 0, message: 0, reason: 0, source: { host: 0 }, type: 0 }));
+const eventFields = json(
+  fieldsOf({ count: 0, involvedObject: 0, message: 0, reason: 0, source: { host: 0 }, type: 0 }),
+);
 
 export function eventOf(meta: Meta, about: Named & { readonly kind: string }, reason: string, message: string): string {
   const { kind, namespace, name, uid } = about;
@@ -179,5 +183,10 @@ export function endpointSliceOf(meta: Meta, pods: readonly (Named & Pick<PodStat
       `{"addresses":["${ip}"],"conditions":{"ready":true,"serving":true,"terminating":false},"nodeName":"${node}",` +
       `"targetRef":{"kind":"Pod","namespace":"${namespace}","name":"${name}","uid":"${uid}"}}`,
   );
-  return objectOf("discovery.k8s.io/v1 EndpointSlice", meta, "", `"addressType":"IPv4","endpoints":[${endpoints.join()}]`);
+  return objectOf(
+    "discovery.k8s.io/v1 EndpointSlice",
+    meta,
+    "",
+    `"addressType":"IPv4","endpoints":[${endpoints.join()}]`,
+  );
 }

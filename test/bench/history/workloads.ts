@@ -59,7 +59,12 @@ export class Application {
 
   rotateSecret(): void {
     const { log, prng } = this.#stage;
-    const value = objects.objectOf("v1 Secret", this.#secret, "", `"data":{"token":"${hex(prng, 256)}"},"type":"Opaque"`);
+    const value = objects.objectOf(
+      "v1 Secret",
+      this.#secret,
+      "",
+      `"data":{"token":"${hex(prng, 256)}"},"type":"Opaque"`,
+    );
     log.write(pathOf("secrets", this.#secret), value, personOf(prng, "kubectl apply"));
   }
 
@@ -124,7 +129,10 @@ export function* runJob(stage: Stage, namespace: string, name: string): Story {
   const parent = write(1, { ...controller, subresource: "status", parent: ended });
   stage.play(record(stage, job, "Completed", "Job completed"));
   yield 600;
-  log.write(pathOf("pods", pod), undefined, { ...controller, parent: log.write(pathOf("jobs", meta), undefined, { ...controller, parent }) });
+  log.write(pathOf("pods", pod), undefined, {
+    ...controller,
+    parent: log.write(pathOf("jobs", meta), undefined, { ...controller, parent }),
+  });
 }
 
 function* startPod(

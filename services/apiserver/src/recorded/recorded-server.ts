@@ -10,7 +10,10 @@ import type { ApiserverWorld } from "../world.ts";
 import { freezeStore } from "./frozen-store.ts";
 import { createRecordedStore, type Recording } from "./recorded-store.ts";
 
-export type RecordedWorld = Pick<ApiserverWorld, "clock" | "entropy" | "scope" | "telemetry" | "compress" | "ciphers" | "files" | "kmsClient">;
+export type RecordedWorld = Pick<
+  ApiserverWorld,
+  "clock" | "entropy" | "scope" | "telemetry" | "compress" | "ciphers" | "files" | "kmsClient"
+>;
 
 /** A member that was restored from a backup, and the backup's last revision. */
 export type RestoredStore = {
@@ -27,7 +30,11 @@ const flags = [
 ];
 
 /** A client that sends `token` may read everything. */
-export async function createRecordedServer(world: RecordedWorld, recording: Recording, token: string): Promise<HttpHandler> {
+export async function createRecordedServer(
+  world: RecordedWorld,
+  recording: Recording,
+  token: string,
+): Promise<HttpHandler> {
   return serve(world, { store: createRecordedStore(recording), encryptionConfigFile: undefined }, token);
 }
 

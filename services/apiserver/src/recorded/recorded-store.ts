@@ -90,7 +90,15 @@ function scanned({ revision, cause, events }: storepb.StoredRevision): storepb.S
 }
 
 export const readOnlyMethods = {
-  store: { create: readOnly, update: readOnly, delete: readOnly, compact: readOnly, grantLease: readOnly, renewLease: readOnly, rotation: readOnly },
+  store: {
+    create: readOnly,
+    update: readOnly,
+    delete: readOnly,
+    compact: readOnly,
+    grantLease: readOnly,
+    renewLease: readOnly,
+    rotation: readOnly,
+  },
   history: { erase: readOnly, createPlain: readOnly },
 } as const;
 

@@ -54,7 +54,7 @@ export async function startScratchMember(backup: FetchedSource, parent: string):
   });
   cleanup.defer(() => store.close());
   if (!(await Promise.race([serves(store, () => child.exitCode === null), exited.then(() => false)])))
-    throw new AppError("backup.unreadable", `the store that serves ${backup.name} did not start: ${log.trim()}`);
+    throw new AppError("backup.no-store", `the store that serves ${backup.name} did not start: ${log.trim()}`);
   const kept = cleanup.move();
   return { store, revision, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
