@@ -111,7 +111,7 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))("an archived history (
   });
 
   test("tag and undo", async () => {
-    await keelson("tag", "good", "--at", good);
+    await keelson("tag", "good", good);
     await keelson("undo", "namespace/default", "--to=good", "--yes");
     expect(await imageIn("at", "now")).toBe("web:1");
     expect(await kubectl("get", "secret/db", "-o=jsonpath={.data.password}")).toBe(btoa("hunter2"));

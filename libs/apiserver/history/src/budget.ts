@@ -56,7 +56,7 @@ export class Budget {
       revisionAt: (timeMs) => index.revisionAt(timeMs),
       previousOf: (row) => index.previousOf(count(row)),
       parentOf: (row) => index.parentOf(count(row)),
-      forward: (after, until) => index.forward(after, until).map(count),
+      forward: (after, until, within) => index.forward(after, until, within).map(count),
       backward: (until, after) => index.backward(until, after).map(count),
       changesOf: (key) => index.changesOf(key).map(count),
       lastChangesOf: (prefix) => index.lastChangesOf(prefix).map(count),

@@ -160,11 +160,23 @@ export class RevisionIndex {
     return this.#row(this.#placeOf(revision));
   }
 
-  /** The rows after revision `after` up to `until`, oldest first. */
-  *forward(after: number, until = Infinity): IteratorObject<Row, undefined> {
-    for (let row = this.#row(this.#after(after)); row !== undefined; row = this.#row(this.#rows.from(row.id + 1))) {
-      if (row.revision > until) return;
+  /**
+   * The rows after revision `after` up to `until`, oldest first. `within` gets a resource in a namespace, without a name,
+   * and the rows of those that it rejects are passed over many times faster than a caller could.
+   */
+  *forward(
+    after: number,
+    until = Infinity,
+    within: (collection: ObjectRef) => boolean = () => true,
+  ): IteratorObject<Row, undefined> {
+    const rows = this.#rows;
+    const end = until > this.#revision ? Infinity : rows.firstAbove("revisions", until);
+    const isWanted = ({ ref }: Collection): boolean => within(ref);
+    for (let id = rows.firstAbove("revisions", after); ;) {
+      const row = this.#row(rows.wantedFrom(id, end, isWanted));
+      if (row === undefined || row.revision > until) return;
       yield row;
+      id = row.id + 1;
     }
   }
 

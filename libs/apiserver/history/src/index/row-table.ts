@@ -61,6 +61,17 @@ export class RowTable<Owner> {
     return undefined;
   }
 
+  /** Like `from`, of the rows whose owner is wanted. It gives up with the page of the id `end`. */
+  wantedFrom(id: number, end: number, isWanted: (owner: Owner) => boolean): Place<Owner> | undefined {
+    for (let start = this.from(id); start !== undefined && start.id < end;) {
+      const number = this.#numberOf(start.id);
+      for (let { at } = start; at < start.page.length; at++)
+        if (isWanted(start.page.ownerAt(at))) return this.#placeOf(number, at);
+      start = this.from((number + this.#dropped + 1) * pageIds);
+    }
+    return undefined;
+  }
+
   /** The last row whose id is below `id`. */
   before(id: number): Place<Owner> | undefined {
     const last = Math.min(id, this.#end) - 1;

@@ -11,7 +11,7 @@ export type Scope = {
 
 export function isInScope({ object, namespace }: Scope, ref: ObjectRef): boolean {
   if (object === undefined)
-    return namespace === "" || ref.namespace === namespace || (isResource(ref, "namespaces") && ref.name === namespace);
+    return namespace === "" || ref.namespace === namespace || (ref.name === namespace && isResource(ref, "namespaces"));
   return (
     ref.resource === object.resource &&
     ref.group === object.group &&
@@ -54,5 +54,10 @@ export function candidatesForward(index: IndexView, scope: Scope, range: Range):
 
 /** The scope's rows in the range, oldest first. */
 export function rowsForward(index: IndexView, scope: Scope, range: Range): Iterable<Row> {
-  return candidatesForward(index, scope, range).filter(({ ref }) => isInScope(scope, ref));
+  const { object, namespace } = scope;
+  if (object !== undefined && object.name !== "") return candidatesForward(index, scope, range);
+  // The scope of a namespace includes the Namespace of that name.
+  const within = (collection: ObjectRef): boolean =>
+    isInScope(scope, collection) || (namespace !== "" && collection.resource === "namespaces");
+  return index.forward(range.after, range.until, within).filter(({ ref }) => isInScope(scope, ref));
 }

@@ -16,8 +16,8 @@ export const tagCommand = historyCommand({
   name: "tag",
   summary: "name a moment, and keep it beyond the retention time",
   usage: "[NAME [WHEN]]",
-  description: `Without a name, it lists the tags. A tag can be used wherever a command takes WHEN. The history from the oldest tag on does not expire,
-unless it outgrows the store's limit; keelson export keeps a moment for good.`,
+  description: `Without a name, it lists the tags. A tag can be used wherever a command takes WHEN. The history from the oldest tag on is kept
+beyond --history, --history-size and --history-secrets, until the tag is deleted.`,
   flags: { delete: { kind: "bool", default: false, help: "delete the tag (-d)" } },
   args: [0, 2],
   run: async ({ values, args: [name, at], connection, output }) => {
