@@ -1,16 +1,21 @@
 // Measures the history of a month of 100 nodes: the size of its archive, the index of an API server, and queries at its
 // far end. The month is generated into a data directory, which a real store member and API server then serve.
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import type { Change } from "@keelson/history";
+import type { Change, Retention } from "@keelson/history";
 import { temporaryDirectory } from "../e2e/local-cluster.ts";
 import { residentMb } from "../harness/process-usage.ts";
 import { type BenchServer, startServer } from "./apiserver/servers.ts";
 import { writeDataDirectory } from "./history/data-directory.ts";
 import { daySeconds, Month } from "./history/month.ts";
 
-const options = { days: { type: "string", default: "30" }, "port-base": { type: "string", default: "27600" } } as const;
+const options = {
+  days: { type: "string", default: "30" },
+  "port-base": { type: "string", default: "27600" },
+  /** Keeps the month there, and uses one that is there already. */
+  directory: { type: "string" },
+} as const;
 const samples = 21;
 const root = "/apis/history.keelson.io/v1";
 /** The far end: the first hours are the cluster's creation. */
@@ -48,30 +53,29 @@ export async function history(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
   const [days, portBase] = [Number(values.days), Number(values["port-base"])];
   if (!Number.isInteger(days) || days < 2) throw new Error("--days must be a whole number, at least 2");
-  const directory = temporaryDirectory("history");
-  const startMs = Date.now() - days * daySeconds * 1_000;
+  const directory = values.directory ?? temporaryDirectory("history");
   try {
-    await generate(directory, { startMs, days, portBase });
+    if (!existsSync(join(directory, "store", "m1"))) await generate(directory, { days, portBase });
     // The store reads its flags from the environment too.
     Object.assign(process.env, { ETCD_ARCHIVE: "true", ETCD_ARCHIVE_RETENTION: `${(days + 1) * 24}h` });
     const started = performance.now();
     const server = await startServer("keelson", directory, portBase, { "etcd-compaction-interval": "0s" });
     try {
       print(`store and API server ready after ${secondsSince(started)} s`);
-      await measure(server, startMs + farEndMs);
+      await measure(server);
     } finally {
       await server.stop();
     }
   } finally {
-    rmSync(directory, { recursive: true, force: true });
+    if (values.directory === undefined) rmSync(directory, { recursive: true, force: true });
   }
 }
 
 async function generate(
   directory: string,
-  { startMs, days, portBase }: Readonly<Record<"startMs" | "days" | "portBase", number>>,
+  { days, portBase }: Readonly<Record<"days" | "portBase", number>>,
 ): Promise<void> {
-  const month = new Month(startMs);
+  const month = new Month(Date.now() - days * daySeconds * 1_000);
   const member = { peerUrl: `http://127.0.0.1:${portBase + 1}`, token: `bench-${portBase}` };
   const bytes = await writeDataDirectory({ ...member, dataDir: join(directory, "store", "m1") }, month, days);
   const { user, system } = process.cpuUsage();
@@ -85,14 +89,17 @@ async function generate(
   print(`archive: ${mebibytes(bytes)} MiB, ${(bytes / kept).toFixed(0)} bytes for each kept revision`);
 }
 
-async function measure(server: BenchServer, untilMs: number): Promise<void> {
+async function measure(server: BenchServer): Promise<void> {
   const [started, cpu, memoryMb] = [performance.now(), server.cpu(), server.memoryMb()];
-  const { revision } = await ask<{ revision: number }>(server, `${root}/revisions/${new Date(untilMs).toISOString()}`);
+  const { oldest } = await ask<Retention>(server, `${root}/revisions/now`);
   print(
     `first query, which waits for the index: ${secondsSince(started)} s, ${(server.cpu() - cpu).toFixed(1)} s of CPU`,
   );
   print(`API server: ${memoryMb.toFixed(0)} MB before, ${server.memoryMb().toFixed(0)} MB with the index`);
-  print(await ask<object>(server, `${root}/retention`).then((retention) => JSON.stringify(retention)));
+  const { warnings } = await ask<Retention>(server, `${root}/retention`);
+  if (oldest.revision > 2 || warnings.length > 0) throw new Error(`the month is not whole: ${warnings.join("; ")}`);
+  const farEnd = new Date((oldest.atMs ?? 0) + farEndMs).toISOString();
+  const { revision } = await ask<{ revision: number }>(server, `${root}/revisions/${farEnd}`);
   const chosen = await samplesAt(server, revision);
   print(`median and slowest of ${samples} queries in ms, and the mean CPU time of both servers`);
   for (const [name, target] of Object.entries(queries)) {

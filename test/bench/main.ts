@@ -28,7 +28,10 @@ const benches: Readonly<
   dashboard: { what: "100,000 pods in a browser: first page, scrolling, filtering, what is sent", run: dashboard },
   dns: { what: "cluster DNS: responses per second, and CPU time per response", run: dns },
   footprint: { what: "time from `up` to Ready nodes; memory and idle CPU of every process", run: footprint },
-  history: { what: "a month of 100 nodes: its archive, its index, and log, blame and why at its far end", run: history },
+  history: {
+    what: "a month of 100 nodes: its archive, its index, and log, blame and why at its far end",
+    run: history,
+  },
   kubelets: { what: "API server CPU time per kubelet, in a small and a large cluster", run: kubelets },
   libraries: { what: "metrics, the DNS codec and HTTP/2 beside the libraries that could replace them", run: libraries },
   logs: { what: "20,000 log lines a second from one node, and API write latency with and without them", run: logs },
