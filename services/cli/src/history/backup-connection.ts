@@ -8,7 +8,7 @@ import { type BackupRequest, scratchDirectoryOf, sourceRequestOf } from "../with
 import type { Connection } from "./connection.ts";
 import { printable } from "./output.ts";
 import { connectToOwnServer } from "./recorded-connection.ts";
-import { startScratchMember } from "./scratch-member.ts";
+import { startBackupMember } from "./backup-member.ts";
 
 export async function connectToBackup(request: BackupRequest, { err }: CommandContext): Promise<Connection> {
   // Exiting removes the plaintext; being killed by the signal would not. A command that listens too ends by itself.
@@ -17,7 +17,7 @@ export async function connectToBackup(request: BackupRequest, { err }: CommandCo
   const directory = scratchDirectoryOf(request);
   const backup = await fetchSource(sourceRequestOf(request), directory);
   for (const warning of backup.warnings) err(`warning: ${printable(warning)}\n`);
-  const member = await startScratchMember(backup, directory).finally(() => backup.dispose());
+  const member = await startBackupMember(backup, directory).finally(() => backup.dispose());
   const close = async (): Promise<void> => member[Symbol.asyncDispose]();
   try {
     const [configuration] = Object.values(backup.manifest?.files ?? {});

@@ -15,7 +15,7 @@ import type { Logger } from "@keelson/ports";
 import { ensureBundles } from "@keelson/supervisor";
 import { restoreMember } from "../commands/snapshot.ts";
 
-export type ScratchMember = AsyncDisposable & {
+export type BackupMember = AsyncDisposable & {
   readonly store: EtcdClient;
   /** The backup's last revision. */
   readonly revision: number;
@@ -29,7 +29,7 @@ const logLengthMax = 2_000;
 const silent: Logger = { log: () => undefined, with: () => silent };
 
 /** Throws AppError with a code `backup.*`. */
-export async function startScratchMember(backup: FetchedSource, parent: string): Promise<ScratchMember> {
+export async function startBackupMember(backup: FetchedSource, parent: string): Promise<BackupMember> {
   await using cleanup = new AsyncDisposableStack();
   const directory = mkdtempSync(join(parent, "keelson-history-"));
   const remove = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
