@@ -123,6 +123,8 @@ export const cachedDecisionsMax = 10_000;
 
 /** How often the history index catches up when no query makes it. */
 export const historyCatchUpMs = 5_000;
+/** How long a query waits for an index that is being built, before it tells its client to ask again. */
+export const historyIndexWaitMs = 20_000;
 /** A watch of the history: how long it lasts, the pause between its queries, and how soon it notices a closed client. */
 export const historyWatchMs = 30 * 60_000;
 export const historyWatchPauseMs = 200;

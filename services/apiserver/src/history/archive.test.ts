@@ -1,7 +1,9 @@
 // Tests the history beyond the store's compaction: the same answers, upstream's 410, and versions that are not whole.
-import { utf8 } from "@keelson/base";
+import { must, utf8 } from "@keelson/base";
+import type { ApiTransport } from "@keelson/control";
 import type { Blame, Change, ObjectDiff, Retention, StoredObject, UndoPlan } from "@keelson/history";
-import { createVirtualClock } from "@keelson/sim";
+import { HistoryClient } from "@keelson/history/client";
+import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { askHistory, historyRoot } from "../testing/history-client.ts";
 import { createTestServer, type TestServer } from "../testing/test-server.ts";
@@ -11,8 +13,10 @@ const secrets = "/api/v1/namespaces/default/secrets";
 const leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 
 let test: TestServer;
+let clock: VirtualClock;
 beforeEach(async () => {
-  test = await createTestServer(createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve))));
+  clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
+  test = await createTestServer(clock);
 });
 
 /** Returns the revision of the write. */
@@ -129,4 +133,25 @@ it("follows the thinning of a Lease's renewals, and claims no renewal time that 
   const { lines } = await askHistory<Blame>(test, `blames?${object}&until=${middle}`);
   expect(lines.filter(({ isApproximate }) => isApproximate).map(({ path }) => path)).toEqual(["spec.renewTime"]);
   expect((await test.send({ path: `${leases}?${exact(middle)}` })).headers["warning"]).toContain("few renewals");
+});
+
+it("has its client ask again while a long history is being indexed", async () => {
+  const revision = await test.store.revision();
+  const history = must(test.store.history, "the store has one");
+  const scan = history.scan.bind(history);
+  const firstPageMs = 15_000;
+  history.scan = async (after, options) => {
+    await new Promise<void>((resolve) => void clock.after(firstPageMs, resolve));
+    return scan(after, { ...options, until: after === 0 ? 10 : revision });
+  };
+  const send = async (method: string, path: string) => {
+    const answer = await test.send({ method, path });
+    return { code: answer.code, body: answer.json() };
+  };
+  const progress: string[] = [];
+  const client = new HistoryClient({ send } as unknown as ApiTransport, (message) => progress.push(message));
+  const asked = client.get("revisions/now");
+  await clock.advance(4 * firstPageMs);
+  expect(await asked).toMatchObject({ revision });
+  expect(progress[0]).toBe("the API server is indexing the history, and has reached revision 10");
 });

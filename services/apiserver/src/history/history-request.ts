@@ -13,13 +13,14 @@ import {
   type Range,
   Reader,
   resolveWhen,
+  type RevisionIndex,
   type Scope,
 } from "@keelson/history";
 import { first, flag } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { nodeNameOf } from "../auth/node-authorizer.ts";
 import { listsRedactedPods } from "../auth/redacted-readers.ts";
-import { requestTimeoutMs } from "../limits.ts";
+import { historyIndexWaitMs, requestTimeoutMs } from "../limits.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -48,7 +49,7 @@ export class HistoryRequest {
     const endMs = clock.monoMs() + requestTimeoutMs;
     const reader = new Reader({
       source: parts.history.source,
-      index: await parts.history.catchUp(),
+      index: await currentIndex(parts),
       kinds: parts.kinds(),
       showsSecrets: flag(context.query, "showSecrets"),
       nodeName: nodeNameOf(context.user),
@@ -133,6 +134,22 @@ export class HistoryRequest {
   revision(when: string, options: { readonly isStart?: boolean } = {}): Promise<number> {
     const tag = (name: string): Promise<number | undefined> => taggedRevision(this.store, name);
     return resolveWhen({ index: this.reader.index, nowMs: this.context.startedMs, tag }, when, options);
+  }
+}
+
+/** Throws AppError `history.indexing` if a long scan is under way, which could outlast the request. */
+async function currentIndex({ history, world }: HistoryRequestParts): Promise<RevisionIndex> {
+  const { promise: tooLong, reject } = Promise.withResolvers<never>();
+  const before = history.index.revision;
+  const timer = world.clock.after(historyIndexWaitMs, () => {
+    const { revision } = history.index;
+    const message = `the API server is indexing the history, and has reached revision ${revision}`;
+    if (revision !== before) reject(new AppError("history.indexing", message));
+  });
+  try {
+    return await Promise.race([history.catchUp(), tooLong]);
+  } finally {
+    timer.cancel();
   }
 }
 

@@ -2,6 +2,7 @@
 // libs/apiserver/history authorizes each object that the answer would mention.
 import { failure, type FailureStatus, pathNotFound, type StatusReason } from "@keelson/api";
 import { AppError, utf8 } from "@keelson/base";
+import { indexingKind } from "@keelson/history/client";
 import type { RequestInfo } from "@keelson/rest";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
@@ -27,6 +28,7 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
   ["store.compacted", [410, "Expired"]],
   ["history.too-large", [413, "RequestEntityTooLarge"]],
   ["history.cancelled", [504, "Timeout"]],
+  ["history.indexing", [503, "ServiceUnavailable"]],
   ["store.no-history", [503, "ServiceUnavailable"]],
 ]);
 
@@ -93,5 +95,6 @@ function answerOf(body: object, { verb }: RequestInfo): Answer {
 function statusOf(error: unknown): FailureStatus {
   const known = error instanceof AppError ? statuses.get(error.code) : undefined;
   if (known === undefined || !(error instanceof AppError)) throw error;
-  return failure(...known, error.message);
+  const details = error.code === "history.indexing" ? { kind: indexingKind, retryAfterSeconds: 1 } : undefined;
+  return failure(...known, error.message, details);
 }

@@ -12,7 +12,7 @@ import { startBackupMember } from "./backup-member.ts";
 
 export async function connectToBackup(request: BackupRequest, { err }: CommandContext): Promise<Connection> {
   // Exiting removes the plaintext; being killed by the signal would not. A command that listens too ends by itself.
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"])
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.prependListener(signal, () => (process.listenerCount(signal) === 1 ? process.exit(1) : undefined));
   const directory = scratchDirectoryOf(request);
   const backup = await fetchSource(sourceRequestOf(request), directory);

@@ -11,6 +11,7 @@ export type ConnectionOptions = {
   readonly command: string;
   /** The user to impersonate. */
   readonly as: string | undefined;
+  readonly onIndexing?: (message: string) => void;
   readonly onClose?: () => Promise<void>;
 };
 
@@ -21,14 +22,17 @@ export class Connection extends HistoryClient {
   readonly namespace: string;
   readonly #onClose: ConnectionOptions["onClose"];
 
-  constructor(config: ClientConfig, { command, as, onClose }: ConnectionOptions) {
+  constructor(config: ClientConfig, { command, as, onIndexing, onClose }: ConnectionOptions) {
     const headers = {
       "user-agent": `keelson/${productVersion}`,
       "keelson-command": command,
       "keelson-session": randomUUID(),
       ...(as !== undefined && { "impersonate-user": as }),
     };
-    super(new ApiTransport(config, { http: createNodeHttpClient(), clock: createNodeClock(), headers, timeoutMs }));
+    super(
+      new ApiTransport(config, { http: createNodeHttpClient(), clock: createNodeClock(), headers, timeoutMs }),
+      onIndexing,
+    );
     this.namespace = config.namespace ?? "default";
     this.#onClose = onClose;
   }

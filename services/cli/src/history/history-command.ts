@@ -8,7 +8,7 @@ import type { Command, CommandContext } from "../command.ts";
 import { Connection } from "./connection.ts";
 import { requireKnown } from "./known-names.ts";
 import { loadKubeconfig } from "./kubeconfig.ts";
-import { Output } from "./output.ts";
+import { Output, printable } from "./output.ts";
 
 export const clusterFlags = {
   "data-dir": { kind: "string", default: undefined, help: "use the admin kubeconfig of this data directory" },
@@ -135,7 +135,11 @@ export async function connect(values: ClusterChoice, name: string, command: Comm
     throw new AppError("cli.usage", "--file and --backup each name a history; give one of them");
   const location = file ?? backup;
   if (location === undefined)
-    return new Connection(loadKubeconfig({ dataDir, kubeconfig, context }, env), { command: `keelson ${name}`, as });
+    return new Connection(loadKubeconfig({ dataDir, kubeconfig, context }, env), {
+      command: `keelson ${name}`,
+      as,
+      onIndexing: (message) => command.err(`${printable(message)}\n`),
+    });
   if ([dataDir, kubeconfig, context, as].some((value) => value !== undefined)) {
     const flag = file === undefined ? "--backup" : "--file";
     throw new AppError("cli.usage", `${flag} cannot be combined with --data-dir, --kubeconfig, --context or --as`);
