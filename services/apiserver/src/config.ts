@@ -1,7 +1,6 @@
 // Flags of keelson-apiserver: upstream's names where the meaning is the same, plus the event log's. Upstream flags that
 // have no effect here are accepted with a warning, and unknown flags are errors.
 import { ipFamily } from "@keelson/api";
-import { indexBytesDefault } from "@keelson/history";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { admissionPluginNames, pluginsInUse } from "./admission/admission.ts";
@@ -15,6 +14,7 @@ import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
 import { parseRuntimeConfig, type RuntimeConfig } from "./catalog/runtime-config.ts";
 import type { EncryptionFlags } from "./encryption/reloading-transformer.ts";
 import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness/flags.ts";
+import { historyFlags } from "./history/flags.ts";
 import { type LogStoreConfig, logStoreFlags, logStoreOf } from "./logs/flags.ts";
 import { type MonitoringConfig, monitoringConfigOf, monitoringFlags } from "./monitoring/flags.ts";
 import type { TlsFiles } from "./tls-files.ts";
@@ -47,12 +47,7 @@ const spec = {
     default: 300_000,
     help: "interval between compactions of the store; 0 leaves compaction to the store (keelson-store --auto-compaction-retention)",
   },
-  "history-index-bytes": {
-    kind: "int",
-    default: indexBytesDefault,
-    min: 1024 * 1024,
-    help: "memory for the index of the history; the history commands do not reach the older revisions that exceed it",
-  },
+  ...historyFlags,
   "bind-address": { kind: "string", default: "0.0.0.0", help: "address to listen on" },
   "extra-bind-addresses": {
     kind: "list",

@@ -12,7 +12,7 @@ export type Collection = {
   last: number;
 };
 
-/** What the engine needs for a collection, without its table. */
+/** What V8 needs for a collection, without its table. */
 const collectionBytes = 900;
 
 export class Collections {

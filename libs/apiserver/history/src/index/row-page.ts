@@ -28,7 +28,7 @@ function columnsOf(rows: number) {
 type Columns = ReturnType<typeof columnsOf>;
 
 const rowBytes = Object.values(columnsOf(1)).reduce((sum, column) => sum + column.byteLength, 0);
-/** What the engine needs for a page's arrays, and for an entry of a list. */
+/** What V8 needs for a page's arrays, and for an entry of a list. */
 const pageOverheadBytes = 3_000;
 const entryBytes = 12;
 
