@@ -86,7 +86,12 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))("an archived history (
     expect((await cluster.etcdctl("get", "/registry", `--rev=${good}`)).err).toContain("has been compacted");
     const watch = `/api/v1/pods?watch=true&timeoutSeconds=5&resourceVersion=${good}`;
     expect(await kubectl("get", "--raw", watch)).toContain('"code":410');
-    expect(await keelson("status", "--data-dir", cluster.report.dataDir)).toMatch(
+    // It leaves the line out if the API server is slow.
+    const status = await eventually("the history's line", async () => {
+      const out = await keelson("status", "--data-dir", cluster.report.dataDir);
+      return out.includes("history:") && out;
+    });
+    expect(status).toMatch(
       /^history: since revision [12], .* UTC \(.* ago\); keeps 30d; the archive has \d+ of 2048 MiB$/m,
     );
   });
