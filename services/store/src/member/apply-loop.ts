@@ -3,6 +3,7 @@
 import type { ApplyResult, StoreState } from "@keelson/etcd";
 import type { Clock, Metrics } from "@keelson/ports";
 import { type ReplicatedStateMachine, SpaceWaiter, type StateMachineSnapshot } from "@keelson/replication";
+import { passingEntryBytesMin } from "./admission/limits.ts";
 
 export type ApplyLoopOptions = {
   readonly state: StoreState;
@@ -10,7 +11,7 @@ export type ApplyLoopOptions = {
   readonly metrics: Metrics;
   /** After each batch, before anything else runs. */
   readonly onApplied: (results: readonly ApplyResult[]) => void;
-  /** Reports the size of the applied entries, whose transport buffers are now garbage. */
+  /** Reports the size of the large applied entries, whose transport buffers are now garbage. */
   readonly onPassed: (bytes: number) => void;
   /** Awaited before a snapshot is loaded. */
   readonly beforeReplace?: (() => Promise<void>) | undefined;
@@ -43,7 +44,7 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
       if (tookMs > slowApplyMs) slow.add(1);
       duration.record(tookMs / 1000);
       let bytes = 0;
-      for (const { payload } of entries) bytes += payload.length;
+      for (const { payload } of entries) if (payload.length >= passingEntryBytesMin) bytes += payload.length;
       options.onPassed(bytes); // may trigger a collection, which must not count as apply time
     },
     flush: (when) => state.flush(when),

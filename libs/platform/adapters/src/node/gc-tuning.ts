@@ -2,11 +2,15 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { type HeapSample, busySampleMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
+import { takeYoungCollections } from "./young-collection.ts";
+
+type Tuning = HeapSize | "streaming";
 
 const buffersApart = "--no-external-memory-accounted-in-global-limit";
-const flagsOf: Readonly<Record<HeapSize, readonly string[]>> = {
+const flagsOf: Readonly<Record<Tuning, readonly string[]>> = {
   // Left to itself, V8 lets a busy heap grow to four times its live size.
   small: ["--heap-growing-percent=100", "--no-memory-reducer-favors-memory", buffersApart],
+  streaming: ["--heap-growing-percent=250", "--no-memory-reducer-favors-memory", buffersApart],
   medium: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", buffersApart],
   large: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", "--external-memory-accounted-in-global-limit"],
 };
@@ -15,13 +19,15 @@ const flagsOf: Readonly<Record<HeapSize, readonly string[]>> = {
 export function startGcTuning(): void {
   const policy = new HeapPolicy();
   let before = process.cpuUsage();
-  let told: HeapSize = "small";
+  let told: Tuning = "small";
   tell(told);
   const lookAfter = (passedMs: number): void => void setTimeout(look, passedMs, passedMs).unref();
   const look = (passedMs: number): void => {
     const { system, user } = process.cpuUsage(before);
-    const { size, giveBack, nextMs } = policy.look({ ...sizes(), passedMs, busyMs: (user + system) / 1_000 });
-    if (size !== told) tell((told = size));
+    const sample = { ...sizes(), passedMs, busyMs: (user + system) / 1_000, youngCollections: takeYoungCollections() };
+    const { size, isStreaming, giveBack, nextMs } = policy.look(sample);
+    const tuning = isStreaming ? "streaming" : size;
+    if (tuning !== told) tell((told = tuning));
     if (giveBack) collect();
     before = process.cpuUsage();
     lookAfter(nextMs);
@@ -29,8 +35,8 @@ export function startGcTuning(): void {
   lookAfter(busySampleMs);
 }
 
-function tell(size: HeapSize): void {
-  for (const flag of flagsOf[size]) setFlagsFromString(flag);
+function tell(tuning: Tuning): void {
+  for (const flag of flagsOf[tuning]) setFlagsFromString(flag);
 }
 
 function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes"> {

@@ -33,6 +33,12 @@ test("a heap that is not small is left to V8", () => {
   expect(new HeapPolicy().look(rest(400, 300))).toMatchObject({ size: "large", giveBack: false });
 });
 
+test("a small heap gets more headroom only while buffers stream through it", () => {
+  const looks = [work(60), { ...work(60), youngCollections: 5 }, { ...rest(400, 100), youngCollections: 5 }, work(60)];
+  const policy = new HeapPolicy();
+  expect(looks.map((look) => policy.look(look).isStreaming)).toEqual([false, true, false, false]);
+});
+
 test("garbage that gathers in a week at rest stays within bounds", () => {
   const policy = new HeapPolicy();
   let [held, most] = [25, 0];

@@ -7,6 +7,9 @@
 // V8 also runs a full collection for every 64 MB of buffers allocated, so a request would cost more the more objects
 // there are. For a large heap, buffers count as heap growth instead. For smaller heaps that would let garbage grow to
 // many times their size.
+//
+// Below those 64 MB, buffers use up the heap's headroom. So a small heap gets more of it while large values pass
+// through, or it would be collected fully after every few megabytes of them.
 
 /** The sampling interval under load; a heap can fill within seconds. */
 export const busySampleMs = 2_000;
@@ -18,6 +21,8 @@ const grownBytesMin = 16 * 1024 * 1024;
 /** A full collection pauses the process for about a millisecond per megabyte. */
 const smallBytesMax = 64 * 1024 * 1024;
 const largeBytesMin = 192 * 1024 * 1024;
+/** Forced young collections between two samples from which the process counts as streaming. */
+const streamingCollectionsMin = 2;
 
 export type HeapSize = "small" | "medium" | "large";
 
@@ -29,10 +34,14 @@ export interface HeapSample {
   readonly oldBytes: number;
   /** The memory that the heap has allocated, plus external buffers. */
   readonly heldBytes: number;
+  /** Young collections forced since the last sample, each for some megabytes of short-lived buffers. */
+  readonly youngCollections?: number;
 }
 
 export interface HeapDecision {
   readonly size: HeapSize;
+  /** Whether a small heap gets more headroom for buffers. */
+  readonly isStreaming: boolean;
   readonly giveBack: boolean;
   /** Time until the next sample. */
   readonly nextMs: number;
@@ -43,7 +52,7 @@ export class HeapPolicy {
   /** The lowest `heldBytes` since memory was last released; undefined before the first release. */
   #leastBytes: number | undefined;
 
-  look({ passedMs, busyMs, oldBytes, heldBytes }: HeapSample): HeapDecision {
+  look({ passedMs, busyMs, oldBytes, heldBytes, youngCollections = 0 }: HeapSample): HeapDecision {
     const rests = busyMs < passedMs * idleShare;
     this.#restedMs = rests ? this.#restedMs + passedMs : 0;
     const least = this.#leastBytes;
@@ -57,6 +66,7 @@ export class HeapPolicy {
       this.#leastBytes = heldBytes;
       this.#restedMs = 0;
     } else if (least !== undefined) this.#leastBytes = Math.min(least, heldBytes);
-    return { size, giveBack, nextMs: rests ? idleSampleMs : busySampleMs };
+    const isStreaming = size === "small" && youngCollections >= streamingCollectionsMin;
+    return { size, isStreaming, giveBack, nextMs: rests ? idleSampleMs : busySampleMs };
   }
 }

@@ -9,5 +9,17 @@ import { runInNewContext } from "node:vm";
 export function createYoungCollection(): () => void {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as (options: { readonly type: "minor" }) => void;
-  return () => collect({ type: "minor" });
+  return () => {
+    forced.count++;
+    collect({ type: "minor" });
+  };
+}
+
+const forced = { count: 0 };
+
+/** The number of collections that were forced since the last call. */
+export function takeYoungCollections(): number {
+  const { count } = forced;
+  forced.count = 0;
+  return count;
 }
