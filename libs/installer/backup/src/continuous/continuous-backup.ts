@@ -1,12 +1,12 @@
-// Runs a shipper and its upkeep until the scope stops, and says how they are doing. Machines, local clusters and the
+// Runs a shipper and its maintenance until the scope stops, and says how they are doing. Machines, local clusters and the
 // standalone store all use this.
 import { backoffMs, formatDuration, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
-import { lagWarningMs, noticeMs, retryMsMax, shipEveryMs, upkeepEveryMs, upkeepRetryMs } from "./limits.ts";
+import { lagWarningMs, noticeMs, retryMsMax, shipEveryMs, maintenanceEveryMs, maintenanceRetryMs } from "./limits.ts";
 import { Shipper, type ShipperOptions } from "./shipper.ts";
-import { Upkeep, type UpkeepOptions } from "./upkeep.ts";
+import { Maintenance, type MaintenanceOptions } from "./maintenance.ts";
 
-export type ContinuousBackupOptions = Omit<ShipperOptions & UpkeepOptions, "onNotice">;
+export type ContinuousBackupOptions = Omit<ShipperOptions & MaintenanceOptions, "onNotice">;
 
 export type ContinuousStatus = {
   readonly state: "starting" | "shipping" | "standby";
@@ -17,7 +17,7 @@ export type ContinuousStatus = {
 };
 
 /** One failure may be a leader change. */
-const silentUpkeepFailuresMax = 2;
+const silentMaintenanceFailuresMax = 2;
 const noticesMax = 5;
 /** At a stop, a longer backlog is left to the next shipper. */
 const lastStepsMax = 8;
@@ -25,12 +25,12 @@ const lastStepsMax = 8;
 export class ContinuousBackup {
   readonly #options: ContinuousBackupOptions;
   readonly #shipper: Shipper;
-  readonly #upkeep: Upkeep;
+  readonly #maintenance: Maintenance;
   #notices: readonly { readonly text: string; readonly atMs: number }[] = [];
   #shipProblem: string | undefined;
-  #upkeepProblem: string | undefined;
-  #upkeepFailures = 0;
-  #upkeepDueMs = -Infinity;
+  #maintenanceProblem: string | undefined;
+  #maintenanceFailures = 0;
+  #maintenanceDueMs = -Infinity;
 
   constructor(options: ContinuousBackupOptions) {
     const onNotice = (text: string): void => {
@@ -38,13 +38,13 @@ export class ContinuousBackup {
     };
     this.#options = options;
     this.#shipper = new Shipper({ ...options, onNotice });
-    this.#upkeep = new Upkeep(this.#shipper, { ...options, onNotice });
+    this.#maintenance = new Maintenance(this.#shipper, { ...options, onNotice });
   }
 
   /** When the scope stops, the last revisions are still shipped. */
   start(scope: Scope): void {
     scope.run("ship", (own) => this.#ship(own));
-    scope.run("upkeep", (own) => this.#keepUp(own));
+    scope.run("maintenance", (own) => this.#maintain(own));
   }
 
   status(): ContinuousStatus {
@@ -56,8 +56,8 @@ export class ContinuousBackup {
       warnings.unshift(
         `${subject} is ${formatDuration(1000 * Math.floor(lagMs / 1000))} behind: ${this.#reasonOfLag()}`,
       );
-    else if (this.#upkeepFailures > silentUpkeepFailuresMax)
-      warnings.unshift(`${subject} cannot take a base snapshot, merge or remove files: ${this.#upkeepProblem}`);
+    else if (this.#maintenanceFailures > silentMaintenanceFailuresMax)
+      warnings.unshift(`${subject} cannot take a base snapshot, merge or remove files: ${this.#maintenanceProblem}`);
     const state = isStandingBy ? "standby" : position !== undefined && hasBase ? "shipping" : "starting";
     return { state, revision, lagMs, warnings };
   }
@@ -65,7 +65,7 @@ export class ContinuousBackup {
   #reasonOfLag(): string {
     if (this.#shipProblem !== undefined) return this.#shipProblem;
     const { position, hasBase } = this.#shipper;
-    if (position !== undefined && !hasBase) return this.#upkeepProblem ?? "its base snapshot is being written";
+    if (position !== undefined && !hasBase) return this.#maintenanceProblem ?? "its base snapshot is being written";
     return "the location is slow, or the store has no leader";
   }
 
@@ -76,7 +76,7 @@ export class ContinuousBackup {
       try {
         const hasMore = await this.#shipper.step();
         // After an outage, the location may have come back without its files.
-        if (failures > 1) this.#upkeepDueMs = -Infinity;
+        if (failures > 1) this.#maintenanceDueMs = -Infinity;
         failures = 0;
         this.#shipProblem = undefined;
         await scope.sleep(hasMore ? 0 : Math.max(0, startMs + shipEveryMs - clock.monoMs()));
@@ -92,20 +92,21 @@ export class ContinuousBackup {
     }
   }
 
-  async #keepUp(scope: Scope): Promise<void> {
+  async #maintain(scope: Scope): Promise<void> {
     const { clock } = this.#options;
     for (; !scope.stopped; await scope.sleep(shipEveryMs)) {
       const { position, hasBase } = this.#shipper;
-      const isUrgent = !hasBase && this.#upkeepFailures === 0;
-      if (position === undefined || (!isUrgent && clock.monoMs() < this.#upkeepDueMs)) continue;
+      const isUrgent = !hasBase && this.#maintenanceFailures === 0;
+      if (position === undefined || (!isUrgent && clock.monoMs() < this.#maintenanceDueMs)) continue;
       try {
-        await this.#upkeep.run();
-        this.#upkeepFailures = 0;
-        this.#upkeepProblem = undefined;
-        this.#upkeepDueMs = clock.monoMs() + upkeepEveryMs;
+        await this.#maintenance.run();
+        this.#maintenanceFailures = 0;
+        this.#maintenanceProblem = undefined;
+        this.#maintenanceDueMs = clock.monoMs() + maintenanceEveryMs;
       } catch (error) {
-        this.#upkeepProblem = messageOf(error);
-        this.#upkeepDueMs = clock.monoMs() + backoffMs(++this.#upkeepFailures, upkeepRetryMs.min, upkeepRetryMs.max);
+        this.#maintenanceProblem = messageOf(error);
+        this.#maintenanceDueMs =
+          clock.monoMs() + backoffMs(++this.#maintenanceFailures, maintenanceRetryMs.min, maintenanceRetryMs.max);
       }
     }
   }

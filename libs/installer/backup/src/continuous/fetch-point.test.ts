@@ -5,8 +5,8 @@ import { expect, test } from "vitest";
 import type { BackupManifest } from "../manifest.ts";
 import { verifyFiles } from "./inspect.ts";
 import type { ListedFile } from "./names.ts";
-import { dayMs, TestCluster } from "./test-cluster.ts";
-import { type MemoryLocation, repositoryAt, restore } from "./test-world.ts";
+import { dayMs, TestCluster } from "./testing/cluster.ts";
+import { type MemoryLocation, repositoryAt, restore } from "./testing/world.ts";
 
 /** A base at revision 1, and five segments with two revisions each. */
 async function shipped(clusterId = 0xabcn): Promise<TestCluster> {
@@ -32,7 +32,7 @@ test("every revision, time and tag gives the state of that moment, also after a 
   const timeMs = clock.wallMs();
   store.write(`${holdsPrefix}release`, "4");
   await cluster.work(2, machine);
-  await machine.upkeep.run();
+  await machine.maintenance.run();
   expect(location.named("log0")).toEqual([]);
   for (let revision = 1; revision <= store.revision; revision++)
     expect((await restore(location, { kind: "revision", revision })).state).toEqual(store.stateAt(revision));

@@ -17,7 +17,7 @@ export const snapshotMsMax = 3_600_000;
 /** How often the cluster's keys are compared with those in the backup. */
 export const manifestEveryMs = 5_000;
 /** While the location is down, the shipper remembers when it first saw this many revisions. */
-export const sightingsMax = 4_096;
+export const samplesMax = 4_096;
 
 /** How often a standby looks whether the revisions of its previous look have arrived. Above `heartbeatDelayMs`. */
 export const standbyCheckMs = 12_000;
@@ -27,8 +27,8 @@ export const lagWarningMs = { shipping: 10_000, standby: 40_000 } as const;
 export const noticeMs = 24 * 3_600_000;
 
 /** Merging, bases and retention. */
-export const upkeepEveryMs = 120_000;
-export const upkeepRetryMs = { min: 1_000, max: upkeepEveryMs } as const;
+export const maintenanceEveryMs = 120_000;
+export const maintenanceRetryMs = { min: 1_000, max: maintenanceEveryMs } as const;
 /** This many segments of the first merge, an hour's worth, are merged again. */
 export const mergedPerHour = 30;
 /** Of values in one part of a merged segment. A part is encoded in one step, during which nothing is shipped. */

@@ -1,34 +1,33 @@
 // Gives revisions a time. The store records none, so it is the time in a revision's cause, which the history commands
 // show too, or else when the shipper first saw the revision.
 import { strictText } from "@keelson/base";
-import { sightingsMax } from "./limits.ts";
+import { samplesMax } from "./limits.ts";
 
 export class RevisionTimes {
   /** The store's revision and when it was seen, in ascending order. */
-  #sightings: readonly { readonly revision: number; readonly atMs: number }[] = [];
+  #samples: readonly { readonly revision: number; readonly atMs: number }[] = [];
   #lastMs = 0;
 
   saw(revision: number, atMs: number): void {
-    if (revision <= (this.#sightings.at(-1)?.revision ?? 0)) return;
-    const kept =
-      this.#sightings.length < sightingsMax ? this.#sightings : this.#sightings.filter((_, i) => i % 2 === 1);
-    this.#sightings = [...kept, { revision, atMs }];
+    if (revision <= (this.#samples.at(-1)?.revision ?? 0)) return;
+    const kept = this.#samples.length < samplesMax ? this.#samples : this.#samples.filter((_, i) => i % 2 === 1);
+    this.#samples = [...kept, { revision, atMs }];
   }
 
-  /** A cause is the writer's claim, so it counts only between the last shipped time and the sighting. */
+  /** A cause is the writer's claim, so it counts only between the last shipped time and the sample. */
   timesOf(revisions: readonly { readonly revision: number; readonly cause: Uint8Array }[], nowMs: number): number[] {
     let lastMs = this.#lastMs;
     let next = 0;
     return revisions.map(({ revision, cause }) => {
-      while ((this.#sightings[next]?.revision ?? Infinity) < revision) next++;
-      const seenMs = this.#sightings[next]?.atMs ?? nowMs;
+      while ((this.#samples[next]?.revision ?? Infinity) < revision) next++;
+      const seenMs = this.#samples[next]?.atMs ?? nowMs;
       lastMs = Math.floor(Math.min(seenMs, Math.max(lastMs, timeInCause(cause) ?? seenMs)));
       return lastMs;
     });
   }
 
   shipped(revision: number, timeMs: number): void {
-    this.#sightings = this.#sightings.filter((sighting) => sighting.revision > revision);
+    this.#samples = this.#samples.filter((sample) => sample.revision > revision);
     this.#lastMs = timeMs;
   }
 }

@@ -8,8 +8,8 @@ import { ContinuousBackup } from "./continuous-backup.ts";
 import { verifyFiles } from "./inspect.ts";
 import { mergedPerHour } from "./limits.ts";
 import { requireOwnLocation } from "./resume.ts";
-import { dayMs, TestCluster } from "./test-cluster.ts";
-import { repositoryAt, restore } from "./test-world.ts";
+import { dayMs, TestCluster } from "./testing/cluster.ts";
+import { repositoryAt, restore } from "./testing/world.ts";
 
 const allRevisions = (last: number): number[] => Array.from({ length: last - 1 }, (_, i) => i + 2);
 
@@ -27,9 +27,9 @@ test("two shippers that write and merge at once lose nothing when requests fail"
   let failures = 0;
   for (let round = 0; round < 60; round++) {
     await cluster.work(1);
-    const work = machines.flatMap(({ shipper, upkeep }) => [
+    const work = machines.flatMap(({ shipper, maintenance }) => [
       shipper.step(),
-      ...(round % 3 === 0 ? [upkeep.run()] : []),
+      ...(round % 3 === 0 ? [maintenance.run()] : []),
     ]);
     failures += (await Promise.allSettled(work)).filter(({ status }) => status === "rejected").length;
   }
@@ -91,7 +91,7 @@ test("a compaction during an outage leaves a gap that is stated, and a new base"
   store.compacted = 15;
   await cluster.tick(machine);
   expect(machine.shipper.hasBase).toBe(false);
-  await machine.upkeep.run();
+  await machine.maintenance.run();
   await cluster.work(2, machine);
   expect(cluster.notices).toEqual([expect.stringContaining("lacks revisions 8 to 17")]);
   expect(await restore(location)).toMatchObject({ state: store.stateAt(21), history: [18, 19, 20, 21] });
@@ -115,7 +115,7 @@ test.each([
   store.loseAfter(5);
   await cluster.work(intervals);
   await cluster.tick(machine);
-  await machine.upkeep.run();
+  await machine.maintenance.run();
   expect(await restore(location)).toMatchObject({ state: store.stateAt(store.revision), point: { timeline: "2" } });
   expect((await restore(location, { kind: "latest" }, "1")).state).toEqual(lost);
 });
@@ -140,14 +140,14 @@ test("a location that was emptied, or has a damaged segment, gets a new base", a
   await cluster.work(3, machine);
   const file = location.named("log0")[1]?.file ?? "";
   location.files.set(file, new Uint8Array(200));
-  await machine.upkeep.run();
+  await machine.maintenance.run();
   expect(cluster.notices[0]).toContain(`${file} is damaged`);
   expect((await restore(location)).state).toEqual(store.stateAt(store.revision));
 
   location.files.clear();
   for (let round = 0; round < 2; round++) {
     await cluster.work(1, machine);
-    await machine.upkeep.run();
+    await machine.maintenance.run();
   }
   expect((await restore(location)).state).toEqual(store.stateAt(store.revision));
 });
@@ -161,17 +161,49 @@ test("after weeks there are few files, one salt, and every revision of the kept 
     revisionsByDay.push(store.revision);
     for (let round = 0; round < (day < 12 ? 1 : mergedPerHour / 2 + 1); round++) {
       await cluster.work(2, machine);
-      await machine.upkeep.run();
+      await machine.maintenance.run();
     }
     clock.nowMs += dayMs;
   }
-  await machine.upkeep.run();
+  await machine.maintenance.run();
   expect([location.named("base").length, location.named("log2").length]).toEqual([4, 1]);
   expect(location.files.size).toBeLessThan(12);
   expect(new Set([...location.files.values()].map((bytes) => bytes.subarray(16, 48).join())).size).toBe(1);
   const revision = (revisionsByDay[12] ?? 0) + 1;
   expect((await restore(location, { kind: "revision", revision })).state).toEqual(store.stateAt(revision));
   await expect(restore(location, { kind: "revision", revision: 5 })).rejects.toThrow("no usable base snapshot");
+});
+
+test.each([365, -365])("a clock that is wrong by %d days costs no restore point of the kept days", async (days) => {
+  const cluster = new TestCluster();
+  const { store, location, clock } = cluster;
+  const machine = await cluster.started();
+  for (const errorMs of [0, 0, days * dayMs, 0, days * dayMs, 0]) {
+    if (store.revision < 5) clock.nowMs += dayMs;
+    clock.errorMs = errorMs;
+    await cluster.work(1, machine);
+    await machine.maintenance.run();
+    await machine.maintenance.run();
+  }
+  expect(location.named("base")).toHaveLength(4);
+  expect((await restore(location, { kind: "revision", revision: 2 })).state).toEqual(store.stateAt(2));
+});
+
+test("a store that changes rarely, and its earlier timeline, lose their old files one base a day", async () => {
+  const cluster = new TestCluster();
+  const { store, location, clock } = cluster;
+  await cluster.work(1, await cluster.started());
+  store.clusterId++;
+  const machine = await cluster.started();
+  await cluster.work(1, machine);
+  const counts = [];
+  for (let day = 0; day < 6; day++) {
+    clock.nowMs += dayMs;
+    await machine.maintenance.run();
+    counts.push(location.named("base").length);
+  }
+  expect(counts).toEqual([3, 3, 2, 1, 1, 1]);
+  expect([location.files.size, (await restore(location)).state]).toEqual([2, store.stateAt(store.revision)]);
 });
 
 test("a lost location is a warning with its cause until the backup has caught up, and a stop ships the rest", async () => {

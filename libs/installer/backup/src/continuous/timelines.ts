@@ -1,4 +1,4 @@
-// What the names at a location say: its timelines, how far each base reaches, and what retention may remove. Pure.
+// What the names at a location say: its timelines, and how far each base reaches. Pure.
 import type { ListedFile, TimelineId } from "./names.ts";
 
 /** Each list is in the order of revisions, then of time. Segments may overlap, since two shippers may write at once. */
@@ -69,25 +69,4 @@ export function restorableRanges({
 /** The segments that hold `revision`, the one that reaches furthest first. */
 export function segmentsWith(revision: number, segments: readonly ListedFile[]): readonly ListedFile[] {
   return segments.filter(({ first, last }) => first <= revision && revision <= last).sort((a, b) => b.last - a.last);
-}
-
-/**
- * The files that no restore to a time from `cutoffMs` on needs, bases first: if the removal is interrupted, no base is
- * left without its segments. `current` must have a base that reaches its end.
- */
-export function expiredFiles(current: Timeline, all: readonly Timeline[], cutoffMs: number): readonly ListedFile[] {
-  const superseded = all
-    .filter(({ timeline }) => timeline < current.timeline)
-    .flatMap((earlier) => (lastTimeOf(filesOf(earlier)) < cutoffMs ? filesOf(earlier) : expiredIn(earlier, cutoffMs)));
-  return [...superseded, ...expiredIn(current, cutoffMs)];
-}
-
-function expiredIn({ bases, metas, segments }: Timeline, cutoffMs: number): readonly ListedFile[] {
-  const oldest = bases.findLast(({ timeMs }) => timeMs <= cutoffMs);
-  if (oldest === undefined) return [];
-  return [
-    ...bases.slice(0, bases.indexOf(oldest)),
-    ...metas.filter(({ last, timeMs }) => last <= oldest.last && timeMs <= cutoffMs).slice(0, -1),
-    ...segments.filter(({ last }) => last <= oldest.last),
-  ];
 }

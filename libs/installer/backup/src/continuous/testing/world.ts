@@ -6,15 +6,15 @@ import { join } from "node:path";
 import { AppError, crc32c, emptyBytes, text, utf8 } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import { holdsPrefix, mvccpb, storepb } from "@keelson/wire";
-import type { Chunks } from "../chunks.ts";
-import { scryptCost } from "../limits.ts";
-import type { BackupStorage, NameRange, StoredFile } from "../storage.ts";
-import type { Moment } from "./choose-revision.ts";
-import { type FetchedPoint, fetchPoint } from "./fetch-point.ts";
-import { Keyring } from "./keyring.ts";
-import { type ListedFile, parseFileName } from "./names.ts";
-import { Repository } from "./repository.ts";
-import type { OpenSnapshot, StoreLog } from "./store-log.ts";
+import type { Chunks } from "../../chunks.ts";
+import { scryptCost } from "../../limits.ts";
+import type { BackupStorage, NameRange, StoredFile } from "../../storage.ts";
+import type { Moment } from "../choose-revision.ts";
+import { type FetchedPoint, fetchPoint } from "../fetch-point.ts";
+import { Keyring } from "../keyring.ts";
+import { type ListedFile, parseFileName } from "../names.ts";
+import { Repository } from "../repository.ts";
+import type { OpenSnapshot, StoreLog } from "../store-log.ts";
 
 export type State = Readonly<Record<string, string>>;
 
@@ -165,8 +165,10 @@ export class MemoryLocation implements BackupStorage {
 /** It has no timers. */
 export class SteppedClock implements Clock {
   nowMs = 0;
+  /** Of the wall clock. */
+  errorMs = 0;
   readonly monoMs = (): number => this.nowMs;
-  readonly wallMs = (): number => 1_800_000_000_000 + this.nowMs;
+  readonly wallMs = (): number => 1_800_000_000_000 + this.nowMs + this.errorMs;
   readonly after = (): never => this.soon();
   readonly soon = (): never => {
     throw new Error("a step must not wait");

@@ -7,11 +7,12 @@ import { mergeSegments } from "./merge.ts";
 import { type ListedFile, parseFileName, type SegmentKind, storeTag, withFile } from "./names.ts";
 import type { Repository } from "./repository.ts";
 import type { Position } from "./resume.ts";
+import { expiredFiles } from "./retention.ts";
 import type { Shipper } from "./shipper.ts";
 import type { StoreLog } from "./store-log.ts";
-import { expiredFiles, reachOf, type Timeline, timelineOf, timelinesOf } from "./timelines.ts";
+import { reachOf, type Timeline, timelineOf, timelinesOf } from "./timelines.ts";
 
-export type UpkeepOptions = {
+export type MaintenanceOptions = {
   readonly repository: Repository;
   readonly log: StoreLog;
   readonly clock: Clock;
@@ -20,34 +21,44 @@ export type UpkeepOptions = {
   readonly onNotice: (text: string) => void;
 };
 
-export class Upkeep {
-  readonly #options: UpkeepOptions;
+export class Maintenance {
+  readonly #options: MaintenanceOptions;
   readonly #shipper: Shipper;
   /** Files that count as absent. */
   readonly #unusable = new Set<string>();
+  #dayStartMs: number;
 
-  constructor(shipper: Shipper, options: UpkeepOptions) {
+  constructor(shipper: Shipper, options: MaintenanceOptions) {
     this.#shipper = shipper;
     this.#options = options;
+    this.#dayStartMs = options.clock.monoMs();
   }
 
   /** Does nothing while the shipper has no position. Calls must not overlap. */
   async run(): Promise<void> {
     const { position } = this.#shipper;
     if (position === undefined) return;
-    const { repository, clock, keepMs } = this.#options;
+    const { repository } = this.#options;
     const files = await repository.list();
     const timeline = this.#usable(position, files);
     if (timeline.metas.length === 0) return this.#shipper.forgetPosition();
     // Retention comes first: it may be what frees the space for the rest.
-    if ((reachOf(timeline) ?? 0) >= position.revision)
-      await repository.remove(expiredFiles(timelineOf(position, files), timelinesOf(files), clock.wallMs() - keepMs));
+    if ((reachOf(timeline) ?? 0) >= position.revision) await this.#expire(position, files);
     await this.#ensureBase(timeline, position);
     const unusable = this.#unusable.size;
     await this.#merge(timeline, { from: "log0", into: "log1", inputsMin: 2 });
     await this.#merge(timeline, { from: "log1", into: "log2", inputsMin: mergedPerHour });
     if (this.#unusable.size > unusable)
       await this.#ensureBase(this.#usable(position, await repository.list()), position);
+  }
+
+  async #expire(position: Position, files: readonly ListedFile[]): Promise<void> {
+    const { repository, clock, keepMs } = this.#options;
+    const isDayOver = clock.monoMs() - this.#dayStartMs >= baseEveryMs;
+    if (isDayOver) this.#dayStartMs = clock.monoMs();
+    const earlier = timelinesOf(files).filter(({ timeline }) => timeline < position.timeline);
+    const timelines = [...earlier, timelineOf(position, files)];
+    await repository.remove(expiredFiles(timelines, { nowMs: clock.wallMs(), keepMs, isDayOver }));
   }
 
   #usable(position: Position, files: readonly ListedFile[]): Timeline {
@@ -69,8 +80,8 @@ export class Upkeep {
     if (this.#isCurrent(position)) this.#shipper.hasBase = isReached;
     if (base !== undefined && isReached) {
       const revisions = position.revision - base.last;
-      // A base from the future proves a wrong clock, and would put off the next one.
-      const isOld = Math.abs(clock.wallMs() - base.timeMs) >= baseEveryMs;
+      // A base from the future must not put off the next one, nor may shippers whose clocks differ take turns.
+      const isOld = timeline.bases.every(({ timeMs }) => Math.abs(clock.wallMs() - timeMs) >= baseEveryMs);
       if (revisions < baseEveryRevisions && !(isOld && revisions > 0)) return;
     }
     await this.#takeBase(position);

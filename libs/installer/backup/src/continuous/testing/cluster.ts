@@ -1,12 +1,12 @@
 // For tests: shippers on a store and a location in memory, which a test steps by hand.
-import { shipEveryMs } from "./limits.ts";
-import { Shipper, type ShipperOptions } from "./shipper.ts";
-import { MemoryLocation, MemoryStore, repositoryAt, SteppedClock } from "./test-world.ts";
-import { Upkeep } from "./upkeep.ts";
+import { shipEveryMs } from "../limits.ts";
+import { Shipper, type ShipperOptions } from "../shipper.ts";
+import { MemoryLocation, MemoryStore, repositoryAt, SteppedClock } from "./world.ts";
+import { Maintenance } from "../maintenance.ts";
 
 export const dayMs = 24 * 3_600_000;
 
-export type Machine = { readonly shipper: Shipper; readonly upkeep: Upkeep };
+export type Machine = { readonly shipper: Shipper; readonly maintenance: Maintenance };
 
 export class TestCluster {
   readonly store = new MemoryStore();
@@ -29,14 +29,14 @@ export class TestCluster {
       delaysHeartbeats: false,
       ...options,
     });
-    return { shipper, upkeep: new Upkeep(shipper, { ...shared, keepMs: 3 * dayMs }) };
+    return { shipper, maintenance: new Maintenance(shipper, { ...shared, keepMs: 3 * dayMs }) };
   }
 
   /** A machine that has taken its base. */
   async started(name?: string, options?: Partial<ShipperOptions>): Promise<Machine> {
     const machine = this.machine(name, options);
     await this.tick(machine);
-    await machine.upkeep.run();
+    await machine.maintenance.run();
     return machine;
   }
 
