@@ -13,6 +13,8 @@ const tagVersion = 0x20;
 export const tagValue = 0x2a;
 const tagReference = 0x2b;
 const tagLease = 0x30;
+/** The most that follows the key in a reference: five tags with a varint each. */
+const referenceFieldsBytesMax = 5 * 11;
 
 export interface KeyValueFields {
   readonly key: Uint8Array;
@@ -182,6 +184,7 @@ export function referenceTo(kv: Uint8Array): Uint8Array {
 
 /** The length of the key-value with its value. */
 export function wholeLengthOf(kv: Uint8Array): number {
+  if (kv.length - keySpan(kv, 0).end > referenceFieldsBytesMax) return kv.length;
   const { length, isReference } = valueSpan(kv);
   return isReference ? kv.length + length : kv.length;
 }
