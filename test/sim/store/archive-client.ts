@@ -70,6 +70,7 @@ export class ArchiveClient {
     const start = (task: () => Promise<void>): void => void this.#process.wake("work", 100, () => void task());
     start(() => this.#repeat(() => this.#write(), 80));
     start(() => this.#repeat(() => this.#read(this.#prng.pick(members)), 200));
+    start(() => this.#repeat(() => this.#readOverHole(), 100));
     start(() => this.#holdAndErase());
     if (this.#prng.chance(0.3)) start(() => this.#damage());
   }
@@ -124,7 +125,12 @@ export class ArchiveClient {
   }
 
   async #holdAndErase(): Promise<void> {
-    for (let i = 0; i < 3; i++) await this.#persist(() => this.#put(erasedKey, `<${this.#prng.u32()}>`));
+    // Each is conditional, so that an attempt that timed out cannot take effect after the erasure.
+    for (let version = 0; version < 3; version++) {
+      const compare = [{ key: utf8(erasedKey), target: etcdserverpb.CompareTarget.VERSION, version }];
+      const success = [{ requestPut: { key: utf8(erasedKey), value: utf8(`<${this.#prng.u32()}>`) } }];
+      await this.#persist(() => this.#any().unary(KV.Txn, { compare, success }, timeout));
+    }
     await sleep(this.#process, this.#prng.float() * this.#parts.context.options.safetyMs * 0.7);
     // The other checkers know nothing of erasures, so the etcd API must not be able to read the erased values.
     await this.#persist(() => this.#put("/marker", ""));
@@ -154,6 +160,14 @@ export class ArchiveClient {
     if (dice === 1) return this.#revisions(member, revision);
     const key = utf8(this.#prng.pick([heartbeatKey, erasedKey, `${secretPrefix}0`, "/registry/minions/k0"]));
     return this.#range(member, { ...(dice === 2 ? everything : { key, rangeEnd: utf8("") }), revision });
+  }
+
+  /** Holes are soon filled, so random reads would seldom meet one. */
+  async #readOverHole(): Promise<void> {
+    for (const member of this.#members) {
+      const [hole] = member.node?.archive?.catchUp.holes ?? [];
+      if (hole !== undefined) await this.#scan(member, hole.after);
+    }
   }
 
   async #readAll(member: Member): Promise<void> {

@@ -72,7 +72,8 @@ function checkReach({ context, client, core }: ArchiveRun): string[] {
   const { options, counts } = context;
   const isOutOfSpace = options.faults.includes("disk-full") || options.quotaBytes > 0;
   const hasLostDisk = counts.has("member removed") || counts.has("fault data-lost") || options.leaveMinorityDown;
-  if (client.hasDamaged || hasLostDisk || isOutOfSpace) return [];
+  // A simulated failure of one sync drops the unsynced pages of every file.
+  if (client.hasDamaged || options.faults.includes("fsync-error") || hasLostDisk || isOutOfSpace) return [];
   const fromMax = options.archive === "whole" ? 1 : (client.held ?? Infinity);
   return core.flatMap(({ name, node }) => {
     const from = client.audited.get(name) ?? 0;
@@ -80,6 +81,14 @@ function checkReach({ context, client, core }: ArchiveRun): string[] {
     return node?.archive?.parts.archive.faults.map(({ message }) => `${name}: ${message}`) ?? [];
   });
 }
+
+/** The version of a key at a revision, and what was known when it was asked for. */
+type Wanted = {
+  readonly key: string;
+  readonly revision: number;
+  readonly wasErased: boolean;
+  readonly isHeld?: boolean;
+};
 
 class Judge {
   readonly #run: ArchiveRun;
@@ -132,33 +141,33 @@ class Judge {
 
   #range({ request, answer, wasErased }: Extract<Reading, { kind: "range" }>): string | undefined {
     const { revision } = request;
+    const isHeld = revision === this.#run.client.held;
     const found = new Map(answer.kvs.map((kv) => [text(kv.key), kv]));
     const all = [...this.#replay.at(revision).keys()].filter((key) => key.startsWith("/"));
     const keys = new Set([...(request.rangeEnd.length === 0 ? [text(request.key)] : all), ...found.keys()]);
     for (const key of keys) {
       const kv = found.get(key);
       const isThinned = answer.thinnedKeys.some((one) => text(one) === key);
-      if (isThinned && (key !== heartbeatKey || revision === this.#run.client.held))
-        return `${key} is not exact at revision ${revision}`;
-      const problem = this.#compare(kv, { key, revision: isThinned ? (kv?.modRevision ?? 0) : revision, wasErased });
+      if (isThinned && (key !== heartbeatKey || isHeld)) return `${key} is not exact at revision ${revision}`;
+      const problem = this.#compare(kv, {
+        key,
+        revision: isThinned ? (kv?.modRevision ?? 0) : revision,
+        wasErased,
+        isHeld,
+      });
       if (problem !== undefined) return problem;
     }
     return undefined;
   }
 
-  #compare(
-    kv: mvccpb.KeyValue | undefined,
-    { key, revision, wasErased }: { readonly key: string; readonly revision: number; readonly wasErased: boolean },
-  ): string | undefined {
+  #compare(kv: mvccpb.KeyValue | undefined, { key, revision, wasErased, isHeld }: Wanted): string | undefined {
     const expected = this.#replay.at(revision).get(key);
     const found = kv && itemOf(kv);
     const shown = (item: typeof found): string => (item === undefined ? "absent" : Object.values(item).join(" "));
     const end = this.#replay.at(this.#replay.head);
     const allowed = [expected];
     if (expected !== undefined && end.get(key)?.modRevision !== expected.modRevision) {
-      const { held } = this.#run.client;
-      const isHeld = held !== undefined && this.#replay.at(Math.min(held, this.#replay.head)).get(key) === expected;
-      if (key.startsWith(secretPrefix) && !isHeld) allowed.push({ ...expected, value: "" });
+      if (key.startsWith(secretPrefix) && isHeld !== true) allowed.push({ ...expected, value: "" });
       if (key === erasedKey && end.has(erasuresPrefix + key))
         allowed.splice(0, wasErased ? 1 : 0, { ...expected, value: "{}".padEnd(expected.value.length) });
     }

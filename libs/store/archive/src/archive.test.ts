@@ -128,15 +128,29 @@ describe("an archive", () => {
 
   test("drops by age and size, but nothing after a held revision", async () => {
     const { archive, store } = await new Fixture().fill(1, { revisions: 40, keys: 3 });
-    const now = { ...unlimited, nowMs: store.timeMs, held: Infinity };
-    const retentionMs = store.timeMs - must(store.revisions[24], "it exists").timeMs;
-    expect(nextHorizon(archive.segments, now)).toBeUndefined();
-    expect(nextHorizon(archive.segments, { ...now, retentionMs })).toMatchObject({ revision: 21, reason: "age" });
+    const now = { bytesMax: Infinity, expired: 0, held: Infinity };
+    const expired = await archive.read((reader) => reader.revisionAt(store.revisions[24]?.timeMs ?? 0, store.timeMs));
+    expect([expired, nextHorizon(archive.segments, now)]).toEqual([26, undefined]);
+    expect(nextHorizon(archive.segments, { ...now, expired })).toMatchObject({ revision: 21, reason: "age" });
     const horizon = must(nextHorizon(archive.segments, { ...now, bytesMax: 1, held: 30 }), "it is too large");
     expect(horizon).toMatchObject({ revision: 21, reason: "size" });
     await archive.dropThrough(horizon);
     await archive.open(Infinity);
     expect([archive.horizon, archive.segments.length, archive.holes({ after: 0, last: 41 })]).toEqual([horizon, 2, []]);
+  });
+
+  test("takes a revision with a time in the future for as old as the next one", async () => {
+    const fixture = new Fixture();
+    for (const timeMs of [100, 9e12, 200, 300]) {
+      fixture.store.timeMs = timeMs;
+      fixture.store.write(["/a", "value"]);
+      await fixture.seal();
+    }
+    const revisionsAt = () =>
+      fixture.archive.read((reader) => Promise.all([50, 150, 250].map((timeMs) => reader.revisionAt(timeMs, 300))));
+    expect(await revisionsAt()).toEqual([0, 2, 4]);
+    await fixture.archive.merge(fixture.archive.segments);
+    expect(await revisionsAt()).toEqual([0, 2, 4]);
   });
 
   test("erases the values that had been replaced by a revision, and no others", async () => {

@@ -17,11 +17,14 @@ export const chainVersionsMin = 16;
 export const chainStoredBytes = 512 * 1024;
 
 /** Bytes of values that a writer compares before it lets other work run. */
-export const stepValueBytes = 1024 * 1024;
+export const stepValueBytes = 512 * 1024;
 
 /** Decoded blocks that an archive keeps in memory, and what one decoded row counts as. */
 export const cachedBytesMax = 16 * 1024 * 1024;
 export const cachedRowBytes = 256;
+
+/** Blocks that one request reads side by side. On a busy machine, waiting for a read takes longer than decoding it. */
+export const readsAtOnceMax = 8;
 
 /** The revisions of one new segment, which are in memory while it is written. It has at least one. */
 export const batchRevisionsMax = 4_096;

@@ -1,13 +1,14 @@
 // The archive of a store's log: the segment format, and a directory of segments that answers for old revisions.
 export { Archive, type ArchiveOptions, type Fault } from "./archive.ts";
 export { Batch } from "./batch.ts";
+export { causeTimeMs } from "./cause-time.ts";
 export type { ArchivedRevision, KeyRange, LogRow, RevisionRange, SegmentLabel, SegmentSummary } from "./contract.ts";
 export { erasing, type Erasure, isErasedBy } from "./erasure.ts";
 export { archiveDirectory, type Horizon } from "./file-names.ts";
 export { type ArchiveFilling, fillArchive } from "./fill.ts";
 export { thinning, type Thinning } from "./heartbeats.ts";
 export { keysWithPrefix, singleKey } from "./key-range.ts";
-export { batchRevisionsMax } from "./limits.ts";
+export { batchRevisionsMax, readsAtOnceMax } from "./limits.ts";
 export type { ArchiveReader, KeyValuePage, LaterState, PastQuery } from "./reader.ts";
 export { nextHorizon, nextMerge, type Retention, segmentSpanMs } from "./retention.ts";
 export type { DecodedSegment, DecodeOptions, EncodeOptions } from "./segment/codec.ts";

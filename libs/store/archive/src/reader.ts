@@ -6,7 +6,7 @@ import { byteString, compareBytes, emptyBytes, keyAfter } from "@keelson/base";
 import { type mvccpb, WireError } from "@keelson/wire";
 import type { ArchivedRevision, KeyRange, LogRow, RevisionRange } from "./contract.ts";
 import { hasKey, isBefore, isSingleKey, singleKey } from "./key-range.ts";
-import { blockRowsMax, cachedRowBytes } from "./limits.ts";
+import { blockRowsMax, cachedRowBytes, readsAtOnceMax } from "./limits.ts";
 import type { BlockCache } from "./segment/block-cache.ts";
 import { compareKeys, eventOf, keyValueOf } from "./segment/change.ts";
 import type { KeyBlock } from "./segment/frame.ts";
@@ -53,20 +53,26 @@ export class ArchiveReader {
     this.#cache = cache;
   }
 
-  /** The first revisions within `range`, without values: all of them, or at least `limit` or `bytesMax`. */
+  /** The first revisions within `range`, without values, in whole blocks up to about that size. Empty if it has none. */
   async scan(range: RevisionRange, size: { readonly limit: number; readonly bytesMax: number }): Promise<LogRow[]> {
-    const rows: LogRow[] = [];
+    const found: LogRow[] = [];
     let bytes = 0;
     for (const segment of this.#within(range)) {
       const { log } = await segment.index();
-      for (const block of log.slice(firstWhere(log, ({ lastRevision }) => lastRevision > range.after))) {
-        for (const row of await segment.rows(block))
-          if (row.revision > range.after && row.revision <= range.last) rows.push(row);
-        bytes += block.part.plainLength;
-        if (rows.length >= size.limit || bytes >= size.bytesMax || block.lastRevision >= range.last) return rows;
+      const end = firstWhere(log, ({ lastRevision }) => lastRevision >= range.last) + 1;
+      const blocks = log.slice(
+        firstWhere(log, ({ lastRevision }) => lastRevision > range.after),
+        end,
+      );
+      while (blocks.length > 0) {
+        const chosen = blocks.splice(0, Math.min(readsAtOnceMax, Math.ceil(size.limit / blockRowsMax)));
+        for (const rows of await Promise.all(chosen.map((block) => segment.rows(block))))
+          found.push(...rows.filter(({ revision }) => revision > range.after && revision <= range.last));
+        for (const { part } of chosen) bytes += part.plainLength;
+        if (found.length >= size.limit || bytes >= size.bytesMax) return found;
       }
     }
-    return rows;
+    return found;
   }
 
   /** Undefined when the revision is in no segment, was thinned, or was never made. */
@@ -86,15 +92,27 @@ export class ArchiveReader {
     return { revision, timeMs: row.timeMs, cause: row.cause, events };
   }
 
-  /** The last revision before the first one that was made after `timeMs`; 0 if there is none. */
-  async revisionAt(timeMs: number): Promise<number> {
-    const segment = this.segments.find(({ summary }) => summary.lastTimeMs > timeMs);
-    if (segment === undefined) return this.segments.at(-1)?.summary.last ?? 0;
-    const before = this.segments[this.segments.indexOf(segment) - 1]?.summary.last ?? 0;
-    if (segment.summary.firstTimeMs > timeMs) return before;
-    const block = (await segment.index()).log.find(({ lastTimeMs }) => lastTimeMs > timeMs);
-    const first = block && (await segment.rows(block)).find((row) => row.timeMs > timeMs);
-    return first === undefined ? before : first.revision - 1;
+  /**
+   * The last revision made by `timeMs`, unless an earlier one was made later; 0 if there is none. A time after `nowMs`
+   * came from a wrong clock, and counts for nothing.
+   */
+  async revisionAt(timeMs: number, nowMs: number): Promise<number> {
+    const isRecent = (madeMs: number): boolean => madeMs > timeMs && madeMs <= nowMs;
+    let found = 0;
+    for (const segment of this.segments.filter(({ summary }) => summary.revisions > 0)) {
+      const { firstTimeMs, lastTimeMs, last } = segment.summary;
+      if (isRecent(firstTimeMs)) break;
+      if (lastTimeMs <= timeMs) found = last;
+      if (lastTimeMs <= timeMs || Math.min(firstTimeMs, lastTimeMs) > nowMs) continue;
+      for (const block of (await segment.index()).log) {
+        const whole = { revision: block.lastRevision, timeMs: block.lastTimeMs };
+        for (const row of block.lastTimeMs <= timeMs ? [whole] : await segment.rows(block)) {
+          if (isRecent(row.timeMs)) return found;
+          if (row.timeMs <= timeMs) found = row.revision;
+        }
+      }
+    }
+    return found;
   }
 
   /**

@@ -15,15 +15,15 @@ export interface SizedSegment {
   readonly bytes: number;
 }
 
-/** How far the oldest segments can go. No change after the revision `held` is dropped. */
+/** How far the oldest segments can go: up to the revision `expired`, and further for size, but never past `held`. */
 export function nextHorizon(
   segments: readonly SizedSegment[],
-  { retentionMs, bytesMax, nowMs, held }: Retention & { readonly nowMs: number; readonly held: number },
+  { bytesMax, expired, held }: { readonly bytesMax: number; readonly expired: number; readonly held: number },
 ): Horizon | undefined {
   let bytesLeft = segments.reduce((sum, { bytes }) => sum + bytes, 0);
   let horizon: Horizon | undefined;
   for (const { summary, bytes } of segments) {
-    const isOld = summary.lastTimeMs <= nowMs - retentionMs;
+    const isOld = summary.last <= expired;
     if (summary.last > held || (summary.revisions > 0 && !isOld && bytesLeft <= bytesMax)) break;
     bytesLeft -= bytes;
     // A jump has no time. It goes with the segment after it.

@@ -35,7 +35,8 @@ function listOf(member: MemberArchive): storepb.SegmentList {
   const { segments, horizon } = member.parts.archive;
   return {
     segments: segments.map(({ id, bytes, summary: { after, last } }) => ({ name: id, after, last, bytes })),
-    pendingAfter: member.isSealing ? Math.max(member.archivedRevision, 1) : 0,
+    pendingAfter: Math.max(member.archivedRevision, 1),
+    isStalled: !member.isSealing,
     droppedRevision: horizon?.revision ?? 0,
     droppedTimeMs: horizon?.timeMs ?? 0,
     isDroppedBySize: horizon?.reason === "size",

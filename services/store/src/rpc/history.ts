@@ -1,5 +1,6 @@
 // keelson.store.v1.History: revisions with their causes and previous values, for the API server's history API. What the
 // sweep has left is read from the database, and everything older from the archive.
+import { readsAtOnceMax } from "@keelson/archive";
 import { AppError, emptyBytes, type Init } from "@keelson/base";
 import { etcdErrors, keyRange } from "@keelson/etcd";
 import { RpcError, rpcStatus, unary, type RpcRegistration } from "@keelson/ports";
@@ -66,13 +67,15 @@ async function storedRevisions(
   const revisions: storepb.StoredRevision[] = [];
   let bytesLeft = request.bytesMax > 0 ? request.bytesMax : Infinity;
   let remaining = request.revisions.length;
-  for (const revision of request.revisions) {
-    if (bytesLeft <= 0) break;
-    remaining--;
-    const stored = await storedRevision(sources, revision);
-    if (stored === undefined) continue;
-    for (const { kv, prevKv } of stored.events) bytesLeft -= sizeOf(kv) + sizeOf(prevKv);
-    revisions.push(stored);
+  for (let next = 0; next < request.revisions.length && bytesLeft > 0; next += readsAtOnceMax) {
+    const wanted = request.revisions.slice(next, next + readsAtOnceMax);
+    for (const stored of await Promise.all(wanted.map((revision) => storedRevision(sources, revision)))) {
+      if (bytesLeft <= 0) break;
+      remaining--;
+      if (stored === undefined) continue;
+      for (const { kv, prevKv } of stored.events) bytesLeft -= sizeOf(kv) + sizeOf(prevKv);
+      revisions.push(stored);
+    }
   }
   return { revisions, remaining };
 }

@@ -1,6 +1,6 @@
 // Gives revisions a time. The store records none, so it is the time in a revision's cause, which the history commands
 // show too, or else when the shipper first saw the revision.
-import { strictText } from "@keelson/base";
+import { causeTimeMs } from "@keelson/archive";
 import { samplesMax } from "./limits.ts";
 
 export class RevisionTimes {
@@ -21,7 +21,7 @@ export class RevisionTimes {
     return revisions.map(({ revision, cause }) => {
       while ((this.#samples[next]?.revision ?? Infinity) < revision) next++;
       const seenMs = this.#samples[next]?.atMs ?? nowMs;
-      lastMs = Math.floor(Math.min(seenMs, Math.max(lastMs, timeInCause(cause) ?? seenMs)));
+      lastMs = Math.floor(Math.min(seenMs, Math.max(lastMs, causeTimeMs(cause) ?? seenMs)));
       return lastMs;
     });
   }
@@ -29,15 +29,5 @@ export class RevisionTimes {
   shipped(revision: number, timeMs: number): void {
     this.#samples = this.#samples.filter((sample) => sample.revision > revision);
     this.#lastMs = timeMs;
-  }
-}
-
-function timeInCause(cause: Uint8Array): number | undefined {
-  if (cause.length === 0) return undefined;
-  try {
-    const { at } = (JSON.parse(strictText(cause) ?? "") ?? {}) as { readonly at?: unknown };
-    return typeof at === "number" ? at : undefined;
-  } catch {
-    return undefined; // JSON.parse throws only SyntaxError
   }
 }

@@ -50,6 +50,7 @@ export type SegmentList = {
   readonly droppedRevision: number;
   readonly droppedTimeMs: number;
   readonly isDroppedBySize: boolean;
+  readonly isStalled: boolean;
 };
 
 export const SegmentList = {
@@ -81,6 +82,10 @@ export const SegmentList = {
       w.uint32(40);
       w.bool(m.isDroppedBySize);
     }
+    if (m.isStalled === true) {
+      w.uint32(48);
+      w.bool(m.isStalled);
+    }
   },
   encode(message: Init<SegmentList>): Uint8Array {
     const w = new ByteWriter();
@@ -93,6 +98,7 @@ export const SegmentList = {
     let droppedRevision: number = 0;
     let droppedTimeMs: number = 0;
     let isDroppedBySize: boolean = false;
+    let isStalled: boolean = false;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -116,11 +122,15 @@ export const SegmentList = {
           isDroppedBySize = r.bool();
           break;
         }
+        case 48: {
+          isStalled = r.bool();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { segments, pendingAfter, droppedRevision, droppedTimeMs, isDroppedBySize };
+    return { segments, pendingAfter, droppedRevision, droppedTimeMs, isDroppedBySize, isStalled };
   },
   decode(bytes: Uint8Array): SegmentList {
     return SegmentList.read(new ByteReader(bytes));

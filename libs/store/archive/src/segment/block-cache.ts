@@ -3,12 +3,12 @@ import { cachedBytesMax } from "../limits.ts";
 
 export class BlockCache {
   /** In the order of use. */
-  readonly #blocks = new Map<object, { readonly decoded: unknown; readonly bytes: number }>();
+  readonly #blocks = new Map<object, { readonly decoded: Promise<unknown>; readonly bytes: number }>();
   #bytes = 0;
 
-  /** The same `block` always decodes to the same type. */
+  /** The same `block` always decodes to the same type. Callers at the same time share one `decode`. */
   async get<T>(block: object, bytes: number, decode: () => Promise<T>): Promise<T> {
-    const cached = this.#blocks.get(block) ?? { decoded: await decode(), bytes };
+    const cached = this.#blocks.get(block) ?? { decoded: decode(), bytes };
     this.#drop(block);
     this.#blocks.set(block, cached);
     this.#bytes += cached.bytes;
@@ -16,7 +16,12 @@ export class BlockCache {
       if (this.#bytes <= cachedBytesMax) break;
       this.#drop(oldest);
     }
-    return cached.decoded as T;
+    try {
+      return (await cached.decoded) as T;
+    } catch (error) {
+      this.#drop(block);
+      throw error;
+    }
   }
 
   clear(): void {

@@ -19,7 +19,7 @@ export class CatchUp {
   readonly #parts: ArchiveParts;
   /** The holes that no member could fill when they were last asked. */
   #lost: readonly RevisionRange[] = [];
-  /** The members that have not been heard about those holes. */
+  /** The members that could not say whether they have those holes' revisions. */
   silent: readonly bigint[] = [];
   /** A member had some of the missing revisions when they were last asked. */
   hasSource = false;
@@ -60,14 +60,13 @@ export class CatchUp {
     const others = members.filter(({ id }) => id !== memberId);
     const answers = (await Promise.all(others.map(({ id }) => this.#ask(peers, id)))).flat();
     const offers = holes.map((hole) => ({ hole, sources: answers.filter(({ list }) => offerOf(list, hole)) }));
+    const decided = answers.filter(({ list }) => !list.isStalled);
     const isComing = ({ last }: RevisionRange): boolean =>
-      answers.some(({ list }) => list.pendingAfter > 0 && list.pendingAfter < last);
+      decided.some(({ list }) => list.pendingAfter > 0 && list.pendingAfter < last);
     // The silence of half of the members proves nothing.
     if (2 * (answers.length + 1) > members.length && members.length > 0) {
-      const unheard = this.isActive ? others.map(({ id }) => id) : this.silent;
-      this.silent = unheard.filter(
-        (id) => others.some((one) => one.id === id) && !answers.some(({ peer }) => peer === id),
-      );
+      const open = others.map(({ id }) => id).filter((id) => !decided.some(({ peer }) => peer === id));
+      this.silent = this.isActive ? open : this.silent.filter((id) => open.includes(id));
       this.#lost = offers.flatMap(({ hole, sources }) => (sources.length > 0 || isComing(hole) ? [] : [hole]));
     }
     const newest = offers.findLast(({ sources }) => sources.length > 0);

@@ -7,13 +7,16 @@ export const retryMsMax = 30_000;
 /** The size limit is at most this share of the file system, so that the archive alone never fills it. */
 export const diskShareMax = 0.5;
 
+/** How many times as fast as the uptime history is removed for its age. */
+export const dropSpeedMax = 4;
+
 /** The longest time that an applied revision waits to be archived. */
 export const sealDelayMsMax = 5 * 60_000;
 
 /** What one step reads from the database. */
-export const stepRevisionsMax = 256;
+export const stepRevisionsMax = 128;
 export const stepKeysMax = 256;
-export const stepBytesMax = 1024 * 1024;
+export const stepBytesMax = 256 * 1024;
 
 /** The resolution with which a member notes when it applied a revision, and how many notes it keeps. */
 export const timeSampleMs = 1_000;

@@ -2,11 +2,12 @@
 // The simulator covers crashes and several members.
 import { noCompression } from "@keelson/archive/testing";
 import { AppError, type Init, logIndex, must, term, text, utf8 } from "@keelson/base";
-import { createStoreState, encodeProposal } from "@keelson/etcd";
-import type { Disk, RpcChannel, RpcMethod, RpcRegistration } from "@keelson/ports";
+import { createStoreState, encodeProposal, type StoreState } from "@keelson/etcd";
+import type { Disk, OwnedScope, RpcChannel, RpcMethod, RpcRegistration } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import type { RaftStatus } from "@keelson/replication";
 import { createMemoryDisk, createVirtualClock, MemoryStorage, silentTelemetry } from "@keelson/sim";
+import type { MemoryDisk, VirtualClock } from "@keelson/sim";
 import { erasuresPrefix, holdsPrefix, storepb } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { parseStoreConfig } from "../../config.ts";
@@ -20,17 +21,23 @@ const { History } = storepb;
 const secret = "/registry/secrets/ns/token";
 
 class Member {
-  readonly disk = createMemoryDisk();
-  readonly state = createStoreState({ storage: new MemoryStorage() });
-  readonly clock;
+  readonly disk: MemoryDisk;
+  readonly state: StoreState;
+  readonly clock: VirtualClock;
+  readonly scope: OwnedScope;
   readonly archive: MemberArchive;
   readonly #services: RpcRegistration[];
   isDiskFull = false;
   isOutOfSpace = false;
-  wallOffsetMs = 0;
+  wallOffsetMs: number;
   leader: bigint | undefined = 1n;
 
-  constructor(flags: string, clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)))) {
+  constructor(flags: string, given: Partial<Pick<Member, "disk" | "state" | "clock" | "wallOffsetMs">> = {}) {
+    const clock = given.clock ?? createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
+    this.disk = given.disk ?? createMemoryDisk();
+    this.state = given.state ?? createStoreState({ storage: new MemoryStorage() });
+    this.wallOffsetMs = given.wallOffsetMs ?? 0;
+    this.scope = createScope("member", { clock, onFailure: (_, error) => expect.unreachable(String(error)) });
     const parsed = parseStoreConfig(["--archive", ...flags.split(" ").filter(Boolean)], {});
     const { state } = this;
     const turns = new Turns(clock);
@@ -48,7 +55,7 @@ class Member {
         get: (disk, name) => (name === "open" ? open : Reflect.get(disk, name).bind(disk)),
       }),
       compression: noCompression,
-      scope: createScope("member", { clock, onFailure: (_, error) => expect.unreachable(String(error)) }),
+      scope: this.scope,
       telemetry: silentTelemetry,
       turns,
       diskSpace: () => ({ totalBytes: 1e9, freeBytes: 1e9 }),
@@ -147,8 +154,29 @@ test("history ends with the retention period, unless a tag holds it or only the 
   expect(await member.valueAt("/a", 3)).toBe("value 1");
   await expect(member.valueAt("/a", 2)).rejects.toThrow("required revision has been compacted");
   member.apply({ deleteRange: { key: utf8(`${holdsPrefix}tag`) } });
-  await member.compact();
+  await member.compact(4);
   expect([(await member.status()).archivedFrom, member.hasOnDisk("value 1")]).toEqual([5, false]);
+});
+
+test("a member whose clock is a year ahead from its start loses little, and has the rest again afterwards", async () => {
+  const member = await new Member("--archive-retention=140s").start();
+  for (let i = 0; i < 6; i++) {
+    member.put("/a", `value ${i}`);
+    await member.compact(21);
+  }
+  await member.scope.stop();
+  const { disk, state, clock } = member;
+  const restarted = await new Member("--archive-retention=140s", {
+    disk,
+    state,
+    clock,
+    wallOffsetMs: 365 * 86_400_000,
+  }).start();
+  await restarted.compact(7);
+  expect((await restarted.status()).archivedFrom).toBe(7);
+  restarted.wallOffsetMs = 0;
+  await restarted.compact(1);
+  expect((await restarted.status()).archivedFrom).toBe(2);
 });
 
 test("a member without a leader drops nothing, because it may not know of a tag", async () => {
@@ -233,7 +261,7 @@ test("a member that got a snapshot fetches the history, and repairs a damaged se
   const peer = await new Member("").start();
   for (const value of ["one", "two", "three"]) peer.put("/a", value);
   await peer.compact();
-  const member = new Member("", peer.clock);
+  const member = new Member("", { clock: peer.clock });
   const loader = member.state.beginLoad();
   for (const chunk of peer.state.dump().chunks) loader.push(chunk);
   loader.finish();

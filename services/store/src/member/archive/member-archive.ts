@@ -13,7 +13,7 @@ import { diskShareMax, tickMs } from "./limits.ts";
 import type { ArchiveParts, ArchiveSettings } from "./parts.ts";
 import { RevisionTimes } from "./revision-times.ts";
 import { Sealer } from "./sealer.ts";
-import { type Membership, Upkeep } from "./upkeep.ts";
+import { type Membership, Maintenance } from "./maintenance.ts";
 
 export interface MemberArchiveOptions {
   readonly settings: ArchiveSettings;
@@ -42,9 +42,9 @@ export class MemberArchive {
   readonly parts: ArchiveParts;
   readonly catchUp: CatchUp;
   readonly eraser: Eraser;
-  readonly upkeep: Upkeep;
+  readonly maintenance: Maintenance;
   readonly failures: Failures;
-  /** When the first revision after `readableFrom` was made, as of the last round of upkeep; 0 when unknown. */
+  /** When the first revision after `readableFrom` was made, as of the last round of maintenance; 0 when unknown. */
   oldestTimeMs = 0;
   readonly #options: MemberArchiveOptions;
   readonly #times: RevisionTimes;
@@ -77,7 +77,12 @@ export class MemberArchive {
     this.failures = new Failures({ clock, logger, scope });
     this.catchUp = new CatchUp(this.parts);
     this.eraser = new Eraser(this.parts);
-    this.upkeep = new Upkeep({ ...this.parts, catchUp: this.catchUp, eraser: this.eraser, failures: this.failures });
+    this.maintenance = new Maintenance({
+      ...this.parts,
+      catchUp: this.catchUp,
+      eraser: this.eraser,
+      failures: this.failures,
+    });
     this.#times = new RevisionTimes(clock, state.revision);
     this.#sealer = new Sealer(this.parts, this.#times);
     this.#pendingAfter = state.retainedRevision;
@@ -102,13 +107,13 @@ export class MemberArchive {
   get readableFrom(): number {
     const { archive, state } = this.parts;
     const unbroken = Math.max(this.catchUp.holes.at(-1)?.last ?? 0, archive.horizon?.revision ?? 0);
-    const kept = Math.max(Math.min(unbroken, state.retainedRevision), this.upkeep.expiredRevision);
+    const kept = Math.max(Math.min(unbroken, state.retainedRevision), this.maintenance.expiredRevision);
     return Math.min(kept, Math.max(state.compactedRevision, 0));
   }
 
   /** True while older history than `readableFrom` may still come from another member. */
   get isIncomplete(): boolean {
-    return this.isOpen && this.catchUp.isActive && this.readableFrom > this.upkeep.expiredRevision;
+    return this.isOpen && this.catchUp.isActive && this.readableFrom > this.maintenance.expiredRevision;
   }
 
   get thinnedRevision(): number {
@@ -125,9 +130,9 @@ export class MemberArchive {
         this.#limitSweep(member);
       }
     });
-    scope.run("archive-upkeep", async () => {
+    scope.run("archive-maintenance", async () => {
       while (!scope.stopped) {
-        const isBusy = this.isOpen && (await this.upkeep.round(member));
+        const isBusy = this.isOpen && (await this.maintenance.round(member));
         await this.failures.attempt("find its oldest revision", () => this.#noteOldestTime());
         if (!isBusy) await scope.sleep(tickMs);
       }

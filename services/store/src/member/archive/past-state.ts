@@ -3,7 +3,7 @@ import type { Archive, KeyRange, KeyValuePage, PastQuery } from "@keelson/archiv
 import { AppError } from "@keelson/base";
 import type { PinnedRevision, StoreState } from "@keelson/etcd";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
-import { stepBytesMax, stepKeysMax } from "./limits.ts";
+import { stepKeysMax } from "./limits.ts";
 
 export interface PastSources {
   readonly state: StoreState;
@@ -29,10 +29,14 @@ export async function pastState({ state, archive, pause }: PastSources, query: P
   }
 }
 
-function readPinned(pinned: PinnedRevision, { from, to }: KeyRange, { limit, keysOnly }: PastQuery): KeyValuePage {
+function readPinned(
+  pinned: PinnedRevision,
+  { from, to }: KeyRange,
+  { limit, bytesMax, keysOnly }: PastQuery,
+): KeyValuePage {
   const { RangeRequest } = etcdserverpb;
   const request = RangeRequest.decode(RangeRequest.encode({ key: from, rangeEnd: to ?? noEnd, limit, keysOnly }));
-  const read = pinned.range(request, { skipCount: true, maxBytes: stepBytesMax });
+  const read = pinned.range(request, { skipCount: true, maxBytes: bytesMax });
   if (!read.ok) throw new AppError("state.replaced", "the state was replaced while it was read");
   return { kvs: read.value.kvs.map((bytes) => mvccpb.KeyValue.decode(new Uint8Array(bytes))), more: read.value.more };
 }

@@ -1,7 +1,7 @@
 // When a revision was made. The log has no wall time, so it is what the revision's cause says, or else when this member
 // applied it. Causes are untrusted: a time is never in the future, and never before that of an earlier revision.
-import type { ArchivedRevision } from "@keelson/archive";
-import { Deque, text } from "@keelson/base";
+import { type ArchivedRevision, causeTimeMs } from "@keelson/archive";
+import { Deque } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import { timeSampleMs, timeSamplesMax } from "./limits.ts";
 
@@ -34,7 +34,7 @@ export class RevisionTimes {
 
   /** Gives ascending revisions their times, none before `earliestMs`. Forgets those of earlier revisions. */
   stamp(revisions: readonly Omit<ArchivedRevision, "timeMs">[], earliestMs: number): ArchivedRevision[] {
-    const stated = revisions.map(({ cause }) => statedTimeMs(cause));
+    const stated = revisions.map(({ cause }) => causeTimeMs(cause));
     // A revision may have been applied long after it was made, but not made after the next one.
     const bounds = [...stated];
     for (let i = bounds.length - 2; i >= 0; i--) bounds[i] ??= bounds[i + 1];
@@ -51,10 +51,4 @@ export class RevisionTimes {
     while (this.#samples.size > 1 && this.#samples.at(1).revision < revision) this.#samples.popFront();
     return this.#samples.at(0).timeMs;
   }
-}
-
-/** The field `at` of a cause. Inside a JSON string its quotes would be escaped. */
-function statedTimeMs(cause: Uint8Array): number | undefined {
-  const digits = /[{,]"at":(\d{1,15})[,}]/.exec(text(cause))?.[1];
-  return digits === undefined ? undefined : Number(digits);
 }

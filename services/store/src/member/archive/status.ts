@@ -20,17 +20,17 @@ export function archiveStatus(member: MemberArchive): storepb.HistoryStatusRespo
     bytesMax: stated(settings.bytesMax),
     retentionMs: stated(settings.retentionMs),
     secretRetentionMs: stated(settings.secrets.retentionMs),
-    isCutBySize: horizon?.reason === "size" && horizon.timeMs > member.upkeep.nowMs - settings.retentionMs,
+    isCutBySize: horizon?.reason === "size" && horizon.timeMs > member.maintenance.nowMs - settings.retentionMs,
     warnings: warningsOf(member),
     jumps: jumps.map(({ summary: { after, last } }) => ({ after, last })),
   };
 }
 
-function warningsOf({ parts: { archive, settings }, catchUp, upkeep, failures, isOpen }: MemberArchive): string[] {
+function warningsOf({ parts: { archive, settings }, catchUp, maintenance, failures, isOpen }: MemberArchive): string[] {
   if (!isOpen) return failures.warnings;
   const warnings = [...failures.warnings, ...archive.faults.map(({ message }) => `the archive's ${message}`)];
   warnings.push(...catchUp.holes.flatMap((hole) => holeWarning(catchUp, hole) ?? []));
-  const held = archive.bytes > settings.bytesMax ? upkeep.held[0] : undefined;
+  const held = archive.bytes > settings.bytesMax ? maintenance.held[0] : undefined;
   if (held !== undefined)
     warnings.push(`the archive exceeds its size limit, because a tag holds the history since revision ${held}`);
   return warnings;
@@ -42,7 +42,8 @@ function holeWarning(catchUp: CatchUp, hole: RevisionRange): string | undefined 
   const [silent] = catchUp.silent;
   if (!catchUp.isLost(hole))
     return hole.after > 0 || catchUp.hasSource ? `this member is still fetching ${revisions}` : undefined;
-  if (silent !== undefined) return `this member lacks ${revisions}, and member ${silent.toString(16)} does not respond`;
+  if (silent !== undefined)
+    return `this member lacks ${revisions}, and cannot get them from member ${silent.toString(16)}`;
   return hole.after > 0 ? `${revisions} are missing, so the history up to them cannot be read` : undefined;
 }
 

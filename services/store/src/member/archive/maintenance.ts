@@ -1,15 +1,15 @@
 // Everything that changes existing segments, one task at a time: fetching, dropping, erasing, thinning, merging and
 // checking. A task that fails is reported and tried again later, and does not keep the others from running.
-import { nextHorizon, nextMerge, thinning } from "@keelson/archive";
+import { nextHorizon, nextMerge, segmentSpanMs, thinning } from "@keelson/archive";
 import { RpcError } from "@keelson/ports";
 import { heldRevisions } from "../history-keys.ts";
 import type { CatchUp, Peers } from "./catch-up.ts";
 import type { Eraser } from "./eraser.ts";
 import type { Failures } from "./failures.ts";
-import { scrubMs, secretRoundsPerRetention } from "./limits.ts";
+import { dropSpeedMax, scrubMs, secretRoundsPerRetention } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 
-export type UpkeepParts = ArchiveParts & {
+export type MaintenanceParts = ArchiveParts & {
   readonly catchUp: CatchUp;
   readonly eraser: Eraser;
   readonly failures: Failures;
@@ -23,20 +23,22 @@ export interface Membership {
 
 const fetching = "fetch history from other members";
 
-export class Upkeep {
-  readonly #parts: UpkeepParts;
+export class Maintenance {
+  readonly #parts: MaintenanceParts;
   readonly #wallOffsetMs: number;
   /** Changes up to this revision are older than the retention period, even if their segment still exists. */
   expiredRevision = 0;
   /** False while a hold may exist that this member has not applied. */
   #knowsHolds = false;
   #secrets = { expiredRevision: 0, dueMs: Number.NEGATIVE_INFINITY };
+  #droppedMs: number;
   #scrubbed: { readonly last: number; readonly atMs: number };
 
-  constructor(parts: UpkeepParts) {
+  constructor(parts: MaintenanceParts) {
     const { clock } = parts;
     this.#parts = parts;
     this.#wallOffsetMs = clock.wallMs() - clock.monoMs();
+    this.#droppedMs = clock.monoMs();
     this.#scrubbed = { last: 0, atMs: clock.monoMs() };
   }
 
@@ -82,24 +84,40 @@ export class Upkeep {
 
   async #drop(): Promise<void> {
     if (!this.#knowsHolds) return;
-    const { archive, settings } = this.#parts;
-    const { nowMs } = this;
-    const expired = await this.#revisionAt(nowMs - settings.retentionMs);
+    const { archive, settings, clock } = this.#parts;
+    const expired = await this.#revisionAt(this.nowMs - settings.retentionMs);
     const held = this.held[0] ?? Infinity;
-    this.expiredRevision = Math.max(this.expiredRevision, Math.min(expired, held));
-    const horizon = nextHorizon(archive.segments, { ...settings, nowMs, held });
-    if (horizon !== undefined) await archive.dropThrough(horizon);
+    this.expiredRevision = Math.min(expired, held);
+    const { bytesMax } = settings;
+    const horizon = nextHorizon(archive.segments, { bytesMax, expired: Math.min(expired, this.#removable()), held });
+    if (horizon === undefined) return;
+    this.#droppedMs = clock.monoMs();
+    await archive.dropThrough(horizon.revision <= expired ? { ...horizon, reason: "age" } : horizon);
+  }
+
+  /**
+   * The revision up to which files may go for their age now. A member may start with its clock a year ahead. Hiding
+   * the history then can be undone and removing it cannot, so that advances only a few times as fast as the uptime.
+   */
+  #removable(): number {
+    const { archive, settings, clock } = this.#parts;
+    const spanMs = segmentSpanMs(settings);
+    const [oldest, ...others] = archive.segments.flatMap(({ summary }) => (summary.revisions > 0 ? [summary] : []));
+    if (oldest === undefined || clock.monoMs() - this.#droppedMs < spanMs / dropSpeedMax) return 0;
+    const later = others.findIndex(({ lastTimeMs }) => lastTimeMs > oldest.firstTimeMs + spanMs);
+    return ((later === -1 ? others : others.slice(0, later)).at(-1) ?? oldest).last;
   }
 
   async #erase(): Promise<void> {
-    const { settings, eraser, clock } = this.#parts;
+    const { settings, eraser, clock, catchUp } = this.#parts;
     const { retentionMs } = settings.secrets;
     if (this.#knowsHolds && retentionMs < Infinity && clock.monoMs() >= this.#secrets.dueMs) {
       const roundMs = retentionMs / secretRoundsPerRetention;
       const expiredRevision = await this.#revisionAt(this.nowMs - retentionMs + 2 * roundMs);
       this.#secrets = { expiredRevision, dueMs: clock.monoMs() + roundMs };
     }
-    await eraser.erase(Math.min(this.#secrets.expiredRevision, this.held[0] ?? Infinity));
+    // An erasure that was asked for does not wait for a fetch that keeps failing. The expiry of secrets does.
+    await eraser.erase(catchUp.isActive ? 0 : Math.min(this.#secrets.expiredRevision, this.held[0] ?? Infinity));
   }
 
   async #thin(): Promise<boolean> {
@@ -130,6 +148,8 @@ export class Upkeep {
   }
 
   #revisionAt(timeMs: number): Promise<number> {
-    return timeMs > 0 ? this.#parts.archive.read((reader) => reader.revisionAt(timeMs)) : Promise.resolve(0);
+    return timeMs > 0
+      ? this.#parts.archive.read((reader) => reader.revisionAt(timeMs, this.nowMs))
+      : Promise.resolve(0);
   }
 }
