@@ -269,6 +269,14 @@ const storeBugs: readonly PlantedBug[] = [
     seed: 2,
   },
   {
+    name: "hash-of-reference",
+    what: "the state hash covers a large value's reference instead of the value: members of two formats disagree",
+    file: "libs/store/mvcc/src/segment-writer.ts",
+    find: "checksumWith(stored, kv.value, hash)",
+    replace: "crc32c(stored, hash)",
+    seed: 1,
+  },
+  {
     name: "host-clock-in-apply",
     what: "applying an entry looks at the host's clock: members diverge",
     file: "libs/store/etcd/src/apply.ts",
