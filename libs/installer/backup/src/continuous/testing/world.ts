@@ -26,6 +26,7 @@ export class MemoryStore {
   auth: storepb.AuthDump = { enabled: false, revision: 1, users: [], roles: [] };
   /** By revision, from 2 on. */
   readonly #log: storepb.StoredRevision[] = [];
+  readonly #hashes: number[] = [];
 
   get revision(): number {
     return this.#log.length + 1;
@@ -48,12 +49,14 @@ export class MemoryStore {
           };
     const type = mvccpb.EventType[value === undefined ? "DELETE" : "PUT"];
     const events = [{ type, kv: { key: utf8(key), modRevision, ...fields }, prevKv }];
+    this.#hashes.push(crc32c(utf8(`${key}=${value}`), this.#hashes.at(-1)));
     this.#log.push({ ...storepb.StoredRevision.decode(emptyBytes), revision: modRevision, events });
   }
 
   /** As `--force-new-cluster` on a member that was behind. */
   loseAfter(revision: number): void {
     this.#log.length = revision - 1;
+    this.#hashes.length = revision - 1;
   }
 
   stateAt(revision: number): State {
@@ -92,8 +95,7 @@ export class MemoryStore {
   }
 
   #hashAt(revision: number): number {
-    const isKnown = revision > 1 && revision >= this.compacted && revision <= this.revision;
-    return isKnown ? crc32c(utf8(JSON.stringify(this.stateAt(revision)))) : 0;
+    return revision < this.compacted ? 0 : (this.#hashes[revision - 2] ?? 0);
   }
 
   #snapshot(): OpenSnapshot {
