@@ -7,11 +7,13 @@ import { createGrpcServer, createNodeCiphers } from "@keelson/adapters";
 import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
 import { encodeBase64, must, text, utf8 } from "@keelson/base";
 import { RpcError, type RpcListener, rpcStatus, unary } from "@keelson/ports";
+import { createBackupServer } from "@keelson/service-apiserver";
 import { createMemoryDisk, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { kmsv2 } from "@keelson/wire";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { undo } from "../../services/apiserver/src/testing/history-client.ts";
 import { createTestServer, type TestServer } from "../../services/apiserver/src/testing/test-server.ts";
+import { connectToOwnServer } from "../../services/cli/src/history/recorded-connection.ts";
 
 const secrets = "/api/v1/namespaces/default/secrets";
 const place = "/registry/secrets/default/s";
@@ -114,6 +116,34 @@ it("a value whose key is gone is an error, and never overwritten with an empty o
   const patch = { method: "PATCH", path: `${secrets}/s`, body: { data: { x: "eA==" } }, headers };
   expect((await test.send(patch)).code).toBe(500);
   expect(await rawOf(test)).toEqual(raw);
+});
+
+it("the archive and a backup are decrypted, and a version whose key was rotated away is never restored", async () => {
+  const test = await start(configOf(`[{aesgcm: {keys: [${named("a", 1)}]}}]`));
+  await create(test);
+  const created = await test.store.revision();
+  await test.send({ method: "DELETE", path: `${secrets}/s` });
+
+  // As a backup that ends before the deletion.
+  const restored = { store: test.store, revision: created, encryptionConfigFile: "/etc/enc.yaml" };
+  const { files, ciphers } = test.server.world;
+  const backup = await connectToOwnServer((world, token) =>
+    createBackupServer({ ...world, files, ciphers }, restored, token),
+  );
+  onTestFinished(() => backup.close());
+  expect(await backup.revisionOf("now")).toBe(created);
+  expect(await backup.api.call("GET", secrets)).toMatchObject({ items: [{ data: secret.data }] });
+
+  test.store.archive(created + 1);
+  const past = `${secrets}?resourceVersion=${created}&resourceVersionMatch=Exact`;
+  expect((await test.send({ path: past })).json()["items"]).toMatchObject([{ data: secret.data }]);
+  test.config = configOf(`[{aesgcm: {keys: [${named("b", 2)}]}}]`);
+  await test.clock.advance(61_000);
+  expect((await test.send({ path: past })).headers["warning"]).toContain("cannot be decrypted");
+  expect(await undo(test, `revision=${created + 1}`, "undo")).toMatchObject({
+    steps: [],
+    conflicts: [{ message: "its earlier contents cannot be decrypted or decoded" }],
+  });
 });
 
 it("a configuration that would not encrypt what it seems to is refused with its field", async () => {

@@ -26,7 +26,7 @@ const cutByMemory =
 export function retentionOf(status: storepb.HistoryStatusResponse | undefined, index: RevisionIndex): Retention {
   const isCutBySize = status?.isCutBySize === true;
   const oldest =
-    status === undefined || index.isFull
+    status === undefined || index.compacted > status.archivedFrom
       ? { revision: index.compacted + 1, atMs: index.oldestTimeMs }
       : { revision: status.archivedFrom + 1, atMs: status.oldestTimeMs || index.oldestTimeMs };
   return {

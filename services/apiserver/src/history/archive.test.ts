@@ -1,7 +1,7 @@
 // Tests the history beyond the store's compaction: the same answers, upstream's 410, and versions that are not whole.
-import { must, utf8 } from "@keelson/base";
+import { must } from "@keelson/base";
 import type { ApiTransport } from "@keelson/control";
-import type { Blame, Change, ObjectDiff, Retention, StoredObject, UndoPlan } from "@keelson/history";
+import type { Blame, Change, ObjectDiff, Retention, UndoPlan } from "@keelson/history";
 import { HistoryClient } from "@keelson/history/client";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
@@ -98,22 +98,6 @@ it("never takes an expired Secret for a whole one", async () => {
   const list = await test.send({ path: `${secrets}?${exact(created)}` });
   expect(list.headers["warning"]).toContain("some secrets show only a name");
   expect(list.json()["items"]).toHaveLength(3);
-});
-
-it("marks a version whose encryption key is gone, and does not restore it", async () => {
-  const key = "/registry/secrets/default/db";
-  await test.store.create(key, utf8("k8s:enc:aesgcm:v1:removed:0123456789"));
-  const written = await test.store.revision();
-  await test.store.delete(key, written);
-  test.store.archive(written + 1);
-  const [stored] = await items<StoredObject>(`states?object=secrets&namespace=default&until=${written}`);
-  expect(stored?.object).toMatchObject({
-    metadata: { annotations: { "history.keelson.io/unreadable": `${written}` } },
-  });
-  expect(await askHistory<UndoPlan>(test, `undoplans?revision=${written + 1}&showSecrets=true`)).toMatchObject({
-    steps: [],
-    conflicts: [{ message: "its earlier contents cannot be decrypted or decoded" }],
-  });
 });
 
 it("follows the thinning of a Lease's renewals, and claims no renewal time that it does not know", async () => {
