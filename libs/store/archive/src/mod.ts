@@ -12,5 +12,5 @@ export { batchRevisionsMax, readsAtOnceMax } from "./limits.ts";
 export type { ArchiveReader, KeyValuePage, LaterState, PastQuery } from "./reader.ts";
 export { nextHorizon, nextMerge, type Retention, segmentSpanMs } from "./retention.ts";
 export type { DecodedSegment, DecodeOptions, EncodeOptions } from "./segment/codec.ts";
-export { decodeSegment, encodeSegment, readSummary, segmentChunks } from "./segment/codec.ts";
+export { decodeSegment, encodeSegment, segmentChunks } from "./segment/codec.ts";
 export type { SegmentFile } from "./segment/segment-file.ts";

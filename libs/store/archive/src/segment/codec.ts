@@ -4,7 +4,7 @@ import type { Compression } from "@keelson/ports";
 import type { mvccpb } from "@keelson/wire";
 import type { ArchivedRevision, SegmentLabel, SegmentSummary } from "../contract.ts";
 import { changesByKey, eventOf, logRowOf } from "./change.ts";
-import { damaged, decodeFooter, decodeIndex, type Footer, footerBytes, marker, type Part } from "./frame.ts";
+import { damaged, decodeFooter, decodeIndex, footerBytes, marker, type Part } from "./frame.ts";
 import { PartDecoder, requireCluster } from "./frame.ts";
 import { BlockValues, decodeHeads } from "./key-block.ts";
 import { decodeLogBlock } from "./log-block.ts";
@@ -49,7 +49,9 @@ export function* segmentChunks(revisions: readonly ArchivedRevision[], options: 
  * whose message names the segment.
  */
 export function decodeSegment(bytes: Uint8Array, options: DecodeOptions): DecodedSegment {
-  const { summary, index } = footerOf(bytes, options);
+  const ends = { head: bytes.subarray(0, marker.length), tail: bytes.subarray(-footerBytes), size: bytes.length };
+  const { summary, index } = decodeFooter(options.name, ends);
+  if (options.clusterId !== undefined) requireCluster(options.name, summary, options.clusterId);
   const parts = new PartDecoder(options.name, options.compression);
   const read = <T>(part: Part, parse: (plain: Uint8Array) => T): T =>
     parts.decode(part, bytes.subarray(part.offset, part.offset + part.length), parse);
@@ -71,16 +73,4 @@ export function decodeSegment(bytes: Uint8Array, options: DecodeOptions): Decode
     return { revision, timeMs, cause, events };
   });
   return { summary, revisions };
-}
-
-/** Checks only the header and the footer. Throws like `decodeSegment`. */
-export function readSummary(bytes: Uint8Array, options: Omit<DecodeOptions, "compression">): SegmentSummary {
-  return footerOf(bytes, options).summary;
-}
-
-function footerOf(bytes: Uint8Array, { name, clusterId }: Omit<DecodeOptions, "compression">): Footer {
-  const ends = { head: bytes.subarray(0, marker.length), tail: bytes.subarray(-footerBytes), size: bytes.length };
-  const footer = decodeFooter(name, ends);
-  if (clusterId !== undefined) requireCluster(name, footer.summary, clusterId);
-  return footer;
 }
