@@ -106,3 +106,10 @@ test("wrong credentials and a missing bucket are named", async () => {
   await expect(probeStorage(wrong)).rejects.toMatchObject({ code: "backup.bucket-denied" });
   await expect(probeStorage(storageAt("bakcups/x"))).rejects.toThrow("has no bucket bakcups");
 });
+
+test("a listing can be limited to the names with a prefix that follow a given one", async () => {
+  const storage = storageAt("backups/ranges");
+  for (const file of ["a-1", "b-1", "b-2-x", "b-3", "c-1"]) await storage.put(file, Buffer.from(file));
+  const listed = await storage.list({ prefix: "b-", after: "b-2" });
+  expect(listed.map(({ file }) => file)).toEqual(["b-2-x", "b-3"]);
+});
