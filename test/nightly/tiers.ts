@@ -63,6 +63,11 @@ export const nightlyTiers: readonly NightlyTier[] = [
     ],
   },
   {
+    name: "backup",
+    summary: "all disks of a store are destroyed under load, 20 times; and the archive's bytes per revision",
+    commands: () => [["test/backup/disasters/main.ts"], ["test/archive/main.ts"]],
+  },
+  {
     name: "parity",
     summary: "the store's answers compared with etcd's, and all workload scenarios with their recordings of upstream",
     commands: ({ seed }) => [
