@@ -9,6 +9,7 @@ import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
 const bucketProgram = join(import.meta.dirname, "../backup/main.ts");
+const asAdmin = `--kubeconfig=${adminKubeconfig}`;
 const controlPlanes = ["cp-1", "cp-2", "cp-3"];
 
 describe.skipIf(whyNoMachine() !== undefined || !hasSeaweedFs())("a continuous backup of machines", () => {
@@ -31,7 +32,7 @@ describe.skipIf(whyNoMachine() !== undefined || !hasSeaweedFs())("a continuous b
   }
 
   beforeAll(async () => {
-    lab = new Lab("hollow");
+    lab = new Lab();
     await lab.act("up", "3", "0");
     await lab.act("on", "storage", "30");
     lab.start("storage", [process.execPath, bucketProgram, lab.address("storage"), join(lab.folder, "s3")]);
@@ -54,7 +55,7 @@ describe.skipIf(whyNoMachine() !== undefined || !hasSeaweedFs())("a continuous b
     await setColor(leader, "red");
     await lab.act("lose", leader);
     await eventually("a write", () => setColor(survivor, "green").then(() => true), 120_000);
-    await keelson(survivor, "tag", "good");
+    await keelson(survivor, "tag", "good", asAdmin);
     await setColor(survivor, "blue");
     const isTagShipped = async (): Promise<boolean> =>
       (await keelson("storage", "backup", "verify", ...s3)).includes("tag good");
@@ -69,6 +70,6 @@ describe.skipIf(whyNoMachine() !== undefined || !hasSeaweedFs())("a continuous b
     const hasNewTimeline = async (): Promise<boolean> =>
       /timeline 2.*\n +revision/.test(await keelson("cp-4", "backup", "continuous"));
     await eventually("the second timeline", hasNewTimeline, 120_000);
-    expect(await keelson("cp-4", "log", "configmap/theme", "--patch")).toMatch(/red[^]*green|green[^]*red/);
+    expect(await keelson("cp-4", "log", "configmap/theme", "--patch", asAdmin)).toMatch(/red[^]*green|green[^]*red/);
   }, 1_200_000);
 });

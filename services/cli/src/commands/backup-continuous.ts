@@ -98,15 +98,13 @@ function clusterIn(dataDir: string): Cluster {
   };
 }
 
-/** A machine reads from its own member alone, which tells it whether it is beside the leader. */
+/** A machine's report names its own member alone, which tells the shipper whether it is beside the leader. */
 async function withMembers<T>(
-  { dataDir, machine }: Cluster,
+  { dataDir }: Cluster,
   use: (members: readonly RpcChannel[], any: RpcChannel) => Promise<T>,
 ): Promise<T> {
-  const { store, processes } = (await askControl(layoutOf(dataDir).controlSocket, "GET", "/cluster")) as ClusterReport;
-  const own = processes.filter(({ kind }) => kind === "store").map(({ address }) => address);
-  const endpoints = machine === undefined || own.length === 0 ? store.endpoints : own;
-  return withStore({ endpoints, cacert: store.ca, cert: store.cert, key: store.key }, use);
+  const { store } = (await askControl(layoutOf(dataDir).controlSocket, "GET", "/cluster")) as ClusterReport;
+  return withStore({ endpoints: store.endpoints, cacert: store.ca, cert: store.cert, key: store.key }, use);
 }
 
 async function set(cluster: Cluster, values: FlagValues<typeof flags>, context: CommandContext): Promise<void> {
