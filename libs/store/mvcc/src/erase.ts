@@ -47,7 +47,7 @@ export function* eraseSteps({ tables, log }: StoreParts, erasure: Erasure): Gene
     const copy = rewriteSegment(segment, { replace, deltas: log.values !== undefined });
     if (!equalBytes(copy.bytes, segment.bytes)) log.replace(copy);
     yield;
-    yield* eraseValues(tables.values, references.values(), replacement);
+    if (log.values !== undefined) yield* eraseValues(log.values, references.values(), replacement);
   }
 }
 

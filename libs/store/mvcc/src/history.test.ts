@@ -27,7 +27,7 @@ it("closes its iterators when it is left early", () => {
   const view = {
     tables: { ...tables, history: table("history", []) },
     revision: 5,
-    log: { segmentFrom: () => undefined },
+    log: { segmentFrom: () => undefined, whole: (kv: Uint8Array) => kv },
   };
   const entries = scanAt(view as unknown as PastView, utf8("a"), undefined);
   expect(entries.next().done).toBe(false);

@@ -10,7 +10,6 @@ import { countEventsMax } from "./limits.ts";
 import type { KeyCounts } from "./key-counts.ts";
 import { decodeU64, historyKey } from "./row-keys.ts";
 import type { Tables } from "./tables.ts";
-import { whole } from "./value-rows.ts";
 
 /** Reads the state at `revision`, which must be readable (not compacted, not in the future). */
 export interface PastView {
@@ -22,7 +21,7 @@ export interface PastView {
 /** The encoded key-value at the view's revision, undefined if there was none. */
 export function valueAt(view: PastView, key: Uint8Array): Uint8Array | undefined {
   const stored = storedAt(view, key);
-  return stored === undefined ? undefined : whole(view.tables.values, stored);
+  return stored === undefined ? undefined : view.log.whole(stored);
 }
 
 /** As `valueAt`, but the result may be a reference. */
@@ -34,7 +33,7 @@ export function storedAt(view: PastView, key: Uint8Array): Uint8Array | undefine
 
 /** Entries of the range at the view's revision, in key order; values are encoded key-values. */
 export function* scanAt(view: PastView, from: Uint8Array, to: Uint8Array | undefined): Generator<TableEntry, void> {
-  for (const { key, value } of scanStoredAt(view, from, to)) yield { key, value: whole(view.tables.values, value) };
+  for (const { key, value } of scanStoredAt(view, from, to)) yield { key, value: view.log.whole(value) };
 }
 
 /** As `scanAt`, but values may be references. */

@@ -347,7 +347,7 @@ export class MvccStore {
     const stored = this.tables.current.get(key);
     if (stored === undefined) return undefined;
     const kv = mvccpb.KeyValue.decode(this.log.whole(stored));
-    deleteValue(this.tables.values, stored);
+    if (this.log.values !== undefined) deleteValue(this.log.values, stored);
     this.tables.current.delete(key);
     this.#counts.removed(key);
     this.#counters.liveBytes -= liveBytesOf(kv);

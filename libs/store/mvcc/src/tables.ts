@@ -50,9 +50,13 @@ export function setCurrentGeneration(storage: OrderedStorage, generation: Genera
 export function openTables(storage: OrderedStorage, generation: Generation): Tables {
   const table = (name: string): OrderedTable => storage.table(`${generation}.${name}`);
   const wide = (name: string): WideTable => new WideTable(table(name), table(`${name}.long`));
+  // Opening a table creates it, and opening tables of an earlier format must not change them.
+  let values: WideTable | undefined;
   return {
     current: wide("current"),
-    values: wide("values"),
+    get values() {
+      return (values ??= wide("values"));
+    },
     graves: wide("graves"),
     events: table("events"),
     history: wide("history"),
