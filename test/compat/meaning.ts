@@ -11,6 +11,7 @@ import { openLmdbStorage } from "@keelson/adapters";
 import { createStoreState, type StoreState } from "@keelson/etcd";
 import { parseStreamDescription } from "@keelson/eventlog";
 import { loadSettings } from "@keelson/machine";
+import type { StoredEvent } from "@keelson/mvcc";
 import { decodeLogMark, loggedEntries } from "@keelson/replication";
 import { loadIdentity } from "../../libs/installer/local/src/cluster-file.ts";
 import { restoreMember } from "../../services/cli/src/commands/snapshot.ts";
@@ -108,23 +109,21 @@ function stateMeaning(state: StoreState): readonly string[] {
     ...auth.users().map((name) => `user ${show({ ...auth.user(name), password: undefined })}`),
     ...auth.roles().map((name) => `role ${name} ${show(auth.role(name))}`),
     ...[...state.heads].map(([resource, head]) => `head ${resource} ${head}`),
-    // Long values are cut short below.
-    `checksum of all events ${checksumOf(records)}`,
     ...records.map((record) => {
       const events = record.events.map(({ type, kv, prevKvBytes }) => ({
         type,
         kv,
         previous: prevKvBytes === undefined ? undefined : mvccpb.KeyValue.decode(prevKvBytes),
       }));
-      return `revision ${show({ ...record, events, keys: keysAt(state, record.revision) })}`;
+      const checksum = checksumOf(record.events);
+      return `revision ${show({ ...record, events, checksum, keys: keysAt(state, record.revision) })}`;
     }),
   ];
 }
 
-function checksumOf(records: ReturnType<StoreState["scanRevisions"]>): number {
-  return records
-    .flatMap(({ events }) => events)
-    .reduce((sum, { kvBytes, prevKvBytes = emptyBytes }) => crc32c(prevKvBytes, crc32c(kvBytes, sum)), 0);
+/** Covers what `show` cuts off long values. */
+function checksumOf(events: readonly StoredEvent[]): number {
+  return events.reduce((sum, { kvBytes, prevKvBytes = emptyBytes }) => crc32c(prevKvBytes, crc32c(kvBytes, sum)), 0);
 }
 
 /** A whole cluster has too many revisions to list. Its state hash covers them, and the shop's are listed. */

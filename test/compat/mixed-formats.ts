@@ -42,7 +42,7 @@ export async function mixedFormats(earlier: string): Promise<string[]> {
     for (const member of [1, 2, 3]) {
       await store.kill(member);
       const lines = await memberMeaning(join(store.directory, `m${member}`));
-      states.add(lines.filter((line) => /^(checksum|revision) /.test(line)).join("\n"));
+      states.add(lines.filter((line) => line.startsWith("revision ")).join("\n"));
     }
     if (states.size > 1 || states.has("")) problems.push("the members have different keys or revisions");
     store.spawn(2, { main: earlier });
