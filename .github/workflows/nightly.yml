@@ -14,7 +14,8 @@ jobs:
       fail-fast: false
       matrix:
         # Each tier of test/nightly/tiers.ts on a machine of its own.
-        tier: [e2e, nodes, vm, conformance, gateway-api, chaos, backup, parity, soak, fuzzing, history, planted, simulation]
+        tier:
+          [e2e, nodes, vm, conformance, gateway-api, chaos, backup, parity, soak, fuzzing, history, planted, simulation]
     uses: ./.github/workflows/on-debian.yml
     with:
       command: npm run nightly -- ${{ matrix.tier }} --logs .cache/artifact

@@ -28,5 +28,7 @@ test("every test file belongs to exactly one of CI and the nightly run", { timeo
 
 test("the nightly workflow runs every tier", () => {
   const workflow = readFileSync(join(repository, ".github/workflows/nightly.yml"), "utf8");
-  expect(/^ +tier: \[(.*)\]$/m.exec(workflow)?.[1]?.split(", ")).toEqual(nightlyTiers.map(({ name }) => name));
+  expect(/^ +tier:\s+\[([^\]]*)\]/m.exec(workflow)?.[1]?.match(/[\w-]+/g)).toEqual(
+    nightlyTiers.map(({ name }) => name),
+  );
 });
