@@ -60,7 +60,8 @@ export function createRecordedStore(recording: Recording): EtcdClient {
   };
   const range = async (from: Uint8Array, end: Uint8Array, options: StoreRangeOptions = {}): Promise<StoreRange> => {
     const [first, last, at] = [text(from), text(end), revisionOf(options)];
-    const inside = last === "" ? [first] : keys.filter((key) => key >= first && key < last);
+    // As in etcd, an empty end asks for one key, and a zero byte for all later ones.
+    const inside = last === "" ? [first] : keys.filter((key) => key >= first && (last === "\0" || key < last));
     const all = inside.flatMap((key) => entryAt(key, at) ?? []);
     return { entries: all.slice(0, options.limit || Infinity), count: all.length, revision: latest };
   };
@@ -73,7 +74,9 @@ export function createRecordedStore(recording: Recording): EtcdClient {
         revisions: [...log.values()].filter(({ revision }) => revision > after).map(scanned),
         currentRevision: latest,
         compactedRevision: recording.revision,
-        ...{ hasArchive: false, archivedFrom: recording.revision, thinnedRevision: 0 },
+        hasArchive: false,
+        archivedFrom: recording.revision,
+        thinnedRevision: 0,
       }),
       revisions: async (wanted) => wanted.flatMap((revision) => log.get(revision) ?? []),
       ...readOnlyMethods.history,
