@@ -1,5 +1,5 @@
-// Merges small segments into large ones of the next kind. A shipper removes a segment only after it has read back its
-// own copy of those revisions, and only ever one of a lower kind, so shippers that merge at once lose nothing.
+// Merges small segments into large ones of the next level. A shipper deletes its inputs only after it has verified the
+// result, and inputs are always of a lower level than the result, so concurrent merges lose no revision.
 import { setImmediate as yieldToEventLoop } from "node:timers/promises";
 import type { ArchivedRevision } from "@keelson/archive";
 import type { AppError } from "@keelson/base";
