@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { fetchSource, type FetchedSource, type Moment, type SourceRequest } from "@keelson/backup";
 import { AppError } from "@keelson/base";
-import { isTagName, parseMoment } from "@keelson/history";
+import { parseWhen, whenForms } from "@keelson/history";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import type { CommandContext } from "./command.ts";
 
@@ -70,15 +70,8 @@ export function describePoint({
   return `revision ${revision} of timeline ${timeline}, from ${new Date(timeMs).toISOString()}, ${history}`;
 }
 
-/** The forms are those of the history commands. */
-function momentOf(when: string): Moment {
-  if (when.toLowerCase() === "now") return { kind: "latest" };
-  const [, digits] = /^(?:[#~]|revision )?(\d+)$/i.exec(when) ?? [];
-  if (digits !== undefined) return { kind: "revision", revision: Number(digits) };
-  if (isTagName(when)) return { kind: "tag", name: when };
-  const timeMs = parseMoment(when, Date.now());
-  // A time as the history commands print it has lost its milliseconds, and includes the changes of that second.
-  if (timeMs !== undefined) return { kind: "time", timeMs: timeMs + (/(?:^| )\d\d?:\d\d:\d\d$/.test(when) ? 999 : 0) };
-  const forms = "a revision, a time (20:40:05 or 2026-01-31T12:00:00Z), a time ago (10m) or a tag";
-  throw new AppError("cli.usage", `--to ${JSON.stringify(when)} is not ${forms}`);
+function momentOf(text: string): Moment {
+  const when = parseWhen(text, Date.now());
+  if (when === undefined) throw new AppError("cli.usage", `--to ${JSON.stringify(text)} is not ${whenForms}`);
+  return when.kind === "time" ? { kind: "time", timeMs: when.lastMs } : when;
 }

@@ -62,5 +62,5 @@ export { planUndoCommand } from "./undo/undo-command.ts";
 export { planUndoTo } from "./undo/undo-to.ts";
 export type { Evidence, HealthyMoment, Suspect, Verdict } from "./diagnosis/verdict.ts";
 export type { Wait, WaitReason } from "./waits/wait.ts";
-export { isTagName, parseMoment, resolveWhen } from "./when.ts";
+export { isTagName, parseMoment, parseWhen, resolveWhen, whenForms } from "./when.ts";
 export * from "./deprecated.ts";

@@ -14,30 +14,47 @@ export function isTagName(name: string): boolean {
   return /^[A-Za-z][\w.-]{0,62}$/.test(name) && name.toLowerCase() !== "now";
 }
 
+export type When =
+  | { readonly kind: "latest" }
+  | { readonly kind: "revision"; readonly revision: number }
+  | { readonly kind: "tag"; readonly name: string }
+  /** A time as the CLI prints it has lost its milliseconds, and stands for its whole second, up to `lastMs`. */
+  | { readonly kind: "time"; readonly timeMs: number; readonly lastMs: number };
+
+/** For the message when `parseWhen` returns undefined. */
+export const whenForms = "a revision, a time (20:40:05 or 2026-01-31T12:00:00Z), a time ago (10m) or a tag";
+
+export function parseWhen(text: string, nowMs: number): When | undefined {
+  if (text.toLowerCase() === "now") return { kind: "latest" };
+  // The dashboard prints `#1470`, and blame `~1470`.
+  const [, digits] = /^(?:[#~]|revision )?(\d+)$/i.exec(text) ?? [];
+  if (digits !== undefined) return { kind: "revision", revision: Number(digits) };
+  if (isTagName(text)) return { kind: "tag", name: text };
+  const timeMs = parseMoment(text, nowMs);
+  if (timeMs === undefined) return undefined;
+  const isWholeSecond = /(?:^| )\d\d?:\d\d:\d\d$/.test(text);
+  return { kind: "time", timeMs, lastMs: timeMs + (isWholeSecond ? 999 : 0) };
+}
+
 /**
  * With `isStart`, a time before the cluster was created means its beginning. Throws AppError `history.compacted` or
  * `history.bad-request`.
  */
-export async function resolveWhen(context: WhenContext, when: string, { isStart = false } = {}): Promise<number> {
+export async function resolveWhen(context: WhenContext, text: string, { isStart = false } = {}): Promise<number> {
   const { index, nowMs } = context;
-  if (when.toLowerCase() === "now") return index.revision;
-  // The dashboard prints `#1470`, and blame `~1470`.
-  const [, digits] = /^(?:[#~]|revision )?(\d+)$/i.exec(when) ?? [];
-  if (digits !== undefined) return keptRevision(index, Number(digits));
-  if (isTagName(when)) {
-    const tagged = await context.tag(when);
-    if (tagged === undefined) throw new AppError("history.bad-request", `there is no tag ${JSON.stringify(when)}`);
+  const when = parseWhen(text, nowMs);
+  if (when === undefined) throw new AppError("history.bad-request", `${JSON.stringify(text)} is not ${whenForms}`);
+  if (when.kind === "latest") return index.revision;
+  if (when.kind === "revision") return keptRevision(index, when.revision);
+  if (when.kind === "tag") {
+    const tagged = await context.tag(when.name);
+    if (tagged === undefined) throw new AppError("history.bad-request", `there is no tag ${JSON.stringify(text)}`);
     return keptRevision(index, tagged);
   }
-  const timeMs = parseMoment(when, nowMs);
-  if (timeMs === undefined) {
-    const forms = "a revision, a time (20:40:05 or 2026-01-31T12:00:00Z), a time ago (10m) or a tag";
-    throw new AppError("history.bad-request", `${JSON.stringify(when)} is not ${forms}`);
-  }
-  // A time as the CLI prints it has lost its milliseconds. A range includes the changes of that second at either end.
-  const isWholeSecond = /(?:^| )\d\d?:\d\d:\d\d$/.test(when);
+  // A range includes the changes of a whole second at either end.
+  const { timeMs, lastMs } = when;
   const revision =
-    index.revisionAt(timeMs + (isWholeSecond ? (isStart ? -1 : 999) : 0)) ??
+    index.revisionAt(isStart && lastMs > timeMs ? timeMs - 1 : lastMs) ??
     (isStart && index.compacted === 0 ? 1 : undefined);
   if (revision === undefined) throw compacted(index, new Date(timeMs).toISOString());
   return revision;
