@@ -1,7 +1,7 @@
 // Overwrites the past values of one key. Their lengths, revisions and state hashes stay as they are, so nothing that
 // refers to them changes, and erasing twice is harmless.
 import { equalBytes } from "@keelson/base";
-import { mvccpb } from "@keelson/wire";
+import { erasedValue, mvccpb } from "@keelson/wire";
 import { storedAt } from "./history.ts";
 import { keyOf, modRevisionOf, valueSpan } from "./key-value-bytes.ts";
 import { eraseStepBytes } from "./limits.ts";
@@ -17,8 +17,6 @@ export interface Erasure {
   readonly revision: number;
   readonly replacement: Uint8Array;
 }
-
-const space = 0x20;
 
 /** Each step rewrites one segment or some large values, inside a write. Transactions and sweeps may run between steps. */
 export function* eraseSteps({ tables, log }: StoreParts, erasure: Erasure): Generator<void, void> {
@@ -74,7 +72,6 @@ function* eraseValues(
 function erased(kv: Uint8Array, replacement: Uint8Array): Uint8Array {
   const copy = new Uint8Array(kv);
   const { value } = mvccpb.KeyValue.decode(copy);
-  value.fill(space);
-  if (replacement.length <= value.length) value.set(replacement);
+  value.set(erasedValue(value.length, replacement));
   return copy;
 }
