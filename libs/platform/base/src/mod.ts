@@ -38,3 +38,4 @@ export type { Init } from "./init.ts";
 export { byteString, OrderedMap } from "./ordered-map.ts";
 export { lengthOfVarint, putVarint, readVarint } from "./varint.ts";
 export { kubernetesGitVersion, productVersion } from "./version.ts";
+export { DecayingPeak } from "./decaying-peak.ts";

@@ -57,7 +57,9 @@ export interface HttpListenOptions {
   /** `host:port`. */
   readonly address: string;
   /** A client certificate is requested and verified if sent, but not required. */
-  readonly tls: (TlsMaterial & Pick<ServerTls, "onChange">) | undefined;
+  readonly tls: (TlsMaterial & Pick<ServerTls, "ciphers" | "minVersion" | "onChange">) | undefined;
+  /** False: TLS clients are offered only HTTP/1.1. */
+  readonly hasHttp2?: boolean;
 }
 
 export interface HttpServer {

@@ -4,6 +4,6 @@
 export type ProbeAnswer = "accepted" | "refused" | "silent";
 
 export interface NetProbe {
-  /** Opens and closes a plain connection to `host:port`. Never rejects. */
+  /** Opens and closes a plain connection to `host:port` or `unix:/path`. Never rejects. */
   probe(address: string, timeoutMs: number): Promise<ProbeAnswer>;
 }

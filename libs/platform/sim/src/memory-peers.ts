@@ -12,6 +12,8 @@ export interface MemoryPeerNetwork {
   kill(id: MemberId, evidence: boolean): void;
   /** Cuts or heals both directions between two members. */
   cut(a: MemberId, b: MemberId, isCut: boolean): void;
+  /** Sets the delay of later frames. Shortening it can reorder them. */
+  setDelay(delayMs: number): void;
   /** Frames delivered so far. */
   readonly delivered: number;
 }
@@ -29,7 +31,7 @@ export function createMemoryPeerNetwork(clock: Clock, delayMs: number): MemoryPe
 
 class Network implements MemoryPeerNetwork {
   readonly #clock: Clock;
-  readonly #delayMs: number;
+  #delayMs: number;
   readonly #ends = new Map<MemberId, End>();
   readonly #cuts = new Set<string>();
   delivered = 0;
@@ -77,6 +79,10 @@ class Network implements MemoryPeerNetwork {
     };
   }
 
+  setDelay(delayMs: number): void {
+    this.#delayMs = delayMs;
+  }
+
   kill(id: MemberId, evidence: boolean): void {
     this.#ends.delete(id);
     if (!evidence) return;
@@ -99,8 +105,8 @@ class Network implements MemoryPeerNetwork {
     const present = (): boolean => this.#ends.get(id) === mine && this.#ends.get(other) === theirs;
     this.#later(async () => {
       if (!present()) return;
-      const known = await theirs.handler.onGreeting(id, mine.identity.incarnation);
-      const knows = await mine.handler.onGreeting(other, theirs.identity.incarnation);
+      const known = await theirs.handler.onGreeting(id, mine.identity.incarnation, mine.identity.avoidsLeadership);
+      const knows = await mine.handler.onGreeting(other, theirs.identity.incarnation, theirs.identity.avoidsLeadership);
       this.#later(() => {
         if (!present()) return;
         if (!known) mine.handler.onDisowned(other);

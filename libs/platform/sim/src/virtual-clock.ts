@@ -19,7 +19,7 @@ interface Due {
 }
 
 /** `drain` resolves once no promise callback is pending (a turn of the host's event loop). */
-export function createVirtualClock(drain: () => Promise<void>): VirtualClock {
+export function createVirtualClock(drain: () => Promise<void>, startWallMs = 1_700_000_000_000): VirtualClock {
   const heap = new MinHeap<Due>((a, b) => a.at - b.at || a.sequence - b.sequence);
   let now = 0;
   let sequence = 0;
@@ -47,7 +47,7 @@ export function createVirtualClock(drain: () => Promise<void>): VirtualClock {
   };
   return {
     monoMs: () => now,
-    wallMs: () => 1_700_000_000_000 + now,
+    wallMs: () => startWallMs + now,
     after: (delayMs, callback) => {
       const due = schedule(delayMs, callback);
       return { cancel: () => void (due.cancelled = true) };

@@ -2,7 +2,7 @@
 // Every connection has deadlines for its handshake, headers and body, and bounds on header size and streams.
 import type { IncomingMessage, Server as Http1Server, ServerResponse } from "node:http";
 import { createServer as createTlsServer, type SecureContextOptions, type TLSSocket } from "node:tls";
-import type { HttpHandler, HttpListener, HttpListenOptions, HttpServer, TlsMaterial } from "@keelson/ports";
+import type { HttpHandler, HttpListener, HttpListenOptions, HttpServer } from "@keelson/ports";
 import { Http2Connections } from "./http2-connections.ts";
 import {
   apiHeaderBytesMax,
@@ -27,7 +27,7 @@ export function createNodeHttpServer(): HttpServer {
     listen: (options, handler) =>
       options.tls === undefined
         ? listenOn(http1Server(handler), options.address)
-        : listenSecurely(options.address, options.tls, handler),
+        : listenSecurely(options, options.tls, handler),
   };
 }
 
@@ -74,7 +74,7 @@ function http1Server(handler: HttpHandler): Http1Server {
  * Serves HTTP/2 with @keelson/http2; HTTP/1.1 connections are handed to a Node server that has no socket of its own.
  */
 async function listenSecurely(
-  address: string,
+  { address, hasHttp2 = true }: HttpListenOptions,
   tls: NonNullable<HttpListenOptions["tls"]>,
   handler: HttpHandler,
 ): Promise<HttpListener> {
@@ -83,7 +83,7 @@ async function listenSecurely(
   const server = createTlsServer(
     {
       ...secureContext(tls),
-      ALPNProtocols: ["h2", "http/1.1"],
+      ALPNProtocols: hasHttp2 ? ["h2", "http/1.1"] : ["http/1.1"],
       requestCert: tls.ca !== undefined,
       rejectUnauthorized: false, // an unverified certificate is ignored; authentication decides
       handshakeTimeout: handshakeTimeoutMs,
@@ -125,6 +125,7 @@ function acceptLater(http2: Http2Connections, socket: TLSSocket): void {
   });
 }
 
-function secureContext({ certificate, key, ca }: TlsMaterial): SecureContextOptions {
-  return { cert: certificate, key, minVersion: "TLSv1.2", ...(ca === undefined ? {} : { ca }) };
+function secureContext(tls: NonNullable<HttpListenOptions["tls"]>): SecureContextOptions {
+  const { certificate, key, ca, ciphers, minVersion = "TLSv1.2" } = tls;
+  return { cert: certificate, key, ciphers, minVersion, ...(ca === undefined ? {} : { ca }) };
 }

@@ -9,7 +9,7 @@ export { requireFreeSpace } from "./free-space.ts";
 export { createNodeDisk } from "./disk.ts";
 export { createNodeFileTree } from "./file-tree.ts";
 export { createNodeEntropy } from "./entropy.ts";
-export { serveHealth, splitAddress } from "./health-server.ts";
+export { LifelineFollowers, serveHealth, splitAddress } from "./health-server.ts";
 export { createNodeLifelines } from "./lifelines.ts";
 export { createNodeNames } from "./names.ts";
 export { createNodeNetProbe } from "./net-probe.ts";

@@ -8,7 +8,9 @@ export function createNodeNetProbe(): NetProbe {
       new Promise((resolve) => {
         const colon = address.lastIndexOf(":");
         const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-        const socket = connect({ host, port: Number(address.slice(colon + 1)) });
+        const socket = address.startsWith("unix:")
+          ? connect({ path: address.slice("unix:".length) })
+          : connect({ host, port: Number(address.slice(colon + 1)) });
         const done = (answer: ProbeAnswer): void => {
           socket.destroy();
           resolve(answer);

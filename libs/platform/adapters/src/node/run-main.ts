@@ -90,7 +90,7 @@ export async function runMain<Config>(options: MainOptions<Config>): Promise<voi
   const { own, shared } = splitArguments(process.argv.slice(2));
   if (own.some((argument) => /^--?(help|h)$/.test(argument)))
     return print(`${options.help}\n\nShared by all binaries:\n${flagsHelp(sharedFlags)}\n`);
-  if (own.some((argument) => /^--?version$/.test(argument))) {
+  if (own.some((argument) => /^--?version(=true|=raw)?$/.test(argument))) {
     return print(`${[`${options.name} ${productVersion}`, ...(options.versions ?? [])].join("\n")}\n`);
   }
   const environment = process.env as Record<string, string>;

@@ -15,3 +15,4 @@ export { readTextFile } from "../node/text-file.ts";
 export { createYoungCollection } from "../node/young-collection.ts";
 export { createZstd } from "../node/zstd.ts";
 export * from "../deprecated.ts";
+export { withoutSyncs } from "../node/unsynced-disk.ts";

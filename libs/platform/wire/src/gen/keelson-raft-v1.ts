@@ -252,6 +252,7 @@ export type Greeting = {
   readonly to: bigint;
   readonly incarnation: bigint;
   readonly peerUrls: readonly string[];
+  readonly avoidsLeadership: boolean;
 };
 
 export const Greeting = {
@@ -282,6 +283,10 @@ export const Greeting = {
         w.string(item);
       }
     }
+    if (m.avoidsLeadership === true) {
+      w.uint32(56);
+      w.bool(m.avoidsLeadership);
+    }
   },
   encode(message: Init<Greeting>): Uint8Array {
     const w = new ByteWriter();
@@ -295,6 +300,7 @@ export const Greeting = {
     let to: bigint = 0n;
     let incarnation: bigint = 0n;
     let peerUrls: string[] = [];
+    let avoidsLeadership: boolean = false;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -322,11 +328,15 @@ export const Greeting = {
           peerUrls.push(r.string());
           break;
         }
+        case 56: {
+          avoidsLeadership = r.bool();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { clusterId, memberId, bootId, to, incarnation, peerUrls };
+    return { clusterId, memberId, bootId, to, incarnation, peerUrls, avoidsLeadership };
   },
   decode(bytes: Uint8Array): Greeting {
     return Greeting.read(new ByteReader(bytes));
