@@ -37,6 +37,7 @@ const flags = {
     default: undefined,
     help: "directory for the HTML and JSON report of every run, and index.html",
   },
+  etcd: { kind: "string", default: undefined, help: "run scenarios of the store on this etcd program, for comparison" },
   minutes: { kind: "int", default: 60, min: 1, max: 10_000, help: "length of the soak" },
   json: { kind: "bool", default: false, help: "print one JSON object per run, and one at the end, instead of text" },
 } as const satisfies FlagSpec;
@@ -61,6 +62,13 @@ async function main(argv: readonly string[]): Promise<number> {
   if (positional.length > 1 && wanted !== "planted")
     return fail(`one scenario at a time, or all: ${positional.join(" ")}`);
   if (wanted === "list") return say(values.json ? JSON.stringify(scenarios.map(described), null, 2) : list());
+  if (values.etcd !== undefined && !scenarios.some((one) => one.name === wanted && runsOnEtcd(one)))
+    return fail(
+      `--etcd needs one of: ${scenarios
+        .filter(runsOnEtcd)
+        .map(({ name }) => name)
+        .join(", ")}`,
+    );
   const onStart = (stop: () => Promise<void>): void => {
     if (abandoned) throw new AppError("chaos.abandoned", "nothing more is started");
     stopCurrent = stop;
@@ -77,7 +85,7 @@ async function main(argv: readonly string[]): Promise<number> {
     const left = await soak({ minutes: values.minutes, seed: values.seed, say: (line) => void say(line), onStart });
     return left.length === 0 ? 0 : fail(`more than at the start: ${left.join("; ")}`);
   }
-  const jobs = jobsOf(wanted, values.seconds, values.faults);
+  const jobs = jobsOf(wanted, values.seconds, values.faults).map((job) => onEtcd(job, values.etcd));
   if (jobs.length === 0) return fail(`no scenario named ${wanted}; see: keelson chaos list`);
   const runs = await runCampaign({
     jobs,
@@ -104,6 +112,17 @@ function jobsOf(wanted: string, seconds: number, faults: number): Job[] {
     seconds: seconds === 0 ? scenario.seconds : seconds,
     faults: faults === 0 ? undefined : faults,
   }));
+}
+
+/** Scenarios that set flags or change releases are Keelson's own. */
+function runsOnEtcd(scenario: Scenario): boolean {
+  return scenario.starts === "store" && scenario.store?.flags === undefined && scenario.store?.fromOther !== true;
+}
+
+function onEtcd(job: Job, etcd: string | undefined): Job {
+  const { scenario } = job;
+  if (etcd === undefined || scenario.starts !== "store") return job;
+  return { ...job, scenario: { ...scenario, store: { ...scenario.store, etcd } } };
 }
 
 function conclude(

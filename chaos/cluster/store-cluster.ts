@@ -55,6 +55,8 @@ export type StoreClusterOptions = {
   /** Members start from the other checkout, until a scenario sets them another launch. */
   readonly fromOther: boolean;
   readonly flags: readonly string[];
+  /** The members are this etcd program, with its default timing. */
+  readonly etcd?: string;
 };
 
 export class StoreCluster {
@@ -63,7 +65,7 @@ export class StoreCluster {
   readonly proxies: PeerProxies | undefined;
   readonly packets: PacketNetwork | undefined;
   readonly certificates: StoreCertificates | undefined;
-  readonly syncs = new SyncFaults();
+  readonly syncs: SyncFaults;
   readonly disks = new Map<string, LoopDisk>();
   readonly #launches = new Map<string, Launch>();
   readonly #options: StoreClusterOptions;
@@ -73,6 +75,7 @@ export class StoreCluster {
 
   private constructor(options: StoreClusterOptions) {
     this.#options = options;
+    this.syncs = new SyncFaults(options.etcd === undefined ? "keelson" : "etcd");
     this.directory = mkdtempSync(join(tmpdir(), "keelson-chaos-"));
     this.names = Array.from({ length: options.members }, (_, i) => `store-${i + 1}`);
     this.#members = new StoreMembers({
@@ -145,11 +148,13 @@ export class StoreCluster {
   start(name: string): void {
     if (this.#stopped || this.running(name)) return;
     const { checkout = thisCheckout, joins = false } = this.#launches.get(name) ?? {};
+    const { etcd } = this.#options;
+    const program = etcd === undefined ? [process.execPath, storeMainIn(checkout)] : [etcd];
     this.#members.spawn(name, {
       cluster: this.names,
       state: joins ? "existing" : "new",
-      command: [...(this.packets?.within(name) ?? []), process.execPath, storeMainIn(checkout)],
-      flags: { "instance-name": name, ...this.certificates?.flags },
+      command: [...(this.packets?.within(name) ?? []), ...program],
+      flags: { ...(etcd === undefined && { "instance-name": name }), ...this.certificates?.flags },
       args: this.#options.flags,
       env: { NODE_COMPILE_CACHE: compileCache, ...this.#clockEnvironment(name) },
     });

@@ -12,6 +12,7 @@ import { askControl, type ClusterReport, type ProcessKind } from "@keelson/super
 import { ensureClusterPki, type RunningCluster, startCluster } from "@keelson/local";
 import type { RpcChannel } from "@keelson/ports";
 import type { StoreAccess } from "../traffic/history.ts";
+import { SyncFaults } from "../faults/syscalls.ts";
 import { renewKubeconfig } from "./client-credentials.ts";
 
 const readyLimitMs = 60_000;
@@ -20,6 +21,7 @@ const storeMembers = 3;
 export class WholeCluster implements StoreAccess {
   readonly directory: string;
   readonly names: readonly string[] = Array.from({ length: storeMembers }, (_, i) => `store-${i + 1}`);
+  readonly syncs = new SyncFaults();
   readonly #channels = new Map<string, RpcChannel>();
   #running: RunningCluster | undefined;
   #report: ClusterReport | undefined;
@@ -77,6 +79,11 @@ export class WholeCluster implements StoreAccess {
   /** Names of all processes. */
   get everyone(): string[] {
     return this.#states().map(({ name }) => name);
+  }
+
+  /** 0 while the process is down. */
+  pid(name: string): number {
+    return this.#states().find((state) => state.name === name)?.pid ?? 0;
   }
 
   /** Reissues these leaf certificates in place, from the same CAs. */
@@ -214,6 +221,7 @@ export class WholeCluster implements StoreAccess {
   }
 
   async stop(): Promise<void> {
+    await this.syncs.stop();
     for (const channel of this.#channels.values()) channel.close();
     for (const { name, paused } of this.#running === undefined ? [] : this.#states())
       if (paused) await this.resume(name);

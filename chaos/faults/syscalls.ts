@@ -6,15 +6,21 @@ import { AppError } from "@keelson/base";
 
 export type SyncFault = { readonly kind: "error" } | { readonly kind: "slow"; readonly ms: number };
 
-const calls = "fdatasync,fsync,pwrite64";
+const syncCalls = { keelson: "fdatasync,fsync,pwrite64", etcd: "fdatasync,fsync" } as const;
 /** strace says so once it holds every thread. */
 const attachedMs = 150;
 
 export class SyncFaults {
+  readonly #calls: string;
   #running: ChildProcess[] = [];
+
+  constructor(program: keyof typeof syncCalls = "keelson") {
+    this.#calls = syncCalls[program];
+  }
 
   /** Resolves when the fault is in force. */
   async begin(pid: number, fault: SyncFault): Promise<void> {
+    const calls = this.#calls;
     const what = fault.kind === "error" ? "error=EIO" : `delay_enter=${fault.ms * 1_000}`;
     const args = ["-f", "-q", "-p", `${pid}`, "-e", `trace=${calls}`, "-e", `inject=${calls}:${what}`];
     const child = spawn("strace", [...args, "-o", "/dev/null"], { stdio: "ignore" });

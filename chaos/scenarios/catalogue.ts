@@ -10,12 +10,14 @@ import { nodeScenarios } from "./nodes.ts";
 import { operationScenarios } from "./operations.ts";
 import { packetScenarios } from "./packets.ts";
 import { processScenarios } from "./processes.ts";
+import { slownessScenarios } from "./slowness.ts";
 
 export const scenarios: readonly Scenario[] = [
   ...processScenarios,
   ...networkScenarios,
   ...packetScenarios,
   ...diskScenarios,
+  ...slownessScenarios,
   ...environmentScenarios,
   ...operationScenarios,
   ...controlPlaneScenarios,

@@ -5,6 +5,7 @@ import type { HistoryIndexKind } from "@keelson/mvcc";
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
 import { flagsHelp, parseFlags, type FlagSpec, type FlagValues, type TlsFiles } from "@keelson/process";
+import type { StoreUrl } from "@keelson/replication";
 import { archiveSettings } from "./archive-config.ts";
 import { type BootstrapConfig, bootstrapConfig } from "./bootstrap/bootstrap-config.ts";
 import { type LoadFile, readConfigFile } from "./config-file.ts";
@@ -13,7 +14,7 @@ import { findIgnored, findRefusals, ignoredFlags, refusedFlags, withoutObsoleteF
 import type { WebRules } from "./gateway/web-guard.ts";
 import type { ArchiveSettings } from "./member/archive/parts.ts";
 import { asClient, requireTls, tlsFiles, tlsWarnings } from "./tls-config.ts";
-import { parseUrls, type StoreUrl } from "./urls.ts";
+import { parseUrls } from "./urls.ts";
 
 export type AutoCompaction =
   | { readonly mode: "periodic"; readonly retentionMs: number; readonly historyBytesMax: number | undefined }
@@ -57,6 +58,7 @@ export type StoreConfig = BootstrapConfig & {
   readonly maxLearners: number;
   /** A learner requests its own promotion. */
   readonly autoPromote: boolean;
+  readonly avoidsLeadership?: boolean;
   readonly heartbeatMs: number;
   readonly electionMs: number;
   /** Undefined: keep the data directory's index. */
@@ -77,6 +79,8 @@ export type StoreConfig = BootstrapConfig & {
   readonly certificateUsers: boolean;
   readonly authToken: AuthTokenConfig;
   readonly bcryptCost: number;
+  /** With --unsafe-no-fsync. */
+  readonly skipsSyncs: boolean;
   readonly peerTls: TlsFiles | undefined;
   /** The TLS files for outbound peer connections. */
   readonly peerClientTls: TlsFiles | undefined;
@@ -214,6 +218,7 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
     forceNewCluster: values["force-new-cluster"],
     strictReconfigCheck: values["strict-reconfig-check"],
     autoPromote: values["auto-promote"],
+    avoidsLeadership: values["avoid-leadership"],
     maxLearners: renamed("max-learners"),
     heartbeatMs,
     electionMs,
@@ -229,6 +234,7 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
     clientTls,
     certificateUsers: values["client-cert-auth"],
     authToken: authToken(values, findings),
+    skipsSyncs: values["unsafe-no-fsync"],
     bcryptCost: bcryptCost(values["bcrypt-cost"], warnings),
     peerTls,
     peerClientTls: asClient(peerTls, values, problems),

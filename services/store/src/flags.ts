@@ -83,13 +83,14 @@ export const storeFlags = {
   "max-learners": count("maximum number of learners that this member allows as leader", 1),
   "experimental-max-learners": count("older name of --max-learners", 1),
   "auto-promote": yes("promote this learner as soon as it has caught up, without `member promote`"),
+  "avoid-leadership": yes("vote and win elections, but hand leadership to an up-to-date member without this flag"),
   "initial-cluster-token": text("token that distinguishes clusters with the same peer URLs", "etcd-cluster"),
   "heartbeat-interval": { kind: "duration", default: 50, unit: "ms", help: "leader's heartbeat" },
   "election-timeout": {
     kind: "duration",
     default: 300,
     unit: "ms",
-    help: "lower bound of the randomised election timeout",
+    help: "lower bound of the randomised election timeout; extended while disks or the network are slow",
   },
   "history-index": {
     kind: "string",
@@ -109,6 +110,11 @@ export const storeFlags = {
     5_000,
   ),
   "experimental-snapshot-catchup-entries": count("older name of --snapshot-catchup-entries", 5_000),
+  "unsafe-no-fsync": {
+    kind: "bool",
+    default: false,
+    help: "for tests: do not wait for the disk, so that a crash of the machine may lose or damage the data",
+  },
   "quota-backend-bytes": {
     kind: "int",
     default: 0,

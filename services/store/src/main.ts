@@ -16,6 +16,7 @@ import {
   readTextFile,
   requireFreeSpace,
   runMain,
+  withoutSyncs,
 } from "@keelson/adapters/store";
 import { archiveDirectory } from "@keelson/archive";
 import { must } from "@keelson/base";
@@ -50,9 +51,12 @@ await runMain({
       logger.log("warn", "without --archive nothing is erased from the archive; remove it if it is not needed", {
         archive,
       });
+    if (config.skipsSyncs)
+      logger.log("warn", "with --unsafe-no-fsync, a crash of the machine may lose or damage the data");
     return createStoreService(
       {
         ...world,
+        disk: config.skipsSyncs ? withoutSyncs(world.disk) : world.disk,
         lockDirectory,
         createSelfSigned: async (order) => (await import("@keelson/adapters/self-signed")).createSelfSigned(order),
         readRevocationList,

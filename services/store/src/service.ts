@@ -320,6 +320,7 @@ async function startMember(
         firstPeerUrls: identityFromFlags(config).memberId === identity.memberId ? config.advertisePeerUrls : undefined,
       },
       autoPromote: config.autoPromote,
+      avoidsLeadership: config.avoidsLeadership === true,
       strictReconfigCheck: config.strictReconfigCheck,
       maxLearners: config.maxLearners,
       heartbeatMs: config.heartbeatMs,

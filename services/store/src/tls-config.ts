@@ -1,8 +1,7 @@
 // Converts the TLS flags of the client and peer ports to listener settings. Pure.
-import type { FlagValues, TlsFiles } from "@keelson/process";
-import { openSslCiphers } from "./cipher-suites.ts";
+import { type FlagValues, openSslCiphers, type TlsFiles } from "@keelson/process";
+import type { StoreUrl } from "@keelson/replication";
 import type { storeFlags } from "./flags.ts";
-import type { StoreUrl } from "./urls.ts";
 
 type Values = FlagValues<typeof storeFlags>;
 

@@ -82,7 +82,6 @@ export const ignoredFlags = {
   "discovery-dial-timeout": ignored(polling),
   "discovery-keepalive-time": ignored(polling),
   "discovery-keepalive-timeout": ignored(polling),
-  "unsafe-no-fsync": ignoredSwitch("acknowledged writes are always synced to disk"),
   "proxy-failure-wait": ignored(proxy),
   "proxy-refresh-interval": ignored(proxy),
   "proxy-dial-timeout": ignored(proxy),

@@ -1,6 +1,7 @@
 // Proves that a port with several URLs gets one listener that serves all of them.
+import { parseStoreUrl } from "@keelson/replication";
 import { expect, test } from "vitest";
-import { parseStoreUrl, portsOf } from "./urls.ts";
+import { portsOf } from "./urls.ts";
 
 test.each([
   [["http://h:1"], [{ address: "h:1", secure: false, plain: true }]],

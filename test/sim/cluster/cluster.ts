@@ -24,6 +24,7 @@ import { LeaderCheck } from "./leaders.ts";
 import { ReadCheck } from "./read-check.ts";
 import { Runtimes } from "./runtimes.ts";
 import { bootApiserver, bootKubelet, bootManager, bootScheduler, type Wiring } from "./services.ts";
+import { SlowCluster } from "./slow-cluster.ts";
 import { StalledWatches } from "./stalled-watches.ts";
 import { Truth } from "./truth.ts";
 import { User, type UserParts } from "./user.ts";
@@ -47,6 +48,7 @@ export class Cluster {
   readonly #watchers: readonly ApiWatcher[];
   readonly #followers: readonly FollowingClient[];
   readonly #faults: ClusterFaults;
+  readonly #slow: SlowCluster | undefined;
   readonly #pods: PodCheck;
   readonly #views: ViewCheck;
   readonly #compactions: { stop(): void };
@@ -114,6 +116,7 @@ export class Cluster {
     const reads = new ReadCheck(context, this.#truth);
     const userParts: UserParts = { ...parts, truth: this.#truth, apiservers: names, reads };
     this.#users = many(options.users, (n) => new User(userParts, n));
+    this.#slow = options.slowness && new SlowCluster(userParts, this.#members, options.slowness);
     const watched = [resources.pods, resources.deployments, resources.configmaps];
     this.#watchers = watched.map((type, i) => new ApiWatcher(userParts, i + 1, type));
     const clientParts = { context, network: this.#network, addresses: stores, history: [] };
@@ -139,6 +142,7 @@ export class Cluster {
 
   /** Ends all faults and restarts everything. */
   heal(): void {
+    this.#slow?.heal();
     this.#faults.heal();
     this.#context.story("healed");
   }

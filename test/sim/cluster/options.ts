@@ -2,7 +2,7 @@
 // store's options.
 import { createPrng, type Prng } from "@keelson/base";
 import { generateOptions, type SimOptions } from "../store/options.ts";
-import { clusterCorners, succession } from "./corners.ts";
+import { clusterCorners, slow, slownesses, succession } from "./corners.ts";
 
 /** What can happen to a process of the control plane or of a node, and to what is between them. */
 export const clusterFaultKinds = [
@@ -36,6 +36,9 @@ export type ClusterFaultKind =
   | (typeof laterFaultKinds)[number]
   | "stale-successor";
 
+/** Typical values; the simulated disks and links vary them by a factor of two or more. */
+export type Slowness = { readonly syncMs?: number; readonly stallMs?: number; readonly roundTripMs?: number };
+
 export type ClusterOptions = Omit<SimOptions, "faults"> & {
   readonly faults: readonly never[];
   readonly clusterFaults: readonly ClusterFaultKind[];
@@ -57,6 +60,8 @@ export type ClusterOptions = Omit<SimOptions, "faults"> & {
   readonly faultMs: readonly number[];
   /** Mean time between two faults of the event log's servers; 0: none. */
   readonly busFaultEveryMs: number;
+  /** Replaces the faults and the users: see slow-cluster.ts. */
+  readonly slowness?: Slowness;
 };
 
 export function generateClusterOptions(seed: number): ClusterOptions {
@@ -113,7 +118,14 @@ export function generateClusterOptions(seed: number): ClusterOptions {
     faultMs: [200, 1_000, 3_000, 6_000],
     ...(corner.chance(0.4) ? corner.pick(clusterCorners) : {}),
     ...(createPrng(`cluster-options-${seed}-successor`).chance(0.05) ? succession : {}),
+    ...slownessOf(seed),
   };
+}
+
+/** Every twentieth seed is slow, but not the low ones, which find the planted bugs. */
+function slownessOf(seed: number): Partial<ClusterOptions> {
+  if (seed < 1_000 || seed % 20 !== 19) return {};
+  return { ...slow, slowness: createPrng(`cluster-options-${seed}-slow`).pick(slownesses) };
 }
 
 function subset<T>(prng: Prng, all: readonly T[]): T[] {

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { runClusterSeed } from "./run-cluster-seed.ts";
 
 const found = [...readFileSync(join(import.meta.dirname, "../seeds.txt"), "utf8").matchAll(/^cluster (\d+)/gm)];
-const fresh = [3, 4, 6, 7, 10, 13];
+const fresh = [3, 4, 6, 7, 10, 13, 1019];
 const seeds = [...new Set([...found.map(([, seed]) => Number(seed)), ...fresh])];
 /** A seed takes seconds: three of them run twice, and without KEELSON_TESTS=all only the first. */
 const runTwice = seeds.slice(0, process.env["KEELSON_TESTS"] === "all" ? 3 : 1);
@@ -29,6 +29,7 @@ describe("the whole cluster under faults", () => {
     ...["acknowledged writes", "answered delete", "did update deployment", "did create job", "did count in configmap"],
     ...["api watch events", "api bookmarks", "lists checked", "reads checked", "caches checked", "informers checked"],
     ...["pods bound", "containers started", "terms of sched", "terms of cm", "follower delivered"],
+    ...["writes while slow"],
     ...["net reset", "net heldByCut", "net refused", "bus outages", "bus rewound"],
   ];
 

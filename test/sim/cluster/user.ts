@@ -38,13 +38,19 @@ export function userProcess({ context }: Pick<UserParts, "context">, name: strin
   });
 }
 
-export function userClient(parts: UserParts, process: SimProcess, preferredServer: number): ApiClient {
+export function userClient(
+  parts: UserParts,
+  process: SimProcess,
+  preferredServer: number,
+  answerTimeoutMs?: number,
+): ApiClient {
   return createApiClient({
     http: createSimHttpClient({ network: parts.network, process }),
     clock: process.clock,
     config: parseKubeconfig(kubeconfig(parts.apiservers, "admin"), () => ""),
     userAgent: "kubectl/v1.32.0",
     preferredServer,
+    answerTimeoutMs,
   });
 }
 

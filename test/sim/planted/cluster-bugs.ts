@@ -147,8 +147,8 @@ const bugs: readonly ClusterBug[] = [
     seed: 1,
     what: "controllers go on writing after the lease of their manager has passed on",
     file: "services/controller-manager/src/service.ts",
-    find: "...tools,\n      clock,",
-    replace: "...tools,\n      authority: undefined,\n      clock,",
+    find: "...tools,\n    clock,",
+    replace: "...tools,\n    authority: undefined,\n    clock,",
     narrow: deposed,
   },
   {

@@ -26,7 +26,22 @@ export type WriteCause = {
   readonly subresource?: string;
   /** When the request came, in ms since 1970. */
   readonly at?: number;
+  /** Only in a recording of another cluster: how `actor` is known. `parent` is then inferred. */
+  readonly authorFrom?: AuthorSource;
+  /** Only in a recording, of a change that was seen: the resource version in the recorded cluster. */
+  readonly sourceVersion?: string;
+  /** Only in a recording: `actor` is one of the cluster's components, whatever its name. */
+  readonly isByComponent?: boolean;
+  /** Only in a recording: the change was made before others that have lower revisions. */
+  readonly isLate?: boolean;
 };
+
+/**
+ * `audit`: the audit log names the user. `client`: Keelson's own client announced the write. `managedFields`: only the
+ * program is known, by the name that it gave. `context`: other changes suggest a controller. `none`: it is unknown.
+ * `list`: the change was not seen, but found as a difference after a gap.
+ */
+export type AuthorSource = "audit" | "client" | "managedFields" | "context" | "none" | "list";
 
 /** The metadata entry that carries a cause. */
 export const causeMetadata = "keelson-cause";

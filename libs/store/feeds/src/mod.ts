@@ -18,7 +18,7 @@ export type { ResourceFeedOptions } from "./eventlog/resource-feed.ts";
 export { createResourceFeed } from "./eventlog/resource-feed.ts";
 export type { StoreRepairOptions } from "./eventlog/store-repair.ts";
 export { createStoreRepairSource } from "./eventlog/store-repair.ts";
-export type { WriteCause } from "./cause.ts";
+export type { AuthorSource, WriteCause } from "./cause.ts";
 export { causeBytesMax, causeMetadata, traceOfCause } from "./cause.ts";
 export type {
   ConnectedEtcdClient,

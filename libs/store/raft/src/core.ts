@@ -19,6 +19,8 @@ export interface RaftTiming {
   readonly electionTicks: number;
   /** Ticks between the first campaigns of consecutive voters once the leader is known to be dead. */
   readonly successionTicks: number;
+  /** Election timeouts without an active quorum after which a leader steps down. Default 1. */
+  readonly checkQuorumTimeouts?: number;
 }
 
 /** A persist effect that has not been acknowledged yet. */

@@ -40,6 +40,8 @@ export function tickElection(core: Core): void {
   if (pastElectionTimeout(core)) {
     core.successionIn = undefined;
     campaign(core, "pre-vote");
+  } else if (core.patience > 1 && core.role !== "follower" && core.electionElapsed % core.timing.electionTicks === 0) {
+    requestVotes(core, core.role === "candidate" ? "vote" : "pre-vote"); // a lost request must not cost a long timeout
   }
 }
 
@@ -51,13 +53,13 @@ function pastElectionTimeout(core: Core): boolean {
 /** Advances the leader by one tick: sends heartbeats, and steps down without an active quorum (CheckQuorum). */
 export function tickLeader(core: Core): void {
   core.heartbeatElapsed++;
-  if (!quorumActive(core, undefined, core.patience)) {
+  if (!quorumActive(core, undefined, Math.max(core.timing.checkQuorumTimeouts ?? 1, core.patience))) {
     stepDown(core);
     return;
   }
   if (core.transferee !== undefined) {
     core.transferElapsed++;
-    if (core.transferElapsed >= core.timing.electionTicks) core.transferee = undefined;
+    if (core.transferElapsed >= core.timing.electionTicks * core.patience) core.transferee = undefined;
   }
   if (core.heartbeatElapsed >= heartbeatTicks(core)) broadcastHeartbeat(core);
 }

@@ -58,7 +58,7 @@ export interface HeartbeatResponse extends Envelope {
   readonly round: number;
 }
 
-/** A follower asks the leader for a read index. `context` is never reused. */
+/** A follower asks the leader for a read index. `context` is never reused for other reads. */
 export interface ReadIndexRequest extends Envelope {
   readonly type: "read-index";
   readonly context: bigint;

@@ -29,7 +29,7 @@ import { type Entry, entryBytes, type HardState, type LogPosition, type Proposal
 import { onSnapshotInstalled, onSnapshotSent, onSnapshotOffer, wantedAfter } from "./snapshots.ts";
 import { learnerReadyFraction, uncommittedBytesMax } from "./limits.ts";
 import { RaftLog } from "./log.ts";
-import { hasQuorum } from "./quorum.ts";
+import { hasQuorum, quorumIndex } from "./quorum.ts";
 import type { MemberId } from "./member-id.ts";
 import { applyMembership, leaveJointWhenDue, membershipBusy } from "./membership.ts";
 import type { Message, VoteRequest } from "./messages.ts";
@@ -157,8 +157,8 @@ export class Raft {
   }
 
   /**
-   * Sets the multiplier of the election timeout after which a follower campaigns or a leader steps down. Leader
-   * stickiness and `confirmedLeader` always use the unscaled timeout.
+   * Sets the multiplier of the election timeout after which a follower campaigns, a leader steps down, or a transfer is
+   * abandoned. Leader stickiness and `confirmedLeader` always use the unscaled timeout.
    */
   set patience(timeouts: number) {
     this.#core.patience = timeouts;
@@ -173,6 +173,22 @@ export class Raft {
   isCaughtUp(id: MemberId): boolean {
     const match = this.#core.progress.get(id)?.match ?? 0;
     return match >= this.#core.log.lastIndex * learnerReadyFraction;
+  }
+
+  /** Leader: true when `id` holds every committed entry. */
+  holdsCommitted(id: MemberId): boolean {
+    return (this.#core.progress.get(id)?.match ?? 0) >= this.#core.log.committed;
+  }
+
+  /** The highest index that is durable on this member. */
+  get stable(): number {
+    return this.#core.log.stable;
+  }
+
+  /** Leader: the highest index that a quorum holds without this member. 0 in any other role. */
+  get durableOnFollowers(): number {
+    const { conf, id: self, progress } = this.#core;
+    return quorumIndex(conf, (id) => (id === self ? 0 : (progress.get(id)?.match ?? 0)));
   }
 
   /** Leader: true when a quorum was active within the last election timeout, not counting `id`. */
@@ -264,12 +280,12 @@ export class Raft {
     sendTimeoutNowWhenCaughtUp(core);
   }
 
-  /** Leader: the other active voter with the highest match index, or undefined when there is none. */
-  bestSuccessor(): MemberId | undefined {
+  /** Leader: the other active and eligible voter with the highest match index, or undefined when there is none. */
+  bestSuccessor(isEligible: (id: MemberId) => boolean = () => true): MemberId | undefined {
     const core = this.#core;
     let best: { id: MemberId; match: number } | undefined;
     for (const [id, progress] of core.progress) {
-      if (id === core.id || !isVoter(core.conf, id)) continue;
+      if (id === core.id || !isVoter(core.conf, id) || !isEligible(id)) continue;
       if (core.now - progress.activeAtTick >= core.timing.electionTicks) continue;
       if (best === undefined || progress.match > best.match) best = { id, match: progress.match };
     }

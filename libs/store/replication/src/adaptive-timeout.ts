@@ -1,49 +1,70 @@
-// Stretches the election timeout under CPU starvation. On an overloaded machine a live leader can be silent for longer
-// than the timeout, its successor would be too, and every election disrupts the requests in flight. The timeout grows
-// only when both hold: this process keeps waiting for a CPU, and the peer it depends on recently resumed after a
-// silence without an election. A partition or pause alone predicts nothing. Both observations decay within a minute.
-import { timeoutFactorMax, silenceFactor, starvationHalfLifeMs, starvedFraction, tickMs } from "./limits.ts";
+// Timeouts that follow measured latency, so that a slow group is not mistaken for a failed one. On healthy machines
+// they keep their configured values.
+//
+//   election timeout   grows with the typical commit latency, which includes syncs and round trips, and with CPU starvation
+//   during an election it also covers the syncs of candidate and voter, and doubles with each further term that fails
+//   request timeouts   are extended while commits are slow
+import { backoffMs } from "@keelson/base";
+import type { RaftView } from "@keelson/raft";
+import { CpuStarvation } from "./cpu-starvation.ts";
+import {
+  electionRoundMaxMs,
+  latencyFactor,
+  requestExtensionMaxMs,
+  slowElectionTimeoutMaxMs,
+  termsBeforeBackoff,
+} from "./limits.ts";
+import { LogLatency } from "./log-latency.ts";
 
-/** The steady-state value of a sum that gains 1 per millisecond and halves every `starvationHalfLifeMs`. */
-const weightMs = starvationHalfLifeMs / Math.LN2;
+export interface TickObservation {
+  readonly nowMs: number;
+  /** Since the previous tick. */
+  readonly elapsedMs: number;
+  readonly view: RaftView;
+  /** The term of the last committed entry. */
+  readonly committedTerm: number;
+  /** The duration of the last WAL write, or of the current one if that is longer. */
+  readonly syncMs: number;
+}
 
 export class AdaptiveTimeout {
+  readonly starvation: CpuStarvation;
+  readonly #commits = new LogLatency();
   readonly #electionMs: number;
-  #heardMs: number;
-  /** The longest silence that ended without an election, and the total CPU wait, both decayed up to `#agedMs`. */
-  #silenceMs = 0;
-  #waitedMs = 0;
-  #agedMs: number;
+  /** Terms that failed before this process started say nothing about its disk or network. */
+  readonly #termAtStart: number;
+  /** The multiplier of the election timeout; at least 1. */
+  factor = 1;
+  /** How much longer than its timeout a request may wait. */
+  requestExtensionMs = 0;
 
-  constructor(electionMs: number, nowMs: number) {
+  constructor(electionMs: number, start: { readonly nowMs: number; readonly term: number }) {
+    this.starvation = new CpuStarvation(electionMs, start.nowMs);
     this.#electionMs = electionMs;
-    this.#heardMs = nowMs;
-    this.#agedMs = nowMs;
+    this.#termAtStart = start.term;
   }
 
-  /** Records a message from the leader (on a follower) or from any follower (on the leader). */
-  heard(nowMs: number): void {
-    this.#silenceMs = Math.max(this.#silenceMs, nowMs - this.#heardMs);
-    this.#heardMs = nowMs;
+  /** True while a commit is being timed, which needs every tick. */
+  get isMeasuring(): boolean {
+    return this.#commits.isTiming;
   }
 
-  /** Restarts the measurement of silence after a change of role or leader. */
-  turn(nowMs: number): void {
-    this.#heardMs = nowMs;
+  ticked(tick: TickObservation): void {
+    const { nowMs, view } = tick;
+    const hasLeader = view.leader !== undefined;
+    this.starvation.ticked(tick.elapsedMs, nowMs);
+    if (hasLeader) this.#commits.observe(view.lastIndex, view.applied, nowMs);
+    else this.#commits.suspend(nowMs);
+    const { typicalMs, slowestMs } = this.#commits;
+    this.factor = Math.max(this.starvation.factor, this.#electionTimeoutMs(tick, typicalMs) / this.#electionMs);
+    this.requestExtensionMs = Math.min(requestExtensionMaxMs, 2 * latencyFactor * (hasLeader ? slowestMs : typicalMs));
   }
 
-  /** Records the time since the previous tick. One long delay counts little, because it may have been a pause. */
-  ticked(elapsedMs: number, nowMs: number): void {
-    const faded = 0.5 ** ((nowMs - this.#agedMs) / starvationHalfLifeMs);
-    const lateMs = elapsedMs - tickMs;
-    this.#waitedMs = this.#waitedMs * faded + (lateMs > tickMs ? Math.min(lateMs, this.#electionMs) : 0);
-    this.#silenceMs *= faded;
-    this.#agedMs = nowMs;
-  }
-
-  /** The multiplier of the election timeout: 1 unless this process is starved of CPU. */
-  get factor(): number {
-    if (this.#waitedMs < starvedFraction * weightMs) return 1;
-    return Math.min(timeoutFactorMax, Math.max(1, (silenceFactor * this.#silenceMs) / this.#electionMs));
+  #electionTimeoutMs({ view, committedTerm, syncMs }: TickObservation, commitMs: number): number {
+    const termsWithoutCommit = view.term - Math.max(committedTerm, this.#termAtStart);
+    if (termsWithoutCommit <= 0) return Math.min(slowElectionTimeoutMaxMs, latencyFactor * commitMs);
+    // The backoff covers what this member cannot measure, such as the disk of the only other voter.
+    const backedOffMs = backoffMs(1 + termsWithoutCommit - termsBeforeBackoff, this.#electionMs, electionRoundMaxMs);
+    return Math.min(electionRoundMaxMs, Math.max(backedOffMs, latencyFactor * Math.max(commitMs, syncMs)));
   }
 }

@@ -93,6 +93,8 @@ export interface RaftGroupConfig {
   readonly maxLearners?: number;
   /** As a learner, request promotion as soon as it has caught up. Default false. */
   readonly autoPromote?: boolean;
+  /** As leader, transfer leadership to an up-to-date voter that does not have this setting. Default false. */
+  readonly avoidsLeadership?: boolean;
   /** Heartbeat interval; default 50. */
   readonly heartbeatMs?: number;
   /** Lower bound of the randomised timeout [T, 2T); default 300. */
@@ -138,6 +140,7 @@ export interface ProposalWaiter {
 /**
  * A running member. Rejections are AppErrors: `raft.no-leader`, `raft.overloaded` and `raft.refused` mean the
  * proposal is not and will not be in the log (a refused membership change carries `details.refusal`); `raft.timeout` and `raft.stopped` mean its outcome is unknown.
+ * Timeouts are extended while commits are slow (adaptive-timeout.ts).
  */
 export interface RaftGroup {
   /**

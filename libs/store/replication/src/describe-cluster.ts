@@ -5,8 +5,8 @@ import { type RpcClient, RpcError, type TlsMaterial } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
 import { describeTimeoutMs } from "./limits.ts";
 import { decodeLogMark } from "./membership.ts";
-import { addressOf } from "./peer-link.ts";
 import type { PeerDescription } from "./peer-transport.ts";
+import { dialTargetOf } from "./store-url.ts";
 
 export interface ClusterDescription extends PeerDescription {
   readonly clusterId: bigint;
@@ -15,12 +15,13 @@ export interface ClusterDescription extends PeerDescription {
 /** Rejects with AppError `raft.unreachable` when nobody answers at `url`. */
 export async function describeCluster(options: {
   readonly client: RpcClient;
-  /** For a URL that begins with `https`. */
+  /** For a secure URL. */
   readonly tls: Partial<TlsMaterial> | undefined;
   readonly url: string;
 }): Promise<ClusterDescription> {
   const { client, tls, url } = options;
-  const channel = client.connect(addressOf(url), url.startsWith("https:") ? (tls ?? {}) : undefined);
+  const { address, secure } = dialTargetOf(url);
+  const channel = client.connect(address, secure ? (tls ?? {}) : undefined);
   try {
     const answer = await channel.unary(raftpb.Transport.Describe, {}, { timeoutMs: describeTimeoutMs });
     if (answer.mark === undefined) throw new AppError("raft.malformed", "the cluster description has no membership");

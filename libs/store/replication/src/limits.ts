@@ -14,16 +14,36 @@ export const tickMs = 10;
 export const idleFractionMax = 0.4;
 /** Ticks delivered after a late timer. More would make peers time out because of this member's own stall. */
 export const catchUpTicksMax = 5;
-/** A CPU-starved member waits this multiple of the longest recent silence before it times out (adaptive-timeout.ts). */
+/** A leader steps down after this many election timeouts without a quorum, which leaves time for a slow round trip. */
+export const checkQuorumTimeouts = 2;
+/** A CPU-starved member waits this multiple of the longest recent silence before it times out (cpu-starvation.ts). */
 export const silenceFactor = 3;
 /** Half-life of the recorded silence and CPU wait time. */
 export const starvationHalfLifeMs = 10_000;
 /** A process that waits for a CPU for this fraction of the time counts as starved. */
 export const starvedFraction = 0.2;
-/** The largest multiplier of the election timeout. */
+/** The largest multiplier of the election timeout under CPU starvation. */
 export const timeoutFactorMax = 16;
-/** A leader whose disk write takes longer (or the election timeout, if that is more) steps down. */
+/** The typical latency is the median of this many samples. They are forgotten when none follows for the maximum age. */
+export const latencySamples = 5;
+export const latencySampleMaxAgeMs = 60_000;
+/** Half-life of the peak latency. */
+export const latencyHalfLifeMs = 10_000;
+/** The election timeout is at least this multiple of the typical commit latency, up to the maximum. */
+export const latencyFactor = 2;
+export const slowElectionTimeoutMaxMs = 1_500;
+/** The maximum during an election, which needs two syncs in a row. */
+export const electionRoundMaxMs = 10_000;
+/** The election timeout doubles with each term without a commit beyond this number. */
+export const termsBeforeBackoff = 2;
+/** The longest extension of a request's timeout while commits are slow. */
+export const requestExtensionMaxMs = 25_000;
+/** A write that takes longer (or the election timeout, if that is more) is stalled. */
 export const diskStallMs = 500;
+/** A leader's disk counts as slow or stalled only if it takes this multiple of the followers' peak latency. */
+export const slowDiskFactor = 4;
+/** The minimum time between two attempts to hand over leadership in one term. */
+export const handoverRetryMs = 2_000;
 /** A leader's write is slow if it takes this long and the followers committed its entries first. */
 export const slowWriteMs = 100;
 /** After this many consecutive slow writes the leader transfers leadership. */
@@ -44,8 +64,9 @@ export const snapshotRetryMs = 500;
 export const transferTimeoutMs = 1_000;
 /** Messages queued for one peer while its connection is blocked. Further frames are dropped. */
 export const linkQueueMessagesMax = 8_192;
-/** Timeout of the handshake with a peer. */
+/** Timeout of the handshake with a peer. It doubles while the peer's port accepts connections and the handshake fails. */
 export const handshakeTimeoutMs = 1_000;
+export const handshakeTimeoutMaxMs = 8_000;
 /** Minimum and maximum backoff between attempts to connect to a peer. */
 export const reconnectMinMs = 10;
 export const reconnectMaxMs = 250;

@@ -110,7 +110,7 @@ type HandlerMeters = {
 function meteredHandler(handler: PeerHandler, { clock, meters, noteReceived }: HandlerMeters): PeerHandler {
   meters.installing.set(0);
   return {
-    onGreeting: (from, incarnation) => handler.onGreeting(from, incarnation),
+    onGreeting: (...greeting) => handler.onGreeting(...greeting),
     isKnownAs: (peer, incarnation) => handler.isKnownAs(peer, incarnation),
     onDisowned: (by) => handler.onDisowned(by),
     onConnected: (peer) => handler.onConnected(peer),

@@ -23,6 +23,7 @@ export type { RpcPeerTransportOptions } from "./rpc-peer-transport.ts";
 export type { PeerChannels } from "./rpc-peer-transport.ts";
 export { createRpcPeerTransport } from "./rpc-peer-transport.ts";
 export type { SnapshotHeader } from "./snapshot-header.ts";
+export { parseStoreUrl, type StoreUrl } from "./store-url.ts";
 export * from "./deprecated.ts";
 export { confOfMembers, decodeLogMark, encodeLogMark } from "./membership.ts";
 export { WalWriter, openWal } from "./wal-writer.ts";

@@ -16,9 +16,17 @@ import {
 } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
 import { countedExchange } from "./counted-frames.ts";
-import { handshakeTimeoutMs, linkQueueMessagesMax, probeTimeoutMs, reconnectMaxMs, reconnectMinMs } from "./limits.ts";
+import {
+  handshakeTimeoutMaxMs,
+  handshakeTimeoutMs,
+  linkQueueMessagesMax,
+  probeTimeoutMs,
+  reconnectMaxMs,
+  reconnectMinMs,
+} from "./limits.ts";
 import type { PeerAddress, PeerIdentity, PeerMessage } from "./peer-transport.ts";
 import { encodePeerMessage } from "./raft-codec.ts";
+import { dialTargetOf } from "./store-url.ts";
 
 export interface PeerLinkOptions {
   readonly client: RpcClient;
@@ -87,11 +95,8 @@ export class PeerLink {
 
   /** Opens a separate connection to the same peer. The caller closes it. */
   connect(): RpcChannel {
-    const { url } = this;
-    return this.#options.client.connect(
-      addressOf(url),
-      url.startsWith("https:") ? (this.#options.clientTls ?? {}) : undefined,
-    );
+    const { address, secure } = dialTargetOf(this.url);
+    return this.#options.client.connect(address, secure ? (this.#options.clientTls ?? {}) : undefined);
   }
 
   get isConnected(): boolean {
@@ -109,8 +114,8 @@ export class PeerLink {
   /** The next URL to dial. If the peer's entry has only https URLs, http URLs from its handshake are ignored. */
   get #nextUrl(): string {
     const known = this.#options.urlsOf(this.peer);
-    const secure = known.every((url) => url.startsWith("https:"));
-    const told = this.publishedUrls.filter((url) => !known.includes(url) && (!secure || url.startsWith("https:")));
+    const secure = known.every((url) => dialTargetOf(url).secure);
+    const told = this.publishedUrls.filter((url) => !known.includes(url) && (!secure || dialTargetOf(url).secure));
     const urls = [...known, ...told];
     return urls[this.#urlIndex % urls.length] ?? "";
   }
@@ -142,16 +147,21 @@ export class PeerLink {
   async #run(scope: Scope): Promise<void> {
     let pauseMs = 0;
     let refusedBefore = false;
+    let timeoutMs = handshakeTimeoutMs;
     const off = scope.onStop(() => this.stop());
     while (!this.#stopped && !scope.stopped) {
-      const greeted = await this.#runConnection(scope);
+      const greeted = await this.#runConnection(scope, timeoutMs);
       if (this.#ended()) break;
       if (greeted) {
         pauseMs = 0;
         refusedBefore = false;
       }
-      const answer = await this.#options.probe.probe(addressOf(this.#nextUrl), probeTimeoutMs);
+      const { address } = dialTargetOf(this.#nextUrl);
+      const answer = await this.#options.probe.probe(address, greeted ? probeTimeoutMs : handshakeTimeoutMs);
       if (this.#ended()) break;
+      // A handshake takes three round trips, and the first one with a peer also waits for its disk.
+      const mayBeSlow = !greeted && answer === "accepted";
+      timeoutMs = mayBeSlow ? Math.min(2 * timeoutMs, handshakeTimeoutMaxMs) : handshakeTimeoutMs;
       // No response to the probe right after an established connection ended means that the machine is down.
       if ((answer === "refused" && !refusedBefore) || (answer === "silent" && greeted)) {
         refusedBefore = true;
@@ -173,7 +183,7 @@ export class PeerLink {
   }
 
   /** Runs one connection from handshake to close. Returns true when the handshake succeeded. */
-  async #runConnection(scope: Scope): Promise<boolean> {
+  async #runConnection(scope: Scope, timeoutMs: number): Promise<boolean> {
     const { peer } = this;
     const url = this.#nextUrl;
     const { identity, ownUrls, onGreeting, isKnownAs, onDisowned, telemetry } = this.#options;
@@ -184,7 +194,7 @@ export class PeerLink {
       const stream = this.#channel.stream(countedExchange(this.#options.onSent));
       // A dial into a partition would otherwise wait on TCP's ever longer retransmission backoff.
       dialling.run("deadline", async (dial) => {
-        await dial.sleep(handshakeTimeoutMs);
+        await dial.sleep(timeoutMs);
         if (!dial.stopped) stream.cancel();
       });
       stream.send({ greeting: { ...identity, to: peer.id, peerUrls: [...ownUrls()] }, messages: [] });
@@ -216,9 +226,4 @@ export class PeerLink {
     }
     return greeted;
   }
-}
-
-/** `host:port` of a peer URL. */
-export function addressOf(url: string): string {
-  return url.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
 }

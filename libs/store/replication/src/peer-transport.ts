@@ -47,6 +47,8 @@ export interface PeerIdentity {
   readonly bootId: bigint;
   /** The id of this member's data directory; 0 when unknown. */
   readonly incarnation: bigint;
+  /** Whether the member is configured to hand over leadership. Default false. */
+  readonly avoidsLeadership?: boolean;
 }
 
 /** A member's response to `Describe`. */
@@ -66,7 +68,7 @@ export interface MetPeer {
 /** The transport's callbacks. None of them may throw. */
 export interface PeerHandler {
   /** A peer's handshake. Returns false when its incarnation is not the recorded one; the peer is then rejected. */
-  onGreeting(from: MemberId, incarnation: bigint): Promise<boolean>;
+  onGreeting(from: MemberId, incarnation: bigint, avoidsLeadership?: boolean): Promise<boolean>;
   /** Checks the incarnation in a peer's handshake response, without recording it. */
   isKnownAs(peer: MemberId, incarnation: bigint): boolean;
   /** A peer has recorded a different incarnation for this member. */

@@ -1,5 +1,5 @@
 // `createRaftGroup`: opens the log, restores the member, joins its peers and keeps it running: ticks, deadlines,
-// compaction, stepping down when the disk or the event loop stalls, announcing its own name and URLs.
+// compaction, giving up leadership when it cannot do the work, announcing its own name and URLs.
 import { AppError, createPrng, type LogIndex, messageOf, toHex } from "@keelson/base";
 import type { Timer } from "@keelson/ports";
 import { Raft } from "@keelson/raft";
@@ -8,12 +8,23 @@ import { Compaction } from "./compaction.ts";
 import type { ProposalWaiter, RaftGroup, RaftGroupOptions, RaftStatus } from "./contract.ts";
 import { restoreAlone } from "./force-new-cluster.ts";
 import type { Member, MemberChange, MemberId } from "./member.ts";
-import { announceRetryMs, catchUpTicksMax, diskStallMs, transferTimeoutMs, idleFractionMax, tickMs } from "./limits.ts";
+import {
+  announceRetryMs,
+  catchUpTicksMax,
+  checkQuorumTimeouts,
+  diskStallMs,
+  transferTimeoutMs,
+  idleFractionMax,
+  tickMs,
+} from "./limits.ts";
 import { encodeMemberChange } from "./membership.ts";
 import { OwnEntry } from "./own-entry.ts";
 import { AdaptiveTimeout } from "./adaptive-timeout.ts";
+import { ApplyWaiters } from "./apply-waiters.ts";
+import { registerGroupMetrics } from "./group-metrics.ts";
+import { Handover } from "./handover.ts";
 import { openPeerRecords, type PeerRecords } from "./peer-records.ts";
-import { outcomeUnknown, ProposalTracker, stopped } from "./proposal-tracker.ts";
+import { ProposalTracker, stopped } from "./proposal-tracker.ts";
 import { peerAddress, type PeerHandler } from "./peer-transport.ts";
 import { RaftMember } from "./raft-member.ts";
 import { ReadTracker } from "./read-tracker.ts";
@@ -60,6 +71,7 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
       heartbeatTicks: Math.max(1, Math.round((config.heartbeatMs ?? 50) / tickMs)),
       electionTicks: Math.max(2, Math.round(electionMs / tickMs)),
       successionTicks: 3,
+      checkQuorumTimeouts,
     },
     prng: createPrng(toHex(entropy.bytes(16))),
     ...restored,
@@ -68,10 +80,13 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
   const leaderWaitMs = config.leaderWaitMs ?? 1_000 + 2 * electionMs;
   const proposals = new ProposalTracker(leaderWaitMs);
   const reads = new ReadTracker({ firstContext: identity.getBigUint64(8), retryMs: electionMs / 2, leaderWaitMs });
-  const member = new RaftMember({ options, bootId, raft, wal, proposals, reads, ...restored });
+  const avoidsLeadership = config.avoidsLeadership === true;
+  const handover = new Handover({ raft, logger: telemetry.logger, electionMs, avoidsLeadership });
+  const member = new RaftMember({ options, bootId, raft, wal, proposals, reads, handover, ...restored });
   const { incarnation, isNew } = restored;
   const guard = new MembershipGuard({ options, member, peerRecords, incarnation, electionMs });
-  const group = new Group({ options, member, wal, peerRecords, guard, incarnation, proposals, reads, electionMs });
+  const parts = { options, member, wal, peerRecords, guard, handover, incarnation, proposals, reads, electionMs };
+  const group = new Group(parts);
   try {
     await group.start({ bootId, isNew });
   } catch (error) {
@@ -87,17 +102,11 @@ interface GroupParts {
   readonly wal: WalWriter;
   readonly peerRecords: PeerRecords;
   readonly guard: MembershipGuard;
+  readonly handover: Handover;
   readonly incarnation: bigint;
   readonly proposals: ProposalTracker;
   readonly reads: ReadTracker;
   readonly electionMs: number;
-}
-
-interface ApplyWaiter {
-  readonly index: number;
-  readonly deadlineMs: number;
-  readonly resolve: () => void;
-  readonly reject: (error: AppError) => void;
 }
 
 class Group implements RaftGroup {
@@ -105,7 +114,7 @@ class Group implements RaftGroup {
   readonly #requestTimeoutMs: number;
   readonly #compaction: Compaction;
   readonly #entry: OwnEntry;
-  #applyWaiters: ApplyWaiter[] = [];
+  readonly #applyWaiters = new ApplyWaiters();
   #timer: Timer | undefined;
   readonly #adaptiveTimeout: AdaptiveTimeout;
   #lastTickMs = 0;
@@ -121,7 +130,8 @@ class Group implements RaftGroup {
   constructor(parts: GroupParts) {
     this.#parts = parts;
     this.#requestTimeoutMs = 5_000 + 2 * parts.electionMs;
-    this.#adaptiveTimeout = new AdaptiveTimeout(parts.electionMs, parts.options.clock.monoMs());
+    const { term } = parts.member.raft.view();
+    this.#adaptiveTimeout = new AdaptiveTimeout(parts.electionMs, { nowMs: this.#now(), term });
     this.#compaction = new Compaction(parts);
     const { peerRecords, member, options } = parts;
     this.#entry = new OwnEntry({ config: options.config, peerRecords, onFatal: (error) => member.fatal(error) });
@@ -131,16 +141,16 @@ class Group implements RaftGroup {
     const { options, member, incarnation } = this.#parts;
     const { config, transport } = options;
     member.onApplied = (index) => this.#onApplied(index);
-    this.#registerMetrics();
-    const { clusterId, memberId } = config;
+    registerGroupMetrics(options.telemetry.metrics, { ...this.#parts, timeout: this.#adaptiveTimeout });
+    const { clusterId, memberId, avoidsLeadership = false } = config;
     const peers = member.members.filter((m) => m.id !== memberId).map(peerAddress);
     this.#checkingForDataLoss = own.isNew;
-    await transport.start({ clusterId, memberId, bootId: own.bootId, incarnation }, this.#handler());
+    await transport.start({ clusterId, memberId, bootId: own.bootId, incarnation, avoidsLeadership }, this.#handler());
     if (own.isNew) await this.#parts.guard.checkForDataLoss(peers);
     this.#checkingForDataLoss = false;
     member.updateTransportPeers();
     member.onStatus((status) => {
-      this.#adaptiveTimeout.turn(this.#now());
+      this.#adaptiveTimeout.starvation.turn(this.#now());
       this.#logStatus(status);
       this.#endIdle();
     });
@@ -151,15 +161,18 @@ class Group implements RaftGroup {
   }
 
   #handler(): PeerHandler {
-    const { options, member, peerRecords, guard } = this.#parts;
+    const { options, member, peerRecords, guard, handover } = this.#parts;
     return {
-      onGreeting: (from, incarnation) => guard.meet(from, incarnation),
+      onGreeting: (from, incarnation, avoidsLeadership = false) => {
+        handover.greeted(from, avoidsLeadership);
+        return guard.meet(from, incarnation);
+      },
       isKnownAs: (peer, incarnation) => peerRecords.isKnownAs(peer, incarnation),
       onDisowned: (by) => guard.rejectedBy(by),
       onMessages: (from, messages) => {
         if (this.#checkingForDataLoss || this.#parts.wal.isFull) return; // behind a full WAL they would pile up
         const { leader, role } = member.raft.view();
-        if (leader === from || role === "leader") this.#adaptiveTimeout.heard(this.#now());
+        if (leader === from || role === "leader") this.#adaptiveTimeout.starvation.heard(this.#now());
         this.#guarded(() => {
           this.#deliverDeferredTicks();
           member.receive(from, messages);
@@ -213,8 +226,7 @@ class Group implements RaftGroup {
   waitApplied(index: LogIndex, options: { readonly timeoutMs?: number } = {}): Promise<void> {
     if (this.#parts.member.raft.view().applied >= index) return Promise.resolve();
     if (this.#stopping) return Promise.reject(stopped());
-    const deadlineMs = this.#now() + (options.timeoutMs ?? this.#requestTimeoutMs);
-    return new Promise((resolve, reject) => this.#applyWaiters.push({ index, deadlineMs, resolve, reject }));
+    return this.#applyWaiters.add(index, this.#now() + (options.timeoutMs ?? this.#requestTimeoutMs));
   }
 
   async linearizable(options: { readonly timeoutMs?: number } = {}): Promise<void> {
@@ -222,8 +234,8 @@ class Group implements RaftGroup {
   }
 
   async transferLeadership(to?: MemberId): Promise<void> {
-    const { member } = this.#parts;
-    const target = to ?? member.raft.bestSuccessor();
+    const { member, handover } = this.#parts;
+    const target = to ?? handover.successor();
     if (target === undefined) throw new AppError("raft.no-successor", "no other member can take over");
     const before = member.raft.view().leader;
     if (before === target) return;
@@ -277,7 +289,7 @@ class Group implements RaftGroup {
     member.end();
     proposals.failAll(stopped());
     reads.failAll(stopped());
-    for (const waiter of this.#applyWaiters.splice(0)) waiter.reject(stopped());
+    this.#applyWaiters.failAll(stopped());
     await options.transport.stop();
     await wal.close();
   }
@@ -292,8 +304,9 @@ class Group implements RaftGroup {
 
   #leaderOtherThan(before: MemberId | undefined): Promise<void> {
     const { member, options } = this.#parts;
+    const extensionMs = this.#stopping ? 0 : this.#adaptiveTimeout.requestExtensionMs;
     return new Promise((resolve, reject) => {
-      const timer = options.clock.after(transferTimeoutMs, () => {
+      const timer = options.clock.after(transferTimeoutMs + extensionMs, () => {
         off();
         reject(new AppError("raft.timeout", "leadership transfer timed out", { retryable: true }));
       });
@@ -320,20 +333,23 @@ class Group implements RaftGroup {
   #tick(elapsedMs: number): void {
     if (this.#stopping && this.#parts.member.raft.view().role !== "leader") return;
     this.#guarded(() => {
-      const { member, electionMs, proposals, reads, wal } = this.#parts;
-      const now = this.#now();
-      this.#lastTickMs = now;
-      this.#checkedMs = now;
-      this.#adaptiveTimeout.ticked(elapsedMs, now);
+      const { member, electionMs, handover, wal } = this.#parts;
+      const { raft } = member;
+      const nowMs = this.#now();
+      this.#lastTickMs = nowMs;
+      this.#checkedMs = nowMs;
+      const view = raft.view();
+      const committedTerm = raft.termAt(view.committed) ?? 0;
+      this.#adaptiveTimeout.ticked({ nowMs, elapsedMs, view, committedTerm, syncMs: wal.syncMs });
       const patience = this.#adaptiveTimeout.factor;
-      member.raft.patience = patience;
-      const diskStalled = wal.stalledMs > Math.max(electionMs, diskStallMs) * patience;
-      if (diskStalled || elapsedMs > 2 * electionMs * patience) member.raft.stepDown();
-      const ticks = diskStalled ? 0 : Math.min(catchUpTicksMax, Math.max(1, Math.floor(elapsedMs / tickMs)));
-      for (let i = 0; i < ticks; i++) member.raft.tick();
-      proposals.expire(now);
-      reads.expire(now, member.cachedStatus.leader !== undefined);
-      this.#expireApplyWaiters(now);
+      raft.patience = patience;
+      if (wal.isFull || elapsedMs > 2 * electionMs * patience) raft.stepDown();
+      handover.ticked(nowMs, patience);
+      // A member whose disk is stalled must not campaign. A leader goes on with its heartbeats.
+      const waitsForDisk = view.role !== "leader" && wal.stalledMs > Math.max(electionMs, diskStallMs);
+      const ticks = waitsForDisk ? 0 : Math.min(catchUpTicksMax, Math.max(1, Math.floor(elapsedMs / tickMs)));
+      for (let i = 0; i < ticks; i++) raft.tick();
+      this.#expireRequests(nowMs);
       this.#announce();
       this.#parts.guard.checkForRemoval();
       member.wake();
@@ -341,10 +357,20 @@ class Group implements RaftGroup {
     this.#scheduleTick(this.#ticksToSleep(elapsedMs));
   }
 
+  #expireRequests(nowMs: number): void {
+    const { member, proposals, reads } = this.#parts;
+    const { requestExtensionMs } = this.#adaptiveTimeout;
+    proposals.expire(nowMs - requestExtensionMs);
+    reads.expire(nowMs, member.cachedStatus.leader !== undefined, requestExtensionMs);
+    this.#applyWaiters.expire(nowMs - requestExtensionMs);
+  }
+
   /** Ticks until the next wake-up. A member that is busy or starved of CPU defers none. */
   #ticksToSleep(elapsedMs: number): number {
-    const { electionMs, member, proposals, wal } = this.#parts;
-    if (elapsedMs > 2 * tickMs || proposals.size > 0 || wal.stalledMs > 0 || this.#adaptiveTimeout.factor > 1) return 1;
+    const { electionMs, handover, member, proposals, wal } = this.#parts;
+    const { factor, isMeasuring } = this.#adaptiveTimeout;
+    if (elapsedMs > 2 * tickMs || proposals.size > 0 || wal.stalledMs > 0 || factor > 1) return 1;
+    if (isMeasuring || handover.isMeasuring) return 1;
     return Math.max(1, Math.min(member.raft.quietTicks, Math.floor((electionMs * idleFractionMax) / tickMs)));
   }
 
@@ -375,19 +401,8 @@ class Group implements RaftGroup {
   }
 
   #onApplied(index: number): void {
-    if (this.#applyWaiters.length > 0) {
-      const ready = this.#applyWaiters.filter((waiter) => waiter.index <= index);
-      if (ready.length > 0) this.#applyWaiters = this.#applyWaiters.filter((waiter) => waiter.index > index);
-      for (const waiter of ready) waiter.resolve();
-    }
+    this.#applyWaiters.applied(index);
     this.#compaction.whenDue();
-  }
-
-  #expireApplyWaiters(now: number): void {
-    if (!this.#applyWaiters.some((waiter) => now >= waiter.deadlineMs)) return;
-    const late = this.#applyWaiters.filter((waiter) => now >= waiter.deadlineMs);
-    this.#applyWaiters = this.#applyWaiters.filter((waiter) => now < waiter.deadlineMs);
-    for (const waiter of late) waiter.reject(outcomeUnknown());
   }
 
   /** Publishes this member's attributes in the membership. */
@@ -421,25 +436,6 @@ class Group implements RaftGroup {
       leader: status.leader?.toString(16) ?? "none",
       term: status.term,
       members: status.members.length,
-    });
-  }
-
-  #registerMetrics(): void {
-    const { options, member, wal } = this.#parts;
-    const { metrics } = options.telemetry;
-    const term = metrics.gauge("keelson_raft_term", "Current term.");
-    const lag = metrics.gauge("keelson_raft_apply_lag", "Entries committed and not yet applied.");
-    const logBytes = metrics.gauge("keelson_raft_log_bytes", "Bytes of the log kept in memory.");
-    const stalled = metrics.gauge(
-      "keelson_raft_wal_stalled_seconds",
-      "How long the current WAL write has been in progress.",
-    );
-    metrics.onCollect(() => {
-      const view = member.raft.view();
-      term.set(view.term);
-      lag.set(view.committed - view.applied);
-      logBytes.set(view.logBytes);
-      stalled.set(wal.stalledMs / 1000);
     });
   }
 

@@ -5,6 +5,7 @@ import { AppError, logIndex, must, term as toTerm } from "@keelson/base";
 import { type Effect, type Entry, type PersistEffect, Raft, type RaftView } from "@keelson/raft";
 import type { WalRecord } from "@keelson/wal";
 import type { RaftGroupOptions, RaftStatus } from "./contract.ts";
+import type { Handover } from "./handover.ts";
 import type { Member, MemberId } from "./member.ts";
 import { decodeMemberChange, encodeLogMark, type LogMark, toConfChange } from "./membership.ts";
 import { Outbox } from "./outbox.ts";
@@ -18,7 +19,6 @@ import { type SnapshotHeader, withStallTimeout } from "./snapshot-header.ts";
 import { validateMemberChange } from "./validate-member-change.ts";
 import { snapshotRetryMs, removedLingerMs } from "./limits.ts";
 import { readCommitted } from "./read-committed.ts";
-import { SlowDisk } from "./slow-disk.ts";
 import type { WalWriter } from "./wal-writer.ts";
 
 export interface MemberParts {
@@ -29,6 +29,7 @@ export interface MemberParts {
   readonly wal: WalWriter;
   readonly proposals: ProposalTracker;
   readonly reads: ReadTracker;
+  readonly handover: Handover;
   readonly members: readonly Member[];
   /** Membership entries up to here are in `members` already. */
   readonly confIndex: number;
@@ -40,7 +41,6 @@ export class RaftMember {
   readonly #outbox: Outbox;
   /** The prefix of the entries that this process proposes. */
   readonly #mark: Uint8Array;
-  readonly #disk = new SlowDisk();
   readonly #statusCallbacks = new Set<(status: RaftStatus) => void>();
   /** Called after a batch was applied. */
   onApplied: (index: number) => void = () => {};
@@ -224,22 +224,12 @@ export class RaftMember {
     const last = effect.entries.at(-1)?.index;
     this.#parts.wal.append(records, () => {
       if (this.#ended) return;
-      if (last !== undefined) this.#checkDiskSpeed(last, this.#now() - begunMs);
+      if (last !== undefined) this.#parts.handover.wrote(last, this.#now() - begunMs, this.#now());
       this.#outbox.addRaft(effect.messages);
       this.#outbox.flush();
       this.raft.persisted(effect.ack);
       this.wake();
     });
-  }
-
-  /** Transfers leadership when this leader's disk is consistently slower than its followers'. */
-  #checkDiskSpeed(written: number, tookMs: number): void {
-    const { role, committed } = this.raft.view();
-    if (role !== "leader") return this.#disk.follows();
-    if (!this.#disk.wrote({ tookMs, overtaken: committed >= written, nowMs: this.#now() })) return;
-    this.#parts.options.telemetry.logger.log("warn", "the disk is slow; transferring leadership", { tookMs });
-    const successor = this.raft.bestSuccessor();
-    if (successor !== undefined) this.raft.transferLeadership(successor);
   }
 
   #apply(entries: readonly Entry[]): void {

@@ -1,5 +1,5 @@
-// Reads that are waiting for a read index. All reads of one turn share a context. When a context is dropped or gets no
-// answer (a message or the leader was lost), its reads are retried under a new one, which is always safe.
+// Reads that are waiting for a read index. All reads of one turn share a context. When a context is dropped, its
+// reads are retried under a new one. One without an answer is asked again and stays valid, since the answer may only be slow.
 import { type AppError, logIndex, type LogIndex } from "@keelson/base";
 import { pendingReadsMax, readContextsMax } from "./limits.ts";
 import { noLeader, overloaded } from "./proposal-tracker.ts";
@@ -14,7 +14,7 @@ interface WaitingRead {
 export interface ReadTrackerOptions {
   /** Must make contexts unique across restarts. */
   readonly firstContext: bigint;
-  /** A context without an answer is abandoned after this time, and its reads are retried. */
+  /** A context without an answer is asked again after this time. */
   readonly retryMs: number;
   /** How long a read may wait for a leader. */
   readonly leaderWaitMs: number;
@@ -23,7 +23,9 @@ export interface ReadTrackerOptions {
 export class ReadTracker {
   readonly #options: ReadTrackerOptions;
   #waiting: WaitingRead[] = [];
-  readonly #asked = new Map<bigint, { readonly reads: WaitingRead[]; readonly sinceMs: number }>();
+  readonly #asked = new Map<bigint, { reads: WaitingRead[]; sinceMs: number }>();
+  /** Contexts to ask again. */
+  #repeats: bigint[] = [];
   #nextContext: bigint;
   #size = 0;
   /** The time since which no leader is known. */
@@ -43,6 +45,7 @@ export class ReadTracker {
 
   /** Requests one read index for all waiting reads. */
   ask(nowMs: number, readIndex: (context: bigint) => void): void {
+    if (this.#repeats.length > 0) for (const context of this.#repeats.splice(0)) readIndex(context);
     if (this.#waiting.length === 0 || this.#asked.size >= readContextsMax) return;
     const context = this.#nextContext;
     this.#nextContext = BigInt.asUintN(64, this.#nextContext + 1n);
@@ -72,20 +75,30 @@ export class ReadTracker {
     for (const context of [...this.#asked.keys()]) this.dropped(context);
   }
 
-  /** Fails the reads that are past their deadline and retries those without an answer. */
-  expire(nowMs: number, hasLeader: boolean): void {
+  /** Fails the reads that are past their extended deadline, and asks again for those without an answer. */
+  expire(nowMs: number, hasLeader: boolean, extensionMs: number): void {
     const { retryMs, leaderWaitMs } = this.#options;
     const leaderlessMs = hasLeader ? undefined : (this.#leaderlessMs ?? nowMs);
     this.#leaderlessMs = leaderlessMs;
-    for (const [context, asked] of [...this.#asked]) if (nowMs - asked.sinceMs >= retryMs) this.dropped(context);
-    if (this.#waiting.length === 0) return;
+    const dueMs = nowMs - extensionMs;
     const isLate = ({ deadlineMs, sinceMs }: WaitingRead): boolean =>
-      nowMs >= deadlineMs || (leaderlessMs !== undefined && nowMs - Math.max(leaderlessMs, sinceMs) >= leaderWaitMs);
-    const late = this.#waiting.filter(isLate);
-    if (late.length === 0) return;
-    this.#waiting = this.#waiting.filter((read) => !isLate(read));
+      dueMs >= deadlineMs || (leaderlessMs !== undefined && dueMs - Math.max(leaderlessMs, sinceMs) >= leaderWaitMs);
+    for (const [context, asked] of this.#asked) {
+      if (nowMs - asked.sinceMs < retryMs) continue;
+      asked.reads = this.#failLate(asked.reads, isLate);
+      asked.sinceMs = nowMs;
+      if (asked.reads.length === 0) this.#asked.delete(context);
+      else this.#repeats.push(context);
+    }
+    this.#waiting = this.#failLate(this.#waiting, isLate);
+  }
+
+  /** Returns the other reads. */
+  #failLate(reads: WaitingRead[], isLate: (read: WaitingRead) => boolean): WaitingRead[] {
+    const late = reads.filter(isLate);
     this.#size -= late.length;
     for (const read of late) read.reject(noLeader());
+    return late.length === 0 ? reads : reads.filter((read) => !isLate(read));
   }
 
   failAll(error: AppError): void {

@@ -268,7 +268,7 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
       });
       throw new RpcError(rpcStatus.failedPrecondition, "cluster or member id mismatch");
     }
-    if (!(await handler.onGreeting(memberId, greeting.incarnation)))
+    if (!(await handler.onGreeting(memberId, greeting.incarnation, greeting.avoidsLeadership)))
       throw new RpcError(
         rpcStatus.dataLoss,
         "the member's data directory was lost or replaced: remove the member and add it again",

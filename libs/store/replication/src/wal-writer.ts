@@ -71,6 +71,7 @@ export class WalWriter {
   #failed = false;
   #closed = false;
   #busySinceMs: number | undefined;
+  #lastWriteMs = 0;
   #idle: (() => void)[] = [];
 
   constructor(options: WalOptions, files: WalFiles, recovered: RecoveredLog) {
@@ -94,6 +95,11 @@ export class WalWriter {
   /** How long the current batch has been in progress; 0 when idle. */
   get stalledMs(): number {
     return this.#busySinceMs === undefined ? 0 : this.#options.clock.monoMs() - this.#busySinceMs;
+  }
+
+  /** How long the last batch took, or the current one so far if that is longer. */
+  get syncMs(): number {
+    return Math.max(this.#lastWriteMs, this.stalledMs);
   }
 
   /** True while a batch waits for space on the disk. */
@@ -169,7 +175,9 @@ export class WalWriter {
         const records: RawRecord[] = [];
         for (const waiting of batch) for (const record of waiting.records) records.push(record);
         await this.#write(records);
-        this.#syncSeconds.record((this.#options.clock.monoMs() - this.#busySinceMs) / 1000);
+        const tookMs = this.stalledMs;
+        this.#syncSeconds.record(tookMs / 1000);
+        if (records.length > 0) this.#lastWriteMs = tookMs;
         this.#busySinceMs = undefined;
         for (const waiting of batch) waiting.onDurable();
       }

@@ -68,7 +68,7 @@ export class World {
   readonly fatal: unknown[] = [];
   readonly removed: bigint[] = [];
   /** How long each durable write takes, by member. */
-  readonly slow = new Map<bigint, number>();
+  readonly slow = new Map<bigint, number | (() => number)>();
   readonly prng = createPrng("raft-group");
   readonly scope = createScope("test", { clock: this.clock, onFailure: (path, error) => this.fatal.push(path, error) });
   #config: Partial<RaftGroupConfig> = {};
@@ -82,7 +82,7 @@ export class World {
       entropy: seeded(this.prng),
       scope: this.scope,
       telemetry: silentTelemetry,
-      disk: slowed(this.disk(id), this.clock, () => this.slow.get(id) ?? 0),
+      disk: slowed(this.disk(id), this.clock, () => this.#syncMs(id)),
       transport: this.network.transport(id),
       stateMachine: this.state(id),
       onFatal: (error) => {
@@ -144,6 +144,11 @@ export class World {
 
   state(id: bigint): ListMachine {
     return must(this.machines.get(id), "every member has a state machine");
+  }
+
+  #syncMs(id: bigint): number {
+    const ms = this.slow.get(id) ?? 0;
+    return typeof ms === "number" ? ms : ms();
   }
 
   #find(matches: (group: RaftGroup) => boolean): RaftGroup | undefined {
@@ -251,8 +256,8 @@ function mortal(clock: World["clock"], life: Life): World["clock"] {
 
 /** A disk whose durable writes take as long as is said. */
 function slowed(disk: MemoryDisk, clock: World["clock"], ms: () => number): Disk {
-  const wait = (): Promise<void> =>
-    ms() === 0 ? Promise.resolve() : new Promise((resolve) => clock.after(ms(), resolve));
+  const wait = (delayMs = ms()): Promise<void> =>
+    delayMs === 0 ? Promise.resolve() : new Promise((resolve) => clock.after(delayMs, resolve));
   const open: Disk["open"] = async (path, options) => {
     const file = await disk.open(path, options);
     return {

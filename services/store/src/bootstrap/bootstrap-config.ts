@@ -1,8 +1,9 @@
 // The flags that name a cluster's initial members. As in etcd they count only at a member's first start, so their
 // problems are recorded here and reported then.
 import type { FlagValues } from "@keelson/process";
+import { parseStoreUrl } from "@keelson/replication";
 import type { storeFlags } from "../flags.ts";
-import { type ClusterEntry, parseInitialCluster, parseStoreUrl, parseUrls } from "../urls.ts";
+import { type ClusterEntry, parseInitialCluster, parseUrls } from "../urls.ts";
 import type { SrvDiscovery } from "./srv-discovery.ts";
 import type { TokenDiscovery } from "./token-discovery.ts";
 

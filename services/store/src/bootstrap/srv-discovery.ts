@@ -2,8 +2,9 @@
 // queries it.
 import { AppError, messageOf } from "@keelson/base";
 import type { Names } from "@keelson/ports";
+import { parseStoreUrl } from "@keelson/replication";
 import type { StoreConfig } from "../config.ts";
-import { type ClusterEntry, parseStoreUrl } from "../urls.ts";
+import type { ClusterEntry } from "../urls.ts";
 
 export type SrvDiscovery = {
   readonly domain: string;

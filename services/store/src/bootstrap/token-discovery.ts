@@ -2,10 +2,11 @@
 // cluster, and each member registers itself below `members/`. The first `size` registrations form the cluster.
 import { AppError, messageOf, prefixEnd, strictText, utf8 } from "@keelson/base";
 import { type RpcChannel, type RpcClient, RpcError, rpcStatus, type Scope, type Telemetry } from "@keelson/ports";
+import type { StoreUrl } from "@keelson/replication";
 import { etcdserverpb } from "@keelson/wire";
 import { discoveryFailuresMax, discoveryPollMs } from "../limits.ts";
 import { memberId } from "../member/member-ids.ts";
-import { type ClusterEntry, parseInitialCluster, type StoreUrl } from "../urls.ts";
+import { type ClusterEntry, parseInitialCluster } from "../urls.ts";
 
 const { Auth, KV, SortOrder, SortTarget } = etcdserverpb;
 

@@ -3,10 +3,9 @@
 import { unary, type RpcRegistration, type RpcCallContext } from "@keelson/ports";
 import { loopErrors, raftFailure, toRpcError } from "../member/store-errors.ts";
 import { replacedMember } from "../member/replaces-metadata.ts";
-import type { Member, MemberChange } from "@keelson/replication";
+import { type Member, type MemberChange, parseStoreUrl } from "@keelson/replication";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
-import { parseStoreUrl } from "../urls.ts";
 
 const { Cluster } = etcdserverpb;
 

@@ -1,5 +1,5 @@
 // Failover between the endpoints of one store. A call goes to the current endpoint, and moves to the next if that one
-// is unavailable or too slow, until its time budget is spent. The first endpoint is the nearest, and is preferred again
+// is unavailable or stuck, until its time budget is spent. The first endpoint is the nearest, and is preferred again
 // once it recovers. Reads can always be retried; the caller must make writes idempotent through their compare.
 import { AppError, messageOf, must, nextBackoffMs } from "@keelson/base";
 import {
@@ -14,8 +14,8 @@ import {
 } from "@keelson/ports";
 import { MemberHealth } from "../members/member-health.ts";
 import { serves } from "../members/serves.ts";
-import { DeadHostDetector } from "./dead-host-detector.ts";
-import { attemptMs, backoffMaxMs, backoffMinMs, callBudgetMs, probeMs } from "./limits.ts";
+import { FailureDetector, type MemberFailure } from "./failure-detector.ts";
+import { backoffMaxMs, backoffMinMs, callBudgetMs, callTimeoutMs } from "./limits.ts";
 
 export type EndpointsOptions = {
   readonly rpcClient: RpcClient;
@@ -37,7 +37,12 @@ export type Attempt = { readonly timeoutMs: number; readonly ambiguous: boolean 
  */
 export type ChannelRotation = () => RpcChannel;
 
-type Member = { readonly endpoint: string; channel: RpcChannel; readonly silence: DeadHostDetector };
+type Member = { readonly endpoint: string; channel: RpcChannel; readonly detector: FailureDetector };
+
+const failureTexts: Readonly<Record<MemberFailure, string>> = {
+  unreachable: "the host of a store endpoint is unreachable",
+  stuck: "a store endpoint does not respond, while another does",
+};
 
 export class Endpoints {
   readonly #options: EndpointsOptions;
@@ -114,17 +119,20 @@ export class Endpoints {
 
   /** Retries `attempt` until it succeeds; throws AppError `store.*`. */
   async call<T>(attempt: (channel: RpcChannel, state: Attempt) => Promise<T>): Promise<T> {
-    const deadline = this.#clock.monoMs() + callBudgetMs;
+    const calledMs = this.#clock.monoMs();
+    const deadline = calledMs + callBudgetMs;
     let ambiguous = false;
     let backoff = backoffMinMs;
     if (this.#health.isProbeDue(this.#clock.monoMs())) void this.#tryFirst();
     for (let tried = 1; ; tried++) {
       const { channel, index } = this.current();
-      const left = deadline - this.#clock.monoMs();
-      const { silence } = this.#at(index);
-      silence.began();
+      const sentMs = this.#clock.monoMs();
+      const { detector } = this.#at(index);
+      detector.began();
       try {
-        return await attempt(channel, { timeoutMs: Math.max(1, Math.min(attemptMs, left)), ambiguous });
+        const answer = await attempt(channel, { timeoutMs: Math.max(1, calledMs + callTimeoutMs - sentMs), ambiguous });
+        detector.answered(this.#clock.monoMs() - sentMs);
+        return answer;
       } catch (error) {
         const failure = storeError(error);
         ambiguous ||= mayHaveEffect(error);
@@ -135,7 +143,7 @@ export class Endpoints {
         if (this.#closed || this.#clock.monoMs() + backoff >= deadline)
           throw ambiguous ? asAmbiguous(failure) : failure;
       } finally {
-        silence.ended();
+        detector.ended();
       }
       if (tried % this.#members.length === 0) {
         await new Promise<void>((resolve) => void this.#clock.after(backoff, resolve));
@@ -149,13 +157,22 @@ export class Endpoints {
   }
 
   #open(endpoint: string): Member {
-    const silence = new DeadHostDetector({
+    const { probe } = this.#options;
+    const detector = new FailureDetector({
       clock: this.#clock,
-      isThere: () => isThere(this.#options.probe, endpoint),
-      onGone: () => this.#cut(member),
+      isReachable: async (timeoutMs) => (await probe?.probe(bareAddress(endpoint), timeoutMs)) !== "silent",
+      isAnotherBetter: () => this.#isAnotherBetter(member),
+      onFailure: (failure) => this.#cut(member, failure),
     });
-    const member: Member = { endpoint, channel: this.#connect(endpoint), silence };
+    const member: Member = { endpoint, channel: this.#connect(endpoint), detector };
     return member;
+  }
+
+  async #isAnotherBetter(member: Member): Promise<boolean> {
+    const others = this.#members.filter((other) => other !== member);
+    if (others.length === 0) return false;
+    const [own, ...theirs] = await Promise.all([member, ...others].map(({ channel }) => serves(channel)));
+    return own === false && theirs.includes(true);
   }
 
   #connect(endpoint: string): RpcChannel {
@@ -167,10 +184,10 @@ export class Endpoints {
   }
 
   /** Closes the member's connection, so that its pending calls fail over. */
-  #cut(member: Member): void {
+  #cut(member: Member, failure: MemberFailure): void {
     const index = this.#members.indexOf(member);
     if (this.#closed || index < 0) return;
-    this.#tell("the host of a store endpoint is unreachable", member);
+    this.#tell(failureTexts[failure], member);
     const gone = member.channel;
     member.channel = this.#connect(member.endpoint);
     this.leave(index);
@@ -181,13 +198,6 @@ export class Endpoints {
     this.#closed = true;
     for (const { channel } of this.#members) channel.close();
   }
-}
-
-async function isThere(probe: NetProbe | undefined, endpoint: string): Promise<boolean> {
-  if (probe === undefined) return true;
-  const address = bareAddress(endpoint);
-  for (const limitMs of probeMs) if ((await probe.probe(address, limitMs)) !== "silent") return true;
-  return false;
 }
 
 /** etcd's errors for compacted and future revisions, which differ only in their text on the wire. */
