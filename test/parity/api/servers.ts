@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { Agent, request as httpsRequest } from "node:https";
 import { json } from "node:stream/consumers";
 import type { JsonObject } from "@keelson/api";
-import { createNodeClock } from "@keelson/adapters";
+import { createNodeClock, createNodeHttpClient } from "@keelson/adapters";
 import { reconcileDefinitions } from "../../../services/apiserver/src/extensions/definitions.ts";
 import { verifySignature } from "@keelson/adapters/tokens";
 import { createTestServer } from "../../../services/apiserver/src/testing/test-server.ts";
@@ -11,6 +11,8 @@ import { render, type ServerKind, startServer } from "../../bench/apiserver/serv
 import type { Request, Send } from "./requests.ts";
 
 export type Server = { readonly send: Send; readonly stop: () => Promise<void> };
+
+type Flags = Readonly<Record<string, string>>;
 
 const requestMs = 120_000;
 const noResponse = { code: 599, warnings: [], body: { reason: "NoResponse", message: "the connection was closed" } };
@@ -73,8 +75,14 @@ const upstreamFlags = {
   "watch-cache": "false",
 };
 
-export async function startProcess(kind: ServerKind, directory: string, portBase: number): Promise<Server> {
-  const flags = { ...commonFlags, ...(kind === "kubernetes" ? upstreamFlags : {}) };
+/** `more` replaces flags that both servers get. */
+export async function startProcess(
+  kind: ServerKind,
+  directory: string,
+  portBase: number,
+  more: Flags = {},
+): Promise<Server> {
+  const flags = { ...commonFlags, ...more, ...(kind === "kubernetes" ? upstreamFlags : {}) };
   const server = await startServer(kind, directory, portBase, flags);
   const kubeconfig = readFileSync(server.kubeconfig, "utf8");
   const data = (key: string): Buffer =>
@@ -93,6 +101,8 @@ export async function startProcess(kind: ServerKind, directory: string, portBase
       request.on("error", (error: NodeJS.ErrnoException) =>
         error.code === "ECONNRESET" ? resolve(noResponse) : reject(error),
       );
+      // Node.js sends the body of a DELETE only with a length.
+      if (body !== undefined) request.setHeader("content-length", Buffer.byteLength(body));
       request.end(body);
     });
   const stop = async (): Promise<void> => {
@@ -103,8 +113,14 @@ export async function startProcess(kind: ServerKind, directory: string, portBase
 }
 
 /** Our API server over a store in memory. */
-export async function startInProcess(): Promise<Send> {
-  const server = await createTestServer(createNodeClock(), render(commonFlags), undefined, {}, { verifySignature });
+export async function startInProcess(more: Flags = {}): Promise<Send> {
+  const server = await createTestServer(
+    createNodeClock(),
+    render({ ...commonFlags, ...more }),
+    createNodeHttpClient(),
+    {},
+    { verifySignature },
+  );
   return async (asked) => {
     const answer = await server.send({ ...asked, headers: headersOf(asked) });
     // No loop runs in this server.

@@ -32,6 +32,9 @@ export type UpstreamOptions = Pick<NodeOptions, "imageArchives" | "registryMirro
   readonly ipFamilies?: readonly IpFamilyName[] | undefined;
   /** The parent of the nodes' cgroups. */
   readonly cgroupRoot: string;
+  /** False leaves out DNS, ingress and network policies. */
+  readonly hasAddOns?: boolean;
+  readonly apiserverFlags?: readonly string[];
 };
 
 const needed = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy"];
@@ -45,7 +48,7 @@ export async function startUpstream(directory: string, options: UpstreamOptions)
   const network = machineNetwork(0, options.ipFamilies);
   const programs = new Programs(directory);
   ensureBridge(network);
-  const kubeconfig = await startControlPlane(directory, { network, programs });
+  const kubeconfig = await startControlPlane(directory, { network, programs, apiserverFlags: options.apiserverFlags });
   const nodes = Array.from({ length: options.nodes }, (_, i) => {
     const name = `node-${i + 1}`;
     const machine = {
@@ -65,7 +68,7 @@ export async function startUpstream(directory: string, options: UpstreamOptions)
     nodes,
     powerOnNodes: async () => {
       await Promise.all(nodes.map((node) => node.powerOn()));
-      await startAddOns(cluster);
+      if (options.hasAddOns !== false) await startAddOns(cluster);
     },
     stop: async () => {
       await programs.killAll();

@@ -14,7 +14,15 @@ export const startLimitMs = 180_000;
 /** Returns the path of the administrator's kubeconfig, once the API server is ready. */
 export async function startControlPlane(
   directory: string,
-  { network, programs }: { readonly network: MachineNetwork; readonly programs: Programs },
+  {
+    network,
+    programs,
+    apiserverFlags = [],
+  }: {
+    readonly network: MachineNetwork;
+    readonly programs: Programs;
+    readonly apiserverFlags?: readonly string[] | undefined;
+  },
 ): Promise<string> {
   const kubeconfig = writeCredentials(directory, network);
   programs.start("etcd", ["etcd", "--data-dir=etcd"]);
@@ -34,6 +42,7 @@ export async function startControlPlane(
     "--service-account-key-file=tls.crt",
     "--service-account-signing-key-file=tls.key",
     "--kubelet-preferred-address-types=InternalIP",
+    ...apiserverFlags,
   ]);
   const api = connectApi(kubeconfig);
   await eventually("kube-apiserver", () => api.text("/readyz"), startLimitMs).finally(api.close);

@@ -7,6 +7,7 @@ import { endProcess } from "../../harness/end-process.ts";
 export class Programs {
   readonly #directory: string;
   readonly #running = new Map<string, ChildProcess>();
+  readonly #commands = new Map<string, readonly string[]>();
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -19,10 +20,16 @@ export class Programs {
     const child = spawn(command, args, { cwd: this.#directory, stdio: ["ignore", log, log] });
     closeSync(log);
     this.#running.set(name, child);
+    this.#commands.set(name, [command, ...args]);
     child.once("exit", (code) => {
       if (code === null || code === 0) return;
       process.stderr.write(`${name} exited with ${code}: …${readFileSync(logFile, "utf8").slice(-600)}\n`);
     });
+  }
+
+  /** Starts a program that was killed, as it was started before. */
+  startAgain(name: string): void {
+    this.start(name, this.#commands.get(name) ?? []);
   }
 
   async kill(name: string): Promise<void> {

@@ -36,6 +36,12 @@ trap 'kill $!; wait $!' TERM
 wait $!
 `;
 
+/** The command that runs `program` in new namespaces, and ends with its caller. */
+export function isolatedCommand(directory: string, program: readonly string[]): readonly string[] {
+  const namespaces = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
+  return ["setpriv", "--pdeathsig=KILL", "unshare", ...namespaces, "sh", "-c", setup, "sh", directory, ...program];
+}
+
 /** Calls `report` as scenarios end. With `keep`, the directory with the cluster's logs is not removed. */
 export async function runIsolated(
   request: Omit<Job, "directory"> & { readonly keep: boolean },
@@ -47,10 +53,9 @@ export async function runIsolated(
   const jobFile = join(directory, "job.json");
   writeFileSync(jobFile, JSON.stringify({ ...request, directory } satisfies Job));
   const env = { ...process.env, ...(request.side === "keelson" && (await bundledEnvironment())) };
-  const namespaces = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
   const program = [process.execPath, join(import.meta.dirname, "main.ts"), jobFile];
-  const command = ["--pdeathsig=KILL", "unshare", ...namespaces, "sh", "-c", setup, "sh", directory, ...program];
-  const child = spawn("setpriv", command, { env, stdio: ["ignore", "pipe", "inherit"] });
+  const [command = "", ...args] = isolatedCommand(directory, program);
+  const child = spawn(command, args, { env, stdio: ["ignore", "pipe", "inherit"] });
   // A signal to the process group also reaches the program, which stops its cluster. This process must outlive that.
   const ignore = (): void => undefined;
   process.once("SIGTERM", ignore).once("SIGINT", ignore);

@@ -18,8 +18,13 @@ export type SecurityPolicies = {
 const levels: readonly string[] = ["privileged", "baseline", "restricted"] satisfies readonly SecurityLevel[];
 const prefix = "pod-security.kubernetes.io/";
 
+const privileged: SecurityPolicy = { level: "privileged", minor: undefined };
+
 /** Parses a namespace's labels. An invalid level means "restricted" for enforce, and is ignored for warn and audit. */
-export function securityPoliciesOf(labels: Readonly<Record<string, string>> | undefined): {
+export function securityPoliciesOf(
+  labels: Readonly<Record<string, string>> | undefined,
+  defaults: SecurityPolicies = { enforce: privileged, audit: privileged, warn: privileged },
+): {
   readonly policies: SecurityPolicies;
   readonly problems: readonly FieldProblem[];
 } {
@@ -43,12 +48,14 @@ export function securityPoliciesOf(labels: Readonly<Record<string, string>> | un
       minor: version === undefined ? otherwise.minor : minor === undefined ? undefined : Number(minor),
     };
   };
-  const standard: SecurityPolicy = { level: "privileged", minor: undefined };
-  const enforce = read("enforce", standard);
-  // The warn level defaults to the enforce level.
+  const enforce = read("enforce", defaults.enforce);
+  // The warn level defaults to the enforce level, unless its own default is stricter.
   const isEnforced = levels.includes(labels?.[`${prefix}enforce`] ?? "") && labels?.[`${prefix}warn`] === undefined;
-  const audit = read("audit", standard);
-  const warn = read("warn", isEnforced ? enforce : standard);
+  const audit = read("audit", defaults.audit);
+  const warn = read(
+    "warn",
+    isEnforced && levels.indexOf(enforce.level) >= levels.indexOf(defaults.warn.level) ? enforce : defaults.warn,
+  );
   return { policies: { enforce, audit, warn }, problems };
 }
 

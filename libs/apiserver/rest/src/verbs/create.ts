@@ -47,10 +47,6 @@ export function finishCreate(
   strategy: Strategy,
   generated: GeneratedFields,
 ): VerbResult {
-  // As upstream, a resourceVersion of 0 or one that is no number is dropped.
-  if (/^0*[1-9]\d*$/.test(object.metadata.resourceVersion ?? "")) {
-    return { ok: false, status: badRequest("resourceVersion should not be set on objects to be created") };
-  }
   const name = nameForCreate(object, generated.suffix);
   const identified = withMeta(object, {
     ...(name === "" ? {} : { name }),
@@ -82,5 +78,9 @@ export function finishCreate(
       })),
     );
   if (problems.length > 0) return { ok: false, status: invalid(target.kind, name, problems) };
+  // As upstream, a resourceVersion of 0 or one that is no number is dropped.
+  if (/^0*[1-9]\d*$/.test(object.metadata.resourceVersion ?? "")) {
+    return { ok: false, status: badRequest("resourceVersion should not be set on objects to be created") };
+  }
   return { ok: true, object: created };
 }

@@ -57,17 +57,16 @@ function checkDeletePreconditions(
 ): FailureStatus | undefined {
   const { uid, resourceVersion } = options.preconditions;
   const { metadata } = stored;
-  if (uid !== "" && uid !== metadata.uid) {
-    return conflict(
-      target.kind,
+  // Upstream names the kind here, where it otherwise names the resource.
+  const refuse = (field: string, wanted: string, actual: string | undefined, cause: string): FailureStatus =>
+    conflict(
+      { group: target.kind.group, resource: target.kind.kind },
       target.name,
-      `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${metadata.uid ?? ""}`,
+      `the ${field} in the precondition (${wanted}) does not match the ${field} in record (${actual ?? ""}). The object might have been ${cause}`,
     );
-  }
-  if (resourceVersion !== "" && resourceVersion !== metadata.resourceVersion) {
-    const text = `Precondition failed: ResourceVersion in precondition: ${resourceVersion}, ResourceVersion in object meta: ${metadata.resourceVersion ?? ""}`;
-    return conflict(target.kind, target.name, text);
-  }
+  if (uid !== "" && uid !== metadata.uid) return refuse("UID", uid, metadata.uid, "deleted and then recreated");
+  if (resourceVersion !== "" && resourceVersion !== metadata.resourceVersion)
+    return refuse("ResourceVersion", resourceVersion, metadata.resourceVersion, "modified");
   return undefined;
 }
 

@@ -76,7 +76,8 @@ export function checkPreconditions(
       field: "metadata.resourceVersion",
       message: "Invalid value: 0: must be specified for an update",
     };
-    return invalid(resource, target.name, [problem]);
+    // Upstream names the resource here, where it otherwise names the kind.
+    return invalid({ group: resource.group, kind: resource.resource }, target.name, [problem]);
   }
   return resourceVersion === stored.metadata.resourceVersion ? undefined : modifiedConflict(resource, target.name);
 }
@@ -101,7 +102,6 @@ export function finishUpdate(
     creationTimestamp: old.creationTimestamp,
     deletionTimestamp: old.deletionTimestamp,
     deletionGracePeriodSeconds: old.deletionGracePeriodSeconds,
-    generateName: prepared.metadata.generateName ?? old.generateName,
     selfLink: undefined,
   });
   const hasOwnStatus = target.kind.custom === undefined || subresourceOf(target.kind, "status") !== undefined;

@@ -25,7 +25,7 @@ import { lastAppliedFields, withLastApplied } from "./last-applied.ts";
 import { removeOwnership, type Manager, ownable, readManagers, sameManager, writeManagers } from "./managers.ts";
 import { mergeConfigured, pruneUnowned } from "./merge.ts";
 import { sparse } from "./sparse.ts";
-import { stripped, withManagers, type Writer } from "./track.ts";
+import { stripped, trackManagedFields, withManagers, type Writer } from "./track.ts";
 
 export type ApplyRequest = Writer & {
   /** Takes over fields of other managers. */
@@ -57,9 +57,11 @@ export function applyConfiguration(
     subresource: request.subresource,
   };
   const said = ownable(configuredFields(configuration, position), request.subresource, hasStatus);
-  const managers = readManagers(live?.metadata.managedFields);
+  const managers = live === undefined ? [] : managersOf(kind, live, request.now);
   const others = managers.filter((manager) => !sameManager(manager, self));
-  const previous = managers.find((manager) => sameManager(manager, self))?.fields ?? emptyFieldSet;
+  // Earlier releases stored an entry for each version at which a manager applied.
+  const own = managers.filter((manager) => sameManager(manager, self));
+  const previous = own.reduce((fields, manager) => unionFields(fields, manager.fields), emptyFieldSet);
   const current: KubeObject = stripped(live ?? { apiVersion: formatApiVersion(kind), kind: kind.kind, metadata: {} });
   const owned = others.reduce((fields, manager) => unionFields(fields, manager.fields), unionFields(said, identity));
   const merged = mergeConfigured(current, configuration, position);
@@ -73,11 +75,19 @@ export function applyConfiguration(
   if (refused.length > 0) return { ok: false, status: conflictStatus(refused) };
   // A no-op apply does not update the timestamp.
   const isWrite = live === undefined || !isEmptyFieldSet(touched) || !isEmptyFieldSet(removed);
-  const time = isWrite ? request.now : managers.find((manager) => sameManager(manager, self))?.time;
+  const time = isWrite ? request.now : own[0]?.time;
   const left = removeOwnership(removeOwnership(others, removed), conflictFields(conflicts));
   const value = withManagers(next, writeManagers([...left, { ...self, time, fields: said }]));
   const isKubectl = request.manager === "kubectl" && request.subresource === "";
   return { ok: true, value: isKubectl ? withLastApplied(value, configuration) : value, warnings };
+}
+
+/** If the object has no entries, all its fields get one owner, so that the first apply cannot overwrite them unnoticed. */
+function managersOf(kind: Kind, live: KubeObject, now: string): Manager[] {
+  const managers = readManagers(live.metadata.managedFields);
+  if (managers.length > 0) return managers;
+  const writer = { manager: "before-first-apply", subresource: "", now };
+  return readManagers(trackManagedFields(kind, stripped(live), undefined, writer).metadata.managedFields);
 }
 
 /** Always part of the configuration, so that metadata is never pruned as a whole. */
@@ -138,7 +148,8 @@ type Conflict = { readonly manager: Manager; readonly fields: FieldSet };
 function conflictsWith(others: readonly Manager[], touched: FieldSet): Conflict[] {
   return others
     .map((manager) => ({ manager, fields: intersectFields(manager.fields, touched) }))
-    .filter(({ fields }) => !isEmptyFieldSet(fields));
+    .filter(({ fields }) => !isEmptyFieldSet(fields))
+    .sort((a, b) => Number(a.manager.name > b.manager.name) - Number(a.manager.name < b.manager.name));
 }
 
 /** When kubectl switches to server-side apply, fields from its own client-side apply do not conflict. */

@@ -55,7 +55,8 @@ export function configuredFields(value: unknown, position: SchemaPosition): Fiel
   if (parts === undefined) return ownedLeaf;
   const children = [...parts.items].map(([element, part]) => {
     const inner = configuredFields(part.value, part.position);
-    const own = parts.kind !== "struct" || isEmptyFieldSet(inner);
+    // An empty keyed list or set specifies nothing, unlike an empty map.
+    const own = parts.kind !== "struct" || (isEmptyFieldSet(inner) && !Array.isArray(part.value));
     return [element, own ? unionFields(ownedLeaf, inner) : inner] as const;
   });
   return fieldSet(false, children);

@@ -1,4 +1,4 @@
-// metadata.managedFields: who owns which fields, one entry per manager, operation, version and subresource.
+// metadata.managedFields: who owns which fields, one entry per manager, operation and subresource.
 import type { ManagedFieldsEntry } from "../gen/meta-v1.ts";
 import {
   differenceFields,
@@ -82,13 +82,13 @@ function capped(managers: readonly Manager[]): readonly Manager[] {
   ];
 }
 
+/** An applier is the same manager at every version. Updates have one entry per version. */
 export function sameManager(
   a: Manager,
   b: Pick<Manager, "name" | "operation" | "apiVersion" | "subresource">,
 ): boolean {
-  return (
-    a.name === b.name && a.operation === b.operation && a.apiVersion === b.apiVersion && a.subresource === b.subresource
-  );
+  const isSameVersion = a.operation === "Apply" || a.apiVersion === b.apiVersion;
+  return a.name === b.name && a.operation === b.operation && a.subresource === b.subresource && isSameVersion;
 }
 
 /** Takes paths away from every manager. */

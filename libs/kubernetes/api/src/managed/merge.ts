@@ -9,7 +9,7 @@ export function applyFields(object: unknown, configured: unknown, definition: st
   return mergeConfigured(object, configured, positionOfObject({ definition }));
 }
 
-/** The live value with every configured part replaced; order of lists: live items first, new ones behind. */
+/** The live value with every configured part replaced. */
 export function mergeConfigured(live: unknown, configured: unknown, position: SchemaPosition): unknown {
   const [old, wanted] = [partsOf(live, position), partsOf(configured, position)];
   if (wanted === undefined || old === undefined) return draftOf(configured);
@@ -17,14 +17,22 @@ export function mergeConfigured(live: unknown, configured: unknown, position: Sc
     const said = [...wanted.items].map(([element, part]) =>
       mergeConfigured(old.items.get(element)?.value, part.value, part.position),
     );
-    // Other items keep their positions, even if duplicated. Configured items are reordered among their own positions.
-    const left = new Set(wanted.items.keys());
+    // Items that are not configured keep their order, even if duplicated. The configured ones keep theirs: each time the
+    // live list reaches the next one that it already has, all up to that one are inserted.
+    const anchors = [...wanted.items.keys()].flatMap((element, index) =>
+      old.items.has(element) ? [{ element, index }] : [],
+    );
     const out: unknown[] = [];
+    let reached = 0;
     let next = 0;
     for (const item of live as readonly unknown[]) {
       const element = elementOf(item, wanted.kind, position);
+      const anchor = anchors[reached];
       if (!wanted.items.has(element)) out.push(draftOf(item));
-      else if (left.delete(element)) out.push(said[next++]);
+      else if (element === anchor?.element) {
+        while (next <= anchor.index) out.push(said[next++]);
+        reached++;
+      }
     }
     return [...out, ...said.slice(next)];
   }
@@ -44,8 +52,10 @@ export function pruneUnowned(value: unknown, previous: FieldSet, owned: FieldSet
   const keep = (element: string): boolean => {
     const before = previous.children.get(element);
     if (before === undefined) return true;
-    // An unowned part is removed together with the defaults inside it.
-    return !isEmptyFieldSet(owned.children.get(element) ?? emptyFieldSet);
+    // An unowned part is removed together with the defaults inside it. Owning a field inside an item of a list or map
+    // does not keep that item.
+    const now = owned.children.get(element) ?? emptyFieldSet;
+    return parts.kind !== "struct" && before.self ? now.self : !isEmptyFieldSet(now);
   };
   const inner = (element: string, item: unknown, itemPosition: SchemaPosition): unknown => {
     const before = previous.children.get(element);

@@ -31,6 +31,8 @@ export function trackManagedFields(
   if (isReset(given) && writer.subresource === "") return withManagers(object, undefined);
   const useGiven = writer.subresource === "" && (given ?? []).length > 0;
   const before = readManagers(useGiven ? given : old?.metadata.managedFields);
+  // Once its entries were cleared, an object is not tracked until it is applied.
+  if (old !== undefined && before.length === 0) return withManagers(object, undefined);
   if (useGiven && writer.keepsManagedFields === true) return withManagers(object, writeManagers(before));
   const hasStatus = kind.subresources.some((subresource) => subresource.name === "status");
   const compared = compareFields(stripped(old ?? blank(kind)), stripped(object), positionOfObject(kind));
@@ -72,7 +74,7 @@ function blank(kind: Kind): KubeObject {
   let known = blanks.get(kind);
   if (known === undefined) {
     const zero = kind.definition === undefined ? undefined : conform({}, kind.definition);
-    known = { metadata: {}, ...(zero?.ok === true ? zero.value : {}), status: {} } as KubeObject;
+    known = { metadata: {}, ...(zero?.ok === true ? { ...zero.value, status: {} } : {}) } as KubeObject;
     blanks.set(kind, known);
   }
   return known;
