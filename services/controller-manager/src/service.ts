@@ -9,10 +9,11 @@ import {
   type ControlLoopWorld,
   type Informers,
   type LeaderService,
+  type LeaderTools,
   type LeaderWorld,
 } from "@keelson/control";
 import type { HmacSha256 } from "@keelson/controllers";
-import type { CertificateAuthority } from "@keelson/ports";
+import type { CertificateAuthority, Scope } from "@keelson/ports";
 import { AccessReviews } from "./access-reviews.ts";
 import type { ControllerManagerConfig } from "./config.ts";
 import { createControllers, createAllResourceControllers, type ControllerSettings } from "./controllers.ts";
@@ -36,45 +37,53 @@ export function createControllerManagerService(
   world: ControllerManagerWorld,
   config: ControllerManagerConfig,
 ): ControllerManagerService {
+  const userAgent = `keelson-controller-manager/${productVersion}`;
+  return createLeaderService(world, config, userAgent, (tools) => prepareControllers(world, config, tools));
+}
+
+/** Declares the informers, and returns the leader's work. */
+export function prepareControllers(
+  world: Omit<ControllerManagerWorld, keyof LeaderWorld> & Pick<LeaderWorld, "clock" | "scope" | "telemetry">,
+  config: ControllerManagerConfig,
+  { prng, ...tools }: LeaderTools,
+): (term: Scope) => void {
   const { clock, telemetry } = world;
-  return createLeaderService(world, config, `keelson-controller-manager/${productVersion}`, ({ prng, ...tools }) => {
-    const controllers = createControllers(config.controllers, {
-      nodes: config.nodes,
-      podEvictionTimeoutMs: config.podEvictionTimeoutMs,
-      rootCa: world.rootCa,
-      signing: { authorities: world.authorities ?? new Map(), validMs: config.signing.validMs },
-      mayAsk: new AccessReviews({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,
-      autoscaling: config.autoscaling,
-      loadBalancer: config.loadBalancer,
-      disabledAddOns: config.disabledAddOns,
-      nodeIpam: config.nodeIpam,
-      hmacSha256: world.hmacSha256,
-      sha256: world.sha256,
-    });
-    declare(tools.informers, controllers);
-    const migrations = config.controllers.includes(migratorName)
-      ? tools.informers.of(resources.storageversionmigrations)
-      : undefined;
-    const everything = new CustomResources(tools.informers, (custom) =>
-      createAllResourceControllers(config.controllers, custom),
-    );
-    const loops: ControlLoopWorld = {
-      ...tools,
-      clock,
-      telemetry,
-      prng: prng.fork("controllers"),
-      decisions: createDecisionLog(),
-    };
-    return (term) => {
-      for (const spec of controllers) runController(loops, term, spec);
-      term.run("everything", (scope) => everything.run(loops, scope));
-      if (migrations !== undefined) term.run(migratorName, (scope) => runMigrations({ ...loops, migrations }, scope));
-      telemetry.logger.log("info", "controllers run", {
-        controllers: config.controllers.join(","),
-        source: tools.informers.source(),
-      });
-    };
+  const controllers = createControllers(config.controllers, {
+    nodes: config.nodes,
+    podEvictionTimeoutMs: config.podEvictionTimeoutMs,
+    rootCa: world.rootCa,
+    signing: { authorities: world.authorities ?? new Map(), validMs: config.signing.validMs },
+    mayAsk: new AccessReviews({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,
+    autoscaling: config.autoscaling,
+    loadBalancer: config.loadBalancer,
+    disabledAddOns: config.disabledAddOns,
+    nodeIpam: config.nodeIpam,
+    hmacSha256: world.hmacSha256,
+    sha256: world.sha256,
   });
+  declare(tools.informers, controllers);
+  const migrations = config.controllers.includes(migratorName)
+    ? tools.informers.of(resources.storageversionmigrations)
+    : undefined;
+  const everything = new CustomResources(tools.informers, (custom) =>
+    createAllResourceControllers(config.controllers, custom),
+  );
+  const loops: ControlLoopWorld = {
+    ...tools,
+    clock,
+    telemetry,
+    prng: prng.fork("controllers"),
+    decisions: createDecisionLog(),
+  };
+  return (term) => {
+    for (const spec of controllers) runController(loops, term, spec);
+    term.run("everything", (scope) => everything.run(loops, scope));
+    if (migrations !== undefined) term.run(migratorName, (scope) => runMigrations({ ...loops, migrations }, scope));
+    telemetry.logger.log("info", "controllers run", {
+      controllers: config.controllers.join(","),
+      source: tools.informers.source(),
+    });
+  };
 }
 
 function declare(informers: Informers, controllers: readonly ControllerSpec[]): void {

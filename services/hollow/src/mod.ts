@@ -3,6 +3,7 @@ export type { HollowConfig, HollowNodeConfig } from "./config.ts";
 export { hollowHelp, parseHollowConfig } from "./config.ts";
 export type { FleetConfig, FleetWorld } from "./nodes/fleet.ts";
 export { createFleet } from "./nodes/fleet.ts";
+export { statusOfRun } from "./nodes/pod-run.ts";
 export type { NodeServerOptions } from "./rpc/node-server.ts";
 export { NodeServer } from "./rpc/node-server.ts";
 export type { HollowContainer, HollowOptions, HollowSandbox } from "./runtime/hollow-runtime.ts";

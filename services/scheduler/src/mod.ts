@@ -2,4 +2,4 @@
 export type { SchedulerConfig } from "./config.ts";
 export { parseSchedulerConfig, schedulerHelp } from "./config.ts";
 export type { SchedulerService, SchedulerWorld } from "./service.ts";
-export { createSchedulerService } from "./service.ts";
+export { createSchedulerService, prepareScheduler } from "./service.ts";

@@ -49,3 +49,4 @@ export { statusWith as serviceStatusWith } from "./loadbalancer/assignment.ts";
 export { loadBalancerController, type LoadBalancerOptions } from "./loadbalancer/controller.ts";
 export { assignFromPool } from "./loadbalancer/from-pool.ts";
 export { addOnCleaner } from "./addons/leftovers.ts";
+export { isActive, isFinished, isReady } from "./shared/pods.ts";

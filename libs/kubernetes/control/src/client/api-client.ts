@@ -15,6 +15,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "./contract.ts";
+import { AttemptTimeout } from "./attempt-timeout.ts";
 import { callJson, type Exchange, openStream } from "./exchange.ts";
 import { formatApiJson } from "./json.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
@@ -33,6 +34,8 @@ export type ApiClientOptions = {
   readonly preferredServer?: number | undefined;
   /** How long a call without a timeout of its own waits for a server that has its request. Default: a few seconds, then it fails over. */
   readonly answerTimeoutMs?: number | undefined;
+  /** The longest Retry-After that is waited for in full. Default: a few seconds. */
+  readonly retryAfterMaxSeconds?: number | undefined;
 };
 
 /** Nothing is sent before the first call. */
@@ -43,7 +46,10 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
   const exchange: Exchange = {
     servers,
     clock: options.clock,
+    attemptTimeout: new AttemptTimeout(),
     answerTimeoutMs: options.answerTimeoutMs,
+    retryAfterMaxSeconds: options.retryAfterMaxSeconds,
+    renewCredentials: () => config.renew?.() === true,
     headers: () => ({
       "user-agent": options.userAgent,
       "keelson-watch-trace": "true",
@@ -210,6 +216,7 @@ async function listAll<T extends ObjectLike>(
     }
     // All pages are at the same revision; take it from the first page that reports one.
     if (revision === 0) revision = Number(page.metadata?.resourceVersion ?? 0);
+    if (options.onPage !== undefined) await options.onPage({ items: items.splice(0), revision });
     next = page.metadata?.continue;
     if (next === undefined || next === "") return { ok: true, object: { items, revision } };
   }
@@ -237,11 +244,14 @@ async function openWatch<T extends ObjectLike>(
   const outcome = await openStream(exchange, { method: "GET", target, repeatable: true });
   if (!outcome.ok) return outcome;
   const response: HttpClientResponse = outcome.object;
-  return { ok: true, object: { events: watchEvents<T>(response.body), cancel: () => response.cancel() } };
+  return { ok: true, object: { events: watchEvents<T>(response.body, options), cancel: () => response.cancel() } };
 }
 
-async function* watchEvents<T extends ObjectLike>(body: AsyncIterable<Uint8Array>): AsyncGenerator<WatchEvent<T>> {
-  for await (const line of readWatchLines(body)) yield watchEvent<T>(line);
+async function* watchEvents<T extends ObjectLike>(
+  body: AsyncIterable<Uint8Array>,
+  { withOwners }: WatchOptions,
+): AsyncGenerator<WatchEvent<T>> {
+  for await (const line of readWatchLines(body, withOwners)) yield watchEvent<T>(line);
 }
 
 function watchEvent<T extends ObjectLike>(line: unknown): WatchEvent<T> {

@@ -30,11 +30,11 @@ async function readAll(response: HttpClientResponse): Promise<Uint8Array> {
   return parts.length === 1 ? (parts[0] as Uint8Array) : concatBytes(parts);
 }
 
-/** One parsed value per line, as they arrive; objects without their managedFields. */
-export async function* readWatchLines(body: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
+/** One parsed value per line, as they arrive; by default objects are without their managedFields. */
+export async function* readWatchLines(body: AsyncIterable<Uint8Array>, withOwners = false): AsyncGenerator<unknown> {
   const splitter = new LineSplitter(watchLineBytesMax);
   for await (const chunk of body)
-    for (const line of splitter.push(chunk)) if (line !== "") yield parseJson(withoutOwners(line));
+    for (const line of splitter.push(chunk)) if (line !== "") yield parseJson(withOwners ? line : withoutOwners(line));
 }
 
 function parseJson(json: string): unknown {

@@ -60,6 +60,8 @@ export type ListOptions<T = never> = CallOptions & {
   readonly withoutOwners?: boolean | undefined;
   /** Reduces each object to what should be kept; applied as each page arrives. */
   readonly transform?: ((object: T) => T) | undefined;
+  /** Receives each page, and the next is fetched when it resolves. The result then has no items. */
+  readonly onPage?: ((page: ObjectList<T>) => Promise<void> | void) | undefined;
   readonly resourceVersion?: string | undefined;
   readonly resourceVersionMatch?: "Exact" | "NotOlderThan" | undefined;
 };
@@ -94,6 +96,8 @@ export type WatchOptions = {
   readonly revision?: number | undefined;
   /** How long the server keeps the stream open before ending it normally. */
   readonly timeoutSeconds?: number | undefined;
+  /** Keeps metadata.managedFields, which are otherwise dropped. */
+  readonly withOwners?: boolean | undefined;
 };
 
 export type WatchEvent<T> =

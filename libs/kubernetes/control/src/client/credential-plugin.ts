@@ -5,7 +5,10 @@ import type { Terminal } from "@keelson/ports";
 import { parseYaml } from "@keelson/process/yaml";
 import { type Entry, invalid, resolvePath, setting } from "./kubeconfig-files.ts";
 
-export type Credentials = Readonly<Record<"certificate" | "key" | "token", string | undefined>>;
+export type Credentials = Readonly<Record<"certificate" | "key" | "token", string | undefined>> & {
+  /** Set by a plug-in: until when it need not run again. Infinity if it named no time. */
+  readonly expiresAtMs?: number;
+};
 
 export type PluginCluster = { readonly fields: JsonObject; readonly ca: string | undefined };
 
@@ -33,7 +36,8 @@ export function runCredentialPlugin(terminal: Terminal, user: Entry, cluster: Pl
   const token = setting(status, "token");
   const certificate = setting(status, "clientCertificateData");
   if (token === undefined && certificate === undefined) throw failed("it printed no credential");
-  return { token, certificate, key: setting(status, "clientKeyData") };
+  const expiresAtMs = Date.parse(textAt(status, "expirationTimestamp")) || Infinity;
+  return { token, certificate, key: setting(status, "clientKeyData"), expiresAtMs };
 }
 
 function clusterInfo({ fields, ca }: PluginCluster): JsonObject {

@@ -3,6 +3,7 @@
 // it was applied.
 import { AppError, nextBackoffMs } from "@keelson/base";
 import type { Clock, HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
+import type { AttemptTimeout } from "./attempt-timeout.ts";
 import { failureOf, readJson } from "./body.ts";
 import type { ApiOutcome, CallOptions } from "./contract.ts";
 import {
@@ -28,7 +29,11 @@ export type Call = {
 export type Exchange = {
   readonly servers: Servers;
   readonly clock: Clock;
+  readonly attemptTimeout: AttemptTimeout;
   readonly answerTimeoutMs?: number | undefined;
+  readonly retryAfterMaxSeconds?: number | undefined;
+  /** Called when the credentials were rejected. True if there are others now. */
+  readonly renewCredentials?: (() => boolean) | undefined;
   /** User agent and authorization; a function because the token may be rotated. */
   readonly headers: () => HttpHeaders;
 };
@@ -79,26 +84,35 @@ async function withRetries<T>(
   call: Call,
   attempt: (server: Server, timeoutMs: number) => Promise<ApiOutcome<T>>,
 ): Promise<ApiOutcome<T>> {
-  const { clock } = exchange;
-  const deadline = clock.monoMs() + (call.options?.timeoutMs ?? callTimeoutMs);
+  const { clock, attemptTimeout } = exchange;
+  const isWrite = call.method !== "GET";
+  const slowdown = attemptTimeout.ms(clock.monoMs()) / attemptTimeoutMs;
+  const deadline = clock.monoMs() + (call.options?.timeoutMs ?? callTimeoutMs * slowdown);
   const answerTimeoutMs = call.options?.timeoutMs === undefined ? exchange.answerTimeoutMs : undefined;
   let pauseMs = retryBaseMs;
   let last: unknown;
   for (;;) {
     for (const server of exchange.servers.order()) {
-      const leftMs = deadline - clock.monoMs();
+      const sentMs = clock.monoMs();
+      const leftMs = deadline - sentMs;
       if (leftMs <= 0) break;
       if (call.options?.authority?.holds() === false) throw givenUp(call, "the sender is no longer the leader", last);
-      const timeoutMs = answerTimeoutMs ?? Math.min(Math.ceil(leftMs), attemptTimeoutMs);
+      const wholeAttemptMs = attemptTimeout.ms(sentMs);
+      const timeoutMs = answerTimeoutMs ?? Math.min(Math.ceil(leftMs), wholeAttemptMs);
       try {
-        const outcome = await attempt(server, timeoutMs);
-        const waitMs = call.options?.isRejectionFinal === true ? undefined : retryDelayOf(outcome);
+        let outcome = await attempt(server, timeoutMs);
+        if (!outcome.ok && outcome.status.code === 401 && exchange.renewCredentials?.() === true)
+          outcome = await attempt(server, timeoutMs);
+        if (isWrite && outcome.ok) attemptTimeout.writeSucceeded(clock.monoMs() - sentMs, clock.monoMs());
+        const waitMs = call.options?.isRejectionFinal === true ? undefined : retryDelayOf(outcome, exchange);
         if (waitMs === undefined || clock.monoMs() + waitMs >= deadline) return outcome;
         pauseMs = Math.max(pauseMs, waitMs);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         last = error;
-        exchange.servers.failed(server, error.code === "net.timeout" && timeoutMs === attemptTimeoutMs);
+        const isSilent = error.code === "net.timeout" && timeoutMs === wholeAttemptMs;
+        if (isSilent && isWrite) attemptTimeout.writeTimedOut(timeoutMs, clock.monoMs());
+        exchange.servers.failed(server, isSilent);
         if (error.code !== "net.unreachable" && !call.repeatable) {
           throw new AppError(
             "api.uncertain",
@@ -123,11 +137,11 @@ function givenUp({ method, target }: Call, why: string, cause: unknown): AppErro
 }
 
 /** The delay that the server requested before a retry; undefined if the response is final. */
-function retryDelayOf(outcome: ApiOutcome<unknown>): number | undefined {
+function retryDelayOf(outcome: ApiOutcome<unknown>, exchange: Exchange): number | undefined {
   if (outcome.ok) return undefined;
   const { code, retryAfterSeconds } = outcome.status;
   if (code !== 429 && !(code >= 500 && retryAfterSeconds !== undefined)) return undefined;
-  return Math.min(retryAfterSeconds ?? 0, retryAfterMaxSeconds) * 1000;
+  return Math.min(retryAfterSeconds ?? 0, exchange.retryAfterMaxSeconds ?? retryAfterMaxSeconds) * 1000;
 }
 
 function requestOf(exchange: Exchange, server: Server, call: Call, timeoutMs: number): HttpClientRequest {

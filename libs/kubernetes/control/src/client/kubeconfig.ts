@@ -31,6 +31,10 @@ export type ClientConfig = {
   readonly serverName?: string | undefined;
   /** `proxy-url`. Without it, connections are direct. */
   readonly proxy?: ProxyChoice | undefined;
+  /** Set if the credentials come from a plug-in. */
+  readonly expiresAtMs?: number | undefined;
+  /** Gets new credentials after a rejection. True if they differ. */
+  readonly renew?: (() => boolean) | undefined;
 };
 
 export type ReadFile = (path: string) => string;
@@ -58,6 +62,11 @@ export function loadUserKubeconfig(paths: readonly string[], options: Kubeconfig
   const files = paths.map((path) => parseFile(options.readFile(path), path));
   const config = configOf(files, options);
   return { ...config, proxy: config.proxy ?? "environment" };
+}
+
+/** The context that `loadUserKubeconfig` uses if none is given. */
+export function currentContextOf(paths: readonly string[], readFile: ReadFile): string | undefined {
+  return paths.map((path) => parseFile(readFile(path), path).currentContext).find((name) => name !== undefined);
 }
 
 function componentConfig(file: KubeconfigFile, readFile: ReadFile): ClientConfig {

@@ -4,6 +4,10 @@
 export const callTimeoutMs = 10_000;
 /** Timeout of one attempt on one server, before failing over to the next. */
 export const attemptTimeoutMs = 4_000;
+/** Both grow together, until an attempt lasts this multiple of the peak latency of writes, or the maximum. */
+export const attemptLatencyFactor = 2;
+export const attemptTimeoutMaxMs = 34_000;
+export const latencyHalfLifeMs = 30_000;
 /** Objects per page of a list. */
 export const listPageSize = 500;
 /** Initial and maximum backoff between passes over all servers. */
@@ -13,6 +17,13 @@ export const retryMaxMs = 1_000;
 export const serverCooldownMs = 500;
 /** Upper limit on the delay taken from a Retry-After header. */
 export const retryAfterMaxSeconds = 5;
+/** How long credentials from files are used before the files are read again. */
+export const credentialsFreshMs = 60_000;
+/** A plug-in's credential is renewed this long before it expires. */
+export const credentialsMarginMs = 10_000;
+/** The shortest time between two renewals of credentials, and what it grows to while they fail. */
+export const renewalIntervalMs = 5_000;
+export const renewalIntervalMaxMs = 120_000;
 /** Largest response that is read into memory (one page of a list). */
 export const responseBytesMax = 64 * 1024 * 1024;
 /** Longest line of a watch stream. */

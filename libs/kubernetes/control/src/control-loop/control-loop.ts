@@ -43,6 +43,7 @@ import { Expectations } from "./expectations.ts";
 import { untilStopped } from "@keelson/process";
 import { queueMetrics } from "./queue-metrics.ts";
 import { runYielding } from "./run-yielding.ts";
+import { WakeTimes } from "./wake-times.ts";
 import { type KeyCause, type QueueItem, WorkQueue } from "./work-queue.ts";
 
 export type ControlLoopWorld = {
@@ -87,6 +88,7 @@ class ControlLoop {
   readonly #world: ControlLoopWorld;
   readonly #spec: ControllerSpec;
   readonly #queue: WorkQueue;
+  readonly #wakeTimes: WakeTimes;
   readonly #prng: Prng;
   readonly #executor: Executor;
   readonly #expectations: Expectations;
@@ -111,6 +113,7 @@ class ControlLoop {
       this.#prng.fork("queue"),
       queueMetrics(world.telemetry.metrics, spec.name),
     );
+    this.#wakeTimes = new WakeTimes(world.clock, this.#queue);
     const { client, recorder, authority } = world;
     this.#executor = { client, recorder, component: spec.component, authority };
     this.#expectations = new Expectations(world.informers, world.clock, resourcesOf(spec));
@@ -136,6 +139,7 @@ class ControlLoop {
       forget();
       depth.set(0, labels);
       for (const unsubscribe of subscriptions) unsubscribe();
+      this.#wakeTimes.close();
       this.#queue.close();
     });
     const workers = this.#spec.concurrency ?? concurrencyDefault;
@@ -341,10 +345,10 @@ class ControlLoop {
       default:
         this.#queue.retry(key, { baseMs: retryBaseMs, maxMs: retryMaxMs }, cause);
     }
-    if (plan.wakeAtMs === undefined) return;
+    if (plan.wakeAtMs === undefined) return this.#wakeTimes.forget(key);
     // What a timer does follows from the change that set it, unless another change comes first. It starts a new trace.
     const timerCause = { parentRevision: cause.parentRevision, isStatusUpdate: true };
-    this.#queue.addAfter(key, Math.max(1, plan.wakeAtMs - this.#world.clock.wallMs()), timerCause);
+    this.#wakeTimes.set(key, plan.wakeAtMs, timerCause);
   }
 
   #recordDecision(decision: Decision): void {

@@ -10,6 +10,9 @@ export const pausedLeaderPollMs = 100;
 /** Backoff after a write conflict; short, because the view is about to show the newer object. */
 export const conflictBaseMs = 5;
 export const conflictMaxMs = 2_000;
+/** While a key waits for a distant time, the wall clock is checked this often for a step of more than `clockStepMs`. */
+export const clockCheckMs = 30_000;
+export const clockStepMs = 1_000;
 /** Writes of one step sent at the same time. */
 export const stepWritesMax = 32;
 /** Keys of one controller planned at the same time, unless its spec says otherwise. */

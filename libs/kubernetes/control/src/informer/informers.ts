@@ -28,6 +28,8 @@ export type InformersOptions = {
   readonly logger: Logger;
   /** Absent: every informer follows the API server's watch. */
   readonly feed?: ((hooks: FeedHooks) => ResourceFeed) | undefined;
+  /** Takes the place of the API server's watch, for a server in the same process. */
+  readonly follow?: typeof followWatch | undefined;
 };
 
 /** Declare resources with `of`, then `start`, then wait for `synced`. */
@@ -38,6 +40,7 @@ export function createInformers(options: InformersOptions): Informers {
 class SharedInformers implements Informers {
   readonly #world: WatchWorld;
   readonly #makeFeed: InformersOptions["feed"];
+  readonly #watch: typeof followWatch;
   readonly #informers = new Map<string, ResourceInformer<ObjectLike>>();
   /** Informers fed by the log, by the log's name of their resource. */
   readonly #fed = new Map<string, ResourceInformer<ObjectLike>>();
@@ -51,6 +54,7 @@ class SharedInformers implements Informers {
   constructor(options: InformersOptions) {
     this.#world = options;
     this.#makeFeed = options.feed;
+    this.#watch = options.follow ?? followWatch;
   }
 
   of<T extends ObjectLike>(type: ResourceType<T>, options: InformerOptions<T> = {}): Informer<T> {
@@ -253,7 +257,7 @@ class SharedInformers implements Informers {
   }
 
   async #followWatch(scope: Scope, informer: ResourceInformer<ObjectLike>, after: number): Promise<void> {
-    const stream = followWatch(
+    const stream = this.#watch(
       this.#world,
       { type: informer.type, after, selection: informer.options },
       {

@@ -3,7 +3,7 @@
 import { keyOf, type ObjectKey, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError, nextBackoffMs, type Prng } from "@keelson/base";
 import type { Clock, Logger, Timer } from "@keelson/ports";
-import type { ApiClient, ApiWatch, WatchEvent } from "../client/contract.ts";
+import type { ApiClient, ApiFailure, ApiWatch, WatchEvent } from "../client/contract.ts";
 import {
   firstBookmarkMs,
   reopensMax,
@@ -21,6 +21,10 @@ export type WatchSink<T> = {
   progress(revision: number): void;
   /** The requested revision has been compacted, or the resource is not served. No further calls follow. */
   expired(): void;
+  /** A stream was opened. */
+  opened?(): void;
+  /** A stream could not be opened, or broke. It is tried again. `status` is that of a rejection. */
+  failed?(status: ApiFailure | undefined): void;
 };
 
 export type WatchWorld = {
@@ -34,6 +38,7 @@ export type WatchSelection = {
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
+  readonly withOwners?: boolean | undefined;
 };
 
 export interface WatchFollower {
@@ -79,6 +84,8 @@ class WatchStream<T extends ObjectLike> {
   #reopening = false;
   /** Consecutive reopens that delivered nothing. */
   #emptyReopens = 0;
+  /** The last stream was cancelled for its silence. */
+  #isSilent = false;
   #open: ApiWatch<T> | undefined;
   #wakeUp: (() => void) | undefined;
 
@@ -132,6 +139,7 @@ class WatchStream<T extends ObjectLike> {
   /** One stream from open to end. */
   async #once(): Promise<"ended" | "broken" | "expired"> {
     const { client, prng, logger } = this.#world;
+    this.#isSilent = false;
     const timeoutSeconds = watchSecondsMin + prng.below(watchSecondsMax - watchSecondsMin);
     try {
       const outcome = await client.watch(this.#type, { ...this.#selection, revision: this.#revision, timeoutSeconds });
@@ -142,13 +150,19 @@ class WatchStream<T extends ObjectLike> {
           code: outcome.status.code,
           reason: outcome.status.message,
         });
+        this.#sink.failed?.(outcome.status);
+        const { retryAfterSeconds = 0 } = outcome.status;
+        if (retryAfterSeconds > 0 && !this.#closed)
+          await this.#sleep(Math.min(retryAfterSeconds, watchSecondsMin) * 1000);
         return "broken";
       }
+      this.#sink.opened?.();
       if (this.#closed) outcome.object.cancel();
       return await this.#consume(outcome.object);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       logger.log("debug", "watch broken", { resource: this.#type.resource, reason: error.message });
+      if (!this.#closed && !this.#isSilent) this.#sink.failed?.(undefined);
       return "broken";
     }
   }
@@ -159,13 +173,17 @@ class WatchStream<T extends ObjectLike> {
     let silence: Timer | undefined;
     const restart = (): void => {
       silence?.cancel();
-      silence = this.#world.clock.after(watchSilenceMs, () => watch.cancel());
+      silence = this.#world.clock.after(watchSilenceMs, () => {
+        this.#isSilent = true;
+        watch.cancel();
+      });
     };
     restart();
     try {
       for await (const event of watch.events) {
         if (this.#closed) return "ended";
         restart();
+        if (event.type === "ERROR" && event.status.code !== 410) this.#sink.failed?.(event.status);
         if (event.type === "ERROR") return event.status.code === 410 ? "expired" : "broken";
         this.#deliver(event);
       }

@@ -2,6 +2,7 @@
 // uses this to avoid waiting for the Lease to expire. The takeover itself is still guarded by the Lease's
 // resourceVersion.
 import type { Clock, Lifelines } from "@keelson/ports";
+import { parseLifeline } from "./lifeline-annotation.ts";
 
 /** A heartbeat. If no other follows within `patienceMs`, the holder is no longer acting as leader. */
 export type Heartbeat = { readonly atMs: number; readonly patienceMs: number };
@@ -38,14 +39,14 @@ export class HolderMonitor {
     if (annotation === this.#followed) return;
     this.close();
     this.#followed = annotation;
-    const [address = "", boot = "", network] = annotation?.split(" ") ?? [];
-    if (address === "" || boot === "") return;
+    const lifeline = parseLifeline(annotation);
+    if (lifeline === undefined) return;
     const ended = (): void => {
       if (this.#followed !== annotation) return;
       this.#ended = true;
       this.#onChange(true);
     };
-    this.#held = this.#lifelines?.follow({ address, boot, network }, ended, (patienceMs) => {
+    this.#held = this.#lifelines?.follow(lifeline, ended, (patienceMs) => {
       if (this.#followed !== annotation) return;
       this.#beat = patienceMs === undefined ? undefined : { atMs: this.#clock.monoMs(), patienceMs };
       if (patienceMs !== undefined) this.#onChange(false);

@@ -9,7 +9,7 @@
 // Every Lease write is a revision that all watchers receive. While standbys are connected to its lifeline, the holder
 // therefore writes rarely: in between it reads the Lease to confirm that it still holds it, and sends a heartbeat.
 import { apiVersionOf, formatMicroTime, objectKey } from "@keelson/api";
-import { AppError, type Prng } from "@keelson/base";
+import { AppError, backoffMs, type Prng } from "@keelson/base";
 import type { Clock, Lifelines, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome, Authority } from "../client/contract.ts";
 import { followWatch } from "../informer/watch-stream.ts";
@@ -21,8 +21,10 @@ import {
   heartbeatLeaseRemainingMs,
   heartbeatLeaseMs,
   effectiveLeaseMs,
+  extendedLeaseMaxMs,
   wholeSeconds,
 } from "./lease-duration.ts";
+import { withLifeline } from "./lifeline-annotation.ts";
 import { type Renewal, SentRenewals } from "./sent-renewals.ts";
 
 export type LeadershipWorld = {
@@ -65,6 +67,8 @@ class LeaderElector implements Leadership {
   readonly #latency = new PeakLatency();
   /** Whether the standby's last read of the Lease failed. */
   #isApiDown = false;
+  /** Requests without a response since this standby found the Lease free. Each doubles the next one's timeout. */
+  #unanswered = 0;
   /** Monotonic time before which a living holder is not replaced, whatever its Lease says. */
   #notBeforeMs = 0;
   /** Counts the terms that have ended. */
@@ -150,6 +154,7 @@ class LeaderElector implements Leadership {
     while (!scope.stopped) {
       if (this.#mustWaitMs() <= 0 && (await this.#isOverdue()) && (await this.#tryWrite())) return;
       const waitMs = this.#mustWaitMs();
+      if (waitMs > 0) this.#unanswered = 0;
       if (!this.#holderMonitor.ended) refused = 0;
       // The attempt may have conflicted with the dead holder's last renewal, so retry quickly.
       const isTakeover = this.#holderMonitor.ended && refused++ < takeoverAttemptsMax;
@@ -214,6 +219,7 @@ class LeaderElector implements Leadership {
   #renewed({ startedMs, actsUntilMs, writtenUntilMs }: Renewal): void {
     const pausedMs = this.#inTerm ? Math.round(this.#world.clock.monoMs() - this.#actsUntilMs) : 0;
     if (pausedMs > 0) this.#world.logger.log("warn", "missed the renew deadline", { lease: this.#key, pausedMs });
+    this.#unanswered = 0;
     this.#renewedMs = startedMs;
     this.#writtenUntilMs = writtenUntilMs;
     this.#actsUntilMs = actsUntilMs;
@@ -296,6 +302,7 @@ class LeaderElector implements Leadership {
       return await ask();
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
+      if (!this.#inTerm) this.#unanswered++;
       this.#world.logger.log("warn", "lease could not be read or written", { lease: this.#key, reason: error.message });
       return false;
     }
@@ -323,10 +330,8 @@ class LeaderElector implements Leadership {
   async #write(present: Lease | undefined, spec: LeaseSpec): Promise<ApiOutcome<Lease>> {
     const { client } = this.#world;
     const options = { timeoutMs: this.#timeoutMs() };
-    const annotations = { ...present?.metadata?.annotations };
-    const own = this.#world.lifelines?.own;
-    if (own === undefined || (spec.holderIdentity ?? "") === "") delete annotations[lifelineAnnotation];
-    else annotations[lifelineAnnotation] = [own.address, own.boot, own.network ?? ""].join(" ").trim();
+    const lifeline = (spec.holderIdentity ?? "") === "" ? undefined : this.#world.lifelines?.own;
+    const annotations = withLifeline(present?.metadata?.annotations, lifeline);
     if (present !== undefined)
       return await client.update(leases, { ...present, metadata: { ...present.metadata, annotations }, spec }, options);
     const { namespace, name } = this.#options;
@@ -348,7 +353,8 @@ class LeaderElector implements Leadership {
   /** Request timeout, short enough to fail over to another server before the renew deadline. */
   #timeoutMs(): number {
     const leftMs = this.#actsUntilMs - this.#world.clock.monoMs();
-    return Math.max(requestTimeoutMinMs, Math.floor((leftMs > 0 ? leftMs : this.#durationMs()) / 2));
+    const timeoutMs = Math.max(requestTimeoutMinMs, Math.floor((leftMs > 0 ? leftMs : this.#durationMs()) / 2));
+    return backoffMs(1 + this.#unanswered, timeoutMs, Math.max(timeoutMs, extendedLeaseMaxMs));
   }
 
   #observe(lease: Lease): void {

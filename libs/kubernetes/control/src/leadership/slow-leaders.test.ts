@@ -207,3 +207,15 @@ test("a leader of the version before, which writes three seconds, is left alone 
   expect(standby.leadership.authority.fence).toBe("kube-system/lock/8/new");
   await election.stop();
 });
+
+test.each([2_500, 5_000])("a leader is found although every answer takes %i ms from the start", async (answerMs) => {
+  const election = new Election();
+  for (const name of ["a", "b"]) election.add(name).machine.answerMs = () => answerMs;
+  expect(await election.clock.until(() => election.acting.length === 1, 90_000)).toBe(true);
+  const { terms } = election;
+  await election.clock.advance(120_000);
+  expect([election.terms, election.acting.length]).toEqual([terms, 1]);
+  for (const { machine } of election.candidates) machine.answerMs = () => 5;
+  await election.clock.advance(10_000);
+  await election.stop();
+});

@@ -27,3 +27,13 @@ test("a node with the label exclude-disruption does not count as a survivor", ()
   expect(evictsFromFirst(node("down", "False"), node("up", "True"))).toBe(true);
   expect(evictsFromFirst(node("down", "False"), node("up", "True", excluded))).toBe(false);
 });
+
+test("an outage is measured in the node's own zone", () => {
+  const zone = (name: string, ...ready: readonly string[]): Node[] =>
+    ready.map((status, i) =>
+      node(name === "a" && i === 0 ? "down" : `${name}${i}`, status, { "topology.kubernetes.io/zone": name }),
+    );
+  expect(evictsFromFirst(...zone("a", "False", "False", "False"), ...zone("b", "True"))).toBe(true);
+  const others = zone("b", "True", "True", "True", "True");
+  expect(evictsFromFirst(...zone("a", "False", "False", "False", "True"), ...others)).toBe(false);
+});

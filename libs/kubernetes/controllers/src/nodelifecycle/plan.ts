@@ -47,7 +47,7 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
   const conditions = silent ? silentConditions(node, context.nowMs) : (node.status?.conditions ?? []);
   const nextNode: Node = { ...node, status: { ...node.status, conditions } };
   const ready = readyCondition(nextNode)?.status;
-  const lost = (ready ?? "True") === "True" ? "few" : outageExtent(view, key);
+  const lost = (ready ?? "True") === "True" ? "few" : outageExtent(view, node);
   const taints = nextTaints(nextNode, context.nowMs, lost);
   const steps: (readonly Action[])[] = [];
   const changed = !sameJson(conditions, node.status?.conditions ?? []);
@@ -71,20 +71,29 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
 }
 
 /**
- * Detects a large outage. If no node is ready, or most of a small cluster is not, a network partition is more likely
- * and the remaining nodes could not take the pods. Upstream's threshold: 55% of at most 50 nodes, and more than two.
+ * Detects a large outage. If no node is ready, or most of a small zone is not, a network partition is more likely and
+ * the remaining nodes could not take the pods. Upstream's threshold: 55% of a zone of at most 50 nodes, and more than
+ * two. A zone that is down entirely is evacuated into the others. Nodes without a zone label form one zone.
  */
-function outageExtent(view: ObjectView, key: ObjectKey): OutageExtent {
+function outageExtent(view: ObjectView, node: Node): OutageExtent {
   const nodes = view.list(type).filter(({ metadata }) => metadata.labels?.[excludeDisruptionLabel] === undefined);
-  const isDown = (one: Node): boolean => keyOf(one) === key || !isNodeReady(one);
+  const isDown = (one: Node): boolean => keyOf(one) === keyOf(node) || !isNodeReady(one);
   if (nodes.length > 0 && nodes.every(isDown)) return "all";
-  if (nodes.length > smallClusterNodes) return "few";
-  const down = nodes.filter(isDown).length;
-  return down > 2 && down / nodes.length >= 0.55 ? "most" : "few";
+  const zone = zoneOf(node);
+  const inZone = nodes.filter((one) => zoneOf(one) === zone);
+  const down = inZone.filter(isDown).length;
+  if (inZone.length > smallZoneNodes || down === inZone.length) return "few";
+  return down > 2 && down / inZone.length >= 0.55 ? "most" : "few";
+}
+
+function zoneOf({ metadata: { labels } }: Node): string {
+  const label = (name: string): string =>
+    labels?.[`failure-domain.beta.kubernetes.io/${name}`] ?? labels?.[`topology.kubernetes.io/${name}`] ?? "";
+  return `${label("region")}/${label("zone")}`;
 }
 
 type OutageExtent = "few" | "most" | "all";
-const smallClusterNodes = 50;
+const smallZoneNodes = 50;
 /** A node with this label does not count when an outage is measured. */
 const excludeDisruptionLabel = "node.kubernetes.io/exclude-disruption";
 
