@@ -84,11 +84,16 @@ export type IncidentResult = {
   readonly askedMs: number;
 };
 
+/** Watches the cluster from before the installation, and then answers `why` in its place, with the true users. */
+export type Observer = (
+  cluster: Cluster,
+) => Promise<(path: string, culprit: string | undefined) => Promise<Explanation>>;
+
 /** Throws if the story does not go as planned: if the harmless changes do harm, or the harmful one does not. */
-export function runIncident(seed: number, incident: Incident): Promise<IncidentResult> {
+export function runIncident(seed: number, incident: Incident, observer?: Observer): Promise<IncidentResult> {
   const outages = { registry: false, paymentProvider: false };
   const setup = { seed: `incident-${seed}`, nodes: 2, ...surroundingsOf(incident, outages) };
-  return withCluster(setup, (cluster) => new Story(cluster, incident).tell(outages));
+  return withCluster(setup, (cluster) => new Story(cluster, incident).tell(outages, observer));
 }
 
 class Story {
@@ -106,8 +111,9 @@ class Story {
     this.#people = [...people.slice(first), ...people.slice(0, first)];
   }
 
-  async tell(outages: Outages): Promise<IncidentResult> {
+  async tell(outages: Outages, observer: Observer | undefined): Promise<IncidentResult> {
     const [cluster, incident] = [this.#cluster, this.#incident];
+    const explain = (await observer?.(cluster)) ?? ((path: string) => this.#explain(path));
     await installDependencies(this.#operator("admin"), incident, localPath.provisioner);
     await cluster.settle(1_000);
     await installServer(this.#operator("admin"), incident);
@@ -125,14 +131,16 @@ class Story {
     await this.#awaitFailure();
     await cluster.sleep(incident.lingerMs ?? 0);
     const object = this.#harm?.isOfService === true ? "service" : incident.workload;
-    const answer = await cluster.send({
-      path: `${historyRoot}/explanations?namespace=${namespace}&object=${object}/web`,
-    });
-    if (answer.code !== 200) throw new Error(`why failed: ${textAt(answer.body, "message")}`);
-    const { waits } = answer.body as unknown as Explanation;
+    const { waits } = await explain(`${historyRoot}/explanations?namespace=${namespace}&object=${object}/web`, culprit);
     const index = await cluster.api.server.history.catchUp();
     const askedMs = index.at(index.revision)?.timeMs ?? 0;
     return { outcome: outcomeOf(waits, culprit), culprit, waits, askedMs };
+  }
+
+  async #explain(path: string): Promise<Explanation> {
+    const answer = await this.#cluster.send({ path });
+    if (answer.code !== 200) throw new Error(`why failed: ${textAt(answer.body, "message")}`);
+    return answer.body as unknown as Explanation;
   }
 
   #operator(user = this.#people.pop()): Operator {

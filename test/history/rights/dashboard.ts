@@ -11,7 +11,8 @@ import type { Choices } from "./requests.ts";
 import { idOf } from "./resources.ts";
 import type { Caller, World } from "./world.ts";
 
-export type OperationName = keyof Operations;
+/** `consequences` starts a process for each call. It gets only the responses to the caller's own requests. */
+export type OperationName = Exclude<keyof Operations, "consequences">;
 
 function target(some: Choices, wanted?: string): Target {
   const { resource, namespace, name } = some.target(wanted);

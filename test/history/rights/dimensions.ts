@@ -2,7 +2,7 @@
 import { historyParameters, historyRoutes } from "../../../services/apiserver/src/history/serve-history.ts";
 import { lineParameters } from "../../../services/apiserver/src/logs/read-lines.ts";
 import { logRoutes } from "../../../services/apiserver/src/logs/serve-logs.ts";
-import { operations } from "../../../services/dashboard/src/operations.ts";
+import { dashboardParameters } from "./dashboard.ts";
 import { telling } from "./inspector.ts";
 import { pastRequests } from "./requests.ts";
 
@@ -12,7 +12,7 @@ export const servedRoutes: readonly string[] = [...historyRoutes.keys(), ...logR
 const routes = [
   ...servedRoutes,
   ...Object.keys(pastRequests),
-  ...Object.keys(operations).map((name) => `dashboard ${name}`),
+  ...Object.keys(dashboardParameters).map((name) => `dashboard ${name}`),
 ];
 
 /** Their answers hold nothing of any object. */

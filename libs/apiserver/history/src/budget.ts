@@ -46,6 +46,9 @@ export class Budget {
       get compacted() {
         return index.compacted;
       },
+      get isWhole() {
+        return index.isWhole;
+      },
       get thinned() {
         return index.thinned;
       },

@@ -1,8 +1,20 @@
 // Reads the cause that is stored with a revision. Any client of the store can write one, so every field is checked.
 import { text } from "@keelson/base";
-import type { WriteCause } from "@keelson/feeds";
+import type { AuthorSource, WriteCause } from "@keelson/feeds";
 
-const textFields = ["actor", "impersonator", "agent", "request", "why", "session", "command", "subresource"] as const;
+const textFields = [
+  "actor",
+  "impersonator",
+  "agent",
+  "request",
+  "why",
+  "session",
+  "command",
+  "subresource",
+  "sourceVersion",
+] as const;
+
+const authorSources: readonly AuthorSource[] = ["audit", "client", "managedFields", "context", "none", "list"];
 
 export function parseCause(bytes: Uint8Array): WriteCause {
   const stored = parseFields(bytes);
@@ -14,6 +26,10 @@ export function parseCause(bytes: Uint8Array): WriteCause {
   const { parent, at } = stored;
   if (typeof parent === "number" && Number.isSafeInteger(parent) && parent > 0) cause.parent = parent;
   if (typeof at === "number" && at > 0 && at < timeMsMax) cause.at = at;
+  const authorFrom = authorSources.find((source) => source === stored["authorFrom"]);
+  if (authorFrom === undefined) return cause;
+  cause.authorFrom = authorFrom;
+  for (const field of ["isByComponent", "isLate"] as const) if (stored[field] === true) cause[field] = true;
   return cause;
 }
 
@@ -37,6 +53,16 @@ export function isComponent(user: string): boolean {
   return user === "" || componentUser.test(user);
 }
 
+/** In a recording, a user's name may be one that a program gave itself, so the recorder has decided. */
+export function isByComponent({ actor = "", authorFrom, isByComponent: isOwn }: WriteCause): boolean {
+  return authorFrom === undefined ? isComponent(actor) : isOwn === true;
+}
+
+/** True if the change may have been made before changes of other objects that have lower revisions. */
+export function isUnordered({ authorFrom, isLate }: WriteCause): boolean {
+  return authorFrom === "list" || isLate === true;
+}
+
 /** The program of a user agent: `kubectl` of `kubectl/v1.34.0 (linux/amd64)`. */
 export function toolOf({ agent = "" }: WriteCause): string {
   return agent.split(/[/ ]/)[0] ?? "";
@@ -46,7 +72,8 @@ const interactiveTools: ReadonlySet<string> = new Set(["kubectl", "kubectl.exe",
 
 /** True if a third-party controller may have made the write, without saying what it reacted to. */
 export function mayBeReaction(cause: WriteCause): boolean {
-  return cause.parent === undefined && !isComponent(cause.actor ?? "") && !interactiveTools.has(toolOf(cause));
+  if (cause.authorFrom === "list" || cause.authorFrom === "none") return false;
+  return cause.parent === undefined && !isByComponent(cause) && !interactiveTools.has(toolOf(cause));
 }
 
 /** Equal for all writes of one command: one run of kubectl, or else one request. Empty if unknown. */

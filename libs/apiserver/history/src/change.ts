@@ -1,5 +1,6 @@
 // A change as the history API returns it.
 import { type JsonObject, textAt } from "@keelson/api";
+import type { AuthorSource } from "@keelson/feeds";
 import { toolOf } from "./cause.ts";
 import { describeChange } from "./describe-change.ts";
 import { fieldChanges } from "./diff/field-changes.ts";
@@ -28,6 +29,8 @@ export type Change = {
   readonly impersonator?: string | undefined;
   /** The user and their program, `ada (kubectl)`, or the GitOps application and revision in place of the program. */
   readonly who: string;
+  /** Only in a recording of another cluster: how `user` is known. */
+  readonly authorFrom?: AuthorSource;
   /** Set if Flux or Argo CD made the change, and the caller may read the application. */
   readonly gitOps?: GitOpsOrigin | undefined;
   /** As the client named it: `kubectl set image`. */
@@ -78,13 +81,17 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
     cause.parent === undefined || (await (parent === undefined ? reader.mayReadEverything() : reader.maySee(parent)));
   const stated = isCauseVisible && parent !== undefined ? parent.revision : undefined;
   const revision = stated ?? options.inferred;
-  const link = stated === undefined ? "inferred" : row.isByComponent ? "recorded" : "claimed";
+  const { authorFrom } = cause;
+  const mark = authorFrom === "managedFields" || authorFrom === "context" ? " (inferred)" : "";
+  const link =
+    stated === undefined || authorFrom !== undefined ? "inferred" : row.isByComponent ? "recorded" : "claimed";
   return {
     revision: row.revision,
     atMs: cause.at,
     user: row.user,
     impersonator: cause.impersonator,
-    who: tool === "" ? user : `${user} (${tool})`,
+    who: tool === "" || (mark !== "" && gitOps === undefined) ? user + mark : `${user} (${tool})`,
+    ...(authorFrom !== undefined && { authorFrom }),
     gitOps,
     command: cause.command,
     commandId: row.command,

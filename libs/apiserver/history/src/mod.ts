@@ -5,6 +5,9 @@ export type { Change, Link } from "./change.ts";
 export { plainRef } from "./change.ts";
 export type { PatchLine } from "./diff/patch-lines.ts";
 export { patchLines } from "./diff/patch-lines.ts";
+export { changedPaths } from "./diff/field-changes.ts";
+export type { Path } from "./diff/path.ts";
+export { childrenOf, formatPath, valueAt } from "./diff/path.ts";
 export { yamlLines } from "./diff/yaml-lines.ts";
 export { revert } from "./diff/revert.ts";
 export { applicationName, describeOrigin } from "./gitops/describe.ts";
@@ -16,10 +19,11 @@ export { withField, withoutFields } from "./json.ts";
 export { indexBytesDefault, pageItemsDefault, pageItemsMax } from "./limits.ts";
 export type { Lost } from "./lost-version.ts";
 export { forgottenAnnotation, isForgotten, lostText, placeholderOf, whyLost } from "./lost-version.ts";
-export type { ObjectRef } from "./object-ref.ts";
+export type { ObjectRef, ResourceRef } from "./object-ref.ts";
 export {
   builtinRef,
   displayName,
+  isCustom,
   isResource,
   keyOfRef,
   parseObject,
@@ -28,7 +32,7 @@ export {
   resourceName,
 } from "./object-ref.ts";
 export type { Versions } from "./presentation.ts";
-export { hideSecretValues, isSecret, withoutBookkeeping } from "./presentation.ts";
+export { hideSecretValues, isSecret, mapSecretValues, withoutBookkeeping } from "./presentation.ts";
 export type { Blame, BlameLine } from "./queries/blame.ts";
 export { blame, lastVersion } from "./queries/blame.ts";
 export type { Copies, Copy } from "./queries/copies.ts";
@@ -42,13 +46,17 @@ export { log } from "./queries/log.ts";
 export type { ChangeRecord } from "./queries/records.ts";
 export { records } from "./queries/records.ts";
 export type { Range, Scope } from "./queries/scope.ts";
-export { withContents } from "./queries/scope.ts";
+export { isRoutine, withContents } from "./queries/scope.ts";
 export type { Shown } from "./queries/show.ts";
 export { show } from "./queries/show.ts";
 export type { StoredObject } from "./queries/state.ts";
 export { state } from "./queries/state.ts";
 export type { Explanation } from "./queries/why.ts";
 export { why } from "./queries/why.ts";
+export type { ClusterIdentity, Gap, RecordedResource, RecordingStatus } from "./recording/status.ts";
+export { describeGap, isRecorded } from "./recording/status.ts";
+export { requireCurrent } from "./recording/require-current.ts";
+export { lacksValues, unrecordedValuesAnnotation } from "./recording/unrecorded-values.ts";
 export type { Retention } from "./retention.ts";
 export { retentionOf } from "./retention.ts";
 export { Reader } from "./reader.ts";

@@ -2,6 +2,7 @@
 import { fieldAt, type JsonObject, objectAt } from "@keelson/api";
 import { withField, withoutFields } from "./json.ts";
 import { isResource, type ResourceRef } from "./object-ref.ts";
+import { unrecordedValuesAnnotation } from "./recording/unrecorded-values.ts";
 
 /** An object before and after a change; undefined where it did not exist. */
 export type Versions = { readonly before: JsonObject | undefined; readonly after: JsonObject | undefined };
@@ -14,6 +15,7 @@ const bookkeeping = [
   ["metadata", "generation"],
   ["status", "observedGeneration"],
   lastApplied,
+  ["metadata", "annotations", unrecordedValuesAnnotation],
 ];
 
 /** Without the fields that every write touches, or that repeat other fields. */

@@ -6,12 +6,13 @@ import { prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
 import { mvccpb, type storepb } from "@keelson/wire";
 import { Access, type Authorize } from "./access.ts";
 import { Budget } from "./budget.ts";
-import { parseCause } from "./cause.ts";
+import { isUnordered, parseCause } from "./cause.ts";
 import type { HistorySource } from "./history.ts";
 import { withField } from "./json.ts";
 import { namespacesMax, readBatch } from "./limits.ts";
 import { builtinRef, displayName, keyOfRef, type ObjectRef, refOfKey } from "./object-ref.ts";
 import { hideSecretValues, isSecret, type Versions } from "./presentation.ts";
+import { lacksValues } from "./recording/unrecorded-values.ts";
 import type { IndexView, Row } from "./revision-index.ts";
 
 export type ReaderOptions = {
@@ -25,6 +26,8 @@ export type ReaderOptions = {
   readonly revision?: number;
   /** Set if the caller is the kubelet of this node. */
   readonly nodeName?: string | undefined;
+  /** Namespaces whose contents the history has, but perhaps not their Namespace objects. */
+  readonly namespaces?: readonly string[] | undefined;
   /** True once nobody waits for the answer. */
   readonly isCancelled?: () => boolean;
 };
@@ -46,6 +49,7 @@ export class Reader {
   readonly #access: Access;
   /** For a kubelet: of the pods that it named, the rows of those on its node. Other nodes may have had the same names. */
   readonly #ownPodRows: Map<string, ReadonlySet<number>>;
+  readonly #unordered: { last: number };
 
   constructor(options: ReaderOptions, parent?: Reader) {
     const { authorize, nodeName, isCancelled = () => false } = options;
@@ -54,6 +58,7 @@ export class Reader {
     this.#budget = parent ? parent.#budget : new Budget(isCancelled);
     this.index = parent ? parent.index : this.#budget.meter(options.index);
     this.#ownPodRows = parent ? parent.#ownPodRows : new Map();
+    this.#unordered = parent ? parent.#unordered : { last: 0 };
     this.#access = parent
       ? parent.#access
       : new Access({ index: this.index, budget: this.#budget, authorize, nodeName });
@@ -86,6 +91,11 @@ export class Reader {
   /** Objects read and authorization decisions asked for, so far. */
   get work(): number {
     return this.#budget.work;
+  }
+
+  /** The latest revision loaded so far whose order a recording does not know, without status updates; 0 if none. */
+  get lastUnordered(): number {
+    return this.#unordered.last;
   }
 
   /** Whether the caller may read this change. Without the verb `list`, the object must have been named first. */
@@ -146,7 +156,8 @@ export class Reader {
   async present(ref: ObjectRef, versions: Versions): Promise<Versions> {
     const revisions = [versions.before, versions.after].map((one) => textAt(one, "metadata", "resourceVersion"));
     const oldest = Math.min(this.revision, ...revisions.filter((one) => one !== "").map(Number));
-    return (await this.maySeeValues(ref, oldest)) ? versions : hideSecretValues(versions);
+    const hasValues = !isSecret(ref) || ![versions.before, versions.after].some(lacksValues);
+    return hasValues && (await this.maySeeValues(ref, oldest)) ? versions : hideSecretValues(versions);
   }
 
   /** In the given order. Changes that the caller may not read, or that were compacted meanwhile, are left out. */
@@ -160,6 +171,8 @@ export class Reader {
     const records = await this.#revisions([...new Set(wanted.map(({ row }) => row.revision))]);
     return wanted.flatMap(({ row, node }) => {
       const change = changeIn(records.get(row.revision), row);
+      if (change !== undefined && !row.isStatus && isUnordered(change.cause))
+        this.#unordered.last = Math.max(this.#unordered.last, row.revision);
       return change !== undefined && (node === undefined || isOn(change.after ?? change.before, node)) ? change : [];
     });
   }
@@ -208,7 +221,8 @@ export class Reader {
     const { entries, count } = await this.#options.source.range(from, end, options);
     if (count > entries.length)
       throw new AppError("history.too-large", `there are more than ${namespacesMax} namespaces: name one`);
-    return entries.map(({ key }) => text(key.subarray(from.length)));
+    const names = entries.map(({ key }) => text(key.subarray(from.length)));
+    return [...new Set([...names, ...(this.#options.namespaces ?? [])])];
   }
 
   async #read(ref: ObjectRef, revision: number): Promise<JsonObject | undefined> {

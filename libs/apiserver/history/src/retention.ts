@@ -1,5 +1,6 @@
 // How far back the history reaches, from the store's account of its archive and from the index.
 import type { storepb } from "@keelson/wire";
+import type { RecordingStatus } from "./recording/status.ts";
 import type { RevisionIndex } from "./revision-index.ts";
 
 export type Retention = {
@@ -15,6 +16,8 @@ export type Retention = {
   /** The history is shorter than its retention, for lack of disk space or of memory. */
   readonly isCutShort: boolean;
   readonly warnings: readonly string[];
+  /** Set if the history is a recording of another cluster. */
+  readonly recording?: RecordingStatus;
 };
 
 const cutBySize = "the history is shorter than --history asks for, because it has filled --history-size: raise that";

@@ -4,7 +4,7 @@
 import { fnv32Offset, fnv32Text, text } from "@keelson/base";
 import type { WriteCause } from "@keelson/feeds";
 import type { storepb } from "@keelson/wire";
-import { commandOf, isComponent, mayBeReaction, parseCause } from "./cause.ts";
+import { commandOf, isByComponent, mayBeReaction, parseCause } from "./cause.ts";
 import { type Collection, Collections } from "./index/collections.ts";
 import { pageIds } from "./index/row-page.ts";
 import { type Place, RowTable } from "./index/row-table.ts";
@@ -35,6 +35,8 @@ export type Row = {
 export type Scanned = Pick<storepb.ScanResponse, "revisions" | "compactedRevision" | "currentRevision"> & {
   /** Up to this revision, the store may have dropped renewals of Leases. */
   readonly thinnedRevision?: number;
+  /** The time of `compactedRevision`, if a recording began there. */
+  readonly startMs?: number | undefined;
 };
 
 export type IndexOptions = {
@@ -62,6 +64,7 @@ export class RevisionIndex {
   /** Up to this revision, the index has no more rows than the store. */
   #followedThinning = 0;
   #timeMs = 0;
+  #startMs: number | undefined;
 
   constructor({ bytesMax = indexBytesDefault, seed = fnv32Offset }: IndexOptions = {}) {
     this.#collections = new Collections(this.#rows, seed);
@@ -76,6 +79,11 @@ export class RevisionIndex {
   /** Where the history begins, or 0. The state of this revision can be read, but its change cannot. */
   get compacted(): number {
     return this.#compacted;
+  }
+
+  /** Nothing has been dropped since the cluster was created, or since its recording began. */
+  get isWhole(): boolean {
+    return this.#compacted === 0 || this.#startMs !== undefined;
   }
 
   /** Up to this revision, renewals of Leases may be missing; 0 if none is. */
@@ -108,7 +116,7 @@ export class RevisionIndex {
   }
 
   /** Adds the next revisions, and drops those that have left the history. */
-  add({ revisions, compactedRevision, currentRevision, thinnedRevision = 0 }: Scanned): void {
+  add({ revisions, compactedRevision, currentRevision, thinnedRevision = 0, startMs }: Scanned): void {
     const isThinnedAlike = Math.max(this.#followedThinning, compactedRevision) >= this.#revision;
     for (const { revision, cause, keys } of revisions) {
       if (revision <= this.#revision) continue;
@@ -126,6 +134,7 @@ export class RevisionIndex {
     this.#dropThrough(compactedRevision);
     while (this.bytes > this.#bytesMax && this.#rows.end - this.#rows.first > pageIds)
       this.#dropThrough(this.#row(this.#rows.from(this.#rows.first + pageIds - 1))?.revision ?? this.#revision);
+    this.#startMs = this.isFull ? undefined : startMs;
   }
 
   /**
@@ -235,13 +244,14 @@ export class RevisionIndex {
   revisionAt(timeMs: number): number | undefined {
     const id = this.#rows.firstAbove("times", timeMs);
     const last = this.#row(this.#rows.before(id));
+    if (last === undefined && timeMs >= (this.#startMs ?? Infinity)) return this.#compacted;
     if (last === undefined || last.timeMs === 0) return undefined;
     return this.#rows.from(id) === undefined ? this.#revision : last.revision;
   }
 
   /** The time of the oldest change that has one. */
   get oldestTimeMs(): number | undefined {
-    return this.#row(this.#rows.from(this.#rows.firstAbove("times", 0)))?.timeMs;
+    return this.#startMs ?? this.#row(this.#rows.from(this.#rows.firstAbove("times", 0)))?.timeMs;
   }
 
   #append(revision: number, key: string, version: number, cause: WriteCause): void {
@@ -262,7 +272,7 @@ export class RevisionIndex {
     columns.commands[at] = hashOf(commandOf(cause));
     columns.flags[at] =
       (version === 1 ? flag.create : version === 0 ? flag.delete : 0) |
-      (isComponent(user) ? flag.component : 0) |
+      (isByComponent(cause) ? flag.component : 0) |
       (cause.subresource === "status" ? flag.status : 0) |
       (mayBeReaction(cause) ? flag.reaction : 0);
     columns.previous[at] = previous === undefined ? 0 : id - previous.id;

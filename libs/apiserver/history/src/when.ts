@@ -55,7 +55,7 @@ export async function resolveWhen(context: WhenContext, text: string, { isStart 
   const { timeMs, lastMs } = when;
   const revision =
     index.revisionAt(isStart && lastMs > timeMs ? timeMs - 1 : lastMs) ??
-    (isStart && index.compacted === 0 ? 1 : undefined);
+    (isStart && index.isWhole ? Math.max(index.compacted, 1) : undefined);
   if (revision === undefined) throw compacted(index, new Date(timeMs).toISOString());
   return revision;
 }

@@ -5,6 +5,7 @@ import type { EtcdClient } from "@keelson/feeds";
 import {
   builtinRef,
   type History,
+  isRecorded,
   keyOfRef,
   type ObjectRef,
   pageItemsDefault,
@@ -12,7 +13,9 @@ import {
   parseObject,
   type Range,
   Reader,
+  type RecordingStatus,
   resolveWhen,
+  resourceName,
   type RevisionIndex,
   type Scope,
 } from "@keelson/history";
@@ -20,7 +23,7 @@ import { first, flag } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { nodeNameOf } from "../auth/node-authorizer.ts";
 import { listsRedactedPods } from "../auth/redacted-readers.ts";
-import { historyIndexWaitMs, requestTimeoutMs } from "../limits.ts";
+import { historyIndexWaitMs } from "../limits.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -28,6 +31,7 @@ import { taggedRevision } from "./tags.ts";
 
 export type HistoryRequestParts = {
   readonly history: History;
+  readonly recording?: (() => RecordingStatus) | undefined;
   readonly store: EtcdClient;
   readonly objects: ObjectStore;
   readonly authorizer: Authorizer;
@@ -41,18 +45,20 @@ export class HistoryRequest {
   readonly context: RequestContext;
   readonly store: EtcdClient;
   readonly objects: ObjectStore;
+  readonly recording: RecordingStatus | undefined;
 
   /** The request sees every revision that was committed before it arrived. */
   static async open(parts: HistoryRequestParts, context: RequestContext): Promise<HistoryRequest> {
     const asked = attributesOf(context.info, context.user);
     const { clock } = parts.world;
-    const endMs = clock.monoMs() + requestTimeoutMs;
+    const endMs = clock.monoMs() + context.settings.timeoutMs;
     const reader = new Reader({
       source: parts.history.source,
       index: await currentIndex(parts),
       kinds: parts.kinds(),
       showsSecrets: flag(context.query, "showSecrets"),
       nodeName: nodeNameOf(context.user),
+      namespaces: parts.recording?.().resources.flatMap(({ namespace }) => namespace ?? []),
       isCancelled: () => context.response.closed || clock.monoMs() >= endMs,
       authorize: async (verb, { group, resource, namespace, name }, nodeName = "") => {
         // The history has whole pods only.
@@ -65,11 +71,12 @@ export class HistoryRequest {
     return new HistoryRequest(reader, context, parts);
   }
 
-  private constructor(reader: Reader, context: RequestContext, { store, objects }: HistoryRequestParts) {
+  private constructor(reader: Reader, context: RequestContext, { store, objects, recording }: HistoryRequestParts) {
     this.reader = reader;
     this.context = context;
     this.store = store;
     this.objects = objects;
+    this.recording = recording?.();
   }
 
   text(name: string): string {
@@ -105,6 +112,11 @@ export class HistoryRequest {
     const clusterScoped = { ...object, namespace: "" };
     const hasChanges = this.reader.index.changesOf(keyOfRef(clusterScoped)).next().done !== true;
     if (hasChanges && (await this.reader.mayGet(clusterScoped))) return { object: clusterScoped, namespace };
+    if (this.recording !== undefined && !isRecorded(this.recording, object))
+      throw new AppError(
+        "history.not-found",
+        `${resourceName(object)} are not recorded${namespace === "" ? "" : " there"}`,
+      );
     await this.reader.require(object);
     return { object, namespace };
   }

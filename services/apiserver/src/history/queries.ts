@@ -9,6 +9,7 @@ import {
   planUndoTo,
   type Range,
   records,
+  requireCurrent,
   searchEvents,
   show,
   state,
@@ -85,8 +86,11 @@ async function explain(request: HistoryRequest): Promise<object> {
 async function getRevision(request: HistoryRequest): Promise<object> {
   const { index } = request.reader;
   const revision = await request.revision(request.context.info.name, { isStart: request.flag("start") });
-  const oldest = { revision: index.compacted + 1, atMs: index.oldestTimeMs };
-  return { revision, atMs: index.backward(revision).next().value?.timeMs, oldest, latest: index.revision };
+  const { recording } = request;
+  // The history of a recording begins with a state, which may not have changed yet.
+  const oldest = { revision: index.compacted + (recording && index.isWhole ? 0 : 1), atMs: index.oldestTimeMs };
+  const atMs = index.backward(revision).next().value?.timeMs;
+  return { revision, atMs, oldest, latest: index.revision, gaps: recording?.gaps };
 }
 
 async function listDiffs(request: HistoryRequest): Promise<object> {
@@ -108,8 +112,12 @@ async function planUndo(request: HistoryRequest): Promise<object> {
   const [revision, to] = [request.number("revision"), request.text("to")];
   if ((revision === undefined) === (to === "")) throw badParameter("specify either revision, or object and to");
   const options = { mayDeleteData: request.flag("deleteData") };
-  if (revision !== undefined) return planUndoCommand(request.reader, revision, options);
-  return planUndoTo(request.reader, await request.object(), await request.revision(to), options);
+  const plan =
+    revision === undefined
+      ? await planUndoTo(request.reader, await request.object(), await request.revision(to), options)
+      : await planUndoCommand(request.reader, revision, options);
+  if (request.recording !== undefined) requireCurrent(request.recording, plan);
+  return plan;
 }
 
 async function listEvents(request: HistoryRequest): Promise<object> {

@@ -1,10 +1,14 @@
 // `GET retention`: how far back the history reaches, and what cuts it short. It does not wait for the index.
-import { type History, retentionOf } from "@keelson/history";
+import { type History, type RecordingStatus, retentionOf } from "@keelson/history";
 import type { EtcdClient } from "@keelson/feeds";
 import { historyClientOf } from "./past-store.ts";
 
-export async function readRetention(history: History, store: EtcdClient): Promise<object> {
+export async function readRetention(history: History, store: EtcdClient, recording?: RecordingStatus): Promise<object> {
   const status = await historyClientOf(store).status?.();
   // A store of an earlier release says how far it reaches only in a scan.
-  return retentionOf(status, status === undefined ? await history.catchUp() : history.index);
+  const retention = retentionOf(status, status === undefined ? await history.catchUp() : history.index);
+  if (recording === undefined) return retention;
+  const { start } = recording;
+  const oldest = start !== undefined && start.revision >= retention.oldest.revision ? start : retention.oldest;
+  return { ...retention, oldest, recording };
 }

@@ -24,6 +24,7 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
   ["history.forbidden", [403, "Forbidden"]],
   ["history.not-found", [404, "NotFound"]],
   ["history.exists", [409, "AlreadyExists"]],
+  ["history.out-of-date", [409, "Conflict"]],
   ["history.compacted", [410, "Expired"]],
   ["store.compacted", [410, "Expired"]],
   ["history.too-large", [413, "RequestEntityTooLarge"]],
@@ -74,9 +75,9 @@ async function serveWatch(parts: HistoryParts, context: RequestContext): Promise
   return { kind: "streamed" };
 }
 
-async function serveRetention({ history, store }: HistoryParts, context: RequestContext): Promise<Answer> {
+async function serveRetention({ history, store, recording }: HistoryParts, context: RequestContext): Promise<Answer> {
   checkParameters(context);
-  return answerOf(await readRetention(history, store), context.info);
+  return answerOf(await readRetention(history, store, recording?.()), context.info);
 }
 
 function checkParameters({ query }: RequestContext): void {

@@ -1,14 +1,18 @@
 // An API server over an exported piece of history or a backup, without a cluster. It runs no controllers and calls nothing.
-import { AppError, assert } from "@keelson/base";
+import { assert } from "@keelson/base";
 import type { EtcdClient } from "@keelson/feeds";
+import type { RecordingStatus } from "@keelson/history";
 import type { HttpHandler } from "@keelson/ports";
-import { assemble } from "../assemble.ts";
+import { assemble, type Running } from "../assemble.ts";
 import { readSnapshot } from "../cache/feeder.ts";
 import { parseApiserverConfig } from "../config.ts";
 import { createHandler } from "../filters/handler.ts";
+import { offline } from "../offline-world.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { freezeStore } from "./frozen-store.ts";
 import { createRecordedStore, type Recording } from "./recorded-store.ts";
+import { owner } from "./recording-access.ts";
+import { asRecording } from "./recording-parts.ts";
 
 export type RecordedWorld = Pick<
   ApiserverWorld,
@@ -35,43 +39,32 @@ export async function createRecordedServer(
   recording: Recording,
   token: string,
 ): Promise<HttpHandler> {
-  return serve(world, { store: createRecordedStore(recording), encryptionConfigFile: undefined }, token);
+  return serve(
+    assembleOffline(world, { store: createRecordedStore(recording), encryptionConfigFile: undefined }, token),
+    recording.status,
+  );
 }
 
 /** Like `createRecordedServer`. */
 export function createBackupServer(world: RecordedWorld, restored: RestoredStore, token: string): Promise<HttpHandler> {
-  return serve(world, { ...restored, store: freezeStore(restored.store, restored.revision) }, token);
+  return serve(assembleOffline(world, { ...restored, store: freezeStore(restored.store, restored.revision) }, token));
 }
 
-async function serve(
-  world: RecordedWorld,
-  { store, encryptionConfigFile }: Omit<RestoredStore, "revision">,
-  token: string,
-): Promise<HttpHandler> {
-  const encryption = encryptionConfigFile === undefined ? [] : [`--encryption-provider-config=${encryptionConfigFile}`];
-  const parsed = parseApiserverConfig([...flags, ...encryption, "--anonymous-auth=false"], {});
-  assert(parsed.ok, "the flags are valid");
-  const reader = { name: "keelson", uid: "", groups: ["system:masters"], extra: {} };
-  const { server, setBootstrapped } = assemble(
-    { ...world, ...offline },
-    parsed.config,
-    store,
-    new Map([[token, reader]]),
-  );
+async function serve(running: Running, status?: RecordingStatus): Promise<HttpHandler> {
+  const { server, setBootstrapped } = running;
   const { entries, revision } = await readSnapshot(server.store);
   server.cache.reset(entries, revision);
   setBootstrapped();
-  return createHandler(server, { record: () => undefined });
+  return createHandler(status === undefined ? server : asRecording(server, () => status), { record: () => undefined });
 }
 
-function unreachable(): never {
-  throw new AppError("net.unreachable", "an export or a backup is not connected to a cluster");
+export function assembleOffline(
+  world: RecordedWorld,
+  { store, encryptionConfigFile }: Omit<RestoredStore, "revision">,
+  token: string,
+): Running {
+  const encryption = encryptionConfigFile === undefined ? [] : [`--encryption-provider-config=${encryptionConfigFile}`];
+  const parsed = parseApiserverConfig([...flags, ...encryption, "--anonymous-auth=false"], {});
+  assert(parsed.ok, "the flags are valid");
+  return assemble({ ...world, ...offline }, parsed.config, store, new Map([[token, owner]]));
 }
-
-const offline: Omit<ApiserverWorld, keyof RecordedWorld> = {
-  rpcClient: { connect: unreachable },
-  httpServer: { listen: unreachable },
-  httpClient: { origin: unreachable },
-  eventBus: undefined,
-  tokenKeys: { sign: unreachable, verify: async () => undefined, algorithms: [], jwks: async () => ({ keys: [] }) },
-};

@@ -2,7 +2,7 @@
 import { textAt } from "@keelson/api";
 import { AppError, must, text, utf8 } from "@keelson/base";
 import type { EtcdClient, StoreEntry, StoreRange, StoreRangeOptions } from "@keelson/feeds";
-import { type ChangeRecord, keyOfRef, type StoredObject, withField } from "@keelson/history";
+import { type ChangeRecord, keyOfRef, type RecordingStatus, type StoredObject, withField } from "@keelson/history";
 import { mvccpb, type storepb } from "@keelson/wire";
 
 /** The state at `revision`, and the changes after it in order. */
@@ -10,6 +10,8 @@ export type Recording = {
   readonly revision: number;
   readonly objects: readonly StoredObject[];
   readonly records: readonly ChangeRecord[];
+  /** Set if it was exported from a recording of another cluster. */
+  readonly status?: RecordingStatus | undefined;
 };
 
 /** A deletion has version 0. */

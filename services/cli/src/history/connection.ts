@@ -3,14 +3,18 @@ import { randomUUID } from "node:crypto";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock, productVersion } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
-import { ApiTransport, type ClientConfig } from "@keelson/control";
+import { ApiTransport, type ClientConfig, type TransportOptions } from "@keelson/control";
 import { HistoryClient } from "@keelson/history/client";
+import { RecordingRouter } from "@keelson/history/router";
+import type { HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
 
 export type ConnectionOptions = {
   /** Recorded with each write, such as `keelson undo`. */
   readonly command: string;
   /** The user to impersonate. */
   readonly as: string | undefined;
+  /** Set if the server is a recording, and the command writes to the recorded cluster. */
+  readonly cluster?: ClientConfig | undefined;
   readonly onIndexing?: (message: string) => void;
   readonly onClose?: () => Promise<void>;
 };
@@ -21,20 +25,27 @@ export class Connection extends HistoryClient {
   /** The namespace of the kubeconfig's context. */
   readonly namespace: string;
   readonly #onClose: ConnectionOptions["onClose"];
+  readonly #cluster: RecordedCluster | undefined;
 
-  constructor(config: ClientConfig, { command, as, onIndexing, onClose }: ConnectionOptions) {
+  constructor(config: ClientConfig, { command, as, cluster, onIndexing, onClose }: ConnectionOptions) {
     const headers = {
       "user-agent": `keelson/${productVersion}`,
       "keelson-command": command,
       "keelson-session": randomUUID(),
       ...(as !== undefined && { "impersonate-user": as }),
     };
-    super(
-      new ApiTransport(config, { http: createNodeHttpClient(), clock: createNodeClock(), headers, timeoutMs }),
-      onIndexing,
-    );
-    this.namespace = config.namespace ?? "default";
+    const options = { http: createNodeHttpClient(), clock: createNodeClock(), headers, timeoutMs };
+    const own = new ApiTransport(config, options);
+    const recorded = cluster && new RecordedCluster(cluster, options, own);
+    super(recorded ?? own, onIndexing);
+    this.#cluster = recorded;
+    this.namespace = cluster?.namespace ?? config.namespace ?? "default";
     this.#onClose = onClose;
+  }
+
+  /** Writes that a recording has missed. */
+  get unrecordedWrites(): number {
+    return this.#cluster?.router.unrecordedWrites ?? 0;
   }
 
   /** The revision that WHEN names. With `start`, a time before the cluster's creation is its beginning. */
@@ -46,6 +57,26 @@ export class Connection extends HistoryClient {
 
   async close(): Promise<void> {
     this.api.close();
+    this.#cluster?.router.recording.close();
     await this.#onClose?.();
+  }
+}
+
+/** A cluster whose history is in a recording. */
+class RecordedCluster extends ApiTransport {
+  readonly router: RecordingRouter;
+
+  constructor(config: ClientConfig, options: TransportOptions, recording: ApiTransport) {
+    super(config, options);
+    this.router = new RecordingRouter(recording, (request) => super.request(request));
+  }
+
+  override request(request: HttpClientRequest): Promise<HttpClientResponse> {
+    return this.router.request({ ...request, headers: { ...this.#commandHeaders, ...request.headers } });
+  }
+
+  get #commandHeaders(): HttpHeaders {
+    const { authorization: _, ...rest } = this.headers;
+    return rest;
   }
 }

@@ -9,7 +9,7 @@ import { renameDurably } from "@keelson/adapters/whole-file";
 import { fieldAt, isJsonObject, type JsonObject, textAt } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import { linesOf } from "@keelson/control";
-import type { ChangeRecord, StoredObject } from "@keelson/history";
+import type { ChangeRecord, RecordingStatus, StoredObject } from "@keelson/history";
 import type { Recording } from "@keelson/service-apiserver";
 import { objectIn } from "./json-line.ts";
 
@@ -17,15 +17,16 @@ const format = "keelson-history";
 /** A file is held in memory while it is open. */
 const exportBytesMax = 1024 ** 3;
 
-/** The file appears only when it is complete, and only its owner can read it. */
+/** The file appears only when it is complete, and only its owner can read it. `recording` says what its source lacks. */
 export async function writeExport(
   path: string,
   revision: number,
   entries: AsyncIterable<StoredObject | ChangeRecord>,
+  recording?: RecordingStatus,
 ): Promise<void> {
   async function* lines(): AsyncIterable<string> {
     let bytes = 0;
-    yield `${JSON.stringify({ format, version: 1, revision })}\n`;
+    yield `${JSON.stringify({ format, version: 1, revision, recording })}\n`;
     for await (const entry of entries) {
       const line = `${JSON.stringify(entry)}\n`;
       if ((bytes += line.length) > exportBytesMax) throw tooLarge();
@@ -80,7 +81,11 @@ function recordingOf(path: string, [header, ...entries]: readonly JsonObject[]):
     else if (hasRef && own === undefined && isObject) objects.push(entry as StoredObject);
     else throw invalid(`is damaged in line ${index + 2}`);
   }
-  return { revision, objects, records };
+  const status = fieldAt(header, "recording");
+  if (status === undefined) return { revision, objects, records };
+  if (!["resources", "unrecorded", "gaps"].every((name) => Array.isArray(fieldAt(status, name))))
+    throw invalid("is damaged in line 1");
+  return { revision, objects, records, status: status as unknown as RecordingStatus };
 }
 
 async function isCompressed(path: string): Promise<boolean> {

@@ -37,9 +37,19 @@ export const backupFlags = {
   ...backupSourceFlags,
 } as const satisfies FlagSpec;
 
+export const recordingFlags = {
+  recording: {
+    kind: "string",
+    default: undefined,
+    help: "use the history of keelson record: its directory, or the URL at which it is shared",
+  },
+  "recording-ca-file": { kind: "string", default: undefined, help: "file with the CA of a shared recording" },
+} as const satisfies FlagSpec;
+
 /** What a command that only reads can open instead of a cluster. */
 export const fileFlag = {
   ...backupFlags,
+  ...recordingFlags,
   file: { kind: "string", default: undefined, help: "read a file of keelson export instead of a cluster" },
 } as const satisfies FlagSpec;
 
@@ -134,6 +144,16 @@ export async function connect(values: ClusterChoice, name: string, command: Comm
   if (file !== undefined && backup !== undefined)
     throw new AppError("cli.usage", "--file and --backup each name a history; give one of them");
   const location = file ?? backup;
+  const { recording, "recording-ca-file": caFile } = values;
+  if (recording === undefined && caFile !== undefined)
+    throw new AppError("cli.usage", "--recording-ca-file needs --recording");
+  if (recording !== undefined) {
+    if (location !== undefined || as !== undefined)
+      throw new AppError("cli.usage", "--recording cannot be combined with --file, --backup or --as");
+    const { connectToLiveRecording } = await import("../recording/connect.ts");
+    const choice = { location: recording, caFile, dataDir, kubeconfig, context };
+    return connectToLiveRecording(choice, { command: `keelson ${name}`, writes: name === "undo", context: command });
+  }
   if (location === undefined)
     return new Connection(loadKubeconfig({ dataDir, kubeconfig, context }, env), {
       command: `keelson ${name}`,
@@ -153,7 +173,9 @@ export async function connect(values: ClusterChoice, name: string, command: Comm
     import("./recorded-connection.ts"),
     import("./export-file.ts"),
   ]);
-  return connectToRecording(await readExport(file));
+  const exported = await readExport(file);
+  if (exported.status !== undefined) (await import("../recording/connect.ts")).printLimits(exported.status, command);
+  return connectToRecording(exported);
 }
 
 /** Takes `KIND/NAME` or `KIND NAME` from the start of the arguments, or a revision as `1470` or `#1470`. */

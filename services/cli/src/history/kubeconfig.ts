@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
-import { createNodeTerminal, readTextFile } from "@keelson/adapters/node";
+import { createNodeClock, createNodeTerminal, readTextFile } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
-import { type ClientConfig, loadUserKubeconfig } from "@keelson/control";
+import { type ClientConfig, currentContextOf, loadUserKubeconfig, RenewingConfig } from "@keelson/control";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -18,6 +18,20 @@ export type KubeconfigChoice = {
 export function loadKubeconfig(choice: KubeconfigChoice, env: Env): ClientConfig {
   const terminal = createNodeTerminal(env);
   return loadUserKubeconfig(pathsOf(choice, env), { readFile: readTextFile, terminal, context: choice.context });
+}
+
+/** For a command that outlasts its credentials. It stays with its context when the current one changes. */
+export function followUserKubeconfig(
+  choice: KubeconfigChoice,
+  env: Env,
+  onFailure?: (message: string) => void,
+): ClientConfig {
+  const context = contextOf(choice, env);
+  return new RenewingConfig(() => loadKubeconfig({ ...choice, context }, env), { clock: createNodeClock(), onFailure });
+}
+
+export function contextOf(choice: KubeconfigChoice, env: Env): string | undefined {
+  return choice.context ?? currentContextOf(pathsOf(choice, env), readTextFile);
 }
 
 function pathsOf({ dataDir, kubeconfig }: KubeconfigChoice, env: Env): readonly string[] {

@@ -1,5 +1,5 @@
 // Which objects a query is about.
-import { isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { isResource, keyOfRef, type ObjectRef, type ResourceRef } from "../object-ref.ts";
 import type { IndexView, Row } from "../revision-index.ts";
 
 export type Scope = {
@@ -28,7 +28,7 @@ export function withContents(scope: Scope): Scope {
 }
 
 /** Leases and Events change all the time, and are shown only when they are asked for. */
-export function isRoutine({ group, resource }: ObjectRef): boolean {
+export function isRoutine({ group, resource }: ResourceRef): boolean {
   return (group === "" && resource === "events") || (group === "coordination.k8s.io" && resource === "leases");
 }
 

@@ -3,8 +3,9 @@
 import { isStored, type JsonObject } from "@keelson/api";
 import { pageReadsMax } from "../limits.ts";
 import { keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
-import { mapSecretValues } from "../presentation.ts";
+import { isSecret, mapSecretValues } from "../presentation.ts";
 import type { Found, Reader } from "../reader.ts";
+import { lacksValues } from "../recording/unrecorded-values.ts";
 
 export type StoredObject = { readonly ref: ObjectRef; readonly object: JsonObject };
 
@@ -31,7 +32,8 @@ export async function state(
 
 /** The whole object of the reader's revision, in a form that an API server can serve. */
 export async function storedObject(reader: Reader, { ref, object }: StoredObject): Promise<StoredObject> {
-  return { ref, object: (await reader.maySeeValues(ref)) ? object : mapSecretValues(object, () => "") };
+  const hasValues = !(isSecret(ref) && lacksValues(object)) && (await reader.maySeeValues(ref));
+  return { ref, object: hasValues ? object : mapSecretValues(object, () => "") };
 }
 
 async function readPage(

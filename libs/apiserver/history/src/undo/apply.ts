@@ -15,6 +15,8 @@ export type UndoSession = {
   /** All changes in the range, oldest first. */
   readonly changes: (since: number, until: number) => AsyncIterable<Change>;
   readonly planOf: (revision: number) => Promise<UndoPlan>;
+  /** With a recording: the number of this session's writes that it has missed. */
+  readonly unrecordedWrites?: () => number;
 };
 
 /** `revision` is that of the first write, by which the undo can be undone. Undefined if nothing had to change. */
@@ -48,12 +50,18 @@ export async function applyUndo(
       if (because === reason && command === session.command) return revision;
     return undefined;
   };
+  const client = session.clientFor(reason);
+  const missedBefore = session.unrecordedWrites?.() ?? 0;
   try {
-    const notes = await executeUndo(session.clientFor(reason), steps, { isDryRun: false, isForced });
+    const notes = await executeUndo(client, steps, { isDryRun: false, isForced });
     return { ok: true, revision: await firstWrite(), notes };
   } catch (cause) {
     const outcome = await firstWrite()
-      .then((revision) => rollBack(session, revision, reason))
+      .then((revision) =>
+        (session.unrecordedWrites?.() ?? 0) > missedBefore
+          ? "earlier steps may have taken effect, and the recording does not have them: check the objects of the plan"
+          : rollBack(session, revision, reason),
+      )
       .catch((second: unknown) => `earlier steps may have taken effect (${messageOf(second)}): see keelson log`);
     return { ok: false, message: `${messageOf(cause)}; ${outcome}`, cause };
   }

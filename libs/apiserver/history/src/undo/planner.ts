@@ -19,6 +19,7 @@ import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref
 import { ownerOf, uidOf } from "../owners.ts";
 import { hideSecretValues, isSecret, type Versions } from "../presentation.ts";
 import type { Found, Reader } from "../reader.ts";
+import { lacksValues } from "../recording/unrecorded-values.ts";
 import type { Conflict, CreateStep, Links, Note, NoteType, UndoStep, UpdateStep } from "./plan.ts";
 import { bodyOf, hasFinished, isDefaultAccount, progressOf, withoutAllocations } from "./restorable.ts";
 import { managedEdit, managersOf, revertObject, withRevertedManagers } from "./revert-object.ts";
@@ -210,6 +211,10 @@ export class Planner {
 
   /** False, with a conflict, if the earlier versions cannot be given to the caller. */
   async #hasContents(ref: ObjectRef, versions: readonly JsonObject[]): Promise<boolean> {
+    if (isSecret(ref) && versions.some(lacksValues)) {
+      this.conflict(ref, "its values were not recorded", { isForceable: false });
+      return false;
+    }
     const revisions = versions.map((version) => Number(textAt(version, "metadata", "resourceVersion") || Infinity));
     const oldest = revisions.reduce((a, b) => Math.min(a, b), this.reader.revision);
     const isUntyped = versions.some((version) => textAt(version, "apiVersion") === "");

@@ -9,6 +9,7 @@ import { rowsOfLastObject } from "../queries/blame.ts";
 import { commandChanges, loadRevision } from "../queries/show.ts";
 import { startsDeletion } from "../queries/why.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
+import { checkFoundCreation } from "../recording/found-creation.ts";
 import { finishPlan } from "./finish-plan.ts";
 import { checkHelmRun, isHookRun } from "./helm-run.ts";
 import { checkLaterWrites } from "./later-writes.ts";
@@ -77,5 +78,6 @@ async function undoCreation(planner: Planner, own: readonly LoadedChange[]): Pro
   const isAsCreated = jsonEqual(withoutServerFields(current), withoutServerFields(last.after ?? {}));
   if (later !== undefined && !isAsCreated)
     planner.conflict(ref, `was changed since, by ${later.user} in revision ${later.revision}`, { isForceable: true });
+  checkFoundCreation(planner, own[0]);
   planner.delete(ref, current);
 }

@@ -16,7 +16,8 @@ import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref
 import { uidOf } from "../owners.ts";
 import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
 import { isRoutine, rowsForward, withContents } from "../queries/scope.ts";
-import type { Reader } from "../reader.ts";
+import type { Found, Reader } from "../reader.ts";
+import { checkFoundCreation } from "../recording/found-creation.ts";
 import { noteEphemeralData } from "./ephemeral-data.ts";
 import { finishPlan } from "./finish-plan.ts";
 import { hasHookAnnotation, noteHook } from "./helm-run.ts";
@@ -53,7 +54,7 @@ export async function planUndoTo(
     if (!isTarget(ref) && earlier === undefined && isDefaultAccount(ref)) continue;
     if (!isSame && runsOnce(ref) && hasHookAnnotation(after)) noteHook(planner, ref);
     if (earlier === undefined) {
-      if (after !== undefined) planner.delete(ref, after, { why: await whyDeleted(reader, ref, revision) });
+      if (after !== undefined) await deleteAsNew(planner, { ref, object: after }, revision);
     } else if (after === undefined || isTerminating(after)) await planner.restore(ref, earlier);
     else if (!isSame && runsOnce(ref))
       planner.note(ref, "exists-again", "is another run of the same name, and is left as it is");
@@ -76,11 +77,13 @@ async function requireKnown(reader: Reader, target: ObjectRef): Promise<void> {
   throw new AppError("history.not-found", `there is no ${displayName(target)}${where}, now or in the history`);
 }
 
-async function whyDeleted(reader: Reader, ref: ObjectRef, revision: number): Promise<string> {
+async function deleteAsNew(planner: Planner, { ref, object }: Found, revision: number): Promise<void> {
+  const { reader } = planner;
   const creation = reader.changesOf(keyOfRef(ref)).find(({ type }) => type === "create");
   const [loaded] = await reader.load(creation === undefined ? [] : [creation]);
+  checkFoundCreation(planner, loaded);
   const by = loaded === undefined ? "" : `: ${loaded.row.user} created it in revision ${loaded.row.revision}`;
-  return `it did not exist at revision ${revision}${by}`;
+  planner.delete(ref, object, { why: `it did not exist at revision ${revision}${by}` });
 }
 
 function withAssignedFields(earlier: JsonObject, current: JsonObject): JsonObject {

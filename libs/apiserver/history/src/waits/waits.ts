@@ -6,6 +6,7 @@ import { WhatIf } from "../diagnosis/what-if.ts";
 import { waitDepthMax } from "../limits.ts";
 import { keyOfRef, resourceName } from "../object-ref.ts";
 import type { Found, Reader } from "../reader.ts";
+import { withDoubt } from "../recording/doubt.ts";
 import { conditionWaits } from "./conditions.ts";
 import { deletionWaits } from "./deletion.ts";
 import { nodeWaits } from "./node.ts";
@@ -30,7 +31,7 @@ const rules: ReadonlyMap<string, WaitRule> = new Map([
   ["cronjobs.batch", cronJobWaits],
 ]);
 
-export function waitsOf(reader: Reader, subject: Found): Promise<readonly Wait[]> {
+export async function waitsOf(reader: Reader, subject: Found): Promise<readonly Wait[]> {
   const present = new WhatIf(reader);
   let diagnoses = 0;
   const diagnose: WaitContext["diagnose"] = async (run) => (diagnoses++ < diagnosesMax ? run() : noVerdict);
@@ -40,5 +41,6 @@ export function waitsOf(reader: Reader, subject: Found): Promise<readonly Wait[]
     const rule = isTerminating(found.object) ? deletionWaits : (rules.get(resourceName(found.ref)) ?? conditionWaits);
     return rule({ reader, present, diagnose, descend: (related) => explain(related, [...above, key]) }, found);
   };
-  return explain(subject, []);
+  const waits = await explain(subject, []);
+  return withDoubt(waits, reader.lastUnordered);
 }

@@ -1,17 +1,18 @@
 // `keelson export`: writes a piece of the history to a file that the other commands open with --file.
-import { type ChangeRecord, isResource, type StoredObject } from "@keelson/history";
+import { type ChangeRecord, isResource, type Retention, type StoredObject } from "@keelson/history";
 import { writeExport } from "../../history/export-file.ts";
-import { backupFlags, historyCommand, namespaceFlag } from "../../history/history-command.ts";
+import { backupFlags, historyCommand, namespaceFlag, recordingFlags } from "../../history/history-command.ts";
 
 export const exportCommand = historyCommand({
   name: "export",
   summary: "save a piece of the history as a file that opens without a cluster",
   usage: "[--since WHEN] [--until WHEN] [-o FILE]",
   description: `The file holds the objects at --since and every change after it, except renewals of Leases. The values of Secrets are left out.
-Open it with --file in log, show, diff, blame, why, events, replay, at and fork.`,
+Open it with --file in log, show, diff, blame, why, events, replay, at, fork and dashboard.`,
   flags: {
     ...namespaceFlag,
     ...backupFlags,
+    ...recordingFlags,
     since: { kind: "string", default: "1h", help: "the revision, time, time ago or tag at which it starts" },
     until: { kind: "string", default: "now", help: "where it ends" },
     output: { kind: "string", default: "history.jsonl.gz", help: "the file to write (-o)" },
@@ -39,7 +40,9 @@ Open it with --file in log, show, diff, blame, why, events, replay, at and fork.
         }
       }
     }
-    await writeExport(values.output, since, entries());
+    const status =
+      values.recording === undefined ? undefined : (await connection.get<Retention>("retention")).recording;
+    await writeExport(values.output, since, entries(), status);
     if (output.isJson) output.json({ file: values.output, since, until, ...counts });
     else
       output.line(

@@ -2,7 +2,7 @@
 import { AppError } from "@keelson/base";
 import type { Copies } from "@keelson/history";
 import { confirm } from "../../history/confirm.ts";
-import { historyCommand, namespaceFlag, onlyObject, scopeOf } from "../../history/history-command.ts";
+import { historyCommand, namespaceFlag, onlyObject, recordingFlags, scopeOf } from "../../history/history-command.ts";
 import { printable } from "../../history/output.ts";
 
 export const forgetCommand = historyCommand({
@@ -12,7 +12,7 @@ export const forgetCommand = historyCommand({
   description: `Change or delete the object first: its current value is kept. Who changed it and when stays in the history. This cannot be undone,
 and it does not reach backups and exported files. It lists the other objects that hold a copy of an erased value. For a workload it erases
 nothing, and lists where the earlier values of its environment variables are.`,
-  flags: { ...namespaceFlag, yes: { kind: "bool", default: false, help: "do not ask (-y)" } },
+  flags: { ...namespaceFlag, ...recordingFlags, yes: { kind: "bool", default: false, help: "do not ask (-y)" } },
   args: [1, 2],
   run: async ({ values, args, connection, output, context }) => {
     const object = onlyObject(args);

@@ -1,6 +1,6 @@
 // `keelson tag`: names a revision, lists the tags, or deletes one.
 import { AppError } from "@keelson/base";
-import { historyCommand } from "../../history/history-command.ts";
+import { historyCommand, recordingFlags } from "../../history/history-command.ts";
 import type { Span } from "../../history/output.ts";
 import { formatTime } from "../../history/render.ts";
 
@@ -18,7 +18,7 @@ export const tagCommand = historyCommand({
   usage: "[NAME [WHEN]]",
   description: `Without a name, it lists the tags. A tag can be used wherever a command takes WHEN. The history from the oldest tag on is kept
 beyond --history, --history-size and --history-secrets, until the tag is deleted.`,
-  flags: { delete: { kind: "bool", default: false, help: "delete the tag (-d)" } },
+  flags: { ...recordingFlags, delete: { kind: "bool", default: false, help: "delete the tag (-d)" } },
   args: [0, 2],
   run: async ({ values, args: [name, at], connection, output }) => {
     if (values.delete && (name === undefined || at !== undefined))

@@ -14,7 +14,7 @@ import {
 } from "@keelson/history";
 import { confirm } from "../../history/confirm.ts";
 import type { Connection } from "../../history/connection.ts";
-import { historyCommand, namespaceFlag, onlyObject, scopeOf } from "../../history/history-command.ts";
+import { historyCommand, namespaceFlag, onlyObject, recordingFlags, scopeOf } from "../../history/history-command.ts";
 import { requireKnown } from "../../history/known-names.ts";
 import type { Output } from "../../history/output.ts";
 import { printChanges, printPatch, qualified } from "../../history/render.ts";
@@ -27,6 +27,7 @@ export const undoCommand = historyCommand({
 for the namespace and its contents. It prints its plan and asks; without a terminal and without --yes, it only prints the plan.`,
   flags: {
     ...namespaceFlag,
+    ...recordingFlags,
     to: { kind: "string", default: undefined, help: "the revision, time, time ago or tag to return to" },
     yes: { kind: "bool", default: false, help: "do not ask (-y)" },
     force: {
@@ -122,6 +123,7 @@ async function apply(
     latestRevision: () => connection.revisionOf("now"),
     changes: (since, until) => connection.items<Change>("changes", { since, until, reverse: true, all: true }),
     planOf: (revision) => planOf(connection, { revision }),
+    unrecordedWrites: () => connection.unrecordedWrites,
   };
   const applied = await applyUndo(session, plan, isForced, accepted);
   if (!applied.ok) throw new AppError("cli.undo", applied.message, { cause: applied.cause });

@@ -1,0 +1,9 @@
+// A recorded Secret has its keys, and placeholders for its values. Nothing may take those for the values.
+import { fieldAt, type JsonObject } from "@keelson/api";
+
+/** Marks such a Secret. It holds the resource version in the recorded cluster, and the annotations that are left out. */
+export const unrecordedValuesAnnotation = "history.keelson.io/values-not-recorded";
+
+export function lacksValues(object: JsonObject | undefined): boolean {
+  return fieldAt(object, "metadata", "annotations", unrecordedValuesAnnotation) !== undefined;
+}

@@ -1,0 +1,85 @@
+// Connects a history command or the dashboard to a recording, and to the recorded cluster if they write.
+import { AppError } from "@keelson/base";
+import type { ClientConfig } from "@keelson/control";
+import { describeGap, type RecordingStatus, type Retention } from "@keelson/history";
+import type { CommandContext } from "../command.ts";
+import { Connection } from "../history/connection.ts";
+import { contextOf, type KubeconfigChoice, loadKubeconfig } from "../history/kubeconfig.ts";
+import { printable } from "../history/output.ts";
+import { isShared, type OpenedRecording, openRecording, requireRecordedCluster } from "./open.ts";
+
+export type RecordingChoice = KubeconfigChoice & { readonly location: string; readonly caFile: string | undefined };
+
+export type ReachedRecording = OpenedRecording & {
+  readonly status: RecordingStatus;
+  /** Loads the kubeconfig of the recorded cluster. Rejects if that does not answer, or is another cluster. */
+  readonly findCluster: () => Promise<() => ClientConfig>;
+};
+
+export async function reachRecording(choice: RecordingChoice, { env, err }: CommandContext): Promise<ReachedRecording> {
+  const { location } = choice;
+  const pinned = isShared(location) ? contextOf(choice, env) : choice.context;
+  await using cleanup = new AsyncDisposableStack();
+  const opened = cleanup.use(await openRecording(choice, () => loadKubeconfig({ ...choice, context: pinned }, env)));
+  const connection = new Connection(opened.load(), {
+    command: "keelson",
+    as: undefined,
+    onIndexing: (message) => err(`${printable(message)}\n`),
+  });
+  const { recording: status } = await connection.get<Retention>("retention").finally(() => connection.close());
+  if (status === undefined) throw new AppError("cli.usage", `${location} is a cluster, and no recording`);
+  const findCluster = async (): Promise<() => ClientConfig> => {
+    const isChosen = choice.dataDir !== undefined || choice.kubeconfig !== undefined;
+    const context = pinned ?? (isChosen ? contextOf(choice, env) : status.context);
+    const load = (): ClientConfig => loadKubeconfig({ ...choice, context }, env);
+    await requireRecordedCluster(load(), status, location);
+    return load;
+  };
+  const kept = cleanup.move();
+  return { load: opened.load, status, findCluster, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+/** With `writes`, requests other than those for the history go to the recorded cluster. */
+export async function connectToLiveRecording(
+  choice: RecordingChoice,
+  {
+    command,
+    writes,
+    context,
+  }: { readonly command: string; readonly writes: boolean; readonly context: CommandContext },
+): Promise<Connection> {
+  const hasCluster = [choice.dataDir, choice.kubeconfig, choice.context].some((value) => value !== undefined);
+  if (hasCluster && !writes && !isShared(choice.location))
+    throw new AppError(
+      "cli.usage",
+      `${command} reads only the recording, so it takes no --data-dir, --kubeconfig or --context`,
+    );
+  await using cleanup = new AsyncDisposableStack();
+  const reached = cleanup.use(await reachRecording(choice, context));
+  const cluster = writes ? (await reached.findCluster())() : undefined;
+  if (command !== "keelson record status") printLimits(reached.status, context);
+  const kept = cleanup.move();
+  const onIndexing = (message: string): void => context.err(`${printable(message)}\n`);
+  return new Connection(reached.load(), {
+    command,
+    as: undefined,
+    cluster,
+    onIndexing,
+    onClose: () => kept.disposeAsync(),
+  });
+}
+
+const shownMax = 3;
+
+/** Every answer is only as complete as the recording. */
+export function printLimits({ gaps, unrecorded }: RecordingStatus, { err }: CommandContext): void {
+  const shown = gaps.filter(({ untilMs }, index) => untilMs === undefined || index >= gaps.length - shownMax);
+  const [earlier, more] = [gaps.length - shown.length, unrecorded.length - shownMax];
+  const names = unrecorded.slice(0, shownMax).map(({ name }) => name);
+  const lines = [
+    ...(names.length > 0 ? [`not recorded: ${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`] : []),
+    ...(earlier > 0 ? [`earlier gaps: ${earlier}; keelson record status lists them`] : []),
+    ...shown.map((gap) => `gap ${describeGap(gap)}`),
+  ];
+  for (const line of lines) err(`${printable(line)}\n`);
+}

@@ -1,0 +1,114 @@
+// `--recording`: reaches a recording through its recorder, or opens its directory if no recorder runs.
+import { setTimeout as sleep } from "node:timers/promises";
+import { createNodeHttpClient } from "@keelson/adapters/http";
+import { createNodeClock, productVersion, readTextFile, sha256Hex } from "@keelson/adapters/node";
+import { AppError } from "@keelson/base";
+import { type ClientConfig, createApiClient } from "@keelson/control";
+import type { RecordingStatus } from "@keelson/history";
+import { readIdentity, requireSameCluster, type SavedRecording, stoppedStatus } from "@keelson/recorder";
+import { keepAllFlags } from "../history/private-member.ts";
+import { type OwnerAccess, RecordingDirectory } from "./directory.ts";
+import { createRecordingWorld, serveRecording } from "./serve.ts";
+
+export type OpenedRecording = AsyncDisposable & {
+  /** Call it again after a failure: a recorder that has restarted has another address. */
+  readonly load: () => ClientConfig;
+};
+
+const startWaitMs = 120_000;
+const pollMs = 100;
+
+export function isShared(location: string): boolean {
+  return /^https?:\/\//i.test(location);
+}
+
+/** The address and CA of a shared recording, to which viewers send their tokens. */
+export function sharedAddress(
+  location: string,
+  caFile: string | undefined,
+): { readonly server: string; readonly ca: string | undefined } {
+  const url = URL.parse(location);
+  if (url === null || !(url.protocol === "https:" || (url.protocol === "http:" && isLoopback(url.hostname))))
+    throw new AppError(
+      "cli.usage",
+      "--recording must be an https URL, or one of loopback, because your token is sent to it",
+    );
+  return { server: url.href.replace(/\/+$/, ""), ca: caFile === undefined ? undefined : readTextFile(caFile) };
+}
+
+export function isLoopback(host: string): boolean {
+  return /^(?:127(?:\.\d{1,3}){3}|localhost|\[::1\])$/.test(host);
+}
+
+/** `loadCluster` gives the token for a shared recording. */
+export async function openRecording(
+  { location, caFile }: { readonly location: string; readonly caFile: string | undefined },
+  loadCluster: () => ClientConfig,
+): Promise<OpenedRecording> {
+  const none = { certificate: undefined, key: undefined, ca: undefined };
+  if (isShared(location)) {
+    const { server, ca } = sharedAddress(location, caFile);
+    const load = (): ClientConfig => {
+      const { token, namespace } = loadCluster();
+      if (token !== undefined) return { ...none, servers: [server], ca, token, namespace };
+      throw new AppError(
+        "cli.usage",
+        "a shared recording checks your rights with your bearer token, and this context has none",
+      );
+    };
+    return { load, [Symbol.asyncDispose]: async () => undefined };
+  }
+  if (caFile !== undefined) throw new AppError("cli.usage", "--recording-ca-file needs the URL of a shared recording");
+  const directory = new RecordingDirectory(location);
+  const saved = directory.read();
+  if (saved === undefined)
+    throw new AppError("record.invalid", `${directory.path} is not a recording: start one with keelson record`);
+  await using cleanup = new AsyncDisposableStack();
+  const first = await accessTo(directory, cleanup);
+  const namespace = saved.namespace ?? saved.cluster.namespace?.name;
+  const load = (): ClientConfig => {
+    const { url, token } = directory.access() ?? first;
+    return { ...none, servers: [url], token, namespace };
+  };
+  const kept = cleanup.move();
+  return { load, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+async function accessTo(directory: RecordingDirectory, cleanup: AsyncDisposableStack): Promise<OwnerAccess> {
+  for (const endMs = performance.now() + startWaitMs; ; await sleep(pollMs)) {
+    try {
+      await directory.lock();
+      return await serveStopped(directory, cleanup);
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== "dir.locked" || performance.now() > endMs) throw error;
+    }
+    const access = directory.access();
+    if (access !== undefined) return access;
+  }
+}
+
+async function serveStopped(directory: RecordingDirectory, cleanup: AsyncDisposableStack): Promise<OwnerAccess> {
+  const saved: SavedRecording | undefined = directory.read();
+  if (saved?.start === undefined)
+    throw new AppError("record.invalid", `the recorder of ${directory.path} stopped before it had listed the cluster`);
+  const { store } = await directory.startStore(keepAllFlags, cleanup);
+  const status = stoppedStatus(saved);
+  const source = { store, status: () => status, announcements: undefined, sharedWith: undefined };
+  return serveRecording(await createRecordingWorld(cleanup), { ...source, directory }, cleanup);
+}
+
+/** Throws AppError `record.other-cluster`, or that of a cluster that does not answer. */
+export async function requireRecordedCluster(
+  config: ClientConfig,
+  { cluster }: RecordingStatus,
+  location: string,
+): Promise<void> {
+  const userAgent = `keelson/${productVersion}`;
+  const client = createApiClient({ http: createNodeHttpClient(), clock: createNodeClock(), config, userAgent });
+  try {
+    const found = await readIdentity({ client, config, namespace: cluster.namespace?.name, sha256: sha256Hex });
+    requireSameCluster(cluster, found, isShared(location));
+  } finally {
+    client.close();
+  }
+}
