@@ -37,7 +37,13 @@ import { createLookup } from "./storage/lookup.ts";
 import { ObjectStore } from "./storage/object-store.ts";
 import type { ApiserverWorld } from "./world.ts";
 
-export type Running = { readonly server: ApiServer; readonly drain: () => void; readonly setBootstrapped: () => void };
+export type Running = {
+  readonly server: ApiServer;
+  /** Only /readyz changes; requests are still served. */
+  readonly failReadiness: () => void;
+  readonly drain: () => void;
+  readonly setBootstrapped: () => void;
+};
 
 /** Wires the parts over `rawStore`; nothing runs yet. */
 export function assemble(
@@ -51,7 +57,7 @@ export function assemble(
   const transformer = createTransformer(world, config.encryption);
   const encrypted = transformer === undefined ? undefined : createEncryptedStore(rawStore, transformer);
   const store = encrypted?.store ?? rawStore;
-  const objects = new ObjectStore(store, cache, () => clock.monoMs(), encrypted);
+  const objects = new ObjectStore(store, cache, () => clock.monoMs(), encrypted, config.eventTtlSeconds);
   const lookup = createLookup(cache, objects);
   const sleep = (ms: number): Promise<void> => world.scope.sleep(ms);
   const steps = authorizerSteps(world, config);
@@ -75,6 +81,7 @@ export function assemble(
   const ownKinds = withoutDisabled(servedKinds(cache), config.runtimeConfig);
   const kinds = (): KindTable => aggregation.kinds.with(ownKinds());
   const drainCallbacks = new Set<() => void>();
+  let isStopping = false;
   let draining = false;
   let bootstrapped = false;
   const admission = createAdmission(admissionPlugins({ world, config, lookup, objects, authorizer, kinds }));
@@ -127,6 +134,7 @@ export function assemble(
     hooksOf: createHooks({ config, objects, services, tokens }),
     aggregation,
     draining: () => draining,
+    stopping: () => draining || isStopping,
     bootstrapped: () => bootstrapped,
     onDrain: (callback) => {
       drainCallbacks.add(callback);
@@ -143,6 +151,9 @@ export function assemble(
   });
   return {
     server,
+    failReadiness: () => {
+      isStopping = true;
+    },
     drain: () => {
       draining = true;
       for (const callback of drainCallbacks) callback();

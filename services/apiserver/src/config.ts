@@ -1,25 +1,36 @@
-// Flags of keelson-apiserver: upstream's names where the meaning is the same, plus the event log's. Upstream flags that
-// have no effect here are accepted with a warning, and unknown flags are errors.
+// Flags of keelson-apiserver: upstream's names where the meaning is the same, plus the event log's. flags/unsupported.ts
+// has the rest of upstream's, and unknown flags are errors.
 import { ipFamily } from "@keelson/api";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
-import { admissionPluginNames, pluginsInUse } from "./admission/admission.ts";
-import { defaultTolerationFlags, defaultTolerationsOf } from "./admission/flags.ts";
+import {
+  type AdmissionConfig,
+  admissionConfigOf,
+  admissionFlags,
+  defaultTolerationFlags,
+  defaultTolerationsOf,
+} from "./admission/flags.ts";
 import type { DefaultTolerations } from "./admission/pod-defaults.ts";
 import { type AggregationConfig, aggregationConfigOf, aggregationFlags } from "./aggregation/flags.ts";
 import { kubernetesIp, type ServiceRanges, parseServiceRanges } from "./allocation/ip-range.ts";
 import { type AuditConfig, auditConfigOf, auditFlags } from "./audit/flags.ts";
 import type { AuthorizationMode } from "./auth/authorization-config.ts";
 import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
-import { parseRuntimeConfig, type RuntimeConfig } from "./catalog/runtime-config.ts";
+import { parseRuntimeConfig, type RuntimeConfig, withoutResources } from "./catalog/runtime-config.ts";
 import type { EncryptionFlags } from "./encryption/reloading-transformer.ts";
 import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness/flags.ts";
+import { parseFeatureGates, resourcesBehind } from "./flags/feature-gates.ts";
+import { fromPflag } from "./flags/pflag.ts";
+import { parsePorts } from "./flags/port-range.ts";
+import { type ServingConfig, servingConfigOf, servingFlags } from "./flags/serving.ts";
+import { reportUnsupported, unsupportedFlags } from "./flags/unsupported.ts";
 import { historyFlags } from "./history/flags.ts";
+import { eventTtlSeconds, tokenSecondsMax } from "./limits.ts";
 import { type LogStoreConfig, logStoreFlags, logStoreOf } from "./logs/flags.ts";
 import { type MonitoringConfig, monitoringConfigOf, monitoringFlags } from "./monitoring/flags.ts";
+import { requestFlags, type RequestSettings, requestSettingsOf } from "./request/settings.ts";
 import type { TlsFiles } from "./tls-files.ts";
 
-const noEffect = "it has no effect in keelson-apiserver";
 const modes: readonly string[] = ["AlwaysAllow", "AlwaysDeny", "Node", "RBAC", "Webhook"];
 
 const spec = {
@@ -98,6 +109,11 @@ const spec = {
     default: undefined,
     help: "overrides the JWKS URI in the issuer's discovery document",
   },
+  "service-account-max-token-expiration": {
+    kind: "duration",
+    default: 0,
+    help: "longest lifetime of a requested token; 0 means no limit",
+  },
   "api-audiences": {
     kind: "list",
     default: [],
@@ -108,12 +124,7 @@ const spec = {
     default: ["AlwaysAllow"],
     help: `ordered list of authorizers, from: ${modes.join(", ")}`,
   },
-  "enable-admission-plugins": {
-    kind: "list",
-    default: [],
-    help: "admission plugins to enable in addition to the default ones",
-  },
-  "disable-admission-plugins": { kind: "list", default: [], help: "admission plugins to disable" },
+  ...admissionFlags,
   "encryption-provider-config": {
     kind: "string",
     default: undefined,
@@ -164,24 +175,14 @@ const spec = {
     default: true,
     help: "treat requests without credentials as system:anonymous; if false, reject them with 401",
   },
-  "requestheader-username-headers": {
-    kind: "list",
-    default: [],
-    help: "accepted for compatibility",
-    deprecated: noEffect,
+  "event-ttl": {
+    kind: "duration",
+    default: eventTtlSeconds * 1000,
+    help: "how long Events are kept; 0 keeps them for ever",
   },
-  "requestheader-group-headers": {
-    kind: "list",
-    default: [],
-    help: "accepted for compatibility",
-    deprecated: noEffect,
-  },
-  "requestheader-extra-headers-prefix": {
-    kind: "list",
-    default: [],
-    help: "accepted for compatibility",
-    deprecated: noEffect,
-  },
+  ...requestFlags,
+  ...servingFlags,
+  ...unsupportedFlags,
   ...aggregationFlags,
   ...auditFlags,
   ...authFlags,
@@ -192,23 +193,11 @@ const spec = {
     default: undefined,
     help: "directory whose files DIGEST.tar are served at /image-archives/DIGEST",
   },
-  "kubelet-preferred-address-types": {
-    kind: "list",
-    default: [],
-    help: "accepted for compatibility",
-    deprecated: noEffect,
-  },
   "storage-backend": { kind: "string", default: "etcd3", oneOf: ["etcd3"], help: "accepted for compatibility" },
-  "storage-media-type": {
-    kind: "string",
-    default: "application/json",
-    help: "accepted for compatibility; objects are always stored as JSON",
-    deprecated: noEffect,
-  },
   "feature-gates": {
     kind: "list",
     default: [],
-    help: "NAME=true|false; gates cannot be changed, and each one given is logged as a warning",
+    help: "NAME=true|false; a setting without an effect is logged as a warning",
   },
   "local-path-storage-class": {
     kind: "bool",
@@ -220,8 +209,6 @@ const spec = {
     default: [],
     help: "built-in APIs to turn off or on, such as batch/v1=false, apps/v1/daemonsets=false or api/beta=false",
   },
-  profiling: { kind: "bool", default: false, help: "accepted for compatibility", deprecated: noEffect },
-  v: { kind: "int", default: 0, help: "accepted; see --log-level", deprecated: noEffect },
 } as const satisfies FlagSpec;
 
 export type ApiserverConfig = {
@@ -251,12 +238,22 @@ export type ApiserverConfig = {
   readonly jwksUri: string | undefined;
   readonly apiAudiences: readonly string[];
   readonly authorizationModes: readonly AuthorizationMode[];
-  /** Names of the enabled admission plugins. */
-  readonly admission: { readonly plugins: ReadonlySet<string> };
+  readonly admission: AdmissionConfig;
+  readonly requests: RequestSettings;
+  readonly protocols: ServingConfig;
+  /** 0: Events do not expire. */
+  readonly eventTtlSeconds: number;
+  readonly tokenSecondsMax: number;
   readonly allowPrivileged: boolean;
   readonly runtimeConfig: RuntimeConfig;
   readonly historyIndexBytes: number;
   readonly hasLocalPathClass: boolean;
+  /** Neither creates nor deletes that class. No flag sets it. */
+  readonly leavesStorageClasses?: boolean;
+  /** A pod that is deleted at once first gets its deletionTimestamp in a write of its own, as upstream. No flag sets it. */
+  readonly marksPodsFirst?: boolean;
+  /** Builds the OpenAPI documents for their first request, and not at the start. No flag sets it. */
+  readonly defersOpenApi?: boolean;
   readonly auth: AuthConfig;
   readonly audit: AuditConfig;
   readonly encryption: EncryptionFlags;
@@ -293,7 +290,7 @@ export function parseApiserverConfig(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,
 ): ApiserverConfigResult {
-  const parsed = parseFlags(spec, { argv, env });
+  const parsed = parseFlags(spec, { argv: fromPflag(spec, argv), env });
   if (!parsed.ok) return parsed;
   const { values } = parsed;
   const problems: string[] = parsed.positional.map((word) => `unexpected argument: ${word}`);
@@ -318,27 +315,31 @@ export function parseApiserverConfig(
   const ports = parsePorts(values["service-node-port-range"]);
   if (ports === undefined)
     problems.push(`--service-node-port-range must be FROM-TO, not "${values["service-node-port-range"]}"`);
-  for (const plugin of values["enable-admission-plugins"]) {
-    if (!admissionPluginNames.some((name) => name === plugin)) {
-      const known = admissionPluginNames.join(", ");
-      problems.push(
-        `--enable-admission-plugins: ${plugin} is not implemented, so its checks do not run; available plugins are ${known}`,
-      );
-    }
-  }
   const audit = auditConfigOf(values, problems);
   logStoreOf(values, problems);
   const given = { modes: values["authorization-mode"], isModeGiven: parsed.given.has("authorization-mode") };
   const auth = authConfigOf(values, given, problems);
-  const warnings = [...parsed.warnings];
-  const runtimeConfig = parseRuntimeConfig(values["runtime-config"], { problems, warnings });
-  for (const gate of values["feature-gates"]) {
-    if (/^\s*\w+\s*=\s*(true|false)\s*$/i.test(gate))
-      warnings.push(`--feature-gates: ${gate} has no effect: every gate has its default value`);
-    else problems.push(`--feature-gates: ${JSON.stringify(gate)} is not NAME=true or NAME=false`);
-  }
+  const findings = { problems, warnings: [...parsed.warnings] };
+  reportUnsupported(parsed, findings);
+  const disabledGates = parseFeatureGates(values["feature-gates"], findings);
+  const checked = {
+    audit,
+    auth,
+    runtimeConfig: withoutResources(
+      parseRuntimeConfig(values["runtime-config"], findings),
+      resourcesBehind(disabledGates),
+    ),
+    admission: admissionConfigOf(values, disabledGates, findings),
+    requests: requestSettingsOf(values, disabledGates, problems),
+    protocols: servingConfigOf(values, findings),
+  };
+  if (parsed.given.has("anonymous-auth") && values["anonymous-auth"] && allowsAll(values))
+    findings.warnings.push("--anonymous-auth has no effect with AlwaysAllow, which would give everyone full access");
+  const tokenMs = values["service-account-max-token-expiration"];
+  if (tokenMs !== 0 && (tokenMs < 3_600_000 || tokenMs > tokenSecondsMax * 1000))
+    problems.push("--service-account-max-token-expiration must be between 1 hour and 2^32 seconds");
   if (problems.length > 0 || range === undefined || ports === undefined) return { ok: false, problems };
-  return { ok: true, config: { ...configOf(values, range, ports), audit, auth, runtimeConfig }, warnings };
+  return { ok: true, config: { ...configOf(values, range, ports), ...checked }, warnings: findings.warnings };
 }
 
 type Values = Extract<ReturnType<typeof parseFlags<typeof spec>>, { ok: true }>["values"];
@@ -347,7 +348,7 @@ function configOf(
   values: Values,
   ranges: ServiceRanges,
   nodePorts: { from: number; to: number },
-): Omit<ApiserverConfig, "audit" | "auth" | "runtimeConfig"> {
+): Omit<ApiserverConfig, "admission" | "audit" | "auth" | "protocols" | "requests" | "runtimeConfig"> {
   const port = values["secure-port"];
   const host = values["bind-address"];
   const secondary = values["secondary-advertise-address"];
@@ -376,10 +377,7 @@ function configOf(
       reload: values["encryption-provider-config-automatic-reload"],
     },
     tokenAuthFile: values["token-auth-file"],
-    // Anonymous access is disabled with AlwaysAllow, which would otherwise give everyone full access.
-    anonymousAuth:
-      values["anonymous-auth"] &&
-      (values["authorization-config"] !== undefined || !values["authorization-mode"].includes("AlwaysAllow")),
+    anonymousAuth: values["anonymous-auth"] && !allowsAll(values),
     issuers: values["service-account-issuer"],
     issuerKeyFiles: values["service-account-key-file"],
     signingKeyFile: values["service-account-signing-key-file"],
@@ -387,7 +385,8 @@ function configOf(
     // Defaults to all issuers, so that tokens of a previous issuer stay valid until they expire.
     apiAudiences: values["api-audiences"].length > 0 ? values["api-audiences"] : values["service-account-issuer"],
     authorizationModes: values["authorization-mode"] as readonly string[] as readonly AuthorizationMode[],
-    admission: { plugins: pluginsInUse(values["enable-admission-plugins"], values["disable-admission-plugins"]) },
+    eventTtlSeconds: Math.ceil(values["event-ttl"] / 1000),
+    tokenSecondsMax: Math.floor(values["service-account-max-token-expiration"] / 1000) || tokenSecondsMax,
     allowPrivileged: values["allow-privileged"],
     serviceIpRanges: ranges,
     nodePorts,
@@ -409,6 +408,10 @@ function configOf(
       seedFile: values["event-log-nkey-seed-file"],
     },
   };
+}
+
+function allowsAll(values: Values): boolean {
+  return values["authorization-config"] === undefined && values["authorization-mode"].includes("AlwaysAllow");
 }
 
 function advertisedHost(values: Values, [primary]: ServiceRanges): string {
@@ -437,10 +440,4 @@ function checkAdvertised(values: Values, ranges: ServiceRanges, problems: string
 
 function withPort(host: string, port: number): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
-}
-
-function parsePorts(text: string): { from: number; to: number } | undefined {
-  const match = /^(\d{1,5})-(\d{1,5})$/.exec(text);
-  const [from, to] = [Number(match?.[1]), Number(match?.[2])];
-  return match !== null && from > 0 && to >= from && to <= 65_535 ? { from, to } : undefined;
 }

@@ -78,7 +78,7 @@ describe("a definition", () => {
     await post(widgets, widget("a"));
     await post(widgets, { ...widget("b"), metadata: { name: "b", finalizers: ["example.com/hold"] } });
     await test.send({ method: "DELETE", path: `${definitions}/widgets.example.com` });
-    expect((await post(widgets, widget("c"))).code).toBe(405);
+    expect((await post(widgets, widget("c"))).code).toBe(403);
     expect(await reconcileDefinitions(test.server)).toBe(false);
     expect((await test.send({ path: `${definitions}/widgets.example.com` })).json()).toMatchObject({
       metadata: { finalizers: ["customresourcecleanup.apiextensions.k8s.io"] },

@@ -1,4 +1,4 @@
-// Proves the effect of --allow-privileged, --runtime-config and --feature-gates.
+// Proves the effect of --allow-privileged, --runtime-config, --feature-gates and the flags of requests.
 import { createVirtualClock } from "@keelson/sim";
 import { expect, it } from "vitest";
 import { parseApiserverConfig } from "./config.ts";
@@ -44,9 +44,54 @@ it("--runtime-config turns APIs off, and the most specific entry decides", async
 it("a gate or an API that cannot be changed is named in a warning", () => {
   const needed = ["--etcd-servers=a", "--tls-cert-file=c", "--tls-private-key-file=k"];
   expect(
-    parseApiserverConfig([...needed, "--feature-gates=A=true", "--runtime-config=apps/v9=true"], {}),
+    parseApiserverConfig([...needed, "--feature-gates=NodeLogQuery=true", "--runtime-config=apps/v9=true"], {}),
   ).toMatchObject({
-    warnings: [expect.stringContaining("apps/v9 has no effect"), expect.stringContaining("A=true has no effect")],
+    warnings: [
+      expect.stringContaining("NodeLogQuery=true has no effect"),
+      expect.stringContaining("apps/v9 has no effect"),
+    ],
   });
   expect(parseApiserverConfig([...needed, "--runtime-config=batch/v1=no"], {}).ok).toBe(false);
+});
+
+it("gates turn APIs and streamed lists off", async () => {
+  const test = await start("--feature-gates=MutatingAdmissionPolicy=false,WatchList=false");
+  const paths = [
+    "/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies",
+    "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies",
+    "/api/v1/pods?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan",
+  ];
+  const answers = await Promise.all(paths.map((path) => test.send({ path })));
+  expect(answers.map(({ code }) => code)).toEqual([404, 200, 422]);
+});
+
+it("flags set the length of watches, the HSTS header and the lifetime of tokens", async () => {
+  const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
+  const test = await createTestServer(clock, [
+    "--min-request-timeout=10",
+    "--strict-transport-security-directives=max-age=5,preload",
+    "--service-account-max-token-expiration=2h",
+  ]);
+  const watch = await test.send({ path: "/api/v1/pods?watch=1" });
+  expect(watch.headers["strict-transport-security"]).toBe("max-age=5; preload");
+  await clock.advance(9_000);
+  expect(watch.ended).toBe(false);
+  await clock.advance(12_000);
+  expect(watch.ended).toBe(true);
+  const path = "/api/v1/namespaces/default/serviceaccounts";
+  await test.send({ method: "POST", path, body: { metadata: { name: "a" } } });
+  const token = await test.send({
+    method: "POST",
+    path: `${path}/a/token`,
+    body: { spec: { expirationSeconds: 9_000 } },
+  });
+  expect(token.json()).toMatchObject({ spec: { expirationSeconds: 7_200 } });
+});
+
+it("--request-timeout ends a request that waits", async () => {
+  const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
+  const test = await createTestServer(clock, ["--request-timeout=1s"]);
+  const waiting = test.send({ path: "/api/v1/pods?resourceVersion=99999&resourceVersionMatch=NotOlderThan" });
+  await clock.advance(10_000);
+  expect((await waiting).text()).toContain("did not complete within the allotted timeout");
 });

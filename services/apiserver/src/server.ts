@@ -1,7 +1,7 @@
 // Every part of a running API server. Only the composition root uses this type; other files declare the parts they need.
 import type { KindTable } from "@keelson/api";
 import type { EtcdClient } from "@keelson/feeds";
-import type { History } from "@keelson/history";
+import type { History, RecordingStatus } from "@keelson/history";
 import type { Admission } from "./admission/admission.ts";
 import type { Aggregation } from "./aggregation/aggregation.ts";
 import type { ServiceAllocator } from "./allocation/service-allocator.ts";
@@ -31,6 +31,8 @@ export type ApiServer = {
   readonly cache: WatchCache;
   readonly objects: ObjectStore;
   readonly history: History;
+  /** Set if the store holds a recording of another cluster. */
+  readonly recording?: (() => RecordingStatus) | undefined;
   /** The kinds served now; a request reads it once. */
   readonly kinds: () => KindTable;
   /** The same without those of aggregated API servers. */
@@ -55,6 +57,8 @@ export type ApiServer = {
   /** True once the system namespaces, roles and priority classes exist. */
   readonly bootstrapped: () => boolean;
   /** True from the moment the server is told to stop. */
+  readonly stopping: () => boolean;
+  /** True once --shutdown-delay-duration has passed after that. */
   readonly draining: () => boolean;
   readonly onDrain: (callback: () => void) => () => void;
   readonly watches: Watches;

@@ -47,7 +47,7 @@ export function createApiserverService(
   secrets: ApiserverSecrets,
 ): ApiserverService {
   const { clock, telemetry } = world;
-  const store = createEtcdClient({
+  const remote = createEtcdClient({
     rpcClient: world.rpcClient,
     endpoints: config.store.endpoints,
     tls: secrets.storeTls,
@@ -55,8 +55,9 @@ export function createApiserverService(
     telemetry,
     probe: world.netProbe,
   });
+  const { shutdownDelayMs } = config.protocols;
   const storeHealth = new StoreHealth();
-  const running = assemble(world, config, store, secrets.staticTokens);
+  const running = assemble(world, config, world.localStore?.client ?? remote, secrets.staticTokens);
   const listeners: HttpListener[] = [];
   let follower: Follower | undefined;
   let endpoints: EndpointReconciler | undefined;
@@ -65,7 +66,7 @@ export function createApiserverService(
     start: async () => {
       const { autoSyncIntervalMs } = config.store;
       if (autoSyncIntervalMs > 0)
-        world.scope.run("store members", (scope) => store.autoSync(autoSyncIntervalMs, scope));
+        world.scope.run("store members", (scope) => remote.autoSync(autoSyncIntervalMs, scope));
       follower = await retry(world, () => feedCache(running.server, world));
       // Otherwise the first request of a kubelet would build it in one step, to be authorized.
       await indexByNode(running.server.cache.collection("pods"), clock);
@@ -74,13 +75,16 @@ export function createApiserverService(
         createRequestMetrics(world.telemetry.metrics, running.server.kinds),
       );
       for (const address of [config.listenAddress, ...config.extraListenAddresses]) {
-        const listener = await world.httpServer.listen({ address, tls: secrets.serving }, handler);
+        const listener = await world.httpServer.listen(
+          { address, tls: secrets.serving, hasHttp2: config.protocols.hasHttp2 },
+          handler,
+        );
         listeners.push(listener);
         world.telemetry.logger.log("info", "serving", { address: listener.address });
       }
       await retry(world, () => bootstrapSystem(running.server));
       running.setBootstrapped();
-      warmDocuments(running.server.kinds());
+      if (config.defersOpenApi !== true) warmDocuments(running.server.kinds());
       world.scope.run("store health", (scope) => storeHealth.follow(running.server.store, clock, scope));
       world.scope.run("history", (scope) => followHistory(running.server.history, telemetry.logger, scope));
       world.scope.run("policies", (scope) => runPolicyStatusController(running.server, scope));
@@ -98,11 +102,14 @@ export function createApiserverService(
         const compaction = { store: running.server.store, logger: world.telemetry.logger, intervalMs };
         world.scope.run("compaction", (scope) => runCompactor(compaction, scope));
       }
-      endpoints = startEndpointReconciler(running.server, world.scope);
+      if (config.protocols.reconcilesEndpoints) endpoints = startEndpointReconciler(running.server, world.scope);
       publishComponentMetrics(running.server, secrets.serving);
     },
+    extraStopMs: shutdownDelayMs,
     stop: async () => {
+      if (shutdownDelayMs > 0) running.failReadiness();
       await endpoints?.withdraw();
+      if (shutdownDelayMs > 0) await world.scope.sleep(shutdownDelayMs);
       running.drain();
       await Promise.all(listeners.map((listener) => listener.close(stopGraceMs)));
       await running.server.auditor?.close();
@@ -112,6 +119,7 @@ export function createApiserverService(
     notReady: () => [
       ...(running.server.cache.ready ? [] : ["the watch cache has not synced yet"]),
       ...(running.server.bootstrapped() ? [] : ["the system objects have not been created yet"]),
+      ...(running.server.stopping() ? ["shutting down"] : []),
       ...(storeHealth.answers ? [] : ["the store is not responding"]),
     ],
   };

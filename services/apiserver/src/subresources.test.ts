@@ -68,3 +68,24 @@ it("an apply to scale competes for the replicas with the workload's managers", a
   expect((await apply("fieldManager=autoscaler", 0)).code).toBe(200);
   expect((await send("GET", `${deployments}/web`)).body).toMatchObject({ spec: { replicas: 0, template: { spec } } });
 });
+
+it.each([
+  ["DELETE", "web", undefined],
+  ["POST", "web/eviction", { metadata }],
+])("with marksPodsFirst, %s %s shows watchers an unscheduled pod as terminating", async (method, path, body) => {
+  const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
+  test = await createTestServer(clock, ["--disable-admission-plugins=ServiceAccount"], undefined, {
+    marksPodsFirst: true,
+  });
+  await send("POST", pods, { metadata, spec });
+  const watch = await test.send({ path: `${pods}?watch=true` });
+  expect((await send(method, `${pods}/${path}`, body)).code).toBeLessThan(300);
+  expect((await send("GET", `${pods}/web`)).code).toBe(404);
+  await new Promise((resolve) => setImmediate(resolve));
+  const terminating = { metadata: { deletionTimestamp: expect.any(String), deletionGracePeriodSeconds: 0 } };
+  expect(watch.events().slice(-2)).toMatchObject([
+    { type: "MODIFIED", object: terminating },
+    { type: "DELETED", object: terminating },
+  ]);
+  watch.disconnect();
+});

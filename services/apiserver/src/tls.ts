@@ -4,9 +4,13 @@ import { LiveTls, usualTls } from "@keelson/process";
 import type { TlsFiles } from "./tls-files.ts";
 
 /** Reloads the files when they change; undefined without a certificate. */
-export function liveTls({ certificate, key, ca }: TlsFiles, read: (path: string) => string): LiveTls | undefined {
+export function liveTls(
+  { certificate, key, ca }: TlsFiles,
+  read: (path: string) => string,
+  protocol: Partial<typeof usualTls> = {},
+): LiveTls | undefined {
   if (certificate === undefined || key === undefined) return undefined;
-  return new LiveTls({ ...usualTls, certFile: certificate, keyFile: key, caFile: ca }, read);
+  return new LiveTls({ ...usualTls, ...protocol, certFile: certificate, keyFile: key, caFile: ca }, read);
 }
 
 /** The current contents of the files. A CA without a certificate is allowed. */

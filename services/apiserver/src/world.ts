@@ -1,5 +1,6 @@
 // The API server's injected dependencies, built by `main.ts` or by the simulator.
 import type { CertificateRequest } from "@keelson/api";
+import type { EtcdClient } from "@keelson/feeds";
 import type {
   Ciphers,
   Clock,
@@ -14,6 +15,7 @@ import type {
   Scope,
   Telemetry,
 } from "@keelson/ports";
+import type { RevisionRecord } from "@keelson/wire";
 
 /** Keys of the service-account issuer. */
 export interface TokenKeys {
@@ -46,6 +48,13 @@ export type HostFiles = {
 /** What this program was built from and runs on, in the terms of /version. */
 export type Build = Readonly<Record<"gitCommit" | "gitTreeState" | "buildDate" | "compiler" | "platform", string>>;
 
+/** A store in this process, which no other server writes to. */
+export type LocalStore = {
+  readonly client: EtcdClient;
+  /** Every later revision is handed to `deliver` as it is written. */
+  follow(deliver: (record: RevisionRecord) => void): void;
+};
+
 export type ApiserverWorld = {
   readonly build?: Promise<Build> | undefined;
   readonly clock: Clock;
@@ -53,6 +62,8 @@ export type ApiserverWorld = {
   readonly scope: Scope;
   readonly telemetry: Telemetry;
   readonly rpcClient: RpcClient;
+  /** Takes the place of --etcd-servers. */
+  readonly localStore?: LocalStore | undefined;
   /** For KMS plugins. If undefined, they are called with `rpcClient`, like the store. */
   readonly kmsClient?: RpcClient | undefined;
   /** Detects unreachable store hosts. Without it, failover waits for a timeout. */

@@ -33,7 +33,14 @@ const standardPlugins = [
 
 /** Plugins that are disabled by default. */
 const defaultOffPlugins = [
+  "AlwaysAdmit",
+  "AlwaysDeny",
+  "AlwaysPullImages",
   "DenyServiceExternalIPs",
+  "ExtendedResourceToleration",
+  "LimitPodHardAntiAffinityTopology",
+  "NamespaceAutoProvision",
+  "NamespaceExists",
   "OwnerReferencesPermissionEnforcement",
   "PodPreset",
   "PodTolerationRestriction",

@@ -1,5 +1,6 @@
 // The admission plugins in upstream's order: built-in plugins, then policies and webhooks, then ResourceQuota.
 import type { KindTable } from "@keelson/api";
+import { must } from "@keelson/base";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { WebhookCaller } from "../egress/webhook-caller.ts";
 import { WebhookResolver } from "../egress/webhook-resolver.ts";
@@ -11,8 +12,10 @@ import type { ObjectStore } from "../storage/object-store.ts";
 import { kubernetesVersion } from "../version.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { AdmissionPlugin } from "./admission.ts";
+import { alwaysPullImages } from "./always-pull-images.ts";
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from "./certificate-approval.ts";
 import { certificateRequestChecks, clusterTrustBundleAttest } from "./certificate-signers.ts";
+import { readAdmissionFile } from "./config-file.ts";
 import { defaultIngressClass, defaultStorageClass } from "./default-classes.ts";
 import { deviceChecks } from "./device-checks.ts";
 import { expressionCheck } from "./expression-check.ts";
@@ -21,6 +24,14 @@ import { limitRanger } from "./limit-ranger.ts";
 import { mutatingPolicies } from "./mutating-policies.ts";
 import { namespaceLifecycle } from "./namespace-lifecycle.ts";
 import { nodeRestriction } from "./node-restriction/plugin.ts";
+import {
+  alwaysAdmit,
+  alwaysDeny,
+  extendedResourceToleration,
+  limitPodHardAntiAffinityTopology,
+  namespaceAutoProvision,
+  namespaceExists,
+} from "./optional-plugins.ts";
 import { ownerReferences } from "./owner-references.ts";
 import { defaultTolerationSeconds, type DefaultTolerations, priority, taintNodesByCondition } from "./pod-defaults.ts";
 import { podPreset } from "./pod-preset.ts";
@@ -44,7 +55,7 @@ export type PluginInputs = {
     readonly listenAddress: string;
     readonly defaultTolerations: DefaultTolerations;
     readonly allowPrivileged: boolean;
-    readonly admission: { readonly plugins: ReadonlySet<string> };
+    readonly admission: { readonly plugins: ReadonlySet<string>; readonly configFile?: string | undefined };
   };
   readonly lookup: Lookup;
   readonly objects: ObjectStore;
@@ -79,17 +90,31 @@ export function admissionPlugins({
     record: webhookRecorder(telemetry.metrics),
   };
   const policies = { lookup, objects, kinds, authorizer, convert };
+  const { configFile } = config.admission;
+  const podSecurityConfig =
+    configFile === undefined
+      ? undefined
+      : readAdmissionFile(
+          configFile,
+          must(world.files, "a server with an admission configuration reads files").readFile,
+        );
   const all: AdmissionPlugin[] = [
+    alwaysAdmit,
+    namespaceAutoProvision({ objects, world }, lookup),
     namespaceLifecycle(lookup),
+    namespaceExists(lookup),
+    limitPodHardAntiAffinityTopology,
     podPreset({ objects, world }),
     limitRanger(objects),
     serviceAccount(lookup, () => generateSuffix(entropy)),
     nodeRestriction(lookup, authorizer),
     taintNodesByCondition,
-    podSecurity({ lookup, objects, latest: Number(kubernetesVersion.minor) }),
+    alwaysPullImages,
+    podSecurity({ lookup, objects, config: podSecurityConfig, latest: Number(kubernetesVersion.minor) }),
     priority(lookup),
     defaultTolerationSeconds(config.defaultTolerations),
     podTolerationRestriction(lookup),
+    extendedResourceToleration,
     defaultStorageClass(lookup),
     storageProtection,
     ownerReferences(authorizer, kinds),
@@ -106,6 +131,7 @@ export function admissionPlugins({
     validatingPolicies(policies),
     validatingWebhooks(webhooks),
     resourceQuota({ objects, clock, charger: new QuotaCharger({ objects, kinds, clock }) }),
+    alwaysDeny,
   ];
   // These checks run regardless of the flags, and before any quota is charged.
   const always = [

@@ -14,6 +14,7 @@ import {
   forbidden,
   invalid,
   jsonEqual,
+  type JsonObject,
   type KubeObject,
   objectsAt,
   type Pod,
@@ -23,6 +24,7 @@ import { podsCheckedMax } from "../limits.ts";
 import type { Lookup } from "../storage/lookup.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
+import type { PodSecurityConfig } from "./config-file.ts";
 
 const templated: ReadonlySet<string> = new Set([
   "cronjobs.batch",
@@ -41,6 +43,7 @@ const relevant: ReadonlySet<string> = new Set(["", "ephemeralcontainers", "resiz
 type Parts = {
   readonly lookup: Lookup;
   readonly objects: Pick<ObjectStore, "cachedBelow">;
+  readonly config?: PodSecurityConfig | undefined;
   /** Newest minor version of the policy. */
   readonly latest: number;
 };
@@ -61,11 +64,13 @@ export function podSecurity(parts: Parts): AdmissionPlugin {
   };
 }
 
-async function policiesFor({ lookup }: Parts, { namespace }: AdmissionRequest) {
-  return securityPoliciesOf((await lookup.get(`/registry/namespaces/${namespace}`))?.metadata.labels).policies;
+async function policiesFor({ lookup, config }: Parts, { namespace }: AdmissionRequest) {
+  return securityPoliciesOf((await lookup.get(`/registry/namespaces/${namespace}`))?.metadata.labels, config?.defaults)
+    .policies;
 }
 
 async function checkPod(parts: Parts, request: AdmissionRequest): Promise<FailureStatus | undefined> {
+  if (isExempt(parts, request, childAt(request.object, "spec"))) return undefined;
   const policies = await policiesFor(parts, request);
   const pod = request.object as unknown as SecuredPod;
   const enforced = formatSecurityPolicy(policies.enforce);
@@ -86,9 +91,24 @@ async function checkTemplate(parts: Parts, request: AdmissionRequest): Promise<v
   const holder = request.kind.resource === "cronjobs" ? childAt(spec, "jobTemplate", "spec") : spec;
   const template = childAt(request.kind.resource === "podtemplates" ? request.object : holder, "template");
   if (template === undefined || childAt(template, "spec") === undefined) return;
+  if (isExempt(parts, request, childAt(template, "spec"))) return;
   const pod = { metadata: {}, ...template } as unknown as SecuredPod;
   note(parts, request, pod, policies.audit);
   warn(parts, request, pod, policies.warn);
+}
+
+/** Also notes the reason for the audit log. */
+function isExempt({ config }: Parts, request: AdmissionRequest, podSpec: JsonObject | undefined): boolean {
+  if (config === undefined) return false;
+  const { namespaces, usernames, runtimeClasses } = config.exemptions;
+  const runtimeClass = stringAt(podSpec, "runtimeClassName");
+  const [reason] = [
+    ...(namespaces.includes(request.namespace) ? ["namespace"] : []),
+    ...(usernames.includes(request.user.name) ? ["user"] : []),
+    ...(runtimeClass !== "" && runtimeClasses.includes(runtimeClass) ? ["runtimeClass"] : []),
+  ];
+  if (reason !== undefined) request.annotations.set("pod-security.kubernetes.io/exempt", reason);
+  return reason !== undefined;
 }
 
 function wouldViolate(parts: Parts, pod: SecuredPod, policy: SecurityPolicy): string | undefined {
@@ -120,9 +140,10 @@ function isSignificant({ operation, object, old }: AdmissionRequest): boolean {
 /** Validates the labels. When the enforce level becomes stricter, warns about existing pods that violate it. */
 function checkNamespace(parts: Parts, request: AdmissionRequest): FailureStatus | undefined {
   const { kind, name, object, old } = request;
-  const now = securityPoliciesOf(object.metadata.labels);
-  const before = old === undefined ? undefined : securityPoliciesOf(old.metadata.labels);
+  const now = securityPoliciesOf(object.metadata.labels, parts.config?.defaults);
+  const before = old === undefined ? undefined : securityPoliciesOf(old.metadata.labels, parts.config?.defaults);
   if (now.problems.length > 0 && !jsonEqual(now.problems, before?.problems)) return invalid(kind, name, now.problems);
+  if (parts.config?.exemptions.namespaces.includes(name) === true) return undefined;
   const { enforce } = now.policies;
   if (before === undefined || enforce.level === "privileged" || jsonEqual(enforce, before.policies.enforce))
     return undefined;

@@ -76,7 +76,8 @@ function versionedRequestOf(request: AdmissionRequest, kind: Kind): VersionedReq
         resource: request.kind.resource,
       },
       subresource,
-      name,
+      // A new object has no name until it is generated, after mutating admission.
+      name: operation === "CREATE" && subresource === "" ? (request.object.metadata.name ?? "") : name,
       namespace: isNamespace ? name : request.namespace,
       operation,
       user,

@@ -15,11 +15,17 @@ export const aggregationFlags = {
     default: [],
     help: "common names allowed in the front-proxy certificate, published with its CA; if empty, any name is allowed",
   },
+  "aggregator-reject-forwarding-redirect": {
+    kind: "bool",
+    default: true,
+    help: "respond with 502 in place of a redirect from an aggregated API server",
+  },
 } as const satisfies FlagSpec;
 
 export type AggregationConfig = {
   readonly identityFiles: TlsFiles;
   readonly allowedNames: readonly string[];
+  readonly rejectsRedirects: boolean;
 };
 
 /** Adds invalid flag combinations to `problems`. */
@@ -34,5 +40,6 @@ export function aggregationConfigOf(
   return {
     identityFiles: { certificate, key, ca: values["requestheader-client-ca-file"] },
     allowedNames: values["requestheader-allowed-names"],
+    rejectsRedirects: values["aggregator-reject-forwarding-redirect"],
   };
 }

@@ -5,16 +5,17 @@ import { AppError, messageOf, utf8 } from "@keelson/base";
 import type { HttpHeaders } from "@keelson/ports";
 import { proxyResponse, proxyUpgrade, withoutHopByHopHeaders } from "@keelson/relay";
 import type { UserInfo } from "@keelson/rest";
-import { requestTimeoutMs } from "../limits.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { Aggregation } from "./aggregation.ts";
+import { withoutRedirects } from "./redirects.ts";
 import type { RemoteApi } from "./remote-apis.ts";
 import type { Connection } from "./remote-servers.ts";
 
 export type AggregatedProxyParts = {
   readonly aggregation: Aggregation;
+  readonly config: { readonly aggregation: { readonly rejectsRedirects: boolean } };
   readonly world: Pick<ApiserverWorld, "clock" | "telemetry">;
 };
 
@@ -54,10 +55,12 @@ type ProxyExchange = {
 };
 
 async function send(
-  { world: { clock } }: AggregatedProxyParts,
+  { world: { clock }, config }: AggregatedProxyParts,
   context: RequestContext,
-  { connection: { origin, host }, answered }: ProxyExchange,
+  { connection, answered }: ProxyExchange,
 ): Promise<Answer> {
+  const { host } = connection;
+  const origin = config.aggregation.rejectsRedirects ? withoutRedirects(connection.origin) : connection.origin;
   const { request, response, info } = context;
   const target = request.query === "" ? request.path : `${request.path}?${request.query}`;
   const headers: HttpHeaders = { ...headersFor(context), host };
@@ -68,7 +71,7 @@ async function send(
   }
   const hasBody = headers["content-length"] !== undefined || request.headers["transfer-encoding"] !== undefined;
   const body = hasBody ? { pieces: request.pieces() } : {};
-  const leftMs = context.startedMonoMs + requestTimeoutMs - clock.monoMs();
+  const leftMs = context.startedMonoMs + context.settings.timeoutMs - clock.monoMs();
   const timeoutMs = Math.max(1, leftMs - marginMs);
   const upstream = await origin.request({ method: request.method, target, headers, repeated, timeoutMs, ...body });
   answered();

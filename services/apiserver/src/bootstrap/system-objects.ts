@@ -18,7 +18,7 @@ import { type RepairLoopParts, restoreAllocations } from "../allocation/repair-l
 import { ensureDefaultServiceCidr } from "../allocation/service-cidrs.ts";
 import { rulesIn } from "../auth/authorizer.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
-import { ensure, systemWrite } from "../storage/system-writes.ts";
+import { ensure, namespaceObject, systemWrite } from "../storage/system-writes.ts";
 import { ensurePodPresetDefinition } from "./pod-preset-definition.ts";
 import { reconcileStorageClass } from "./storage-class.ts";
 
@@ -27,6 +27,7 @@ export type SystemObjectsParts = RepairLoopParts & {
     readonly admission: { readonly plugins: ReadonlySet<string> };
     readonly advertiseAddress: string;
     readonly hasLocalPathClass?: boolean;
+    readonly leavesStorageClasses?: boolean;
     readonly serviceIpRanges: ServiceRanges;
   };
   readonly objects: ObjectStore;
@@ -39,7 +40,8 @@ const defaultsLabel = { "kubernetes.io/bootstrapping": "rbac-defaults" };
 
 /** Creates what is missing. */
 export async function bootstrapSystem(parts: SystemObjectsParts): Promise<void> {
-  await reconcileStorageClass(parts, parts.config.hasLocalPathClass !== false);
+  if (parts.config.leavesStorageClasses !== true)
+    await reconcileStorageClass(parts, parts.config.hasLocalPathClass !== false);
   const tasks: (() => Promise<void>)[] = [
     ...systemNamespaces.map((name) => () => ensure(parts, `/registry/namespaces/${name}`, namespaceObject(name))),
     ...priorityClasses.map(
@@ -149,16 +151,6 @@ function rbacObject(kind: string, name: string, labels: Readonly<Record<string, 
     apiVersion: "rbac.authorization.k8s.io/v1",
     kind,
     metadata: { name, labels: { ...defaultsLabel, ...labels }, annotations: autoUpdate },
-  };
-}
-
-function namespaceObject(name: string): KubeObject {
-  return {
-    apiVersion: "v1",
-    kind: "Namespace",
-    metadata: { name, labels: { "kubernetes.io/metadata.name": name } },
-    spec: { finalizers: ["kubernetes"] },
-    status: { phase: "Active" },
   };
 }
 

@@ -28,6 +28,12 @@ export function parseRuntimeConfig(entries: readonly string[], { problems, warni
   return config;
 }
 
+/** `config` with every version of these built-in resources turned off. */
+export function withoutResources(config: RuntimeConfig, resources: readonly string[]): RuntimeConfig {
+  const kinds = ownKinds.all.filter(({ resource }) => resources.includes(resource));
+  return new Map([...config, ...kinds.map((kind) => [`${formatApiVersion(kind)}/${kind.resource}`, false] as const)]);
+}
+
 /** The kinds of `all` that are enabled. Custom resources always are. */
 export function withoutDisabled(all: () => KindTable, config: RuntimeConfig): () => KindTable {
   if (![...config.values()].includes(false)) return all;

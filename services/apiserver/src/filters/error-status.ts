@@ -27,6 +27,8 @@ export function statusOf(error: unknown, { info }: RequestContext): FailureStatu
       return badRequest(error.message);
     case "store.fenced":
       return conflict(info, info.name, "the client no longer holds its leader lease");
+    case "store.reset":
+      return conflict(info, info.name, error.message);
     case "store.uncertain":
       // The client must decide whether to retry. Most clients retry after a second.
       return serverTimeout(info, info.verb, 1);

@@ -4,10 +4,10 @@ import { AppError, AssertionFailure } from "@keelson/base";
 import { type FailureStatus, timeout } from "@keelson/api";
 import type { HttpHandler } from "@keelson/ports";
 import type { Auditor } from "../audit/auditor.ts";
-import { requestTimeoutMs } from "../limits.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { respond, sendFailure } from "../request/respond.ts";
+import type { RequestSettings } from "../request/settings.ts";
 import { dispatch, type DispatchParts } from "../routes/dispatch.ts";
 import { type NonResourceParts, servePath } from "../routes/non-resource.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -20,12 +20,13 @@ export type HandlerParts = DispatchParts &
   NonResourceParts &
   FilterParts & {
     readonly auditor: Auditor | undefined;
+    readonly config: { readonly requests: RequestSettings };
     readonly world: Pick<ApiserverWorld, "clock" | "compress" | "compressPieces" | "entropy" | "telemetry">;
   };
 
 export function createHandler(parts: HandlerParts, metrics: RequestMetrics): HttpHandler {
   return async (request, response) => {
-    let context = openContext(parts.world, request, response);
+    let context = openContext(parts.world, request, response, parts.config.requests);
     const { info } = context;
     const started = parts.world.clock.monoMs();
     let code = 500;
@@ -60,13 +61,17 @@ export function createHandler(parts: HandlerParts, metrics: RequestMetrics): Htt
 
 function serve(parts: HandlerParts, context: RequestContext): Promise<Answer> {
   if (isLongRunning(context.info)) return dispatch(parts, context);
-  return withDeadline(parts, context.info.isResource ? dispatch(parts, context) : servePath(parts, context));
+  return withDeadline(
+    parts,
+    context.info.isResource ? dispatch(parts, context) : servePath(parts, context),
+    context.settings.timeoutMs,
+  );
 }
 
-async function withDeadline(parts: HandlerParts, work: Promise<Answer>): Promise<Answer> {
+async function withDeadline(parts: HandlerParts, work: Promise<Answer>, timeoutMs: number): Promise<Answer> {
   let cancel = (): void => undefined;
   const late = new Promise<Answer>((resolve) => {
-    const timer = parts.world.clock.after(requestTimeoutMs, () =>
+    const timer = parts.world.clock.after(timeoutMs, () =>
       resolve(answerFailure(timeout("request did not complete within the allotted timeout"))),
     );
     cancel = () => timer.cancel();

@@ -4,12 +4,14 @@ import { parseQuery, parseRequestInfo, type RequestInfo } from "@keelson/rest";
 import { anonymous } from "../auth/authenticate.ts";
 import { uuid } from "../ids.ts";
 import type { RequestContext } from "../request/request-context.ts";
+import type { RequestSettings } from "../request/settings.ts";
 import type { ApiserverWorld } from "../world.ts";
 
 export function openContext(
   { clock, entropy, telemetry }: Pick<ApiserverWorld, "clock" | "entropy" | "telemetry">,
   request: HttpRequest,
   response: HttpResponse,
+  settings: RequestSettings,
 ): RequestContext {
   const query = parseQuery(request.query);
   const info = parseRequestInfo(request.method, request.path, query) ?? malformed(request);
@@ -28,6 +30,7 @@ export function openContext(
     response,
     info,
     query,
+    settings,
     user: anonymous,
     auditId,
     span,

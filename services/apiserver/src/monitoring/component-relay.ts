@@ -13,7 +13,11 @@ import { respond } from "../request/respond.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { ComponentMetrics } from "./flags.ts";
 
-export type RelayParts = FilterParts & Pick<HandlerParts, "auditor"> & { readonly world: ApiserverWorld };
+export type RelayParts = FilterParts &
+  Pick<HandlerParts, "auditor"> & {
+    readonly config: Pick<HandlerParts["config"], "requests">;
+    readonly world: ApiserverWorld;
+  };
 
 const listenRetryMs = 10_000;
 const paths: ReadonlySet<string> = new Set(["/metrics", "/metrics/slis"]);
@@ -47,7 +51,7 @@ function isPublic({ name }: ComponentMetrics): boolean {
 
 export function relayHandler(parts: RelayParts, component: ComponentMetrics): HttpHandler {
   return async (request, response) => {
-    let context: RequestContext = openContext(parts.world, request, response);
+    let context: RequestContext = openContext(parts.world, request, response, parts.config.requests);
     let answer = request.method === "GET" && paths.has(request.path) ? undefined : answerFailure(pathNotFound());
     try {
       for (const filter of isPublic(component) ? [] : filters) {

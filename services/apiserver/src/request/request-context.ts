@@ -6,12 +6,14 @@ import type { AuditTrail } from "@keelson/audit";
 import type { WriteCause } from "@keelson/feeds";
 import { type Attributes, parseRevision, type Query, type RequestInfo, type UserInfo } from "@keelson/rest";
 import { commandLengthMax, whyLengthMax } from "../limits.ts";
+import type { RequestSettings } from "./settings.ts";
 
 export type RequestContext = {
   readonly request: HttpRequest;
   readonly response: HttpResponse;
   readonly info: RequestInfo;
   readonly query: Query;
+  readonly settings: RequestSettings;
   readonly user: UserInfo;
   /** The name of the authenticated user, if that one impersonates `user`. */
   readonly impersonator?: string;

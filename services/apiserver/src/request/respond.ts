@@ -19,9 +19,13 @@ import type { RequestContext } from "./request-context.ts";
 type RespondWorld = Pick<ApiserverWorld, "compress" | "compressPieces" | "telemetry">;
 
 /** Headers sent with every response. */
-export function commonHeaders(context: Pick<RequestContext, "auditId" | "warnings" | "flow">): Record<string, string> {
+export function commonHeaders(
+  context: Pick<RequestContext, "auditId" | "warnings" | "flow" | "settings">,
+): Record<string, string> {
+  const { strictTransportSecurity } = context.settings;
   return {
     "audit-id": context.auditId,
+    ...(strictTransportSecurity === undefined ? {} : { "strict-transport-security": strictTransportSecurity }),
     "cache-control": "no-cache, private",
     ...(context.flow === undefined
       ? {}
@@ -77,7 +81,7 @@ async function sendPieces(
   { code, contentType, pieces }: Extract<Answer, { readonly kind: "pieces" }>,
   { compressPieces }: RespondWorld,
 ): Promise<number> {
-  const packed = acceptsGzip(request.headers) ? compressPieces?.(pieces) : undefined;
+  const packed = context.settings.isCompressed && acceptsGzip(request.headers) ? compressPieces?.(pieces) : undefined;
   response.head(code, {
     ...commonHeaders(context),
     "content-type": contentType,
@@ -128,7 +132,7 @@ async function sendBytes(context: RequestContext, answer: Bytes, world: RespondW
   const { request, response } = context;
   let { bytes } = answer;
   let encoding: string | undefined;
-  if (bytes.length >= compressFromBytes && acceptsGzip(request.headers)) {
+  if (bytes.length >= compressFromBytes && context.settings.isCompressed && acceptsGzip(request.headers)) {
     try {
       bytes = await world.compress(bytes);
       encoding = "gzip";

@@ -3,13 +3,14 @@
 import {
   applyConfiguration,
   badRequest,
+  conflict,
   type KubeObject,
   modifiedConflict,
   notFound,
   shape,
   strategyOf,
 } from "@keelson/api";
-import { checkIdentity, checkPreconditions, type WriteOptions } from "@keelson/rest";
+import { checkIdentity, checkPreconditions, withMeta, type WriteOptions } from "@keelson/rest";
 import { patchAttemptsMax } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
@@ -40,7 +41,14 @@ export async function apply(
     if (refused !== undefined) return answerFailure(refused);
     const wanted = merge(undefined);
     if (!wanted.ok) return answerFailure(wanted.status);
-    const created = await createObject(parts, context, kind, wanted.value, options, alreadyTracked);
+    // A uid refers to an object that existed before, and a deleted object must not be recreated.
+    const { uid = "" } = wanted.value.metadata;
+    if (uid !== "") {
+      const why = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`;
+      return answerFailure(conflict(kind, target.name, why));
+    }
+    const object = withMeta(wanted.value, { resourceVersion: undefined });
+    const created = await createObject(parts, context, kind, object, options, alreadyTracked);
     if (created.ok) return present(parts, context, kind, created.value, 201);
     // The object was created concurrently, so apply to the existing one.
     if (created.status.reason !== "AlreadyExists") return answerFailure(created.status);

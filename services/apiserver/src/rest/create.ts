@@ -27,6 +27,7 @@ import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
 import type { Conversions } from "../extensions/conversions.ts";
+import { isTerminating } from "../extensions/terminating.ts";
 import { generateNameAttemptsMax } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
@@ -36,7 +37,7 @@ import { fenceOf } from "../storage/fence.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { HooksOf } from "./kind-hooks.ts";
-import { type Track, trackFor, writerOf } from "./managers.ts";
+import { alreadyTracked, type Track, trackFor, writerOf } from "./managers.ts";
 import { withoutRepeatedOwners } from "./owner-references.ts";
 import { present, type PresentParts } from "./present.ts";
 import { generateFields, targetOf } from "./target.ts";
@@ -47,6 +48,8 @@ export type CreateParts = PresentParts & {
   readonly conversions: Conversions;
   readonly hooksOf: HooksOf;
   readonly objects: ObjectStore;
+  /** True for a server whose managedFields nobody reads. It then leaves them as they are. */
+  readonly isUntracked?: boolean;
   readonly world: Pick<ApiserverWorld, "clock" | "entropy">;
 };
 
@@ -73,18 +76,28 @@ export async function createObject(
   kind: Kind,
   body: KubeObject,
   options: WriteOptions,
-  track: Track = trackFor(writerOf(context, options, "")),
+  track: Track = parts.isUntracked === true ? alreadyTracked : trackFor(writerOf(context, options, "")),
 ): Promise<Outcome<KubeObject>> {
   const target = { ...targetOf(context, kind), name: "" };
   const bound = bindToPath(body, target);
   if (!bound.ok) return bound;
+  if (isTerminating(kind)) {
+    const why = "create not allowed while custom resource definition is terminating";
+    return { ok: false, status: forbidden(kind, body.metadata.name ?? "", why) };
+  }
+  // The server sets these, and admission must not see a client's values.
+  const submitted = withMeta(bound.object, {
+    uid: undefined,
+    creationTimestamp: undefined,
+    deletionTimestamp: undefined,
+    deletionGracePeriodSeconds: undefined,
+    // Upstream rejects a resource version only when it stores the object.
+    ...(options.dryRun ? { resourceVersion: undefined } : {}),
+  });
   const hooks = parts.hooksOf(kind);
-  const generated = (body.metadata.name ?? "") === "";
   for (let attempt = 1; ; attempt++) {
     const fields = generateFields(parts.world);
-    const name = nameForCreate(bound.object, fields.suffix);
-    const named = name === "" ? bound.object : withMeta(bound.object, { name });
-    const asked = hooks.beforeCreate?.(named, context) ?? named;
+    const asked = hooks.beforeCreate?.(submitted, context) ?? submitted;
     // The field manager owns the submitted fields and their defaults, but not what the server adds, which a later apply
     // may omit.
     const owned = track(kind, strategyOf(kind).defaults(asked), undefined);
@@ -93,8 +106,8 @@ export async function createObject(
     const storable = await parts.conversions.toStorage(kind, finished.value);
     if (!storable.ok) return storable;
     const object = storable.value;
-    // Admission may have changed the name.
-    const key = storageKey(kind, target.namespace, object.metadata.name ?? name);
+    const { name = "" } = object.metadata;
+    const key = storageKey(kind, target.namespace, name);
     const stored = await parts.objects.create(key, object, {
       cause: causeOf(context),
       guard: fenceOf(parts.objects, context),
@@ -106,9 +119,16 @@ export async function createObject(
       return { ok: true, value: stored };
     }
     if (!options.dryRun) await hooks.release?.(object, undefined);
-    if (!generated) return { ok: false, status: alreadyExists(kind, name) };
+    const isGenerated = (body.metadata.name ?? "") === "" && name.endsWith(fields.suffix);
+    if (!isGenerated) return { ok: false, status: nameTaken(kind, name, parts.objects.cached(key)?.object) };
     if (attempt >= generateNameAttemptsMax) return { ok: false, status: generateNameConflict(kind, name) };
   }
+}
+
+function nameTaken(kind: Kind, name: string, existing: KubeObject | undefined): FailureStatus {
+  const status = alreadyExists(kind, name);
+  const isBeingDeleted = typeof existing?.metadata.deletionTimestamp === "string";
+  return isBeingDeleted ? { ...status, message: `object is being deleted: ${status.message}` } : status;
 }
 
 async function prepare(
@@ -124,19 +144,22 @@ async function prepare(
     kind,
     subresource: "",
     namespace: kind.namespaced ? context.info.namespace : "",
-    name: object.metadata.name ?? "",
+    name: nameForCreate(object, fields.suffix),
     ...requestAttributesOf(context, "CreateOptions", options),
     old: undefined,
   };
   const admitted = await parts.admission.mutate({ ...request, object });
   if (!admitted.ok) return admitted;
   const hooks = parts.hooksOf(kind);
-  const allocated = (await hooks.allocate?.(admitted.value, undefined, options.dryRun)) ?? admitted;
+  // The name is generated only now, so that a mutating webhook can choose the name or its prefix.
+  const name = nameForCreate(admitted.value, fields.suffix);
+  const named = name === "" ? admitted.value : withMeta(admitted.value, { name });
+  const allocated = (await hooks.allocate?.(named, undefined, options.dryRun)) ?? { ok: true, value: named };
   if (!allocated.ok) return allocated;
-  const target = { kind, namespace: request.namespace, name: request.name };
+  const target = { kind, namespace: request.namespace, name };
   const finished = finishCreate(withoutRepeatedOwners(allocated.value, context), target, strategyOf(kind), fields);
   const refused = finished.ok
-    ? await parts.admission.validate({ ...request, object: finished.object })
+    ? await parts.admission.validate({ ...request, name, object: finished.object })
     : finished.status;
   if (!finished.ok || refused !== undefined) {
     if (!options.dryRun) await hooks.release?.(allocated.value, undefined);

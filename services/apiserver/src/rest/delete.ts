@@ -1,14 +1,21 @@
 // DELETE of one object or of a collection.
 import {
   deletedStatus,
+  formatApiVersion,
   formatTime,
   type Kind,
   type KubeObject,
   storageKey,
   strategyOf,
-  successStatus,
 } from "@keelson/api";
-import { decideDelete, type DeleteOptions, parseDeleteOptions, parseListOptions, type VerbTarget } from "@keelson/rest";
+import {
+  decideDelete,
+  type DeleteOptions,
+  parseDeleteOptions,
+  parseListOptions,
+  type VerbTarget,
+  withMeta,
+} from "@keelson/rest";
 import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
 import { atVersion } from "../extensions/at-version.ts";
@@ -19,16 +26,17 @@ import { readDeleteOptions } from "../request/body.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
-import { partialMetadata } from "./forms.ts";
+import { listItem, partialMetadata } from "./forms.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { present, type PresentParts } from "./present.ts";
 import { readPage, type ReadStateParts } from "./read-state.ts";
 import { selectorOf } from "./selectors.ts";
-import { modifyOptions, targetOf } from "./target.ts";
+import { keyOfTarget, modifyOptions, targetOf } from "./target.ts";
 
 export type DeleteParts = PresentParts &
   ReadStateParts & {
     readonly admission: Admission;
+    readonly config: { readonly marksPodsFirst?: boolean | undefined };
     readonly conversions: Conversions;
     readonly hooksOf: HooksOf;
     readonly objects: ObjectStore;
@@ -68,33 +76,30 @@ export async function removeCollection(parts: DeleteParts, context: RequestConte
     },
   );
   if (!page.ok) return answerFailure(page.status);
-  const items: unknown[] = [];
-  for (const cached of page.value.objects) {
-    const { name = "", namespace = "" } = cached.outline.metadata;
+  // As upstream, the response has the objects as they were listed.
+  const items: KubeObject[] = [];
+  for (const { object } of page.value.objects) {
+    const { name = "", namespace = "" } = object.metadata;
     const deleted = await removeObject(parts, context, { kind, namespace, name }, options.value);
-    if (deleted.ok) items.push(atVersion(deleted.value.object, kind));
+    if (deleted.ok) items.push(object);
     else if (deleted.status.code !== 404) return answerFailure(deleted.status);
   }
-  const partial = /as=PartialObjectMetadataList/.test(context.request.headers["accept"] ?? "");
-  if (items.length === 0 && !partial)
-    return answerObject({
-      ...successStatus(),
-      details: { ...(kind.group === "" ? {} : { group: kind.group }), kind: kind.resource },
-    });
+  const failed = await parts.conversions.prepare(kind, items);
+  if (failed !== undefined) return answerFailure(failed);
   const metadata = { resourceVersion: String(page.value.revision) };
-  if (partial) {
+  if (/as=PartialObjectMetadataList/.test(context.request.headers["accept"] ?? "")) {
     return answerObject({
       kind: "PartialObjectMetadataList",
       apiVersion: "meta.k8s.io/v1",
       metadata,
-      items: items.map((object) => partialMetadata(object as KubeObject, "v1")),
+      items: items.map((object) => partialMetadata(atVersion(object, kind), "v1")),
     });
   }
   return answerObject({
     kind: kind.listKind,
-    apiVersion: kind.group === "" ? kind.version : `${kind.group}/${kind.version}`,
+    apiVersion: formatApiVersion(kind),
     metadata,
-    items,
+    items: items.map((object) => listItem(object, kind)),
   });
 }
 
@@ -113,11 +118,13 @@ export async function removeObject(
 ): Promise<Outcome<{ readonly object: KubeObject; readonly gone: boolean }>> {
   const { kind, namespace, name } = target;
   let answer: KubeObject | undefined;
+  let isMarkedFirst = false;
   const how = modifyOptions(parts.objects, context, target, options.dryRun);
   const result = await parts.objects.modify(
     storageKey(kind, namespace, name),
     how,
     async (stored): Promise<Modification> => {
+      isMarkedFirst = false;
       const failed = await parts.conversions.prepare(kind, [stored.object]);
       if (failed !== undefined) return { kind: "fail", status: failed };
       const object = atVersion(stored.object, kind);
@@ -148,11 +155,13 @@ export async function removeObject(
         }
         case "remove":
           answer = decision.object;
-          return { kind: "remove" };
+          isMarkedFirst = parts.config.marksPodsFirst === true && !options.dryRun && needsMarking(kind, object);
+          return isMarkedFirst ? { kind: "write", object: decision.object } : { kind: "remove" };
       }
     },
   );
   if (!result.ok) return { ok: false, status: result.status };
+  if (isMarkedFirst) return removeMarked(parts, context, target, result.object);
   if (result.removed && !options.dryRun) await parts.hooksOf(kind).release?.(result.object, undefined);
   const failed = await parts.conversions.prepare(kind, [result.object]);
   if (failed !== undefined) return { ok: false, status: failed };
@@ -160,4 +169,29 @@ export async function removeObject(
     ok: true,
     value: { object: result.removed ? (answer ?? result.object) : result.object, gone: result.removed },
   };
+}
+
+/**
+ * Upstream gives a kind with graceful deletion its deletionTimestamp in a write of its own even if the grace period is
+ * zero. Some operators' tests wait for a reaction to that state.
+ */
+function needsMarking(kind: Kind, { metadata }: KubeObject): boolean {
+  return strategyOf(kind).deletion.graceSeconds !== undefined && typeof metadata.deletionTimestamp !== "string";
+}
+
+/** Removes an object that this request has just marked. Another request may have removed or replaced it since. */
+async function removeMarked(
+  parts: DeleteParts,
+  context: RequestContext,
+  target: VerbTarget,
+  marked: KubeObject,
+): Promise<Outcome<{ readonly object: KubeObject; readonly gone: boolean }>> {
+  const how = modifyOptions(parts.objects, context, target, false);
+  const result = await parts.objects.modify(keyOfTarget(target), how, ({ object }): Modification => ({
+    kind: object.metadata.uid === marked.metadata.uid ? "remove" : "keep",
+  }));
+  if (!result.ok && result.status.code !== 404) return { ok: false, status: result.status };
+  if (result.ok && result.removed) await parts.hooksOf(target.kind).release?.(result.object, undefined);
+  const resourceVersion = (result.ok && result.removed ? result.object : marked).metadata.resourceVersion;
+  return { ok: true, value: { object: withMeta(marked, { resourceVersion }), gone: true } };
 }

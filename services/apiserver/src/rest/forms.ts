@@ -75,9 +75,13 @@ function storedFields(value: Uint8Array, kind: Kind): Uint8Array | undefined {
 }
 
 function itemText(stored: KubeObject, kind: Kind): string {
+  return JSON.stringify(listItem(stored, kind));
+}
+
+/** An object as an item of a list, where only custom resources repeat their type. */
+export function listItem(stored: KubeObject, kind: Kind): object {
   const { apiVersion: _apiVersion, kind: _kind, ...rest } = atVersion(stored, kind);
-  if (kind.custom === undefined) return JSON.stringify(rest);
-  return JSON.stringify({ apiVersion: formatApiVersion(kind), kind: kind.kind, ...rest });
+  return kind.custom === undefined ? rest : { apiVersion: formatApiVersion(kind), kind: kind.kind, ...rest };
 }
 
 const heads = new WeakMap<Kind, { readonly type: Uint8Array; readonly stored: Uint8Array }>();

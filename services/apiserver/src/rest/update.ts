@@ -17,7 +17,7 @@ import { expectedOf, readObject } from "../request/body.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { Modification, Stored } from "../storage/object-store.ts";
 import { authorizeCreate, createObject, type CreateParts } from "./create.ts";
-import { type Track, trackFor, writerOf } from "./managers.ts";
+import { alreadyTracked, type Track, trackFor, writerOf } from "./managers.ts";
 import { withoutRepeatedOwners } from "./owner-references.ts";
 import { present } from "./present.ts";
 import { keyOfTarget, modifyOptions, targetOf } from "./target.ts";
@@ -93,7 +93,9 @@ export async function changeObject(
     ...modifyOptions(parts.objects, context, target, options.dryRun),
     ...(attempts === undefined ? {} : { attempts }),
   };
-  const track = change.track ?? trackFor(writerOf(context, options, target.subresource));
+  const track =
+    change.track ??
+    (parts.isUntracked === true ? alreadyTracked : trackFor(writerOf(context, options, target.subresource)));
   let before: KubeObject | undefined;
   const result = await parts.objects.modify(keyOfTarget(target), how, async (stored): Promise<Modification> => {
     const failed = await parts.conversions.prepare(target.kind, [stored.object]);

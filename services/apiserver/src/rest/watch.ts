@@ -4,6 +4,7 @@ import { utf8 } from "@keelson/base";
 import {
   type FailureStatus,
   formatApiVersion,
+  invalid,
   type Kind,
   storagePrefix,
   tooManyRequests,
@@ -14,7 +15,7 @@ import { laterStartOf, type NamespaceScopeParts } from "../auth/namespace-scope.
 import { collectionOf } from "../cache/collection-of.ts";
 import type { Collection } from "../cache/collection.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
-import { futureRevisionWaitMs, watchesMax, watchEventsPerTurn, watchTimeoutMinMs } from "../limits.ts";
+import { futureRevisionWaitMs, watchesMax, watchEventsPerTurn } from "../limits.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
@@ -47,6 +48,14 @@ export async function watch(parts: WatchParts, context: RequestContext, kind: Ki
   const parsed = parseListOptions(context.query, true);
   if (!parsed.ok) return answerFailure(parsed.status);
   const options = parsed.value;
+  if (options.sendInitialEvents !== undefined && !context.settings.hasWatchList) {
+    const message = "Forbidden: sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled";
+    return answerFailure(
+      invalid({ group: "meta.k8s.io", kind: "ListOptions" }, "", [
+        { type: "FieldValueForbidden", field: "sendInitialEvents", message },
+      ]),
+    );
+  }
   const negotiated = formFor(context, kind.definition);
   if (!negotiated.ok) return answerFailure(negotiated.status);
   const form = negotiated.value;
@@ -202,7 +211,7 @@ class WatchSession {
     const asked = this.#options.timeoutSeconds;
     if (asked !== undefined && asked > 0) return asked * 1000;
     const [a = 0, b = 0] = this.#parts.world.entropy.bytes(2);
-    return watchTimeoutMinMs * (1 + (a * 256 + b) / 65_536);
+    return this.#context.settings.watchTimeoutMinMs * (1 + (a * 256 + b) / 65_536);
   }
 
   #bookmark(revision: number, annotations: Readonly<Record<string, string>>): void {

@@ -2,11 +2,11 @@
 // supports the verb.
 import {
   deprecationOf,
-  type FailureStatus,
   isStored,
   type Kind,
   type KindTable,
   methodNotAllowed,
+  notFound,
   pathNotFound,
   type Subresource,
   subresourceOf,
@@ -19,6 +19,7 @@ import { type HistoryParts, isHistoryRequest, serveHistory } from "../history/se
 import type { LogsParts } from "../logs/parts.ts";
 import { isLogsRequest, serveLogs } from "../logs/serve-logs.ts";
 import { handlersOf, type HandlersParts } from "../registry/handlers.ts";
+import { isTerminating } from "../extensions/terminating.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
@@ -58,24 +59,22 @@ export async function dispatch(parts: DispatchParts, context: RequestContext): P
   if (deprecation !== undefined) context.warnings.push(deprecation);
   if (info.subresource !== "") {
     const subresource = subresourceOf(kind, info.subresource);
-    if (subresource === undefined) return answerFailure(pathNotFound());
+    if (subresource === undefined)
+      return answerFailure(kind.custom === undefined ? pathNotFound() : notFound(kind, info.name));
     return dispatchSubresource(parts, context, kind, subresource);
   }
   // A create takes its name from the body. A name in the path would be authorized but not used.
   if (info.verb === "" || (info.verb === "create" && info.name !== "")) return answerFailure(verbNotAllowed());
-  if (!kind.verbs.includes(info.verb as Verb)) return answerFailure(unsupportedVerb(kind, info.verb));
+  // Discovery omits the writes of a terminating CRD, but its objects' finalizers can only be removed by one.
+  if (!kind.verbs.includes(info.verb as Verb) && !(isTerminating(kind) && writeVerbs.has(info.verb)))
+    return answerFailure(methodNotAllowed(kind, info.verb));
   // A write must not take effect if its response cannot be sent.
   const form = formFor(context, kind.definition);
   if (!form.ok) return answerFailure(form.status);
   return (handlersOf(kind)?.verbs?.[info.verb] ?? dispatchVerb)(parts, context, kind);
 }
 
-/** The Status for an unsupported verb, with a specific message if the kind's CRD is terminating. */
-function unsupportedVerb(kind: Kind, verb: string): FailureStatus {
-  const status = methodNotAllowed(kind, verb);
-  if (kind.custom === undefined || kind.verbs.includes("create")) return status;
-  return { ...status, message: `${verb} not allowed while custom resource definition is terminating` };
-}
+const writeVerbs: ReadonlySet<string> = new Set(["create", "update", "patch"]);
 
 /** Another API server may have established the CRD a moment ago. */
 async function findKind(parts: DispatchParts, { info }: RequestContext): Promise<Kind | undefined> {

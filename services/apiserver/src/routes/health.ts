@@ -13,7 +13,7 @@ import type { ApiserverWorld } from "../world.ts";
 export type HealthParts = {
   readonly bootstrapped: () => boolean;
   readonly cache: WatchCache;
-  readonly draining: () => boolean;
+  readonly stopping: () => boolean;
   readonly store: EtcdClient;
   readonly transformer: Transformer | undefined;
   readonly world: Pick<ApiserverWorld, "clock">;
@@ -30,7 +30,7 @@ const checks: readonly Check[] = [
   { name: "poststarthook/start-apiserver-admission-initializer", run: async () => true },
   { name: "poststarthook/rbac/bootstrap-roles", run: async (parts) => parts.bootstrapped() },
   { name: "poststarthook/scheduling/bootstrap-system-priority-classes", run: async (parts) => parts.bootstrapped() },
-  { name: "shutdown", run: async (parts) => !parts.draining() },
+  { name: "shutdown", run: async (parts) => !parts.stopping() },
 ];
 const onlyReady: ReadonlySet<string> = new Set(["informer-sync", "shutdown"]);
 

@@ -4,7 +4,7 @@ import { must, utf8 } from "@keelson/base";
 import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it } from "vitest";
-import { createMemoryStore } from "../testing/memory-store.ts";
+import { createMemoryStore } from "../in-memory/memory-store.ts";
 import { runCompactor } from "./compaction.ts";
 
 const minuteMs = 60_000;

@@ -9,7 +9,7 @@ import { withMeta } from "@keelson/rest";
 import { type CachedObject, parseStored } from "../cache/cached-object.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Staleness } from "../encryption/encrypted-store.ts";
-import { cacheLagMs, eventTtlSeconds, updateAttemptsMax } from "../limits.ts";
+import { cacheLagMs, eventTtlSeconds as usualEventTtlSeconds, updateAttemptsMax } from "../limits.ts";
 
 export type Stored = {
   readonly object: KubeObject;
@@ -47,10 +47,18 @@ export class ObjectStore {
   readonly #cache: WatchCache;
   #confirming: Promise<number> | undefined;
   #eventLease: { readonly id: bigint; readonly untilMs: number; uses: number } | undefined;
+  readonly #eventTtlSeconds: number;
   readonly #monoMs: () => number;
   readonly #staleness: Staleness | undefined;
 
-  constructor(store: EtcdClient, cache: WatchCache, monoMs: () => number, staleness?: Staleness) {
+  constructor(
+    store: EtcdClient,
+    cache: WatchCache,
+    monoMs: () => number,
+    staleness?: Staleness,
+    eventTtlSeconds = usualEventTtlSeconds,
+  ) {
+    this.#eventTtlSeconds = eventTtlSeconds;
     this.#staleness = staleness;
     this.#store = store;
     this.#cache = cache;
@@ -200,8 +208,10 @@ export class ObjectStore {
     return lease === undefined ? { cause, guard } : { cause, guard, lease };
   }
 
-  /** Events share leases for a minute, so that the store does not hold one lease per event. */
+  /** Events share leases for a minute or 5% of their lifetime, so that the store does not hold one per event. */
   async #leaseForEvent(): Promise<bigint | undefined> {
+    if (this.#eventTtlSeconds === 0) return undefined;
+    const shareMs = Math.min(leaseShareMs, this.#eventTtlSeconds * 50);
     const now = this.#monoMs();
     const current = this.#eventLease;
     if (current !== undefined && now < current.untilMs && current.uses < leaseKeysMax) {
@@ -209,8 +219,8 @@ export class ObjectStore {
       return current.id;
     }
     try {
-      const id = await this.#store.grantLease(eventTtlSeconds + leaseShareMs / 1000);
-      this.#eventLease = { id, untilMs: now + leaseShareMs, uses: 1 };
+      const id = await this.#store.grantLease(this.#eventTtlSeconds + Math.ceil(shareMs / 1000));
+      this.#eventLease = { id, untilMs: now + shareMs, uses: 1 };
       return id;
     } catch (error) {
       if (error instanceof AppError) return undefined; // an Event without a TTL is better than none

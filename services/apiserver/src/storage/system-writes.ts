@@ -28,3 +28,13 @@ export function systemWrite(what: string): ModifyOptions {
     exhausted: () => internalError(`the ${what} keeps being modified`),
   };
 }
+
+export function namespaceObject(name: string): KubeObject {
+  return {
+    apiVersion: "v1",
+    kind: "Namespace",
+    metadata: { name, labels: { "kubernetes.io/metadata.name": name } },
+    spec: { finalizers: ["kubernetes"] },
+    status: { phase: "Active" },
+  };
+}

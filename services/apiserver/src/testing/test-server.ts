@@ -18,9 +18,9 @@ import { bootstrapSystem } from "../bootstrap/system-objects.ts";
 import { decryptInto } from "../cache/record-decrypter.ts";
 import { type ApiserverConfig, parseApiserverConfig } from "../config.ts";
 import { createHandler } from "../filters/handler.ts";
+import { createMemoryStore, type MemoryStore } from "../in-memory/memory-store.ts";
 import type { ApiServer } from "../server.ts";
 import type { ApiserverWorld } from "../world.ts";
-import { createMemoryStore, type MemoryStore } from "./memory-store.ts";
 
 export type TestAnswer = {
   readonly code: number;

@@ -30,7 +30,7 @@ import type { ApiserverWorld } from "../../world.ts";
 
 export type ServiceAccountParts = AdmitOtherParts &
   GetParts & {
-    readonly config: { readonly apiAudiences: readonly string[] };
+    readonly config: { readonly apiAudiences: readonly string[]; readonly tokenSecondsMax: number };
     readonly objects: ObjectStore;
     readonly tokens: TokenAuthenticator;
     readonly world: Pick<ApiserverWorld, "clock">;
@@ -57,10 +57,13 @@ async function requestToken(parts: ServiceAccountParts, context: RequestContext,
   const account = await readObjectOf(parts, context, accounts);
   if (!account.ok) return answerFailure(account.status);
   const spec = childAt(body.value, "spec");
-  const seconds = numberAt(spec, "expirationSeconds") ?? 3600;
-  const problem = lifetimeProblem(seconds);
+  const requested = numberAt(spec, "expirationSeconds") ?? 3600;
+  const problem = lifetimeProblem(requested);
   if (problem !== undefined)
     return answerFailure(invalid({ group: "authentication.k8s.io", kind: "TokenRequest" }, "", [problem]));
+  const seconds = Math.min(requested, parts.config.tokenSecondsMax);
+  if (seconds < requested)
+    context.warnings.push(`requested expiration of ${requested} seconds shortened to ${seconds} seconds`);
   const namespace = context.info.namespace;
   const owner = { namespace, account: context.info.name };
   const bound = await boundObjectOf(parts, owner, childAt(spec, "boundObjectRef"));

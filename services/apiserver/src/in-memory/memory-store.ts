@@ -1,5 +1,5 @@
-// The store in memory, for tests: revisions, history, compaction, watches. Written changes are handed to `onChange`, which
-// a test may delay to make the cache lag behind.
+// The store in memory: revisions, history, compaction, watches. Written changes are handed to `onChange`, which a test
+// may delay to make the cache lag behind.
 import { AppError, compareBytes, must, text, utf8 } from "@keelson/base";
 import type {
   EtcdClient,
@@ -39,6 +39,8 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
   const keys: Uint8Array[] = [];
   const causes: unknown[] = [];
   const waiting = new Set<() => void>();
+
+  const logFrom = (first: number): typeof log => log.slice(Math.max(0, first - firstRevision));
 
   const current = (key: Uint8Array, at = revision): StoreEntry | undefined =>
     versions.get(text(key))?.findLast((version) => version.revision <= at)?.entry;
@@ -140,10 +142,8 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     },
     history: {
       scan: async (after, { archived, until } = {}) => ({
-        revisions: log
-          .filter(
-            (item) => item.revision > after && item.revision <= (until || revision) && isKept(item.revision, archived),
-          )
+        revisions: logFrom(after + 1)
+          .filter((item) => item.revision <= (until || revision) && isKept(item.revision, archived))
           .map(({ event, ...item }) => {
             const kv = must(event.kv, "an event has a key");
             return { ...item, keys: [{ key: kv.key, version: event.type === 1 ? 0 : kv.version }] };
@@ -182,7 +182,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
       if (options.startRevision < compacted) return { kind: "compacted", revision: compacted };
       let next = options.startRevision;
       while (!scope.stopped) {
-        for (const { revision: at, event } of log.filter((item) => item.revision >= next)) {
+        for (const { revision: at, event } of logFrom(next)) {
           const key = must(event.kv, "an event has a key").key;
           const inside =
             compareBytes(key, options.key) >= 0 &&
@@ -207,7 +207,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     },
     progressIsTrue: async () => true,
     rotation: () => () => {
-      throw new AppError("test.no-channel", "the memory store has no channels");
+      throw new AppError("net.unreachable", "the memory store has no channels");
     },
     close: () => undefined,
   };

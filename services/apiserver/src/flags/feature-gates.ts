@@ -1,0 +1,82 @@
+// --feature-gates. A few gates can be turned off. Any other setting that does not describe this server gets a warning.
+// Unlike upstream, an unknown gate is no error: a cluster that sets one must still start after an upgrade.
+
+/** Features that this server always has. */
+const implementedGates: ReadonlySet<string> = new Set([
+  "AnonymousAuthConfigurableEndpoints",
+  "AnyVolumeDataSource",
+  "CRDValidationRatcheting",
+  "ClusterTrustBundleProjection",
+  "ContainerRestartRules",
+  "CrossNamespaceVolumeDataSource",
+  "CustomResourceFieldSelectors",
+  "DRAAdminAccess",
+  "DRAConsumableCapacity",
+  "DRADeviceTaints",
+  "DRAPartitionableDevices",
+  "DRAPrioritizedList",
+  "DeploymentReplicaSetTerminatingReplicas",
+  "DynamicResourceAllocation",
+  "EnvFiles",
+  "HPAConfigurableTolerance",
+  "HPAScaleToZero",
+  "HostnameOverride",
+  "ImageVolume",
+  "InPlacePodVerticalScaling",
+  "JobBackoffLimitPerIndex",
+  "JobManagedBy",
+  "JobPodReplacementPolicy",
+  "JobSuccessPolicy",
+  "MaxUnavailableStatefulSet",
+  "MultiCIDRServiceAllocator",
+  "MutableCSINodeAllocatableCount",
+  "PodIndexLabel",
+  "PodLevelResources",
+  "PodSchedulingReadiness",
+  "RelaxedServiceNameValidation",
+  "SidecarContainers",
+  "StatefulSetAutoDeletePVC",
+  "StrictIPCIDRValidation",
+  "StructuredAuthenticationConfiguration",
+  "StructuredAuthorizationConfiguration",
+  "SupplementalGroupsPolicy",
+  "UserNamespacesSupport",
+  "VolumeAttributesClass",
+]);
+
+/** The gates that are on and can be turned off, with the resources that go with each. */
+const switchableGates: ReadonlyMap<string, readonly string[]> = new Map([
+  ["APIResponseCompression", []],
+  ["ClusterTrustBundle", ["clustertrustbundles"]],
+  ["MutatingAdmissionPolicy", ["mutatingadmissionpolicies", "mutatingadmissionpolicybindings"]],
+  ["PodCertificateRequest", ["podcertificaterequests"]],
+  ["StorageVersionMigrator", ["storageversionmigrations"]],
+  ["WatchList", []],
+]);
+
+type Findings = { readonly problems: string[]; readonly warnings: string[] };
+
+/** Returns the gates that are turned off. The last entry for a gate counts. */
+export function parseFeatureGates(entries: readonly string[], { problems, warnings }: Findings): ReadonlySet<string> {
+  const settings = new Map<string, boolean>();
+  for (const entry of entries) {
+    const [, name, value = ""] = /^(?:kube:|:)?\s*(\w+)\s*=\s*(true|false|t|f|1|0)$/i.exec(entry.trim()) ?? [];
+    if (name === undefined) problems.push(`--feature-gates: ${JSON.stringify(entry)} is not NAME=true or NAME=false`);
+    else settings.set(name, /^[t1]/i.test(value));
+  }
+  const disabled = new Set<string>();
+  for (const [name, isOn] of settings) {
+    const noEffect = (why: string): void =>
+      void warnings.push(`--feature-gates: ${name}=${isOn} has no effect: ${why}`);
+    if (switchableGates.has(name)) {
+      if (!isOn) disabled.add(name);
+    } else if (!implementedGates.has(name)) noEffect("this server has no such gate");
+    else if (!isOn) noEffect("the feature is always on");
+  }
+  return disabled;
+}
+
+/** The built-in resources that are not served without these gates. */
+export function resourcesBehind(gates: ReadonlySet<string>): readonly string[] {
+  return [...gates].flatMap((gate) => switchableGates.get(gate) ?? []);
+}
