@@ -52,3 +52,7 @@ export const drainTimeoutMs = 120_000;
 export const reasonLengthMax = 200;
 /** A response of the identity provider (bytes). */
 export const providerResponseBytesMax = 1024 * 1024;
+/** One simulation of an action, in a child process. Beyond these the dialog says that it has no result. */
+export const simulationLimits = { objectsMax: 50_000, heapMbMax: 1_024, timeoutMs: 90_000 } as const;
+/** Simulations at a time, for all users together. Further ones wait, and a user has one at most. */
+export const simulationsMax = 2;

@@ -1,5 +1,5 @@
 // All operations, by the name under which a browser starts them. The web application takes its types from here.
-import { perform, preview } from "./actions/actions.ts";
+import { consequences, perform, preview } from "./actions/actions.ts";
 import { editableYaml } from "./actions/edit.ts";
 import { change, changes } from "./views/changes.ts";
 import { clock, revisionAt } from "./views/clock.ts";
@@ -34,6 +34,7 @@ export const operations = {
   controlPlane,
   editableYaml,
   preview,
+  consequences,
   perform,
 };
 

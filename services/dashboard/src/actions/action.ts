@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import type { JsonObject } from "@keelson/api";
 import { hideSecretValues, type PatchLine, patchLines, withoutBookkeeping } from "@keelson/history";
+import { type Change, mergePatchBetween } from "@keelson/plan/child-process";
 import type { Headers } from "../cluster/api.ts";
 import { pathOf, type Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
@@ -26,6 +27,8 @@ export type Preview = {
 
 export type Action = {
   readonly preview: () => Promise<Preview>;
+  /** What to simulate, to show its consequences. */
+  readonly change: () => Promise<Change>;
   /** Resolves with remarks on what turned out differently. */
   readonly perform: (run: Run) => Promise<readonly string[]>;
 };
@@ -68,6 +71,11 @@ export function updateStep(target: Target, before: JsonObject, after: JsonObject
     target,
     patch: patchLines(target.resource === "secrets" ? hideSecretValues(versions) : versions),
   };
+}
+
+/** `after` is the result of a dry run. */
+export function updateChange(target: Target, before: JsonObject, after: JsonObject): Change {
+  return { kind: "admitted", writes: [{ target, patch: mergePatchBetween(before, after) }] };
 }
 
 /** `kubectl WORDS KIND/NAME FLAGS`, quoted for a shell. */

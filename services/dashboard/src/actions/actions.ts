@@ -1,5 +1,6 @@
-// The two operations of every action: its preview, and its execution with the user's reason.
+// The operations of every action: its preview, its consequences, and its execution with the user's reason.
 import type { Change } from "@keelson/history";
+import type { Report } from "@keelson/plan/report";
 import type { Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { reasonLengthMax } from "../limits.ts";
@@ -10,6 +11,7 @@ import { remove } from "./delete.ts";
 import { drain } from "./drain.ts";
 import { edit } from "./edit.ts";
 import { cordon, restart, scale } from "./patches.ts";
+import { simulate } from "./simulate.ts";
 import { type Consent, restore, undo } from "./undo.ts";
 
 export type ActionRequest =
@@ -32,6 +34,11 @@ type Order = {
 
 export const preview: Operation<ActionRequest, Preview> = async ({ user, emit }, request) =>
   emit(await actionOf(user, request, { isForced: false, accepted: [] }).preview());
+
+export const consequences: Operation<ActionRequest, Report> = async ({ user, signal, emit }, request) => {
+  const change = await actionOf(user, request, { isForced: false, accepted: [] }).change();
+  await emit(await simulate(user, change, signal));
+};
 
 export const perform: Operation<Order, Outcome> = async (
   { user, emit },

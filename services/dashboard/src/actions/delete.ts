@@ -37,6 +37,7 @@ export function remove(user: User, target: Target): Action {
         conflicts: [],
       };
     },
+    change: async () => ({ kind: "delete", targets: [target] }),
     perform: async (run) => {
       await user.api.call("DELETE", await objectPath(user, target), options, run.headers());
       return [];

@@ -26,6 +26,7 @@ export function drain(user: User, node: Target, isForced: boolean): Action {
         conflicts: lossesOf(pods),
       };
     },
+    change: async () => ({ kind: "drain", node: node.name }),
     perform: async (run) => {
       const [loss] = isForced ? [] : lossesOf(await evictablePods(user, node));
       if (loss !== undefined) throw new Error(`${loss}; nothing was changed`);

@@ -7,7 +7,7 @@ import type { Headers } from "../cluster/api.ts";
 import type { Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import type { Operation } from "../operation.ts";
-import { type Action, kubectl, objectPath, updateStep, writeQuery } from "./action.ts";
+import { type Action, kubectl, objectPath, updateChange, updateStep, writeQuery } from "./action.ts";
 
 export type Edit = { readonly original: string; readonly edited: string; readonly isForced: boolean };
 
@@ -36,6 +36,10 @@ export function edit(user: User, target: Target, { original, edited, isForced }:
     preview: async () => {
       const { before, after, conflicts } = await write(`${writeQuery}&dryRun=All`, {}, true);
       return { command: kubectl("edit", target), steps: [updateStep(target, before, after)], notes: [], conflicts };
+    },
+    change: async () => {
+      const { before, after } = await write(`${writeQuery}&dryRun=All`, {}, true);
+      return updateChange(target, before, after);
     },
     perform: async (run) => {
       await write(writeQuery, run.headers(), isForced);

@@ -1,8 +1,8 @@
 // The actions that are one merge patch: scale, restart, cordon and uncordon.
-import type { JsonObject } from "@keelson/api";
+import { type JsonObject, numberAt } from "@keelson/api";
 import type { Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
-import { type Action, kubectl, objectPath, updateStep, writeQuery } from "./action.ts";
+import { type Action, kubectl, objectPath, updateChange, updateStep, writeQuery } from "./action.ts";
 
 export function scale(user: User, target: Target, replicas: number): Action {
   const command = kubectl("scale", target, `--replicas=${replicas}`);
@@ -24,11 +24,21 @@ type Patch = { readonly command: string; readonly subresource: string; readonly 
 
 function patching(user: User, target: Target, { command, subresource, patch }: Patch): Action {
   const path = async (): Promise<string> => (await objectPath(user, target)) + subresource;
+  const dryRun = async () => ({
+    before: await user.api.get(await path()),
+    after: await user.api.call("PATCH", `${await path()}?${writeQuery}&dryRun=All`, patch),
+  });
   return {
     preview: async () => {
-      const before = await user.api.get(await path());
-      const after = await user.api.call("PATCH", `${await path()}?${writeQuery}&dryRun=All`, patch);
+      const { before, after } = await dryRun();
       return { command, steps: [updateStep(target, before, after)], notes: [], conflicts: [] };
+    },
+    change: async () => {
+      const { before, after } = await dryRun();
+      // A Scale has the replicas where a workload has them.
+      return subresource === ""
+        ? updateChange(target, before, after)
+        : updateChange(target, {}, { spec: { replicas: numberAt(after, "spec", "replicas") ?? 0 } });
     },
     perform: async (run) => {
       await user.api.call("PATCH", `${await path()}?${writeQuery}`, patch, run.headers());

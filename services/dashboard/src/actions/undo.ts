@@ -10,6 +10,7 @@ import {
   type UndoPlan,
   type UndoSession,
 } from "@keelson/history";
+import { type AdmittedWrite, mergePatchBetween } from "@keelson/plan/child-process";
 import { historyScope, type Target, targetOf } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { resolveWhen } from "../views/clock.ts";
@@ -48,6 +49,13 @@ function undoing({ api }: User, what: Query, command: string, { isForced, accept
         destroys: destroys.map((loss) => ({ id: lossId(loss), text: sentenceOf(loss) })),
       };
     },
+    change: async () => {
+      const { steps } = await planOf(what);
+      // Undo binds such a volume to its claim in further writes, which depend on the UIDs that the cluster assigns.
+      if (steps.some(({ action, ref }) => action === "create" && ref.resource === "persistentvolumes"))
+        throw new Error("restoring a volume is not simulated");
+      return { kind: "admitted", writes: steps.map(writeOf) };
+    },
     perform: async (run) => {
       const plan = await planOf(what);
       const [conflict] = isForced ? [] : plan.conflicts;
@@ -61,6 +69,7 @@ function undoing({ api }: User, what: Query, command: string, { isForced, accept
         latestRevision: async () => (await resolveWhen(api, "now")).revision,
         changes: (since, until) => api.history.items<Change>("changes", { since, until, reverse: true, all: true }),
         planOf: (revision) => planOf({ revision }),
+        unrecordedWrites: () => api.router?.unrecordedWrites ?? 0,
       };
       const reason = run.reason === "" ? plan.reason : `${plan.reason}: ${run.reason}`;
       const applied = await applyUndo(session, { ...plan, reason }, isForced, accepted);
@@ -69,6 +78,13 @@ function undoing({ api }: User, what: Query, command: string, { isForced, accept
       return [...lasting, ...applied.notes].map(sentenceOf);
     },
   };
+}
+
+function writeOf(step: UndoPlan["steps"][number]): AdmittedWrite {
+  const target = targetOf(step.ref);
+  if (step.action === "delete") return { target };
+  const { before = {}, after = {} } = step.preview;
+  return { target, patch: step.action === "create" ? step.body : mergePatchBetween(before, after) };
 }
 
 function sentenceOf({ object, message }: Remark): string {

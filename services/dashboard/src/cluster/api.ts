@@ -5,6 +5,7 @@ import type { JsonObject } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { ApiTransport, type ClientConfig, hasStatus, lineBatches, type Query, withQuery } from "@keelson/control";
 import { HistoryClient } from "@keelson/history/client";
+import { RecordingRouter } from "@keelson/history/router";
 import type { HttpClient, HttpClientRequest, HttpClientResponse } from "@keelson/ports";
 import { WebSocket } from "ws";
 import { requestTimeoutMs } from "../limits.ts";
@@ -26,16 +27,23 @@ const reloadIntervalMs = 10_000;
 
 export class Api extends ApiTransport {
   readonly history: HistoryClient = new HistoryClient(this);
+  /** Set if the cluster's history is in a recording. */
+  readonly router: RecordingRouter | undefined;
   readonly #load: () => ClientConfig;
   #loadedMs = Date.now();
 
-  constructor(load: () => ClientConfig, http: HttpClient = createNodeHttpClient()) {
+  constructor(load: () => ClientConfig, http: HttpClient = createNodeHttpClient(), recording?: ApiTransport) {
     const headers = { "user-agent": `keelson/${productVersion} (dashboard)` };
     super(load(), { http, clock: createNodeClock(), headers, timeoutMs: requestTimeoutMs });
     this.#load = load;
+    this.router = recording && new RecordingRouter(recording, (request) => this.#send(request));
   }
 
-  override async request(request: HttpClientRequest): Promise<HttpClientResponse> {
+  override request(request: HttpClientRequest): Promise<HttpClientResponse> {
+    return this.router?.request(request) ?? this.#send(request);
+  }
+
+  async #send(request: HttpClientRequest): Promise<HttpClientResponse> {
     // A rotated CA or an expired certificate fails the handshake.
     const response = await super.request(request).catch((error: unknown) => {
       this.#reload();

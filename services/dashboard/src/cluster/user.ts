@@ -16,9 +16,20 @@ export class User {
   readonly api: Api;
   readonly #tables = new Map<string, Shared>();
   readonly #remembered = new Map<string, Promise<unknown>>();
+  readonly #endMs: number | undefined;
 
-  constructor(api: Api) {
+  /** `endMs` is the end of a saved history. It stands for the present, and nothing can be changed. */
+  constructor(api: Api, endMs?: number) {
     this.api = api;
+    this.#endMs = endMs;
+  }
+
+  get isSaved(): boolean {
+    return this.#endMs !== undefined;
+  }
+
+  nowMs(): number {
+    return this.#endMs ?? Date.now();
   }
 
   /** Asks the API server each time, so it also tells when the credentials have expired. */
@@ -71,6 +82,7 @@ export class User {
 
   /** Only for hiding what would be rejected. The API server authorizes every request itself. */
   may(verb: string, { resource: id, namespace, name }: Target, subresource = ""): Promise<boolean> {
+    if (this.isSaved && verb !== "get" && verb !== "list") return Promise.resolve(false);
     const [resource = "", ...group] = id.split(".");
     const resourceAttributes = { verb, group: group.join("."), resource, subresource, namespace, name };
     return this.remember(JSON.stringify(resourceAttributes), permissionFreshMs, async () => {
@@ -93,6 +105,7 @@ export class User {
   close(): void {
     for (const key of this.#tables.keys()) this.#drop(key);
     this.api.close();
+    this.api.router?.recording.close();
   }
 
   #drop(key: string): void {

@@ -5,11 +5,21 @@ import { Api } from "../cluster/api.ts";
 import { User } from "../cluster/user.ts";
 import { tableIdleMs } from "../limits.ts";
 
+type Address = { readonly server: string; readonly ca: string | undefined };
+
+/** With a recording, that serves the history and the past, and the cluster all else. */
 export type Access =
   /** Anyone with the key acts with the kubeconfig's credentials. It is read again when they are rejected. */
-  | { readonly mode: "personal"; readonly key: string; readonly loadKubeconfig: () => ClientConfig }
+  | {
+      readonly mode: "personal";
+      readonly key: string;
+      readonly loadKubeconfig: () => ClientConfig;
+      /** Set if the server shows a saved history, which ends at this time. */
+      readonly endMs?: number;
+      readonly loadRecording?: (() => ClientConfig) | undefined;
+    }
   /** Each user brings a bearer token, which the API server authenticates. */
-  | { readonly mode: "shared"; readonly server: string; readonly ca: string | undefined };
+  | (Address & { readonly mode: "shared"; readonly recording?: Address | undefined });
 
 type Entry = { readonly user: User; tabs: number; idle?: NodeJS.Timeout };
 
@@ -48,18 +58,8 @@ export class Users {
   signIn(token: string, signal: AbortSignal): User | undefined {
     const access = this.#access;
     if (!(access.mode === "personal" ? isSame(token, access.key) : /^[!-~]{1,16384}$/.test(token))) return undefined;
-    const load = (): ClientConfig =>
-      access.mode === "personal"
-        ? access.loadKubeconfig()
-        : {
-            servers: [access.server],
-            ca: access.ca,
-            token,
-            certificate: undefined,
-            key: undefined,
-            namespace: undefined,
-          };
-    const entry = this.#byToken.get(token) ?? { user: new User(new Api(load)), tabs: 0 };
+    const endMs = access.mode === "personal" ? access.endMs : undefined;
+    const entry = this.#byToken.get(token) ?? { user: new User(apiOf(access, token), endMs), tabs: 0 };
     this.#byToken.set(token, entry);
     entry.tabs++;
     clearTimeout(entry.idle);
@@ -79,6 +79,24 @@ export class Users {
     this.#byToken.get(token)?.user.close();
     this.#byToken.delete(token);
   }
+}
+
+function apiOf(access: Access, token: string): Api {
+  const withToken =
+    ({ server, ca }: Address) =>
+    (): ClientConfig => ({
+      servers: [server],
+      ca,
+      token,
+      certificate: undefined,
+      key: undefined,
+      namespace: undefined,
+    });
+  const [load, loadRecording] =
+    access.mode === "personal"
+      ? [access.loadKubeconfig, access.loadRecording]
+      : [withToken(access), access.recording && withToken(access.recording)];
+  return new Api(load, undefined, loadRecording && new Api(loadRecording));
 }
 
 function isSame(a: string, b: string): boolean {

@@ -1,23 +1,37 @@
 // What the time slider shows: how far the history goes back, the viewed moment, and people's changes.
-import type { Change } from "@keelson/history";
+import { type Change, describeGap, type Gap } from "@keelson/history";
 import type { Api } from "../cluster/api.ts";
 import { latestItems } from "../cluster/latest-items.ts";
+import type { User } from "../cluster/user.ts";
 import { type Operation, poll, type Scope } from "../operation.ts";
 
 export type Moment = { readonly revision: number; readonly atMs: number };
 
 export type Mark = Moment & { readonly label: string };
 
+/** A time in which a recording did not see the cluster. Without `untilMs`, it lasts. */
+export type GapMark = Pick<Gap, "fromMs" | "untilMs"> & { readonly label: string };
+
 export type Clock = {
   readonly oldest: Moment;
   /** The revision in the address, or else the latest one. */
   readonly viewed: Moment;
+  /** The time of the next change after the viewed revision, or now. */
+  readonly viewedUntilMs: number;
   readonly nowMs: number;
+  /** The history is that of a file, and `nowMs` its end. */
+  readonly isSaved: boolean;
   /** The first change of each command, oldest first. */
   readonly marks: readonly Mark[];
+  readonly gaps: readonly GapMark[];
 };
 
-type Resolved = Partial<Moment> & { readonly revision: number; readonly oldest: Moment; readonly latest: number };
+type Resolved = Partial<Moment> & {
+  readonly revision: number;
+  readonly oldest: Moment;
+  readonly latest: number;
+  readonly gaps?: readonly Gap[];
+};
 
 const marksMax = 200;
 
@@ -27,9 +41,9 @@ export function resolveWhen(api: Api, when: string | number, { start = false } =
 }
 
 /** The time of a revision; for the present, now. */
-export async function timeOf(api: Api, at: number | undefined): Promise<number> {
-  if (at === undefined) return Date.now();
-  const { atMs, oldest } = await resolveWhen(api, at);
+export async function timeOf(user: User, at: number | undefined): Promise<number> {
+  if (at === undefined) return user.nowMs();
+  const { atMs, oldest } = await resolveWhen(user.api, at);
   return atMs || oldest.atMs;
 }
 
@@ -46,7 +60,7 @@ export const clock: Operation<Scope, Clock> = (context, { at, namespace }) => {
   const { api } = context.user;
   let [changes, since]: [readonly Change[], number | undefined] = [[], undefined];
   return poll(context, { at: undefined, intervalMs: 2_000 }, async () => {
-    const { revision, atMs, oldest, latest } = await resolveWhen(api, at ?? "now");
+    const { revision, atMs, oldest, latest, gaps = [] } = await resolveWhen(api, at ?? "now");
     const items = await latestItems<Change>(api, "changes", {
       namespace,
       since,
@@ -54,10 +68,14 @@ export const clock: Operation<Scope, Clock> = (context, { at, namespace }) => {
       limit: marksMax,
     });
     [changes, since] = [[...changes, ...items.toReversed()].slice(-marksMax), latest];
+    const next = gaps.length === 0 || revision >= latest ? undefined : await resolveWhen(api, revision + 1);
     return {
       oldest,
+      viewedUntilMs: next?.atMs ?? context.user.nowMs(),
       viewed: { revision, atMs: atMs || oldest.atMs },
-      nowMs: Math.max(Date.now(), atMs ?? 0),
+      nowMs: Math.max(context.user.nowMs(), atMs ?? 0),
+      gaps: gaps.map((gap) => ({ fromMs: gap.fromMs, untilMs: gap.untilMs, label: describeGap(gap) })),
+      isSaved: context.user.isSaved,
       marks: changes
         .filter((change, index) => index === 0 || commandKeyOf(change) !== commandKeyOf(changes[index - 1] ?? change))
         .map(markOf),

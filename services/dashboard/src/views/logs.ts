@@ -49,7 +49,7 @@ async function fromLogStore({ user, signal, emit }: Context<LogBatch>, parameter
   const kind = target && (await user.kind(target.resource)).kind.toLowerCase();
   const query = {
     ...(target && (kind === "pod" ? { pod: target.name } : { workload: `${kind}/${target.name}` })),
-    ...(at === undefined ? { follow: true } : { until: new Date((await timeOf(user.api, at)) + 1).toISOString() }),
+    ...(at === undefined ? { follow: true } : { until: new Date((await timeOf(user, at)) + 1).toISOString() }),
     container,
     grep: search === "" ? "" : `(?i)${search.replaceAll(/[\\.+*?()|[\]{}^$]/g, "\\$&")}`,
     tail: tailLines,

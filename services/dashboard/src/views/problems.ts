@@ -64,7 +64,7 @@ export const problems: Operation<Scope, Overview> = async (context, { at, namesp
   const compute = async (): Promise<Overview> => {
     const failed = tables.values().find(({ error }) => error !== undefined && !hasStatus(error, 403));
     if (failed !== undefined) throw failed.error;
-    const suspects = findSuspects({ tables, kinds, namespace, nowMs: await timeOf(user.api, at) });
+    const suspects = findSuspects({ tables, kinds, namespace, nowMs: await timeOf(user, at) });
     const explained = await Promise.all(
       suspects.slice(0, problemsExplainedMax).map((suspect) => {
         const key = JSON.stringify([suspect.target, suspect.signature, at]);

@@ -34,7 +34,7 @@ export const timeline: Operation<Parameters, Timeline> = async (context, { at, s
     return id === target?.resource || (shown.has(id) && isInScope);
   });
   const { oldest } = await resolveWhen(api, "now");
-  const fromMs = Math.max(oldest.atMs, (await timeOf(api, at)) - spanMs);
+  const fromMs = Math.max(oldest.atMs, (await timeOf(user, at)) - spanMs);
   let since =
     fromMs === oldest.atMs ? oldest.revision : (await resolveWhen(api, new Date(fromMs).toISOString())).revision;
   const lanes = new Lanes(kinds);

@@ -29,7 +29,7 @@ export const usage: Operation<ObjectParameters & { readonly spanMs: number }, Us
   poll(context, { at: parameters.at, intervalMs: 10_000 }, async () => {
     const { user } = context;
     const { at, target, spanMs } = parameters;
-    const [scope, until] = [historyScope(target), await timeOf(user.api, at)];
+    const [scope, until] = [historyScope(target), await timeOf(user, at)];
     const [measured, { items }, { object }] = await Promise.all([
       user.api.history.get<Measured>("usage", { ...scope, since: until - spanMs, until, limit: seriesMax }),
       user.api.history.get<{ items: Change[] }>("changes", { ...scope, until: at }),

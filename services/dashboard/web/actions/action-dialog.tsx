@@ -1,4 +1,4 @@
-// The dialog of every action: what a dry run says will change, the same command line, and a field for the reason.
+// The dialog of every action: what a dry run says will change, the same command line, its consequences, and a field for the reason.
 import { type ReactNode, useState } from "react";
 import type { Preview } from "../../src/actions/action.ts";
 import type { ActionRequest, Outcome } from "../../src/actions/actions.ts";
@@ -11,6 +11,7 @@ import { Notice, Placeholder } from "../components/states.tsx";
 import { connection } from "../connection/connection.ts";
 import { useOperation } from "../connection/use-operation.ts";
 import { capitalized } from "../format.ts";
+import { Consequences } from "./consequences.tsx";
 
 type Props = {
   readonly request: ActionRequest;
@@ -71,6 +72,9 @@ export function ActionDialog({ request: initial, onDone, onClose }: Props): Reac
           </label>
         )}
         {preview ? <Plan preview={preview} /> : failure === undefined && <Placeholder />}
+        {preview !== undefined && !isStale && preview.steps.length > 0 && !isRunning && (
+          <Consequences request={request} />
+        )}
         {losses.length > 0 && (
           <Checkbox label="Delete this data" value={isAccepted} onChange={(isOn) => setAccepted(isOn ? losses : [])} />
         )}

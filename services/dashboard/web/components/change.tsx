@@ -7,9 +7,10 @@ import { ObjectLink, targetOf } from "./labels.tsx";
 
 const toolNames = { flux: "Flux", argocd: "Argo CD" } as const;
 
-export function authorOf({ user, gitOps }: Change): string {
+export function authorOf({ user, gitOps, authorFrom }: Change): string {
   if (gitOps !== undefined) return `${toolNames[gitOps.tool]} ${gitOps.application.name}`;
-  return user.replace(/^system:(?:kube-)?/, "") || "the store";
+  const mark = authorFrom === "managedFields" || authorFrom === "context" ? " (inferred)" : "";
+  return (user.replace(/^system:(?:kube-)?/, "") || "the store") + mark;
 }
 
 export function ChangeSentence({

@@ -173,7 +173,7 @@ function ChangeFacts({ detail: { change } }: { readonly detail: ChangeDetail }):
   const entries = [
     ["Change", <ChangeSentence key="change" change={change} hasNamespace />],
     ["Time", change.atMs && timeOfDay(change.atMs, { isPrecise: true })],
-    ["Author", change.user],
+    ["Author", change.authorFrom === undefined ? change.user : change.who],
     ["Impersonated by", change.impersonator],
     ["Command", change.command],
     ["Reason", change.because],

@@ -18,7 +18,7 @@ import { Palette, Shortcuts } from "./palette.tsx";
 import { SessionContext, useNamespace, useScope, ViewedTimeContext } from "./place.tsx";
 import { SignIn } from "./sign-in.tsx";
 import { toggleTheme } from "./theme.ts";
-import { PastBanner, TimeSlider } from "./time-slider.tsx";
+import { GapBanners, PastBanner, TimeSlider } from "./time-slider.tsx";
 import { useKeys } from "./use-keys.ts";
 
 export function App({ signInProblem }: { readonly signInProblem: string }): ReactNode {
@@ -75,6 +75,7 @@ function Frame({ trouble }: { readonly trouble: string | undefined }): ReactNode
               </Notice>
             )}
             {scope.at !== undefined && <PastBanner at={scope.at} clock={clock.result} />}
+            <GapBanners at={scope.at} clock={clock.result} />
             <ErrorBoundary>
               <Pages />
             </ErrorBoundary>

@@ -1,6 +1,6 @@
 // The time slider. It moves every page to an earlier revision, which the address then holds.
 import { type ReactNode, useEffect, useEffectEvent, useState } from "react";
-import type { Clock } from "../../src/views/clock.ts";
+import type { Clock, GapMark } from "../../src/views/clock.ts";
 import { SpanSelect } from "../components/controls.tsx";
 import { Icon } from "../components/icon.tsx";
 import { Notice } from "../components/states.tsx";
@@ -17,7 +17,7 @@ export function TimeSlider({ clock }: { readonly clock: Clock | undefined }): Re
   const [spanMs, setSpanMs] = useState(3_600_000);
   /** Where the user holds the handle. A revision's own time can be much earlier, and the handle must not jump there. */
   const [held, setHeld] = useState<{ readonly ms: number; readonly revision?: number }>();
-  const { marks = [], nowMs = Date.now(), viewed, oldest } = clock ?? {};
+  const { marks = [], gaps = [], nowMs = Date.now(), viewed, oldest } = clock ?? {};
   const isHeld = held !== undefined && (held.revision === undefined || held.revision === at);
   const viewedMs = isHeld ? held.ms : at === undefined ? nowMs : (viewed?.atMs ?? nowMs);
   const fromMs = Math.max(oldest?.atMs ?? 0, Math.min(nowMs - spanMs, viewedMs));
@@ -79,6 +79,21 @@ export function TimeSlider({ clock }: { readonly clock: Clock | undefined }): Re
       <SpanSelect label="Range of the time slider" value={spanMs} onChange={setSpanMs} hasMonth />
       <time className="muted">{timeOfDay(fromMs)}</time>
       <div className="track">
+        {gaps
+          .filter(({ untilMs = nowMs }) => untilMs > fromMs)
+          .map(({ fromMs: startMs, untilMs = nowMs, label }) => (
+            <span
+              key={label}
+              className="gap"
+              role="img"
+              aria-label={`Gap ${label}`}
+              title={`Gap ${label}`}
+              style={{
+                left: `calc(8px + (100% - 16px) * ${Math.max(0, fraction(startMs))})`,
+                right: `calc(8px + (100% - 16px) * ${1 - Math.min(1, fraction(untilMs))})`,
+              }}
+            />
+          ))}
         {marks
           .filter(({ atMs }) => atMs >= fromMs)
           .map(({ revision, atMs, label }) => (
@@ -107,10 +122,31 @@ export function TimeSlider({ clock }: { readonly clock: Clock | undefined }): Re
         <span className="muted">revision {at ?? viewed?.revision}</span>
       </span>
       <button type="button" className="live" aria-pressed={at === undefined} onClick={() => jump(undefined)}>
-        Live
+        {clock?.isSaved === true ? "End" : "Live"}
       </button>
     </section>
   );
+}
+
+/** The gaps of a recording that last, or that the viewed state may lie in. */
+export function GapBanners({
+  at,
+  clock,
+}: {
+  readonly at: number | undefined;
+  readonly clock: Clock | undefined;
+}): ReactNode {
+  const isViewed = ({ fromMs, untilMs }: GapMark): boolean =>
+    at === undefined || clock === undefined
+      ? untilMs === undefined
+      : clock.viewed.atMs <= (untilMs ?? Infinity) && fromMs <= clock.viewedUntilMs;
+  return clock?.gaps.filter(isViewed).map(({ label }) => (
+    <Notice key={label} tone="pending" icon="offline" isBanner>
+      <span>
+        <strong>The recording has a gap</strong> {label}.
+      </span>
+    </Notice>
+  ));
 }
 
 export function PastBanner({ at, clock }: { readonly at: number; readonly clock: Clock | undefined }): ReactNode {

@@ -1,0 +1,171 @@
+// Everything that a plan needs from the real cluster: its objects, and the change as its admission has seen it. After
+// this, the cluster is not asked again.
+import {
+  controllerOf,
+  keyOf,
+  type KubeObject,
+  type Node,
+  parseSelector,
+  type Pod,
+  resourceId,
+  resources,
+  selectorMatches,
+  textAt,
+} from "@keelson/api";
+import { AppError } from "@keelson/base";
+import { type Discovery, discoverResources, inParallel, objectPath, readResponse } from "@keelson/control";
+import type { Clock } from "@keelson/ports";
+import type { Change } from "../change.ts";
+import {
+  readAdmitted,
+  type Subject,
+  subjectOfManifest,
+  subjectOfTarget,
+  tryApply,
+  tryDelete,
+  type Write,
+} from "./dry-runs.ts";
+import { dryRunSupport } from "./dry-run-support.ts";
+import { reduced } from "./reduce.ts";
+import { clientOver, evictionRequest, type Send, write } from "./requests.ts";
+import { type Snapshot, takeSnapshot } from "./snapshot.ts";
+
+export type Drain = {
+  readonly node: string;
+  /** Why a webhook or a policy rejects the eviction, by the pod's key. */
+  readonly denied: ReadonlyMap<string, string>;
+  /** False if the caller may not evict, so that no webhook was asked. */
+  readonly isAuthorized: boolean;
+};
+
+export type Scenario = {
+  readonly snapshot: Snapshot;
+  readonly writes: readonly Write[];
+  readonly drain: Drain | undefined;
+  readonly lostNodes: ReadonlySet<string>;
+};
+
+export type ClusterAccess = { readonly send: Send; readonly clock: Clock; readonly objectsMax: number };
+
+export async function readScenario(access: ClusterAccess, change: Change): Promise<Scenario> {
+  const { send, clock } = access;
+  const discovery = await discoverResources(clientOver(send, clock));
+  const writes = await writesOf(send, discovery, change);
+  const named = writes.map(({ type, namespace, name }) => (resourceId(type) === "namespaces" ? name : namespace));
+  const namespaces = [...new Set(named)].filter((name) => name !== "");
+  const snapshot = await takeSnapshot({ ...access, discovery, namespaces });
+  if (snapshot.unlisted.has("namespaces")) await addNamespaces(send, snapshot, writes);
+  for (const { type, live } of writes) {
+    const collection = snapshot.collections.get(resourceId(type));
+    if (live !== undefined && collection?.objects.has(keyOf(live)) === false)
+      collection.objects.set(keyOf(live), reduced(type, live, collection));
+  }
+  return {
+    snapshot,
+    writes,
+    drain: change.kind === "drain" ? await tryDrain(send, snapshot, change.node) : undefined,
+    lostNodes: new Set(change.kind === "lose" ? selectNodes(snapshot, change.selector) : []),
+  };
+}
+
+async function writesOf(send: Send, discovery: Discovery, change: Change): Promise<readonly Write[]> {
+  const dryRuns = { send, isSupported: dryRunSupport(send) };
+  switch (change.kind) {
+    case "apply": {
+      const all = change.objects.map((object) => ({ ...subjectOfManifest(discovery, change, object), object }));
+      return inParallel(lastOfEach(all), ({ object, ...subject }) => tryApply(dryRuns, change, subject, object));
+    }
+    case "delete-manifests": {
+      const all = change.objects.map((object) => subjectOfManifest(discovery, change, object));
+      return inParallel(lastOfEach(all), (subject) => tryDelete(dryRuns, subject));
+    }
+    case "delete": {
+      const all = change.targets.map((target) => subjectOfTarget(discovery, target));
+      return inParallel(lastOfEach(all), (subject) => tryDelete(dryRuns, subject));
+    }
+    case "admitted":
+      return inParallel(change.writes, (one) => readAdmitted(send, subjectOfTarget(discovery, one.target), one));
+    case "drain":
+    case "lose":
+      return [];
+  }
+}
+
+/** An object that is named twice ends up as its last version says, and exists from its first. */
+function lastOfEach<One extends Subject>(all: readonly One[]): readonly One[] {
+  return [
+    ...new Map(all.map((one) => [`${one.type.group}/${one.type.kind}/${one.namespace}/${one.name}`, one])).values(),
+  ];
+}
+
+/** Admission needs the Namespace of every object. One that cannot be read either is assumed to have no labels. */
+async function addNamespaces(send: Send, snapshot: Snapshot, writes: readonly Write[]): Promise<void> {
+  const type = resources.namespaces;
+  const pods = snapshot.collections.get("pods")?.objects.values() ?? [];
+  const names = new Set([...pods].map(({ metadata }) => metadata.namespace ?? ""));
+  for (const { namespace, refusal } of writes) if (refusal?.code !== 404) names.add(namespace);
+  names.delete("");
+  await inParallel([...names], async (name) => {
+    const { code, body } = await readResponse(await send({ method: "GET", target: objectPath(type, name) }));
+    const object = code === 200 ? (body as KubeObject) : { metadata: { name, uid: name }, status: { phase: "Active" } };
+    snapshot.collections.get("namespaces")?.objects.set(name, reduced(type, object));
+  });
+}
+
+function nodesOf({ collections, unlisted }: Snapshot): readonly Node[] {
+  const failure = unlisted.get("nodes");
+  if (failure !== undefined)
+    throw new AppError("plan.unlisted", `this plan needs the list of nodes: ${failure.message}`);
+  return [...(collections.get("nodes")?.objects.values() ?? [])] as Node[];
+}
+
+function selectNodes(snapshot: Snapshot, text: string): readonly string[] {
+  const nodes = nodesOf(snapshot);
+  const [, prefix, name = text] = /^(node|zone)s?\/([^=]+)$/i.exec(text) ?? [];
+  const parsed = parseSelector(text);
+  const tests: readonly ((node: Node) => boolean)[] = [
+    ({ metadata }) => prefix?.toLowerCase() !== "zone" && metadata.name === name,
+    ({ metadata }) => prefix?.toLowerCase() !== "node" && metadata.labels?.["topology.kubernetes.io/zone"] === name,
+    ({ metadata }) => text.trim() !== "" && parsed.ok && selectorMatches(parsed.selector, metadata.labels),
+  ];
+  const selected = tests.map((test) => nodes.filter(test)).find((found) => found.length > 0);
+  if (selected === undefined)
+    throw new AppError(
+      "plan.invalid",
+      `"${text}" is neither a node, nor a zone, nor a label selector that matches a node`,
+    );
+  return selected.map(keyOf);
+}
+
+/** Daemon pods and static pods belong to their node. */
+export function isMovable(pod: Pod): boolean {
+  const isStatic = pod.metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined;
+  return !isStatic && controllerOf(pod)?.kind !== "DaemonSet";
+}
+
+export function isEvictedByDrain(pod: Pod, node: string): boolean {
+  return pod.spec?.nodeName === node && isMovable(pod);
+}
+
+async function tryDrain(send: Send, snapshot: Snapshot, named: string): Promise<Drain> {
+  const node = named.replace(/^nodes?\//i, "");
+  if (!nodesOf(snapshot).some(({ metadata }) => metadata.name === node))
+    throw new AppError("plan.invalid", `the cluster has no node "${node}"`);
+  const pods = [...(snapshot.collections.get("pods")?.objects.values() ?? [])] as Pod[];
+  const keys = pods.filter((pod) => isEvictedByDrain(pod, node)).map(keyOf);
+  const responses = await inParallel(keys, async (key) => {
+    const request = evictionRequest(resources.pods, key);
+    const { code, body } = await write(send, {
+      ...request,
+      body: { ...request.body, deleteOptions: { dryRun: ["All"] } },
+    });
+    return { key, code, message: textAt(body, "message") };
+  });
+  // Only the message tells admission from a disruption budget, which the copy applies as it changes over time.
+  const denials = responses.filter(({ message }) => /webhook "|AdmissionPolicy '/.test(message));
+  return {
+    node,
+    denied: new Map(denials.map(({ key, message }) => [key, message])),
+    isAuthorized: responses.every((one) => one.code !== 403 || denials.includes(one)),
+  };
+}

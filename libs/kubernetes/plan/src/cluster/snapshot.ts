@@ -1,0 +1,151 @@
+// Copies a cluster's objects with the caller's rights. Of Secrets, ConfigMaps and most custom resources it asks only for
+// the metadata. A caller who may not list all pods gets the namespaces of the change.
+import {
+  builtinKinds,
+  childAt,
+  keyOf,
+  type KubeObject,
+  objectsAt,
+  parseApiVersion,
+  resourceId,
+  resources,
+  type ResourceType,
+  stringAt,
+} from "@keelson/api";
+import { AppError } from "@keelson/base";
+import { type ApiClient, type ApiFailure, type Discovery, inParallel, listResource } from "@keelson/control";
+import type { Clock } from "@keelson/ports";
+import { reduced } from "./reduce.ts";
+import { clientOver, type Send } from "./requests.ts";
+
+export type Collection = {
+  readonly type: ResourceType;
+  readonly isMetadataOnly: boolean;
+  readonly objects: Map<string, KubeObject>;
+};
+
+export type Snapshot = {
+  readonly takenMs: number;
+  readonly discovery: Discovery;
+  /** By resource id. It has every resource that the copy can hold, also the unlisted ones. */
+  readonly collections: ReadonlyMap<string, Collection>;
+  /** By resource id. */
+  readonly unlisted: ReadonlyMap<string, ApiFailure>;
+  /** Undefined if all were copied. */
+  readonly namespaces: readonly string[] | undefined;
+};
+
+export type SnapshotOptions = {
+  readonly send: Send;
+  readonly clock: Clock;
+  readonly discovery: Discovery;
+  /** Those that the change names. */
+  readonly namespaces: readonly string[];
+  readonly objectsMax: number;
+};
+
+/** Many, always changing, and without consequences. */
+const skipped: ReadonlySet<string> = new Set([
+  "endpoints",
+  "events",
+  "ipaddresses.networking.k8s.io",
+  "leases.coordination.k8s.io",
+]);
+
+/** They say which other resources are needed, and how much of them. */
+const definitionsId = resourceId(resources.customresourcedefinitions);
+const policyIds = ["validatingadmissionpolicies", "mutatingadmissionpolicies"].map(
+  (resource) => `${resource}.admissionregistration.k8s.io`,
+);
+
+const metadataList = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
+
+export async function takeSnapshot(options: SnapshotOptions): Promise<Snapshot> {
+  const { clock, discovery } = options;
+  const reader = new Reader(options);
+  await reader.readPods();
+  const served = discovery.resources.filter((type) => resourceId(type) !== "pods" && !skipped.has(resourceId(type)));
+  const first = served.filter((type) => [definitionsId, ...policyIds].includes(resourceId(type)));
+  await inParallel(first, (type) => reader.read(type, false));
+  const definitions = reader.collections.get(definitionsId)?.objects;
+  const parameters = parameterKinds(
+    policyIds.flatMap((id) => [...(reader.collections.get(id)?.objects.values() ?? [])]),
+  );
+  const others = served.filter(
+    (type) => !first.includes(type) && (isBuiltIn(type) || definitions?.has(resourceId(type))),
+  );
+  await inParallel(others, (type) => {
+    const id = resourceId(type);
+    const isWhole = (isBuiltIn(type) && id !== "configmaps") || parameters.has(`${type.group}/${type.kind}`);
+    return reader.read(type, id === "secrets" || !(isWhole || isScalable(definitions?.get(id))));
+  });
+  const { collections, unlisted, namespaces } = reader;
+  return { takenMs: clock.wallMs(), discovery, collections, unlisted, namespaces };
+}
+
+export function isBuiltIn({ group, resource }: ResourceType): boolean {
+  return builtinKinds.preferred(group, resource) !== undefined || group === "admissionregistration.k8s.io";
+}
+
+function parameterKinds(policies: readonly KubeObject[]): ReadonlySet<string> {
+  const kinds = policies.flatMap((policy) => childAt(policy, "spec", "paramKind") ?? []);
+  return new Set(kinds.map((one) => `${groupOf(stringAt(one, "apiVersion"))}/${stringAt(one, "kind")}`));
+}
+
+export function groupOf(apiVersion: string): string {
+  return parseApiVersion(apiVersion)?.group ?? "";
+}
+
+/** A disruption budget reads the replicas of such a resource. */
+function isScalable(definition: KubeObject | undefined): boolean {
+  return objectsAt(definition, "spec", "versions").some((one) => childAt(one, "subresources", "scale") !== undefined);
+}
+
+class Reader {
+  readonly collections = new Map<string, Collection>();
+  readonly unlisted = new Map<string, ApiFailure>();
+  namespaces: readonly string[] | undefined;
+  readonly #options: SnapshotOptions;
+  readonly #whole: ApiClient;
+  readonly #metadata: ApiClient;
+  #count = 0;
+
+  constructor(options: SnapshotOptions) {
+    const { send, clock } = options;
+    this.#options = options;
+    this.#whole = clientOver(send, clock);
+    this.#metadata = clientOver((sent) => send({ ...sent, headers: { ...sent.headers, accept: metadataList } }), clock);
+  }
+
+  /** Decides which namespaces are copied. */
+  async readPods(): Promise<void> {
+    await this.read(resources.pods, false);
+    if (this.unlisted.get("pods")?.code === 403 && this.#options.namespaces.length > 0) {
+      this.namespaces = this.#options.namespaces;
+      this.unlisted.delete("pods");
+      await this.read(resources.pods, false);
+    }
+    const failure = this.unlisted.get("pods");
+    if (failure !== undefined) throw new AppError("plan.unlisted", `a plan needs the list of pods: ${failure.message}`);
+  }
+
+  async read(type: ResourceType, isMetadataOnly: boolean): Promise<void> {
+    const { clock, objectsMax } = this.#options;
+    const objects = new Map<string, KubeObject>();
+    this.collections.set(resourceId(type), { type, isMetadataOnly, objects });
+    const onPage = ({ items }: { readonly items: readonly object[] }): void => {
+      this.#count += items.length;
+      if (this.#count > objectsMax)
+        throw new AppError("plan.too-large", `the cluster has more than ${objectsMax} objects, too many to simulate`);
+      for (const item of items as readonly KubeObject[])
+        objects.set(keyOf(item), reduced(type, item, { isMetadataOnly }));
+    };
+    const client = isMetadataOnly ? this.#metadata : this.#whole;
+    for (const namespace of (type.namespaced ? this.namespaces : undefined) ?? [undefined]) {
+      const outcome = await listResource(client, type, { clock, namespace, onPage });
+      if (outcome.ok) continue;
+      objects.clear();
+      return void this.unlisted.set(resourceId(type), outcome.status);
+    }
+  }
+}

@@ -1,0 +1,249 @@
+// What a simulation could not know. A caveat is given only if it bears on this change, so that people go on reading them.
+import {
+  builtinKinds,
+  conform,
+  controllerOf,
+  isTerminating,
+  objectKey,
+  type Pod,
+  resourceId,
+  resources,
+  volumeAnnotations,
+  localPath,
+} from "@keelson/api";
+import { isActive } from "@keelson/controllers";
+import { isEvictedByDrain } from "../cluster/scenario.ts";
+import { groupOf, isBuiltIn } from "../cluster/snapshot.ts";
+import { idOf, refOf } from "../names.ts";
+import type { Caveat, ObjectRef } from "../report.ts";
+import { canSchedule, missingControllers } from "../simulation/control-plane.ts";
+import type { Simulation } from "../simulation/simulate.ts";
+import { nameOf } from "../wording.ts";
+import { type Appearance, appearances } from "./objects.ts";
+import { about, when } from "./caveat-phrases.ts";
+import { laterEffects } from "./later-effects.ts";
+import { wasChanging } from "./pods.ts";
+import { podWebhooks } from "./webhooks.ts";
+import { type Workload, workloadOf } from "./workloads.ts";
+
+export type Evidence = {
+  readonly simulation: Simulation;
+  readonly workloads: readonly Workload[];
+  /** What the change writes, and the workloads whose pods it changes. */
+  readonly touched: readonly ObjectRef[];
+  readonly hasPending: boolean;
+};
+
+type Facts = Evidence & {
+  readonly newPods: readonly Pod[];
+  readonly oldPods: readonly Pod[];
+  readonly appeared: readonly Appearance[];
+};
+
+export function caveats(evidence: Evidence): readonly Caveat[] {
+  const { before, after } = evidence.simulation;
+  const [earlier, later] = [before, after].map(({ state }) =>
+    [...state.of(resources.pods).values()].filter(isActive),
+  ) as [Pod[], Pod[]];
+  const facts = {
+    ...evidence,
+    newPods: without(later, earlier),
+    oldPods: without(earlier, later),
+    appeared: [...appearances(evidence.simulation)],
+  };
+  return [limits, unlisted, writes, operators, pods, scaling, nodes, laterEffects].flatMap((find) => find(facts));
+}
+
+function without(all: readonly Pod[], others: readonly Pod[]): readonly Pod[] {
+  const uids = new Set(others.map(({ metadata }) => metadata.uid));
+  return all.filter(({ metadata }) => !uids.has(metadata.uid));
+}
+
+function limits({ simulation: { before, after }, workloads }: Facts): readonly Caveat[] {
+  const moving = workloads.filter(wasChanging);
+  return [
+    ...when(
+      !before.isAtRest || !after.isAtRest,
+      "incomplete",
+      "The simulation reached its limit before the cluster came to rest.",
+    ),
+    ...about(
+      moving.map(({ object }) => nameOf(object)),
+      "unsettled",
+      "These are changing already. The plan starts from where they come to rest",
+    ),
+  ];
+}
+
+/** Without these, a harm would go unnoticed. */
+const essential = [
+  "services",
+  "resourcequotas",
+  "limitranges",
+  "poddisruptionbudgets.policy",
+  "persistentvolumeclaims",
+];
+
+function unlisted({ simulation: { scenario }, newPods, oldPods, touched, appeared }: Facts): readonly Caveat[] {
+  const { snapshot } = scenario;
+  const ids = [...snapshot.unlisted.keys()];
+  const changesPods = newPods.length + oldPods.length > 0;
+  const missing = missingControllers(snapshot).filter((name) =>
+    touched.some(({ kind }) => kind.toLowerCase() === name),
+  );
+  const isBlind = newPods.length > 0 && (!canSchedule(snapshot) || snapshot.namespaces !== undefined);
+  const groups = snapshot.discovery.unavailable.map(({ group, version }) => `${group}/${version}`);
+  const deletes = appeared.some(({ action, type }) => action === "deleted" && type.kind !== "Pod");
+  return [
+    ...about(missing, "incomplete", "These controllers did not run, because their objects could not be listed"),
+    ...when(
+      isBlind,
+      "incomplete",
+      "Whether the new pods find room is unknown: that needs the lists of all nodes, pods and volumes.",
+    ),
+    ...about(
+      changesPods || deletes ? ids.filter((id) => essential.includes(id)) : [],
+      "incomplete",
+      "These could not be listed, and may be harmed or in the way",
+    ),
+    ...about(snapshot.namespaces ?? [], "unlisted", "You may not list all pods, so only these namespaces were copied"),
+    ...about(ids, "unlisted", "These could not be listed, and were left out"),
+    ...about(deletes ? groups : [], "unlisted", "These APIs did not answer, and may have objects that are deleted too"),
+  ];
+}
+
+function writes({ simulation: { replayed } }: Facts): readonly Caveat[] {
+  const named = replayed.map((one) => ({ ...one, name: nameOf(refOf(one.write.type, { metadata: one.write })) }));
+  const unknownFields = named.flatMap(({ write: { type, wanted }, result, name }) => {
+    const definition = builtinKinds.byResource(type.group, type.version, type.resource)?.definition;
+    const conformed = result === "done" && wanted && definition ? conform(wanted, definition) : undefined;
+    return conformed?.ok === true ? conformed.unknown.map((field) => `${field} of ${name}`) : [];
+  });
+  const unasked = named.filter(({ result }) => result === "done-without-webhooks").map(({ name }) => name);
+  return [
+    ...named.flatMap((one) =>
+      one.result === "not-simulated"
+        ? when(true, "incomplete", `What follows from ${one.name} is unknown: ${one.message}.`)
+        : [],
+    ),
+    ...about(unknownFields, "incomplete", "This release of Keelson does not know these fields"),
+    ...about(
+      unasked,
+      "webhook",
+      "These depend on an earlier object of the change, so neither the cluster nor its webhooks could check them",
+    ),
+  ];
+}
+
+function operators({ simulation, touched, appeared }: Facts): readonly Caveat[] {
+  const { scenario, before } = simulation;
+  const custom = new Set(scenario.snapshot.discovery.resources.filter((type) => !isBuiltIn(type)).map(resourceId));
+  const deleted = appeared.filter(({ action }) => action === "deleted");
+  const all = [...touched, ...deleted.map(({ type, object }) => refOf(type, object))];
+  const owned = touched.filter(({ resource, namespace, name }) => {
+    const object = scenario.snapshot.collections.get(resource)?.objects.get(objectKey(namespace, name));
+    const owner = object && controllerOf(object);
+    return owner !== undefined && !builtinKinds.groups.some(({ group }) => group === groupOf(owner.apiVersion));
+  });
+  const isHeld = ({ metadata }: Appearance["object"], one: string): boolean =>
+    isTerminating({ metadata }) && !/^kubernetes\.io\/pvc?-protection$|^keelson\.dev\//.test(one);
+  const finalizers = deleted.flatMap(({ object }) =>
+    (object.metadata.finalizers ?? []).filter((one) => isHeld(object, one)),
+  );
+  const provisioners = [...simulation.after.state.of(resources.persistentvolumes)]
+    .filter(([name]) => !before.state.of(resources.persistentvolumes).has(name))
+    .flatMap(([, { metadata }]) => metadata.annotations?.[volumeAnnotations.provisionedBy] ?? []);
+  return [
+    ...about(
+      all.filter(({ resource }) => custom.has(resource)).map(nameOf),
+      "operator",
+      "Operators did not run, so what they do about these is unknown",
+    ),
+    ...about(owned.map(nameOf), "operator", "These belong to an operator, which may change them again"),
+    ...about(finalizers, "operator", "The deletion waits for finalizers whose controllers did not run"),
+    ...about(
+      provisioners.filter((name) => name !== localPath.provisioner),
+      "provisioner",
+      "These provisioners are assumed to create the volumes that are claimed",
+    ),
+  ];
+}
+
+function pods({ simulation, newPods, oldPods }: Facts): readonly Caveat[] {
+  const { after, assumedFailing } = simulation;
+  const failing = newPods.filter(({ metadata }) => assumedFailing.has(metadata.uid ?? ""));
+  const schedulers = newPods
+    .map(({ spec }) => spec?.schedulerName ?? "")
+    .filter((name) => name !== "default-scheduler");
+  const gates = newPods.flatMap(({ spec }) => (spec?.readinessGates ?? []).map(({ conditionType }) => conditionType));
+  const webhooks = [...podWebhooks(after.state, "CREATE", newPods), ...podWebhooks(after.state, "DELETE", oldPods)];
+  return [
+    ...when(
+      newPods.length > failing.length,
+      "containers",
+      "New containers are assumed to start, pass their probes and keep running. Crashes and failed image pulls are not simulated.",
+    ),
+    ...about(
+      failing.map((pod) => nameOf(workloadOf(simulation, resources.pods, pod))),
+      "containers",
+      "The pods of these are failing now, and their replacements are assumed to fail too",
+    ),
+    ...about(gates, "operator", "These readiness gates are assumed to open"),
+    ...about(schedulers, "scheduler", "The default scheduler stood in for"),
+    ...about(webhooks, "webhook", "These webhooks were not asked about the pods, and may change or reject them"),
+  ];
+}
+
+function scaling({ simulation: { after, scenario }, touched, hasPending }: Facts): readonly Caveat[] {
+  const targets = new Set(touched.map(({ kind, namespace, name }) => `${namespace}/${kind}/${name}`));
+  const ids = new Set(touched.map(idOf));
+  const type = resources.horizontalpodautoscalers;
+  const autoscalers = [...after.state.of(type).values()]
+    .filter((one) => {
+      const { kind, name } = one.spec?.scaleTargetRef ?? {};
+      return ids.has(idOf(refOf(type, one))) || targets.has(`${one.metadata.namespace}/${kind}/${name}`);
+    })
+    .map((one) => nameOf(refOf(type, one)));
+  return [
+    ...about(autoscalers, "autoscaler", "These autoscalers did not run, and may change the replicas"),
+    ...when(
+      hasPending && canSchedule(scenario.snapshot),
+      "autoscaler",
+      "No nodes were added. A node autoscaler may make room for Pending pods.",
+    ),
+  ];
+}
+
+function nodes({ simulation: { scenario, before } }: Facts): readonly Caveat[] {
+  const { drain, lostNodes } = scenario;
+  const isControlPlane = (name: string): boolean =>
+    before.state.of(resources.nodes).get(name)?.metadata.labels?.["node-role.kubernetes.io/control-plane"] !==
+    undefined;
+  const evicted = drain
+    ? [...before.state.of(resources.pods).values()].filter((pod) => isActive(pod) && isEvictedByDrain(pod, drain.node))
+    : [];
+  const names = (test: (pod: Pod) => boolean): readonly string[] =>
+    evicted.filter(test).map((pod) => nameOf(refOf(resources.pods, pod)));
+  return [
+    ...about(
+      [...lostNodes].filter(isControlPlane),
+      "control-plane",
+      "The control plane is assumed to survive the loss of",
+    ),
+    ...about(
+      names((pod) => controllerOf(pod) === undefined),
+      "drain",
+      "The drain is assumed to have --force. Nothing brings back",
+    ),
+    ...about(
+      names(({ spec }) => spec?.volumes?.some(({ emptyDir }) => emptyDir) === true),
+      "drain",
+      "The drain is assumed to have --delete-emptydir-data. That deletes the data of",
+    ),
+    ...when(
+      drain?.isAuthorized === false,
+      "webhook",
+      "You may not evict these pods, so no webhook was asked about their eviction.",
+    ),
+  ];
+}

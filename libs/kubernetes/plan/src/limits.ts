@@ -1,0 +1,40 @@
+// Limits of a plan, and what it assumes about time. All durations are on the virtual clock.
+
+/** Objects that are copied, unless the caller sets another limit. A larger cluster is rejected. */
+export const objectsMax = 500_000;
+/** Writes until a copy is at rest, before and after the change. Then it stops, and the report says that it is incomplete. */
+export const writesBeforeMax = 5_000;
+export const writesAfterMax = 100_000;
+/** Each copied object adds this many to both. */
+export const writesPerObject = 10;
+/** Simulations with different choices of the scheduler, and the objects and writes that they may take together. */
+export const runsDefault = 5;
+export const runsMax = 100;
+export const repeatedWorkMax = 10_000;
+
+/** The cluster is at rest when nothing has happened for this long: more than a Job's longest backoff. */
+export const quietMs = 400_000;
+/** Delays in objects, such as tolerationSeconds, extend that time up to this. */
+export const quietMsMax = 2 * 3_600_000;
+/** A cluster that is still changing after this time is reported as it is then. */
+export const horizonMs = 7 * 24 * 3_600_000;
+
+/** From a write to its watch event. Writes within this time are seen together. */
+export const watchDelayMs = 5;
+/** Between two objects that kubectl applies. */
+export const writeIntervalMs = 20;
+/** Between two attempts of `kubectl drain` to evict a pod. */
+export const evictionRetryMs = 5_000;
+/** From the loss of a node to its status Unknown: the default of --node-monitor-grace-period. */
+export const nodeGraceMs = 50_000;
+/** How long a pod takes to become ready, without the initial delay of its probes, and to stop. */
+export const podStartMs = 2_000;
+export const podStopMs = 1_000;
+/** How often a pod that waits for a ConfigMap, a Secret or a volume is tried again. */
+export const podRetryMs = 10_000;
+/** A copied pod that is older than this and not ready is failing; a younger one may be starting. */
+export const startingMsMax = 300_000;
+/** A shorter gap in a Service's endpoints is an artefact of updating its slices one by one. */
+export const outageMsMin = 100;
+/** Names in one sentence of the report; the others are counted. */
+export const namesMax = 5;

@@ -1,0 +1,5 @@
+// Previews the consequences of a change to any Kubernetes cluster.
+export type { Change, Target } from "./change.ts";
+export type { Send } from "./cluster/requests.ts";
+export type { PlanOptions } from "./plan.ts";
+export { planChange } from "./plan.ts";

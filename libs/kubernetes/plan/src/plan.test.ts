@@ -1,0 +1,256 @@
+// Proves what plans report for a cluster in memory, and that they leave it alone.
+import { type JsonObject, type JsonValue, resources } from "@keelson/api";
+import { concatBytes, text, utf8 } from "@keelson/base";
+import { describe, expect, test } from "vitest";
+import {
+  budget,
+  deployment,
+  type Manifest,
+  manifest,
+  type MemoryCluster,
+  node,
+  patched,
+  quota,
+  service,
+  startMemoryCluster,
+  statefulSet,
+  template,
+} from "../testing/mod.ts";
+import type { Change } from "./change.ts";
+import { type Send, withoutEffect } from "./cluster/requests.ts";
+import { planChange } from "./plan.ts";
+import type { Report } from "./report.ts";
+import { sectionsOf } from "./sections.ts";
+
+const nodes = [node("a", "east"), node("b", "west")];
+const disks = manifest("storage.k8s.io/v1 StorageClass", "disk", {
+  provisioner: "csi.example.com",
+  volumeBindingMode: "WaitForFirstConsumer",
+});
+const apply = (...objects: readonly Manifest[]): Change => ({ kind: "apply", namespace: "default", objects });
+const inEast = { pod: { nodeSelector: { "topology.kubernetes.io/zone": "east" } } };
+
+async function plan(cluster: MemoryCluster, change: Change, { send = cluster.send, runs = 1 } = {}): Promise<Report> {
+  const { revision } = cluster.log;
+  const report = await planChange(change, { send, clock: cluster.clock, runs });
+  expect(cluster.log.revision).toBe(revision);
+  return report;
+}
+
+function linesOf(report: Report): readonly string[] {
+  return sectionsOf(report).flatMap(({ title, rows }) => rows.map((row) => `${title}: ${row.object.name} ${row.text}`));
+}
+
+const caveatsOf = ({ notSimulated }: Report): string => notSimulated.map(({ message }) => message).join("\n");
+
+function refusing({ send }: MemoryCluster, pattern: RegExp, message = "forbidden"): Send {
+  async function* body(): AsyncGenerator<Uint8Array> {
+    yield utf8(JSON.stringify({ kind: "Status", code: 403, message }));
+  }
+  const headers = { "content-type": "application/json" };
+  return async (request) =>
+    pattern.test(request.target) ? { status: 403, headers, body: body(), cancel: () => undefined } : send(request);
+}
+
+describe("a shop", async () => {
+  const secret = manifest("v1 Secret", "token", { stringData: { key: "hunter22" } });
+  const shop = await startMemoryCluster([
+    ...nodes,
+    disks,
+    secret,
+    quota({ pods: "6" }),
+    deployment("web", 1),
+    service("web"),
+    statefulSet("db", 1, "disk", inEast),
+    service("db"),
+    budget("db", { minAvailable: 1 }),
+  ]);
+
+  test("a rollout restarts pods without an outage, and an equal object changes nothing", async () => {
+    const report = await plan(shop, apply(deployment("web", 1, { image: "app:2" }), service("web"), secret));
+    expect([report.verdict, ...linesOf(report)]).toEqual(["safe", "Pods: web 1 restarted", "Objects: web updated"]);
+  });
+
+  test("a quota, a missing ConfigMap, a wrong port name and an invalid object each do harm", async () => {
+    const configured = deployment("api", 1, { container: { envFrom: [{ configMapRef: { name: "settings" } }] } });
+    const wrongPort = patched(service("db"), { spec: { ports: [{ port: 80, targetPort: "htpp" }] } });
+    const invalid = patched(service("new"), { spec: { port: 1 } });
+    expect(linesOf(await plan(shop, apply(configured, wrongPort, invalid, deployment("web", 9)))).slice(0, 5)).toEqual([
+      expect.stringMatching(/^Rejected: new .*unknown field "spec.port"/),
+      "Services without endpoints: db loses every endpoint, and does not recover",
+      'Pending: api 1 pod: configmap "settings" not found',
+      "Blocked: web cannot create pods: exceeded quota: quota, requested: pods=1, used: pods=6, limited: pods=6",
+      "Pods: api 1 created",
+    ]);
+  });
+
+  test("a budget blocks a drain, and a lost zone strands a StatefulSet", async () => {
+    expect((await plan(shop, { kind: "drain", node: "a" })).blocked).toMatchObject([
+      { object: { name: "db" }, by: "disruption-budget" },
+    ]);
+    expect(await plan(shop, { kind: "lose", selector: "east" })).toMatchObject({
+      volumes: [{ object: { name: "data-db-0" }, fate: "unreachable" }],
+      blocked: [{ by: "lost-node" }],
+      outages: [
+        { object: { name: "db" }, isPermanent: true },
+        { object: { name: "web" }, seconds: 353 },
+      ],
+    });
+  });
+
+  test("pods stay where they are when every node is lost", async () => {
+    expect(linesOf(await plan(shop, { kind: "lose", selector: "kubernetes.io/hostname" }))).toContainEqual(
+      expect.stringMatching(/^Blocked: web 1 pod will not be evicted/),
+    );
+  });
+
+  test("a rejected patch of a Secret is reported without the values that the server quotes", async () => {
+    const send = refusing(
+      shop,
+      /token\?.*dryRun/,
+      'patch: Invalid value: "map[data:map[key:aHVudGVy]]": unknown field "dta"',
+    );
+    expect((await plan(shop, apply(secret), { send })).rejected[0]?.message).toBe('patch: unknown field "dta"');
+  });
+
+  test("a deletion destroys a volume, and no Secret's value is read for it", async () => {
+    const read: string[] = [];
+    const send: Send = async (request) => {
+      read.push(text(concatBytes(await Array.fromAsync((await shop.send(request)).body))));
+      return shop.send(request);
+    };
+    const targets = ["sts/db", "pvc/data-db-0", "secret/token"]
+      .map((one) => one.split("/"))
+      .map(([resource = "", name = ""]) => ({ resource, name, namespace: "default" }));
+    expect((await plan(shop, { kind: "delete", targets }, { send })).volumes).toMatchObject([
+      { fate: "destroyed", capacity: "1Gi" },
+    ]);
+    expect(read.join()).toContain('"name":"token"');
+    expect(read.join()).not.toContain(btoa("hunter22"));
+  });
+
+  test("an object may need an earlier one, but a webhook's denial is final", async () => {
+    const inNew = (name: string): Manifest => patched(deployment(name, 1), { metadata: { namespace: "new" } });
+    const change = apply(inNew("early"), manifest("v1 Namespace", "new"), inNew("late"), service("denied"));
+    const report = await plan(shop, change, {
+      send: refusing(shop, /default\/services\?.*dryRun/, "denied by a webhook"),
+    });
+    expect(report.rejected.map(({ message }) => message)).toEqual([
+      "denied by a webhook",
+      'namespaces "new" not found',
+    ]);
+    expect(report.pods).toMatchObject([{ object: { name: "late" }, created: 1 }]);
+    expect(caveatsOf(report)).toMatch(/nor its webhooks could check them: deployment\/late/);
+  });
+
+  test("with the rights of one namespace, the verdict is incomplete and nothing is taken for missing", async () => {
+    const send = refusing(shop, /^\/(?:api\/v1|apis\/[^/]+\/v[^/]+)\/[a-z]+\?/);
+    const report = await plan(shop, apply(deployment("web", 2)), { send });
+    expect([report.verdict, ...linesOf(report)]).toEqual([
+      "incomplete",
+      "Pods: web 1 created, ready 1 → 2",
+      "Objects: web updated",
+    ]);
+    expect(caveatsOf(report)).not.toContain("changing already");
+    await expect(plan(shop, { kind: "drain", node: "a" }, { send })).rejects.toMatchObject({ code: "plan.unlisted" });
+  });
+});
+
+test("what would happen anyway is not blamed on a change, and a failing template goes on failing", async () => {
+  const cronJob = manifest("batch/v1 CronJob", "tick", {
+    spec: {
+      schedule: "* * * * *",
+      jobTemplate: { spec: { template: template("tick", { pod: { restartPolicy: "Never" } }) } },
+    },
+  });
+  const cluster = await startMemoryCluster([
+    ...nodes,
+    cronJob,
+    deployment("huge", 1, { cpu: "9" }),
+    deployment("crashing", 1),
+  ]);
+  const crashing = [...cluster.log.state().of(resources.pods)].find(([key]) => key.includes("crashing"))?.[0] ?? "";
+  const status = {
+    conditions: [{ type: "Ready", status: "False" }],
+    containerStatuses: [{ name: "main", restartCount: 5 }],
+  };
+  await cluster.client.patch(resources.pods, crashing, { status }, { type: "merge", subresource: "status" });
+  await cluster.create([deployment("starting", 2)], 0);
+  const report = await plan(cluster, {
+    kind: "delete",
+    targets: [{ resource: "pod", namespace: "default", name: crashing.slice("default/".length) }],
+  });
+  expect([report.verdict, linesOf(report)[0], report.pods.length]).toEqual(["safe", "Pods: crashing 1 restarted", 1]);
+  expect(caveatsOf(report)).toMatch(
+    /changing already.*deployment\/starting[^]*assumed to fail too: deployment\/crashing/,
+  );
+});
+
+test("an outcome that depends on the scheduler's choice says so", async () => {
+  const cluster = await startMemoryCluster(nodes);
+  const report = await plan(
+    cluster,
+    apply(deployment("first", 1, { cpu: "3" }), deployment("second", 1, { cpu: "3", ...inEast })),
+    { runs: 6 },
+  );
+  expect(linesOf(report)[0]).toMatch(
+    /^Pending: second 1 pod: 0\/2 nodes are available: .*Insufficient cpu.*\(in [1-5] of 6 simulations\)$/,
+  );
+});
+
+test("operators, autoscalers, the webhooks of pods and later effects are named, and only a CRD gets a dry run", async () => {
+  const configured = { container: { envFrom: [{ configMapRef: { name: "settings" } }] } };
+  const schema: JsonObject = { openAPIV3Schema: { type: "object", properties: { size: { type: "integer" } } } };
+  const cluster = await startMemoryCluster([
+    ...nodes,
+    manifest("v1 ConfigMap", "settings"),
+    deployment("web", 1, configured),
+    manifest("apiextensions.k8s.io/v1 CustomResourceDefinition", "caches.example.com", {
+      spec: {
+        group: "example.com",
+        scope: "Namespaced",
+        names: { kind: "Cache", plural: "caches" },
+        versions: [{ name: "v1", served: true, storage: true, schema }],
+      },
+    }),
+    manifest("example.com/v1 Cache", "hot", { size: 1 }),
+    manifest("autoscaling/v2 HorizontalPodAutoscaler", "web", {
+      spec: { maxReplicas: 3, scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" } },
+    }),
+    manifest("admissionregistration.k8s.io/v1 MutatingWebhookConfiguration", "mesh", {
+      webhooks: [
+        {
+          name: "inject.example.com",
+          clientConfig: { url: "https://mesh.invalid" },
+          rules: [{ operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] }],
+          sideEffects: "None",
+          admissionReviewVersions: ["v1"],
+        },
+      ],
+    }),
+  ]);
+  const settings = manifest("v1 ConfigMap", "settings", { data: { a: "b" } });
+  const cache = (size: JsonValue): Manifest => manifest("example.com/v1 Cache", "hot", { size });
+  const caveats = caveatsOf(await plan(cluster, apply(cache(2), settings, deployment("web", 2, configured))));
+  expect(caveats).toMatch(
+    /Operators.*cache\/hot[^]*inject\.example\.com[^]*horizontalpodautoscaler\/web[^]*not restarted.*web/,
+  );
+  // Only a dry run can find that the size is invalid. An aggregated API has no definition.
+  const aggregated: Send = (request) =>
+    cluster.send({
+      ...request,
+      target: request.target.replace("customresourcedefinitions/caches", "customresourcedefinitions/none"),
+    });
+  expect((await plan(cluster, apply(cache("big")), { send: aggregated })).rejected).toEqual([]);
+  expect(
+    (await plan(cluster, apply(cache("big")), { send: refusing(cluster, /customresourcedefinitions/) })).rejected,
+  ).toHaveLength(1);
+});
+
+test("a request that could change the cluster is never sent", () => {
+  const send = withoutEffect(() => Promise.reject(new Error("sent")));
+  expect(() => send({ method: "POST", target: "/api/v1/namespaces" })).toThrow("only reads");
+  expect(() => send({ method: "DELETE", target: "/api/v1/nodes/a?dryRun=All", body: utf8("{}") })).toThrow(
+    "only reads",
+  );
+});

@@ -1,0 +1,94 @@
+// What a plan finds. This is the output of `keelson plan --json`, so fields are only ever added.
+export { runsMax } from "./limits.ts";
+
+/** `resource` is the plural with its group, such as `deployments.apps`. `namespace` is empty for a cluster-scoped object. */
+export type ObjectRef = {
+  readonly resource: string;
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+};
+
+/** `runs` counts the simulations that found it. Fewer than the report's means that it depends on chance. */
+export type Finding = { readonly object: ObjectRef; readonly runs: number };
+
+/** `isDirect`: the change itself names the object. */
+export type ObjectChange = Finding & { readonly action: "created" | "updated" | "deleted"; readonly isDirect: boolean };
+
+/** A write of the change that the API server rejects. Like kubectl, the plan goes on with the others. */
+export type Rejection = Finding & { readonly message: string };
+
+/** The pods of one workload, or a pod without one. A pod that is replaced counts as restarted. */
+export type PodChange = Finding & {
+  readonly created: number;
+  readonly restarted: number;
+  readonly deleted: number;
+  readonly readyBefore: number;
+  readonly readyAfter: number;
+};
+
+/** Pods of a workload that never start, beyond those that did not before. */
+export type PendingPods = Finding & { readonly pods: number; readonly message: string };
+
+export type Blockage = Finding & {
+  readonly by: "quota" | "disruption-budget" | "admission" | "finalizer" | "lost-node" | "job-failure";
+  readonly message: string;
+};
+
+/** A Service that loses every ready endpoint. `seconds` is virtual time, and absent if it does not recover. */
+export type Outage = Finding & { readonly isPermanent: boolean; readonly seconds?: number };
+
+/** `object` is the claim, or the volume if it has none. */
+export type VolumeLoss = Finding & {
+  readonly fate: "destroyed" | "destroyed-when-unused" | "retained" | "unreachable" | "unknown";
+  readonly volume: string;
+  readonly capacity: string;
+};
+
+export type Caveat = {
+  readonly topic:
+    | "autoscaler"
+    | "containers"
+    | "control-plane"
+    | "drain"
+    | "incomplete"
+    | "later"
+    | "operator"
+    | "provisioner"
+    | "scheduler"
+    | "unlisted"
+    | "unsettled"
+    | "webhook";
+  readonly message: string;
+};
+
+export type Findings = {
+  readonly rejected: readonly Rejection[];
+  readonly objects: readonly ObjectChange[];
+  readonly pods: readonly PodChange[];
+  readonly pending: readonly PendingPods[];
+  readonly blocked: readonly Blockage[];
+  readonly outages: readonly Outage[];
+  readonly volumes: readonly VolumeLoss[];
+  readonly notSimulated: readonly Caveat[];
+};
+
+export type Report = Findings & {
+  /** `incomplete`: nothing bad was found, but an essential part could not be simulated. */
+  readonly verdict: "safe" | "harmful" | "incomplete";
+  readonly runs: number;
+};
+
+export function verdictOf(findings: Findings): Report["verdict"] {
+  const { rejected, pending, blocked, outages, volumes, notSimulated } = findings;
+  const lost = volumes.filter(({ fate }) => fate !== "retained");
+  if ([rejected, pending, blocked, outages, lost, lostPods(findings)].some((found) => found.length > 0))
+    return "harmful";
+  return notSimulated.some(({ topic }) => topic === "incomplete") ? "incomplete" : "safe";
+}
+
+/** Pods without a controller that are evicted or preempted. Those that go with a deletion are meant to. */
+export function lostPods({ pods, objects }: Findings): readonly PodChange[] {
+  const isDeletion = objects.some(({ action }) => action === "deleted");
+  return isDeletion ? [] : pods.filter(({ object, deleted }) => object.kind === "Pod" && deleted > 0);
+}

@@ -1,0 +1,37 @@
+// Starts everything that acts on a copy: the control plane, and what stands in for kubelets and provisioners.
+import { createDecisionLog, declareInformers, runController } from "@keelson/control";
+import { silentTelemetry } from "@keelson/sim";
+import type { Snapshot } from "../cluster/snapshot.ts";
+import { quietMs } from "../limits.ts";
+import { prepareControlPlane } from "./control-plane.ts";
+import type { Copy } from "./copy.ts";
+import { Kubelets } from "./kubelets.ts";
+import { externalProvisioners } from "./provisioners.ts";
+import { RefusedCreates } from "./refused-creates.ts";
+import { selectingControllers } from "./selecting-controllers.ts";
+
+export type Components = { readonly kubelets: Kubelets; readonly creates: RefusedCreates };
+
+export async function startComponents(
+  copy: Copy,
+  snapshot: Snapshot,
+  schedulerNames: ReadonlySet<string>,
+): Promise<Components> {
+  const { clock, client, informers, prng, scope } = copy;
+  const creates = new RefusedCreates(client, clock);
+  const startControlPlane = prepareControlPlane(copy, { snapshot, client: creates.client, schedulerNames });
+  const kubelets = new Kubelets(copy, snapshot);
+  const specs = [...selectingControllers, externalProvisioners(snapshot)];
+  for (const spec of specs) declareInformers(informers, spec);
+  informers.start(scope);
+  await clock.until(() => informers.unsynced().length === 0, quietMs);
+  kubelets.start();
+  startControlPlane();
+  const unrecorded = {
+    telemetry: silentTelemetry,
+    recorder: { record: () => undefined },
+    decisions: createDecisionLog(),
+  };
+  for (const spec of specs) runController({ ...unrecorded, clock, client, informers, prng }, scope, spec);
+  return { kubelets, creates };
+}

@@ -1,0 +1,3 @@
+// For tests of plans: a cluster in memory, and manifests for it.
+export * from "./manifests.ts";
+export * from "./memory-cluster.ts";
