@@ -11,15 +11,19 @@ const chaosMain = fileURLToPath(new URL("../../../../chaos/run.ts", import.meta.
 export const chaosCommand: Command = {
   name: "chaos",
   summary: "inject faults into a temporary cluster and check its invariants",
-  help: `keelson chaos SCENARIO|all|list: run fault-injection scenarios. They are only in the source repository: see chaos/README.md.`,
+  help: `keelson chaos SCENARIO|all|list: run fault-injection scenarios. They are only in the source repository: see chaos/README.md.
+To test an operator of your own, see keelson chaos operator --help.`,
   flags: {},
-  words: ["list", "all", "store", "cluster", "nodes", "objectives", "soak", "planted"],
+  words: ["operator", "list", "all", "store", "cluster", "nodes", "objectives", "soak", "planted"],
   // The scenario runner prints its own help.
   isTool: () => existsSync(chaosMain),
   run: (argv) =>
     new Promise((resolve, reject) => {
       if (!existsSync(chaosMain))
-        throw new AppError("cli.usage", "the scenarios are in the source repository; run it there");
+        throw new AppError(
+          "cli.usage",
+          "the scenarios are in the source repository; run it there, or try keelson chaos operator",
+        );
       const child = spawn(process.execPath, [chaosMain, ...argv], { stdio: "inherit" });
       // The terminal sends Ctrl-C to the child too; this process waits until the child has cleaned up.
       const wait = (): void => undefined;
