@@ -3,6 +3,7 @@ import type { Disk, Programs } from "@keelson/ports";
 import { CniFile } from "./cni-file.ts";
 import { removeOverlay } from "./machine/overlay.ts";
 import { setRoutes } from "./machine/routes.ts";
+import { removeWireGuard } from "./machine/wireguard.ts";
 import { removeTable } from "./packet-filter.ts";
 
 export async function cleanUp(
@@ -13,5 +14,6 @@ export async function cleanUp(
   await new CniFile(world, cniConfDir, runDir).remove();
   await setRoutes(world.programs, new Map());
   await removeOverlay(world.programs);
+  await removeWireGuard(world.programs);
   await removeTable(world.programs);
 }

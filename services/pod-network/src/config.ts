@@ -48,6 +48,12 @@ const spec = {
     oneOf: ["auto", "routes", "vxlan"],
     help: "how to reach pods on other nodes; auto uses direct routes within the node's subnet and VXLAN otherwise",
   },
+  encryption: {
+    kind: "string",
+    default: "none",
+    oneOf: ["none", "wireguard"],
+    help: "wireguard: reach pods on other nodes only through WireGuard, whatever --mode says; needs --cluster-cidr",
+  },
   cleanup: {
     kind: "bool",
     default: false,
@@ -68,10 +74,12 @@ export type PodNetworkConfig = {
   readonly cniDataDir: string;
   readonly runDir?: string;
   readonly mode: "auto" | "routes" | "vxlan";
+  /** Absent: none. */
+  readonly encryption?: "wireguard";
   readonly cleanup: boolean;
 };
 
-export const podNetworkHelp = `keelson-pod-network: sets up pod networking on one node: routes, VXLAN overlay, masquerading and NetworkPolicy.
+export const podNetworkHelp = `keelson-pod-network: sets up pod networking on one node: routes, VXLAN or WireGuard, masquerading and NetworkPolicy.
 
 ${flagsHelp(spec)}`;
 
@@ -95,6 +103,8 @@ export function parsePodNetworkConfig(
     problems.push(`--pod-cidr must be an IPv4 CIDR such as 10.244.0.0/24, or one of each family, not "${podCidr}"`);
   for (const cidr of values["cluster-cidr"])
     if (!isCidr(cidr)) problems.push(`--cluster-cidr must be a CIDR such as 10.244.0.0/16, not "${cidr}"`);
+  if (values.encryption === "wireguard" && values["cluster-cidr"].length === 0)
+    problems.push("--encryption=wireguard needs --cluster-cidr, the addresses that must not be sent to in clear text");
   if (!values["run-dir"].startsWith("/")) problems.push("--run-dir must be an absolute path");
   if (problems.length > 0) return { ok: false, problems };
   return {
@@ -111,6 +121,7 @@ export function parsePodNetworkConfig(
       cniDataDir: values["cni-data-dir"],
       runDir: values["run-dir"],
       mode: values.mode as PodNetworkConfig["mode"],
+      ...(values.encryption === "wireguard" && { encryption: "wireguard" }),
       cleanup: values.cleanup,
     },
   };

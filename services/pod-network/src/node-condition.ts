@@ -1,8 +1,10 @@
-// Sets the Node's condition NetworkUnavailable to False, which removes the taint that keeps pods off the node.
+// What the pod network says on its Node: the condition NetworkUnavailable=False, which removes the taint that keeps pods off
+// the node, and its WireGuard key.
 import { formatTime, resources, type Node } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
+import { publicKeyAnnotation, publicKeyOf } from "./node.ts";
 
 const type = "NetworkUnavailable";
 const reason = "PodNetworkIsUp";
@@ -20,13 +22,22 @@ export async function reportNetwork(client: ApiClient, clock: Clock, node: Node)
     lastHeartbeatTime: now,
     lastTransitionTime: before?.status === "False" ? (before.lastTransitionTime ?? now) : now,
   };
-  const outcome = await client.patch<Node>(
-    resources.nodes,
-    node.metadata?.name ?? "",
-    { status: { conditions: [condition] } },
-    { type: "strategic", subresource: "status" },
-  );
-  // The Node was deleted; the condition is set again when it is recreated.
+  await patchStatus(client, node, { status: { conditions: [condition] } });
+}
+
+/** Undefined withdraws it. Writes nothing when the Node says so already. */
+export async function publishKey(client: ApiClient, node: Node, publicKey: string | undefined): Promise<void> {
+  if (publicKeyOf(node) === publicKey) return;
+  await patchStatus(client, node, { metadata: { annotations: { [publicKeyAnnotation]: publicKey ?? null } } });
+}
+
+/** The only write that the pod network is allowed. It can also change annotations. */
+async function patchStatus(client: ApiClient, node: Node, patch: object): Promise<void> {
+  const outcome = await client.patch<Node>(resources.nodes, node.metadata?.name ?? "", patch, {
+    type: "strategic",
+    subresource: "status",
+  });
+  // The Node was deleted; this is written again when it is recreated.
   if (!outcome.ok && outcome.status.code !== 404)
     throw new AppError("node.refused", outcome.status.message, { retryable: true });
 }

@@ -35,6 +35,8 @@ export type OtherNode = {
   readonly first: string;
   /** The node's end of the overlay, which carries both families over IPv4. */
   readonly tunnel: { readonly address: string; readonly first: string };
+  /** What the node has published as its WireGuard key, if it encrypts. It may be any text. */
+  readonly publicKey?: string | undefined;
 };
 
 export function otherNodes(nodes: readonly Node[], nodeName: string, family: IpFamily = 4): readonly OtherNode[] {
@@ -44,8 +46,22 @@ export function otherNodes(nodes: readonly Node[], nodeName: string, family: IpF
     if (node.metadata?.name === nodeName || address === undefined || podCidrs === undefined || podCidr === undefined)
       return [];
     const tunnel = { address, first: firstAddress(podCidrs[4]) };
-    return [{ address: nodeAddress(node, family), podCidr, first: firstAddress(podCidr), tunnel }];
+    return [
+      {
+        address: nodeAddress(node, family),
+        podCidr,
+        first: firstAddress(podCidr),
+        tunnel,
+        publicKey: publicKeyOf(node),
+      },
+    ];
   });
+}
+
+export const publicKeyAnnotation = "keelson.dev/wireguard-public-key";
+
+export function publicKeyOf({ metadata }: Node): string | undefined {
+  return metadata?.annotations?.[publicKeyAnnotation];
 }
 
 export function firstAddress(podCidr: string): string {
@@ -53,10 +69,17 @@ export function firstAddress(podCidr: string): string {
 }
 
 /** The fields of a Node that this program uses, without those that the kubelet updates frequently. */
-export function usedFieldsOfNode({ metadata, spec, status }: Node): Node {
+export function usedFieldsOfNode(node: Node): Node {
+  const { metadata, spec, status } = node;
+  const publicKey = publicKeyOf(node);
   const conditions = (status?.conditions ?? []).filter(({ type }) => type === "NetworkUnavailable");
   return {
-    metadata: { name: metadata?.name, uid: metadata?.uid, resourceVersion: metadata?.resourceVersion },
+    metadata: {
+      name: metadata?.name,
+      uid: metadata?.uid,
+      resourceVersion: metadata?.resourceVersion,
+      ...(publicKey !== undefined && { annotations: { [publicKeyAnnotation]: publicKey } }),
+    },
     spec: { podCIDR: spec?.podCIDR, podCIDRs: spec?.podCIDRs },
     status: { addresses: status?.addresses, conditions },
   };

@@ -15,10 +15,11 @@ import { hostPortsResyncMs, sandboxPollMs } from "./limits.ts";
 import { PodFlows } from "./machine/flows.ts";
 import { forwardIpv4, forwardIpv6 } from "./machine/forwarding.ts";
 import { overlayBytes, removeOverlay, setOverlay } from "./machine/overlay.ts";
-import { setRoutes, wantedRoutes } from "./machine/routes.ts";
+import { encryptedRoutes, presentRoutes, setRoutes, wantedRoutes, withoutClearText } from "./machine/routes.ts";
 import { type Sandbox, Sandboxes } from "./machine/sandboxes.ts";
 import { removeTornFiles } from "./machine/torn-files.ts";
 import { findUplink, type Uplink } from "./machine/uplink.ts";
+import { removeWireGuard, setPeers, setWireGuard, wireGuardBytes, wireGuardLink } from "./machine/wireguard.ts";
 import {
   differs,
   usedFieldsOfNode,
@@ -28,11 +29,13 @@ import {
   otherNodes,
   podCidrsAmong,
   podCidrsOf,
+  publicKeyOf,
   type OtherNode,
   type PodCidrs,
 } from "./node.ts";
-import { reportNetwork } from "./node-condition.ts";
+import { publishKey, reportNetwork } from "./node-condition.ts";
 import { PacketFilter } from "./packet-filter.ts";
+import { wantedPeers } from "./peers.ts";
 import { PolicyView } from "./policy-view.ts";
 import { Reconciler } from "./reconciler.ts";
 
@@ -71,6 +74,10 @@ class PodNetwork implements Service {
   readonly #hostPorts: Reconciler;
   /** The pod CIDRs for which the packet filter is in place. Pods get addresses from no others. */
   #filtered: readonly string[] = [];
+  /** Whether the WireGuard link is there; undefined until this process has set it up or removed it. */
+  #hasWireGuard: boolean | undefined;
+  /** Addresses of the nodes that are cut off because only one side encrypts, or because of their key. */
+  #cutOff: readonly string[] = [];
 
   constructor(world: PodNetworkWorld, config: PodNetworkConfig) {
     const { client, clock, entropy, programs, telemetry } = world;
@@ -101,14 +108,20 @@ class PodNetwork implements Service {
     });
     this.#nodes = this.#informers.of<Node>(resources.nodes, { transform: usedFieldsOfNode });
     this.#nodes.onChange((change) => {
-      if (differs(change, ({ spec, status }) => [spec, status])) for (const one of this.#reconcilers()) one.wake();
+      if (differs(change, (node) => [node.spec, node.status, publicKeyOf(node)]))
+        for (const one of this.#reconcilers()) one.wake();
     });
     this.#policies = new PolicyView(this.#informers, () => this.#rules.wake());
     const dropped = telemetry.metrics.gauge(
       "keelson_pod_network_dropped_packets",
       "Packets dropped by NetworkPolicy (ingress, egress) or for a spoofed source address (borrowed).",
     );
+    const cutOff = telemetry.metrics.gauge(
+      "keelson_pod_network_cut_off_nodes",
+      "Nodes whose pods are unreachable because only one side encrypts, or because their key is unusable.",
+    );
     telemetry.metrics.onCollect(() => {
+      cutOff.set(this.#cutOff.length);
       for (const chain of ["ingress", "egress", "borrowed"] as const)
         dropped.set(this.#filters[4].dropped[chain] + this.#filters[6].dropped[chain], { chain });
     });
@@ -189,6 +202,13 @@ class PodNetwork implements Service {
   }
 
   async #keepRoutes(): Promise<void> {
+    const { client } = this.#world;
+    const publicKey = await (this.#config.encryption === undefined ? this.#routeInClearText() : this.#routeEncrypted());
+    const node = this.#nodes.get(this.#nodeName);
+    if (node !== undefined) await publishKey(client, node, publicKey);
+  }
+
+  async #routeInClearText(): Promise<undefined> {
     const { programs } = this.#world;
     const [podCidrs, uplink] = [this.#podCidrs(), await this.#uplink()];
     const others = this.#others();
@@ -198,6 +218,41 @@ class PodNetwork implements Service {
     if (far.length > 0) await setOverlay(programs, { ...uplink, first, firstIpv6 }, far);
     await setRoutes(programs, wantedRoutes(others, listOf(podCidrs), isOffLink));
     if (far.length === 0) await removeOverlay(programs);
+    if (this.#hasWireGuard !== false) await removeWireGuard(programs);
+    this.#hasWireGuard = false;
+    this.#noteCutOff(others.filter(({ publicKey }) => publicKey !== undefined));
+  }
+
+  /** Resolves with this node's public key. Whatever fails, no route in clear text stays. */
+  async #routeEncrypted(): Promise<string> {
+    const { programs } = this.#world;
+    const [ownCidrs, others] = [listOf(this.#podCidrs()), this.#others()];
+    if (this.#hasWireGuard === undefined) {
+      await setRoutes(programs, withoutClearText(await presentRoutes(programs)));
+      await removeOverlay(programs);
+    }
+    const publicKey = await setWireGuard(programs, {
+      mtu: (await this.#uplink()).mtu,
+      addresses: ownCidrs.map(firstAddress),
+    });
+    if (this.#hasWireGuard !== true) this.#cni.wake();
+    this.#hasWireGuard = true;
+    const peers = wantedPeers(others, { publicKey, podCidrs: ownCidrs });
+    const reachable = new Set([...peers.values()].flatMap(({ allowedIps }) => allowedIps));
+    await setPeers(programs, peers);
+    await setRoutes(programs, encryptedRoutes(others, ownCidrs, reachable));
+    this.#noteCutOff(others.filter(({ podCidr }) => !reachable.has(podCidr)));
+    return publicKey;
+  }
+
+  #noteCutOff(nodes: readonly OtherNode[]): void {
+    const cutOff = [...new Set(nodes.map(({ tunnel }) => tunnel.address))];
+    if (cutOff.some((address) => !this.#cutOff.includes(address)))
+      this.#world.telemetry.logger.log("warn", "pods of some nodes are unreachable until both sides encrypt", {
+        nodes: cutOff.length,
+        first: cutOff[0] ?? "",
+      });
+    this.#cutOff = cutOff;
   }
 
   async #keepFilter(): Promise<void> {
@@ -219,16 +274,26 @@ class PodNetwork implements Service {
     const known = this.#policies.get(this.#nodeName, sandboxes, family);
     if (known === undefined)
       throw new AppError("cluster.unknown", "the pods that NetworkPolicies select have not been synced yet");
-    const { clusterCidrs } = this.#config;
-    await this.#filters[family].write(podTable({ nodeName: this.#nodeName, podCidr, clusterCidrs, ...known }));
+    const { clusterCidrs, encryption } = this.#config;
+    const encryptedLink = encryption === undefined ? undefined : wireGuardLink;
+    await this.#filters[family].write(
+      podTable({ nodeName: this.#nodeName, podCidr, clusterCidrs, encryptedLink, ...known }),
+    );
+  }
+
+  /** Of the encapsulation between this node and any other. */
+  #overheadBytes(uplink: Uplink): number {
+    if (this.#config.encryption !== undefined) return wireGuardBytes;
+    return this.#others().some((other) => this.#isOffLink(uplink, other)) ? overlayBytes : 0;
   }
 
   async #enablePods(): Promise<void> {
     const { client, clock, telemetry } = this.#world;
     const uplink = await this.#uplink();
     const podCidrs = this.#filtered;
-    const isAnyOffLink = this.#others().some((other) => this.#isOffLink(uplink, other));
-    const mtu = isAnyOffLink ? uplink.mtu - overlayBytes : uplink.mtu;
+    if (this.#config.encryption !== undefined && this.#hasWireGuard !== true)
+      throw new AppError("node.no-wireguard", "WireGuard is not set up yet");
+    const mtu = uplink.mtu - this.#overheadBytes(uplink);
     if (await this.#cniFile.write(cniConfig({ podCidrs, mtu, dataDir: this.#config.cniDataDir })))
       telemetry.logger.log("info", "CNI configuration written", { podCidr: podCidrs.join(","), uplink: uplink.name });
     const node = this.#nodes.get(this.#nodeName);

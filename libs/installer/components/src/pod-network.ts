@@ -9,6 +9,7 @@ export type PodNetworkOptions = {
   /** Left out where the controller manager allocates it. */
   readonly podCidr?: string;
   readonly clusterCidr: string;
+  readonly encryption?: "wireguard" | undefined;
 };
 
 export function podNetworkSpec(instance: Instance, options: PodNetworkOptions): ProcessSpec {
@@ -18,6 +19,7 @@ export function podNetworkSpec(instance: Instance, options: PodNetworkOptions): 
     "node-ip": options.nodeIp,
     "pod-cidr": options.podCidr,
     "cluster-cidr": options.clusterCidr,
+    encryption: options.encryption,
   };
   return serviceProcess(instance, { service: "pod-network", kind: "network", stage: 3, flags });
 }

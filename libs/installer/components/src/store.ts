@@ -23,6 +23,8 @@ export type StoreOptions = Omit<HistorySettings, "historyMs"> & {
   /** `allowedCommonName` tells peers from clients where one CA signs both. */
   readonly peerTls: (TlsFiles & { readonly allowedCommonName?: string }) | undefined;
   readonly eventLog: EventLogAccess | undefined;
+  /** It hands leadership to another member. */
+  readonly avoidsLeadership?: boolean;
   /** For a cluster whose members join, leave and change their addresses. */
   readonly dynamicMembership?: {
     readonly peerAddressesFile: string;
@@ -59,6 +61,7 @@ export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpe
       "peer-cert-allowed-cn": peerTls.allowedCommonName,
     }),
     ...eventLogFlags(options.eventLog),
+    ...(options.avoidsLeadership === true && { "avoid-leadership": true }),
     ...(dynamicMembership && {
       // A new member is a learner until it has caught up, so a join never weakens the quorum.
       "auto-promote": dynamicMembership.autoPromote ?? true,

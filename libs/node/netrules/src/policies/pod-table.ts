@@ -24,6 +24,8 @@ export type PodNetworkView = {
   readonly pods: readonly PolicyPod[];
   /** Addresses of this node's pods that are missing from `pods` and that no policy can select. */
   readonly unselected?: readonly string[];
+  /** The only link through which packets may go to, or come from, the pods of other nodes. */
+  readonly encryptedLink?: string | undefined;
 };
 
 const multicast = ["224.0.0.0/4", "ff00::/8"];
@@ -46,6 +48,7 @@ export function podTable(view: PodNetworkView): NftTable {
     hook: "type filter hook prerouting priority raw; policy accept;",
     rules: [`iifname "veth*" fib saddr . iif oif missing counter drop`],
   });
+  if (view.encryptedLink !== undefined) addClearTextChains(table, view, view.encryptedLink);
   if (policies.length === 0) return table;
   const local = pods.filter((pod) => pod.nodeName === nodeName);
   const active = policies
@@ -75,6 +78,26 @@ export function podTable(view: PodNetworkView): NftTable {
     table.chains.set(direction, directionChain(direction, { ip, podCidr, policies: names }));
   }
   return table;
+}
+
+/** Routes are not enough: they vanish with their link, and the default route would then take the packets. */
+function addClearTextChains(table: TableDraft, { podCidr, clusterCidrs }: PodNetworkView, link: string): void {
+  const { family, ip, address } = table.dialect;
+  table.set("pods", `type ${address}; flags interval;`);
+  for (const range of mergeRanges(rangesOfCidrs([...clusterCidrs, podCidr], family)))
+    table.add("pods", formatRange(range, family));
+  table.chains.set("clear-text-out", {
+    hook: "type filter hook postrouting priority filter; policy accept;",
+    rules: [`${ip} daddr @pods ${ip} daddr != ${podCidr} oifname != "${link}" counter drop`],
+  });
+  table.chains.set("clear-text-in", {
+    hook: "type filter hook prerouting priority raw; policy accept;",
+    rules: [
+      ...[link, "veth*", "lo"].map((name) => `iifname "${name}" accept`),
+      `${ip} saddr @pods counter drop`,
+      `${ip} daddr @pods counter drop`,
+    ],
+  });
 }
 
 /** The base chain of one direction. Traffic of an isolated or unknown pod is dropped unless one of its policies accepts it. */
