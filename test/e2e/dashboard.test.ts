@@ -393,6 +393,11 @@ describe.skipIf(whyNoMachine() !== undefined || chromiumPath() === undefined)(
       await visit("/objects/nodes/-/node-1");
       await button("Drain").click();
       await sees("kubectl drain node-1 --ignore-daemonsets");
+      await page
+        .getByRole("region", { name: "Consequences" })
+        .getByText(/were unschedulable/)
+        .first()
+        .waitFor();
       await checkView("drain");
       await confirm("Drain");
       await sees("Done, as revision");

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { type ClusterReport, compileCache, ownModulesFlag, type ProcessReport } from "@keelson/supervisor";
+import { cleanUpAfterExit } from "../harness/cleanup-guard.ts";
 
 /** The CLI, for a Node that runs elsewhere than here. */
 export const cliMain = fileURLToPath(new URL("../../services/cli/src/main.ts", import.meta.url));
@@ -114,12 +115,22 @@ export async function startLocalCluster(
     };
     return eventually("every process to be ready", look, lateStartLimitMs).catch(() => undefined);
   };
+  const cancelCleanup = cleanUpAfterExit([
+    ...enter,
+    process.execPath,
+    ownModulesFlag,
+    cliMain,
+    "down",
+    "--data-dir",
+    dataDir,
+  ]);
   const up = await keelson("up", "--detach", "--json", "--data-dir", dataDir, ...flags);
   const isLate = up.code !== 0 && up.err.includes("the supervisor keeps retrying");
   const report = up.code === 0 ? (JSON.parse(up.out) as ClusterReport) : isLate ? await readyLater() : undefined;
   if (report === undefined) {
     const tails = spawnSync("sh", ["-c", `tail -n 5 ${dataDir}/logs/*.log`], { encoding: "utf8" }).stdout;
     await keelson("down", "--data-dir", dataDir);
+    cancelCleanup();
     throw new Error(`keelson up failed: ${up.err}\n${tails}`);
   }
   const process_ = async (name: string): Promise<ProcessReport> => {
@@ -131,6 +142,7 @@ export async function startLocalCluster(
   const down = async (): Promise<void> => {
     const ran = await keelson("down", "--data-dir", dataDir);
     if (ran.code !== 0) throw new Error(ran.err);
+    cancelCleanup();
   };
   return {
     dataDir,

@@ -1,7 +1,7 @@
 // A steady writer as a program, for a separate machine: writes until it is told to stop, then reports the results.
 import { SteadyWriter } from "../machines/steady-writer.ts";
 
-const writer = new SteadyWriter(process.argv[2] ?? "/etc/kubernetes/admin.conf");
+const writer = new SteadyWriter(process.argv[2] ?? "/etc/kubernetes/admin.conf", process.argv.slice(3));
 process.once("SIGTERM", () => {
   void writer.stop().then((written) => {
     process.stdout.write(`${JSON.stringify(written)}\n`);

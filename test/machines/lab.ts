@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { eventually, type Ran, runCommand, temporaryDirectory } from "../e2e/local-cluster.ts";
+import { cleanUpAfterExit } from "../harness/cleanup-guard.ts";
 import { RealMachines } from "./real-machines.ts";
 
 const program = join(import.meta.dirname, "main.ts");
@@ -15,9 +16,11 @@ export class Lab {
   readonly #machines = new RealMachines(join(this.folder, "machines"));
   /** For every command: `KEELSON_RELEASE` names the checkout that machines run. */
   readonly env: Record<string, string>;
+  readonly #cancelCleanup: () => void;
 
   constructor(runtime: "containerd" | "hollow" = "containerd") {
     this.env = { KEELSON_MACHINES: join(this.folder, "machines"), KEELSON_RUNTIME: runtime };
+    this.#cancelCleanup = cleanUpAfterExit([process.execPath, program, "down"], this.env);
   }
 
   /** An action of `npm run machines`; throws when it fails. */
@@ -49,6 +52,23 @@ export class Lab {
     return runCommand(process.execPath, [program, "keelson", name, ...words], this.env);
   }
 
+  /** Kills a `keelson` command once its output matches `when`, and returns that output. Throws if it ends before. */
+  async interrupt(name: string, words: readonly string[], when: RegExp): Promise<string> {
+    const child = spawn(process.execPath, [program, "keelson", name, ...words], {
+      env: { ...process.env, ...this.env },
+      stdio: ["ignore", "pipe", "inherit"],
+      detached: true,
+    });
+    let output = "";
+    for await (const text of child.stdout.setEncoding("utf8")) {
+      output += text as string;
+      if (child.pid === undefined || !when.test(output)) continue;
+      process.kill(-child.pid, "SIGKILL");
+      return output;
+    }
+    throw new Error(`${words.join(" ")} ended too early:\n${output}`);
+  }
+
   /** On a control plane; throws when it fails. */
   async kubectl(name: string, ...words: readonly string[]): Promise<string> {
     return outputOf(await this.run(name, ["kubectl", `--kubeconfig=${adminKubeconfig}`, ...words]), words);
@@ -76,6 +96,7 @@ export class Lab {
 
   async close(): Promise<void> {
     await this.act("down");
+    this.#cancelCleanup();
     rmSync(this.folder, { recursive: true, force: true });
   }
 }

@@ -85,7 +85,7 @@ async function succeed(running: Promise<Ran>): Promise<Ran> {
 }
 
 /** The agent comes first, since it would restart the others. */
-function processesOn({ root, dataDir }: LabMachine): readonly number[] {
+export function processesOn({ root, dataDir }: LabMachine): readonly number[] {
   const all = readdirSync("/proc")
     .map(Number)
     .filter((pid) => pid > 0);

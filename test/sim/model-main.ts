@@ -23,12 +23,14 @@ export async function runModelSeeds<Options extends object>(model: Model<Options
   const narrowed = JSON.parse(values.options) as Partial<Options>;
   const from = Number(values.seed);
   const totals = new Map<string, number>();
+  let passes = 0;
   let failures = 0;
   for (let seed = from; seed < from + Number(values.seeds); seed++) {
     const options = { ...model.generate(seed), ...narrowed };
     const { violation, counts } = await model.run(seed, options);
     for (const [name, value] of counts) totals.set(name, (totals.get(name) ?? 0) + value);
-    if (violation !== undefined) {
+    if (violation === undefined) passes++;
+    else {
       failures++;
       say(`options: ${JSON.stringify(options)}`);
       say(`violation: ${violation}`);
@@ -37,5 +39,6 @@ export async function runModelSeeds<Options extends object>(model: Model<Options
     if (values.first && failures > 0) break;
   }
   for (const [name, value] of totals) say(`${name.padEnd(28)} ${value}`);
+  say(`${passes} seeds passed, ${failures} failed`);
   process.exitCode = failures === 0 ? 0 : 1;
 }

@@ -6,6 +6,8 @@ import { nftablesRestart, ufw } from "./scenarios/firewalls.ts";
 import { install, reset } from "./scenarios/install.ts";
 import { clockJumps, powerCut, reboot } from "./scenarios/restarts.ts";
 import { installEarlier, join, upgrade } from "./scenarios/second-machine.ts";
+import { upgradeAll } from "./scenarios/upgrade-all.ts";
+import { wireGuard } from "./scenarios/wireguard.ts";
 
 export const scenarios: readonly Scenario[] = [
   install,
@@ -19,7 +21,9 @@ export const scenarios: readonly Scenario[] = [
   fullDisk,
   installEarlier,
   upgrade,
+  upgradeAll,
   join,
+  wireGuard,
   manyPods,
   reset,
   cgroups,

@@ -3,17 +3,19 @@ import { AppError } from "@keelson/base";
 import type { FlagSpec } from "@keelson/process";
 
 /** A letter counts only for a command that has the flag. */
-const shortFlags: ReadonlyMap<string, string> = new Map([
+const shortFlags: readonly (readonly [letter: string, name: string])[] = [
   ["A", "all-namespaces"],
   ["c", "container"],
   ["d", "delete"],
+  ["f", "filename"],
   ["f", "follow"],
   ["l", "selector"],
   ["n", "namespace"],
   ["o", "output"],
   ["p", "patch"],
+  ["R", "recursive"],
   ["y", "yes"],
-]);
+];
 
 /** Gives every known flag the form `--name` or `--name=value`: `-n shop`, `-nshop`, `-Ap` and `-namespace shop`. */
 export function withLongFlags(flags: FlagSpec, words: readonly string[]): readonly string[] {
@@ -38,8 +40,9 @@ function longForms(flags: FlagSpec, word: string): readonly string[] {
   if (Object.hasOwn(flags, word.slice(1).split("=")[0] ?? "")) return [`-${word}`];
   const forms: string[] = [];
   for (let at = 1; at < word.length; at++) {
-    const name = shortFlags.get(word.charAt(at));
-    if (name === undefined || !Object.hasOwn(flags, name)) return [word];
+    const [, name] =
+      shortFlags.find(([letter, long]) => letter === word.charAt(at) && Object.hasOwn(flags, long)) ?? [];
+    if (name === undefined) return [word];
     const rest = word.slice(at + 1);
     if (rest !== "" && (flags[name]?.kind !== "bool" || rest.startsWith("=")))
       return [...forms, `--${name}=${rest.replace(/^=/, "")}`];

@@ -8,9 +8,11 @@ import { backupCommand } from "./commands/backup.ts";
 import { certificateKeyCommand, certsCheckCommand, certsRenewCommand } from "./commands/certs.ts";
 import { certsRotateCommand } from "./commands/certs-rotate.ts";
 import { chaosCommand } from "./commands/chaos.ts";
+import { chaosOperatorCommand } from "./commands/chaos-operator.ts";
 import { completionCommand } from "./commands/completion.ts";
 import { crictlCommand } from "./commands/crictl.ts";
 import { dashboardCommand } from "./commands/dashboard.ts";
+import { envtestCommand } from "./commands/envtest.ts";
 import { atCommand } from "./commands/history/at.ts";
 import { blameCommand } from "./commands/history/blame.ts";
 import { diffCommand } from "./commands/history/diff.ts";
@@ -19,6 +21,7 @@ import { exportCommand } from "./commands/history/export.ts";
 import { forgetCommand } from "./commands/history/forget.ts";
 import { forkCommand } from "./commands/history/fork.ts";
 import { logCommand } from "./commands/history/log.ts";
+import { recordCommand, recordStatusCommand } from "./commands/history/record.ts";
 import { replayCommand } from "./commands/history/replay.ts";
 import { showCommand } from "./commands/history/show.ts";
 import { tagCommand } from "./commands/history/tag.ts";
@@ -26,6 +29,7 @@ import { undoCommand } from "./commands/history/undo.ts";
 import { whyCommand } from "./commands/history/why.ts";
 import { kubeconfigCommands } from "./commands/kubeconfig.ts";
 import { logsCommand } from "./commands/logs.ts";
+import { machineApplyCommand } from "./commands/machine/apply.ts";
 import { initCommand } from "./commands/machine/init.ts";
 import { joinCommand } from "./commands/machine/join.ts";
 import { leaveCommand, machineRunCommand, resetCommand } from "./commands/machine/machine.ts";
@@ -35,10 +39,12 @@ import { upgradeCommand } from "./commands/machine/upgrade.ts";
 import { memberReplaceCommand } from "./commands/member-replace.ts";
 import { imageCommands } from "./commands/image.ts";
 import { nodeCommands } from "./commands/node.ts";
+import { planCommand } from "./commands/plan.ts";
 import { restoreCommand } from "./commands/restore.ts";
 import { downCommand, processCommands, statusCommand } from "./commands/running.ts";
 import { snapshotRestoreCommand, snapshotStatusCommand } from "./commands/snapshot.ts";
 import { storeBackupCommand } from "./commands/store-backup.ts";
+import { testClusterCommands } from "./commands/test-cluster.ts";
 import { etcdctlCommand, kubectlCommand } from "./commands/tools.ts";
 import { storeUpCommand, upCommand } from "./commands/up.ts";
 
@@ -56,6 +62,7 @@ export const commands: readonly Command[] = [
   blameCommand,
   whyCommand,
   undoCommand,
+  planCommand,
   atCommand,
   replayCommand,
   forkCommand,
@@ -64,6 +71,8 @@ export const commands: readonly Command[] = [
   tagCommand,
   exportCommand,
   forgetCommand,
+  recordStatusCommand,
+  recordCommand,
   kubectlCommand,
   etcdctlCommand,
   crictlCommand,
@@ -90,7 +99,11 @@ export const commands: readonly Command[] = [
   tokenListCommand,
   tokenDeleteCommand,
   machineRunCommand,
+  machineApplyCommand,
   storeUpCommand,
+  envtestCommand,
+  ...testClusterCommands,
+  chaosOperatorCommand,
   chaosCommand,
   storeBackupCommand,
   snapshotStatusCommand,

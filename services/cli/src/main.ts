@@ -1,4 +1,5 @@
 // The `keelson` command: finds the sub-command, runs it, and turns its outcome into an exit code.
+import { existsSync } from "node:fs";
 import { productVersion, stderrIsJournal } from "@keelson/adapters/node";
 import { namingSources } from "@keelson/adapters/telemetry";
 import { AppError, messageOf } from "@keelson/base";
@@ -23,15 +24,20 @@ const context: CommandContext = {
 
 const { broken, exit } = guardOutput(context.problem);
 
-/** These commands load only their own modules, because `up` stays resident as the cluster's supervisor. */
+/** These commands load only their own modules, because `up` and `machine run` stay resident as supervisors. */
 const lightweight: Readonly<Record<string, () => Promise<Command>>> = {
   up: async () => (await import("./commands/up.ts")).upCommand,
   down: async () => (await import("./commands/running.ts")).downCommand,
   status: async () => (await import("./commands/running.ts")).statusCommand,
+  "machine run": async () => (await import("./commands/machine/machine.ts")).machineRunCommand,
 };
+
+/** Exists on a machine that `keelson upgrade --all` has reached. */
+const releaseSelection = "/var/lib/keelson/releases/selection.json";
 
 async function main(words: readonly string[]): Promise<number> {
   const { leading, rest: argv } = splitLeadingFlags(words);
+  if (existsSync(releaseSelection)) (await import("@keelson/machine/hand-over")).handOverCommand(words, argv);
   if (/^--?version$|^version$/.test(argv[0] ?? "")) {
     context.out(`keelson ${productVersion}\n`);
     return 0;
@@ -40,7 +46,8 @@ async function main(words: readonly string[]): Promise<number> {
   if (command === undefined) return explain(argv);
   const rest = [...leading, ...argv.slice(command.name.split(" ").length)];
   if (command.isTool?.(rest) === true) return command.run(rest, context);
-  if (rest.some((word) => /^--?(help|h)$/.test(word))) {
+  const own = rest.includes("--") ? rest.slice(0, rest.indexOf("--")) : rest;
+  if (own.some((word) => /^--?(help|h)$/.test(word))) {
     context.out(`${command.help}\n`);
     return 0;
   }
@@ -53,8 +60,13 @@ async function main(words: readonly string[]): Promise<number> {
 
 async function commandOf(argv: readonly string[]): Promise<Command | undefined> {
   const [first = ""] = argv;
-  if (Object.hasOwn(lightweight, first)) return lightweight[first]?.();
-  const { commands } = await import("./catalogue.ts");
+  const light = [first, argv.slice(0, 2).join(" ")].find((name) => Object.hasOwn(lightweight, name));
+  if (light !== undefined) return lightweight[light]?.();
+  // A test suite waits for these, possibly before each test.
+  const commands =
+    first === "test-cluster"
+      ? (await import("./commands/test-cluster.ts")).testClusterCommands
+      : (await import("./catalogue.ts")).commands;
   return commands.find(({ name }) => name.split(" ").every((word, i) => argv[i] === word));
 }
 
@@ -97,7 +109,8 @@ main(process.argv.slice(2)).then(exit, (error: unknown) => {
   const code = error instanceof AppError && !/^cli\.|^api\.rejected$/.test(error.code) ? ` (${error.code})` : "";
   const message = messageOf(error);
   // These quote the cluster, whose text must not control the terminal.
-  const isQuoted = error instanceof AppError && /^(?:cli\.(?:history|undo|export)|api\.rejected)$/.test(error.code);
+  const isQuoted =
+    error instanceof AppError && /^(?:cli\.(?:history|undo|export)|api\.rejected|plan\..*)$/.test(error.code);
   context.problem(`${isQuoted ? printable(message) : message}${code}`);
   if (!(error instanceof AppError) && error instanceof Error) context.err(`${namingSources(error.stack)}\n`);
   return exit(1);

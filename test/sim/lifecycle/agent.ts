@@ -14,6 +14,7 @@ import {
   type GenerationRecord,
   isNewer,
   type MachineSettings,
+  type Release,
   type Send,
 } from "@keelson/lifecycle";
 import type { Machine, World } from "./world.ts";
@@ -24,19 +25,23 @@ export const stopMsMax = 6_000;
 export class Agent implements ApiView {
   readonly machine: Machine;
   readonly settings: MachineSettings;
+  readonly release: Release;
   readonly generation: Generation;
   readonly exchange: GenerationExchange;
   /** `waiting`: at the fence. `halted`: it runs nothing, but still passes on what it has heard. */
   state: "waiting" | "maintenance" | "running" | "halted" = "waiting";
   hosts: readonly string[];
   isUnreachable = false;
+  isFailing = false;
+  hasLostStore = false;
   readonly #world: World;
   #followsApi = false;
 
-  constructor(world: World, machine: Machine, settings: MachineSettings) {
+  constructor(world: World, machine: Machine, settings: MachineSettings, release: Release) {
     this.#world = world;
     this.machine = machine;
     this.settings = settings;
+    this.release = release;
     this.generation = generationOf(settings.cluster);
     this.hosts = machine.disk.peers;
     const record = settings.cluster.generation === undefined ? undefined : recordOf(settings.cluster);
@@ -65,7 +70,7 @@ export class Agent implements ApiView {
     });
     if (machine.agent !== this) return;
     this.state = ({ nothing: "halted", maintenance: "maintenance", everything: "running" } as const)[run];
-    this.#followsApi = run === "everything";
+    this.#followsApi = run === "everything" && settings.role !== "store";
     const { data } = machine.disk;
     if (run === "maintenance" && settings.operation?.forcesNewCluster === true && data !== undefined)
       data.store.members = data.store.members.filter(({ id }) => id === data.memberId);
@@ -124,7 +129,7 @@ export class Agent implements ApiView {
     this.isUnreachable = store === undefined;
     if (store === undefined) return;
     const others = world.machines.filter((other) => other !== machine && world.served(other)?.store === store);
-    this.hosts = others.map(({ address }) => address);
+    this.hosts = others.filter(({ agent }) => agent?.settings.role !== "store").map(({ address }) => address);
   }
 }
 

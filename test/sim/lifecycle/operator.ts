@@ -150,8 +150,10 @@ export class Operator {
     const result = attempt();
     world.observer.onChange();
     if (blame === undefined || live === undefined) return result;
-    this.check(voters.length < 3 || world.acceptsWrites(live), `${blame} cost the cluster its quorum`);
-    const wasVoter = data?.store === live && voters.length > 1 && voters.some(({ id }) => id === data.memberId);
+    // The cluster ends with its only control plane, whatever store-only machines it has.
+    const isLast = voters.every(({ id, isStoreOnly = false }) => isStoreOnly || id === data?.memberId);
+    this.check(voters.length < 3 || isLast || world.acceptsWrites(live), `${blame} cost the cluster its quorum`);
+    const wasVoter = data?.store === live && !isLast && voters.some(({ id }) => id === data.memberId);
     this.check(!wasVoter || machine.disk.data === data, `${blame} removed the data of a voter`);
     return result;
   }

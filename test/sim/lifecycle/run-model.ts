@@ -67,7 +67,8 @@ export async function runLifecycleModel(seed: number, options: LifecycleOptions)
   return { violation: operator.violations[0], counts: operator.counts, wasFaulted };
 }
 
-async function install(operator: Operator, world: World): Promise<void> {
+/** Three control planes and a worker. */
+export async function install(operator: Operator, world: World): Promise<void> {
   operator.init(world.machine("cp-1"));
   await world.sleep(2_000);
   const joins = ["cp-2", "cp-3", "worker-1"].map((name) =>
@@ -121,8 +122,10 @@ function checkOutcome(operator: Operator, world: World, { on, command }: Scenari
       .toSorted()
       .join() ?? "no quorum";
   operator.check(found === members.join(), `after ${command.kind} the members are ${found}, not ${members.join()}`);
-  for (const name of members)
-    operator.check(live?.nodes.get(name)?.isControlPlane === true, `after ${command.kind} a control plane has no Node`);
+  for (const { name, isStoreOnly = false } of live?.members ?? []) {
+    const isRight = live?.nodes.get(name)?.isControlPlane === (isStoreOnly ? undefined : true);
+    operator.check(isRight, `after ${command.kind} only the control planes must have Nodes, and ${name} differs`);
+  }
   const hasLeft = command.kind === "reset" || command.kind === "leave";
   if (command.kind === "reset") operator.check(disk.settings === undefined && !disk.hasKeys, "reset left files");
   if (!hasLeft) operator.check(disk.settings?.operation === undefined, `${command.kind} is still marked as unfinished`);
@@ -193,6 +196,7 @@ function generateCommand(prng: Prng): Command {
     join,
     { ...join, as: prng.pick(names) },
     { kind: "join", role: "worker" },
+    { kind: "join", role: "store" },
     { kind: "leave" },
     { kind: "leave", name: prng.pick(names) },
     { kind: "reset" },

@@ -16,6 +16,14 @@ export type Scenario = {
 
 const controlPlanes = ["cp-1", "cp-2", "cp-3"];
 const asControlPlane = { kind: "join", role: "control-plane" } as const;
+const asStoreOnly = { kind: "join", role: "store" } as const;
+
+/** Leaves two control planes, and `new-1` as a store-only machine. */
+async function twoAndThird(operator: Operator, world: World): Promise<void> {
+  await operator.type(world.machine("cp-3"), { kind: "reset" });
+  await operator.type(world.machine("new-1"), asStoreOnly);
+  operator.takeBackup();
+}
 
 export const scenarios: Readonly<Record<string, Scenario>> = {
   "a worker joins": { on: "new-1", command: { kind: "join", role: "worker" }, expect: controlPlanes },
@@ -55,6 +63,48 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     on: "cp-2",
     command: { kind: "leave", name: "cp-1" },
     expect: ["cp-2", "cp-3"],
+  },
+  "a store-only machine joins two control planes": {
+    before: (operator, world) => operator.type(world.machine("cp-3"), { kind: "reset" }),
+    on: "new-1",
+    command: asStoreOnly,
+    expect: ["cp-1", "cp-2", "new-1"],
+  },
+  "a store-only machine joins under the name of a Node": {
+    on: "new-1",
+    command: { ...asStoreOnly, as: "worker-1" },
+    expect: "machine.name-taken",
+  },
+  "a store-only machine is reset": {
+    before: twoAndThird,
+    on: "new-1",
+    command: { kind: "reset" },
+    expect: ["cp-1", "cp-2"],
+  },
+  "the last control plane leaves a store-only machine": {
+    before: async (operator, world) => {
+      await twoAndThird(operator, world);
+      await operator.type(world.machine("cp-2"), { kind: "reset" });
+    },
+    on: "cp-1",
+    command: { kind: "leave" },
+    expect: "machine.no-majority",
+  },
+  "a backup is restored on a store-only machine": {
+    before: twoAndThird,
+    on: "new-1",
+    command: { kind: "restore" },
+    expect: "machine.not-control-plane",
+  },
+  "a backup is restored while a control plane and the store-only machine are off": {
+    before: async (operator, world) => {
+      await twoAndThird(operator, world);
+      for (const name of ["cp-1", "new-1"]) operator.powerOff(world.machine(name));
+    },
+    off: ["cp-3"],
+    on: "cp-2",
+    command: { kind: "restore" },
+    expect: ["cp-2"],
   },
   "a mistyped machine is removed": { on: "cp-2", command: { kind: "leave", name: "cp-9" }, expect: "machine.unknown" },
   "a control plane leaves": { on: "cp-3", command: { kind: "leave" }, expect: ["cp-1", "cp-2"] },

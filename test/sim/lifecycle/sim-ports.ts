@@ -74,9 +74,9 @@ export function simPorts(site: Site, process: Process, prng: Prng): LifecyclePor
     perform: async (step) => {
       await pause();
       process.beforeStep(step);
-      await pause(0);
+      await pause(step.kind === "hold-steady" ? step.ms : 0);
       const deadline = world.clock.monoMs() + stepLimitMs;
-      while (!process.aroundAttempt(step, () => attemptStep(site, step))) {
+      while (!process.aroundAttempt(step, () => attemptStep(site, step, process))) {
         if (world.clock.monoMs() > deadline) throw new AppError("machine.not-ready", `${step.kind} timed out`);
         await pause(1_000);
       }

@@ -1,6 +1,7 @@
 // What each step of a plan does to the simulated world. The store guards its quorum as the real one does.
 import { AppError, must } from "@keelson/base";
 import { type MachineSettings, type Operation, type Step } from "@keelson/lifecycle";
+import type { Process } from "./sim-ports.ts";
 import {
   type Disk,
   emptyDisk,
@@ -21,11 +22,12 @@ export type Site = {
 };
 
 /** False while the step has to wait. Throws AppError when it fails. */
-export function attemptStep({ world, machine, backup }: Site, step: Step): boolean {
+export function attemptStep({ world, machine, backup }: Site, step: Step, process: Process): boolean {
   const { disk, agent } = machine;
   const write = (change: Partial<Disk>): true => ((machine.disk = { ...disk, ...change }), true);
   const store = agent?.state === "maintenance" ? disk.data?.store : world.liveAt(machine);
   const isServing = agent?.state === "running" || agent?.state === "maintenance";
+  const isHealthy = (except: readonly string[] = []): boolean => agent?.isFailing !== true || except.length > 0;
   switch (step.kind) {
     case "save-settings":
     case "disable":
@@ -75,8 +77,23 @@ export function attemptStep({ world, machine, backup }: Site, step: Step): boole
     case "restart":
       if (step.kind !== "start") machine.agent = undefined;
       if (step.kind !== "stop") world.startAgent(machine);
+      if (step.kind !== "stop" && disk.settings !== undefined && machine.agent === undefined)
+        throw new AppError("machine.service", "the service did not start");
       return true;
+    case "select-release":
+      return write({
+        selection: {
+          current: step.current,
+          candidate: step.candidate && { release: step.candidate, watcher: process },
+        },
+      });
+    case "save-rollback-point":
+      return write({ rollbackPoint: step.point });
+    case "hold-steady":
+      if (isServing && isHealthy(step.except)) return true;
+      throw new AppError("machine.service", "a process exited soon after it was ready");
     case "await-processes":
+      return isServing && store !== undefined && isHealthy(step.except);
     case "await-api":
       return isServing && store !== undefined;
     case "notify-nodes":

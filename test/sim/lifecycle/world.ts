@@ -12,10 +12,15 @@ import {
   type MachineFacts,
   type MachineSettings,
   type Member,
+  type Release,
+  releaseToStart,
+  type RollbackPoint,
+  type Selection,
 } from "@keelson/lifecycle";
 import { createVirtualClock } from "@keelson/sim";
 import { Agent } from "./agent.ts";
 import { Network } from "./network.ts";
+import type { Process } from "./sim-ports.ts";
 
 export type StoredMember = Omit<Member, "isUp">;
 
@@ -42,12 +47,19 @@ export type Disk = Files & {
   readonly settings?: MachineSettings | undefined;
   readonly data?: StoreData | undefined;
   readonly staged?: StoreData | undefined;
+  readonly selection?: Selection<Process>;
+  readonly rollbackPoint?: RollbackPoint;
   readonly checkpoints: Readonly<Record<string, Files & { readonly data?: StoreData | undefined }>>;
 };
 
 /** The files of a machine that knows of no other. */
 export const noPeers = { peers: [], newest: undefined, delivered: firstGeneration } as const;
 export const emptyDisk: Disk = { hasKeys: false, ...noPeers, checkpoints: {} };
+
+export const installedRelease: Release = { version: "1.0.0" };
+
+/** What a bad release or setting does to a machine: its agent exits at once, or its processes fail after some time. */
+export type Defect = "cannot-start" | { readonly afterMs: number; readonly stopsStore: boolean };
 
 export type Machine = {
   readonly name: string;
@@ -75,6 +87,7 @@ export class World {
   #ids = 0;
   /** Set before the clock first moves. */
   observer!: Observer;
+  defectOf: (settings: MachineSettings, release: Release) => Defect | undefined = () => undefined;
 
   constructor(prng: Prng, clockOffsetsMs: Readonly<Record<string, number>>) {
     this.#prng = prng;
@@ -115,6 +128,7 @@ export class World {
     return {
       settings: disk.settings,
       isRunning: agent !== undefined,
+      failing: agent?.isFailing === true ? ["kubelet"] : [],
       memberId: disk.data?.memberId,
       otherControlPlanes: [...disk.peers, ...former],
       newestGeneration: disk.newest ?? firstGeneration,
@@ -123,7 +137,7 @@ export class World {
 
   /** The data that other machines can reach on this one. */
   served({ agent, disk }: Machine): StoreData | undefined {
-    return agent?.state === "running" ? disk.data : undefined;
+    return agent?.state === "running" && !agent.hasLostStore ? disk.data : undefined;
   }
 
   isUp(store: Store, { id }: StoredMember): boolean {
@@ -168,10 +182,18 @@ export class World {
   }
 
   startAgent(machine: Machine): void {
-    const { settings } = machine.disk;
+    const { settings, selection = { current: installedRelease } } = machine.disk;
     if (settings === undefined || machine.agent !== undefined) return;
-    machine.agent = new Agent(this, machine, settings);
-    void machine.agent.run();
+    const release = releaseToStart(selection, ({ diedMs }) => diedMs === undefined);
+    const defect = this.defectOf(settings, release);
+    if (defect === "cannot-start") return;
+    const agent = (machine.agent = new Agent(this, machine, settings, release));
+    if (defect !== undefined)
+      this.clock.after(defect.afterMs, () => {
+        agent.isFailing = true;
+        agent.hasLostStore = defect.stopsStore;
+      });
+    void agent.run();
   }
 
   /** The agents that take part in peer discovery. */
@@ -194,7 +216,8 @@ export class World {
         if (agent?.state !== "running") continue;
         const store = this.liveAt(machine);
         if (store === undefined || !machine.disk.hasKeys) continue;
-        if (agent.settings.role === "control-plane") this.#runMember(machine, agent.settings, store);
+        if (agent.settings.role !== "worker") this.#runMember(machine, agent.settings, store);
+        if (agent.settings.role === "store") continue;
         const isMember = store.members.some(({ id }) => id === this.served(machine)?.memberId);
         if (agent.settings.role === "worker" || isMember) register(store, agent.settings);
       }
@@ -212,7 +235,10 @@ export class World {
       return;
     }
     if (data.store !== store || own?.id !== data.memberId) return;
-    const next = own.name === "" ? { ...own, name: settings.name } : { ...own, isLearner: false };
+    const next =
+      own.name === ""
+        ? { ...own, name: settings.name, isStoreOnly: settings.role === "store" }
+        : { ...own, isLearner: false };
     store.members = store.members.map((member) => (member === own ? next : member));
     const peers = store.members.map(({ address }) => address).filter((address) => address !== machine.address);
     machine.disk = { ...machine.disk, peers };

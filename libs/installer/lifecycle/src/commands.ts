@@ -8,8 +8,9 @@ import { type LeaveFacts, planLeave, planRemoval, planReset } from "./plans/leav
 import { changedSettings, planReconfigure, planUpgrade } from "./plans/restart.ts";
 import { planRestore, type RestoreSource } from "./plans/restore.ts";
 import type { LifecyclePorts, LockAttempt } from "./ports.ts";
+import type { Release } from "./release.ts";
 import { runPlan } from "./run-plan.ts";
-import type { MachineSettings } from "./settings.ts";
+import { hasStoreMember, type MachineSettings } from "./settings.ts";
 
 export async function join(ports: LifecyclePorts, wanted: MachineSettings): Promise<void> {
   const machine = await ports.machine();
@@ -38,10 +39,11 @@ export async function reset(ports: LifecyclePorts, force: boolean): Promise<void
   );
 }
 
-export async function upgrade(ports: LifecyclePorts): Promise<void> {
+/** `installed`: given where a rollout has selected another release, which it replaces. */
+export async function upgrade(ports: LifecyclePorts, installed?: Release): Promise<void> {
   const machine = await ports.machine();
   await runLocked(ports, { settings: lockerOf(machine), waitMs: 0 }, (store) =>
-    Promise.resolve(planUpgrade({ machine, store })),
+    Promise.resolve(planUpgrade({ machine, store }, installed)),
   );
 }
 
@@ -87,7 +89,8 @@ async function leaveFacts(
   name = machine.settings?.name,
 ): Promise<LeaveFacts> {
   const facts = { machine, store, node: undefined, nodeDeletionProblem: undefined };
-  if (name === undefined || !store.hasQuorum) return facts;
+  // A store-only machine has no Node, and no access to the API.
+  if (name === undefined || !store.hasQuorum || machine.settings?.role === "store") return facts;
   try {
     const node = await ports.node(name);
     return { ...facts, node, nodeDeletionProblem: node && (await ports.nodeDeletionProblem(name)) };
@@ -106,13 +109,16 @@ function lockerOf(machine: MachineFacts): MachineSettings | undefined {
 
 type Locker = { readonly settings: MachineSettings | undefined; readonly waitMs: number };
 
-async function runLocked(
+/** A machine without a store member takes no lock. */
+export async function runLocked(
   ports: LifecyclePorts,
   { settings, waitMs }: Locker,
   plan: (store: StoreFacts) => Promise<Plan | Rejection>,
 ): Promise<void> {
-  if (settings?.role !== "control-plane") return runPlan(ports, await plan({ hasQuorum: false, members: [] }));
-  const lock = await awaitLock(ports, `${settings.name} (${settings.address})`, waitMs);
+  if (settings === undefined || !hasStoreMember(settings))
+    return runPlan(ports, await plan({ hasQuorum: false, members: [] }));
+  const holder = `${settings.name} (${settings.address})`;
+  const lock = await awaitLock(ports, { holder, waitMs, activity: "joining, leaving or restarting" });
   try {
     // Observed under the lock: the previous holder may have changed them.
     const store = { hasQuorum: lock.kind === "acquired", members: await ports.members() };
@@ -122,11 +128,17 @@ async function runLocked(
   }
 }
 
-async function awaitLock(ports: LifecyclePorts, holder: string, waitMs: number): Promise<LockAttempt> {
+/** `activity`: what a holder of this lock is doing. */
+type LockRequest = { readonly holder: string; readonly waitMs: number; readonly activity: string };
+
+export async function awaitLock(
+  ports: Pick<LifecyclePorts, "tryLock" | "sleep" | "say">,
+  { holder, waitMs, activity }: LockRequest,
+): Promise<LockAttempt> {
   for (let waitedMs = 0; ; waitedMs += lockPollMs) {
     const attempt = await ports.tryLock(holder);
     if (attempt.kind !== "held") return attempt;
-    const busy = `${attempt.holder} is joining, leaving or restarting`;
+    const busy = `${attempt.holder} is ${activity}`;
     if (waitedMs >= waitMs) throw new AppError("machine.not-now", `${busy}: try again when it has finished`);
     if (waitedMs === 0) ports.say(`waiting, since ${busy}`);
     await ports.sleep(lockPollMs);

@@ -1,6 +1,6 @@
 // What a command observes before it plans. Observing changes nothing.
 import { type Generation, generationOf, isNewer } from "./generation.ts";
-import type { MachineSettings } from "./settings.ts";
+import { hasStoreMember, type MachineSettings } from "./settings.ts";
 
 export type MachineFacts = {
   /** Undefined on a machine that is in no cluster. */
@@ -23,6 +23,8 @@ export type Member = {
   readonly address: string;
   readonly isLearner: boolean;
   readonly isUp: boolean;
+  /** It is the member of a store-only machine. */
+  readonly isStoreOnly?: boolean;
 };
 
 export type StoreFacts = {
@@ -38,9 +40,11 @@ export type NodeFacts = {
   readonly isControlPlane: boolean;
 };
 
-/** True for a control plane whose cluster was restored elsewhere. */
+/** True for a machine with a store member whose cluster was restored elsewhere. */
 export function isSuperseded({ settings, newestGeneration }: MachineFacts): boolean {
-  return settings?.role === "control-plane" && isNewer(newestGeneration, generationOf(settings.cluster));
+  return (
+    settings !== undefined && hasStoreMember(settings) && isNewer(newestGeneration, generationOf(settings.cluster))
+  );
 }
 
 /** By ID: a replacement may have taken this machine's name, and the machine may have a new address. */

@@ -3,14 +3,16 @@
 // generation only ever rises, and only by a signed record. The README says what this guarantees.
 import { firstGeneration, type Generation, generationOf, type GenerationRecord, isNewer } from "./generation.ts";
 import { broadcastEveryTicks, peersMax } from "./limits.ts";
-import { clusterIdOf, type MachineSettings } from "./settings.ts";
+import { clusterIdOf, hasStoreMember, type MachineSettings } from "./settings.ts";
 
 /** What a machine says of itself in every message. */
 export type Announcement = {
   readonly address: string;
   /** It is a control plane, and knows of no newer generation than its own. */
   readonly servesApi: boolean;
-  /** It is a control plane that knows of a newer one. Its store may still be stopping. */
+  /** It is a store-only machine, and knows of no newer generation than its own. */
+  readonly isStoreOnly?: boolean;
+  /** It has a store member, and knows of a newer one. Its store may still be stopping. */
   readonly isSuperseded?: boolean;
   /** With `servesApi` its own generation, otherwise the newest that it has heard of. Undefined for the first. */
   readonly generation: GenerationRecord | undefined;
@@ -35,7 +37,7 @@ export type Send = { readonly to: readonly string[]; readonly asks: boolean };
 /** To be carried out in order. */
 export type ExchangeEffect =
   | { readonly kind: "save"; readonly record: GenerationRecord }
-  /** This control plane is superseded. */
+  /** This machine's store member is superseded. */
   | { readonly kind: "halt" }
   /** Whatever answers at the API servers that this worker knows is the cluster from before the restore. */
   | { readonly kind: "drop-api-servers" }
@@ -47,7 +49,7 @@ export class GenerationExchange {
   readonly #signatures: Signatures;
   readonly #own: Generation;
   readonly #former: readonly string[];
-  /** Whether the control plane at an address is of an older generation, as it has said since `beginRound`. */
+  /** Whether the store member at an address is of an older generation, as it has said since `beginRound`. */
   readonly #isOlder = new Map<string, boolean>();
   #record: GenerationRecord | undefined;
   #ticks = 0;
@@ -70,7 +72,14 @@ export class GenerationExchange {
     const servesApi = this.#servesApi();
     const { address, role } = this.#settings;
     const generation = servesApi ? this.#signatures.sign() : this.#record;
-    return { address, servesApi, isSuperseded: role === "control-plane" && !servesApi, generation };
+    const isSuperseded = hasStoreMember(this.#settings) && isNewer(this.newest, this.#own);
+    return {
+      address,
+      servesApi,
+      isSuperseded,
+      generation,
+      ...(role === "store" && !isSuperseded && { isStoreOnly: true }),
+    };
   }
 
   /** Called every `exchangeTickMs`. */
@@ -84,12 +93,14 @@ export class GenerationExchange {
     return sends;
   }
 
-  receive({ address, servesApi, isSuperseded = false, generation }: Announcement): readonly ExchangeEffect[] {
+  receive(announcement: Announcement): readonly ExchangeEffect[] {
+    const { address, servesApi, isStoreOnly = false, isSuperseded = false, generation } = announcement;
     const effects = generation === undefined ? [] : this.#accept(generation);
     if (effects === undefined) return [];
     const current = this.#settings.role === "worker" ? this.newest : this.#own;
     const isOlder = isSuperseded || isNewer(current, generation ?? firstGeneration);
-    if ((servesApi || isSuperseded) && this.#isOlder.size < peersMax) this.#isOlder.set(address, isOlder);
+    if ((servesApi || isStoreOnly || isSuperseded) && this.#isOlder.size < peersMax)
+      this.#isOlder.set(address, isOlder);
     return servesApi && !isOlder ? [...effects, { kind: "use-api-server" }] : effects;
   }
 
@@ -120,7 +131,7 @@ export class GenerationExchange {
     const { isAuthentic } = this.#signatures;
     const kept = this.#record;
     // A cluster without an ID goes by its store token, and a worker does not learn the token of a later restore.
-    const knowsId = role === "control-plane" || cluster.id !== undefined;
+    const knowsId = role !== "worker" || cluster.id !== undefined;
     if (knowsId && record.cluster !== clusterIdOf(cluster)) return undefined;
     if (record.signature === kept?.signature) return isNewer(record, kept) ? undefined : [];
     if (!isAuthentic(record)) return undefined;

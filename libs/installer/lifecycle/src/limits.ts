@@ -12,3 +12,17 @@ export const roundTicks = 3;
 export const broadcastEveryTicks = 20;
 /** Senders are not authenticated, so what they can add to any list is bounded. Further ones are ignored. */
 export const peersMax = 64;
+
+/** Longer than the lease of a coordinator that was interrupted. */
+export const rolloutLockWaitMs = 45_000;
+/** A machine's job waits this long for the cluster lock, whose holder may have died. */
+export const jobLockWaitMs = 60_000;
+/** The coordinator waits this long for one machine: enough for a start that times out, and for its rollback. */
+export const jobLimitMs = 20 * 60_000;
+/** A job that was interrupted, or whose order was lost, is started again. */
+export const jobAttemptsMax = 3;
+export const rolloutPollMs = 1_000;
+export const stillWaitingMs = 15_000;
+export const inspectedAtOnceMax = 16;
+/** In one message. */
+export const namedMachinesMax = 20;

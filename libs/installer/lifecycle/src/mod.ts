@@ -15,14 +15,22 @@ export { exchangeTickMs, peersMax } from "./limits.ts";
 export { type ApiStep, type MachineStep, rollBack, type Step, type StoreStep } from "./plan.ts";
 export type { RestoreSource } from "./plans/restore.ts";
 export type { LifecyclePorts, LockAttempt, Survey } from "./ports.ts";
+export { isEarlierVersion, type Release, releaseToStart, type Selection } from "./release.ts";
+export { carryOut, fulfils, type OrderFacts } from "./rollout/carry-out.ts";
+export { rollBackRollout, rollOut, type RolloutRequest } from "./rollout/coordinator.ts";
+export type { ClusterStep, ListedMachine } from "./rollout/plan-rollout.ts";
+export type { RolloutPorts } from "./rollout/ports.ts";
+export type { Change, Job, MachineState, Order, RollbackPoint, Rollout, Target } from "./rollout/rollout.ts";
 export { runPlan, withRollback } from "./run-plan.ts";
 export {
   clusterIdOf,
   disabledPartsOf,
   type ClusterSettings,
   type ExtraArgs,
+  hasStoreMember,
   type MachineRole,
   type MachineSettings,
   type Operation,
+  roleNames,
   withoutOperation,
 } from "./settings.ts";

@@ -1,4 +1,6 @@
 // A plan is data: the steps of a command, and those that take them back. Every step can be repeated.
+import type { Release } from "./release.ts";
+import type { RollbackPoint } from "./rollout/rollout.ts";
 import type { MachineSettings, Operation } from "./settings.ts";
 
 export type MachineStep =
@@ -20,10 +22,15 @@ export type MachineStep =
   | { readonly kind: "discard-store" }
   | { readonly kind: "start" }
   | { readonly kind: "stop" }
-  /** Stops and starts the processes with the installed release. Containers keep running. */
+  /** Stops and starts the processes with the selected release. Containers keep running. */
   | { readonly kind: "restart" }
   /** `except`: names of processes. */
   | { readonly kind: "await-processes"; readonly except?: readonly string[] }
+  /** Fails if a process exits within `ms`, or is no longer ready then. */
+  | { readonly kind: "hold-steady"; readonly ms: number; readonly except?: readonly string[] }
+  /** The agent starts with `candidate` for as long as this command lives, and otherwise with `current`. */
+  | { readonly kind: "select-release"; readonly current: Release; readonly candidate?: Release }
+  | { readonly kind: "save-rollback-point"; readonly point: RollbackPoint }
   /** Removes containers, service and files; the settings go last. */
   | { readonly kind: "wipe" };
 

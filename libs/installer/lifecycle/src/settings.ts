@@ -22,6 +22,8 @@ export type ClusterSettings = {
   readonly disabled?: readonly string[];
   /** A cloud controller manager of the user's initializes the Nodes and serves LoadBalancer Services. */
   readonly cloudProvider?: "external";
+  /** How traffic between the pods of different nodes is encrypted; absent if it is not. */
+  readonly podEncryption?: "wireguard";
   /** These two are an IPv4 range or, in a dual-stack cluster, one of each family with the primary one first. */
   readonly podSubnet: string;
   readonly serviceSubnet: string;
@@ -40,7 +42,15 @@ export type ClusterSettings = {
 /** Flag values by process and flag name, as `--extra-args` gives them. */
 export type ExtraArgs = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-export type MachineRole = "control-plane" | "worker";
+/** `store`: a store-only machine. It runs one store member, and has no Node. */
+export type MachineRole = "control-plane" | "worker" | "store";
+
+/** For messages. */
+export const roleNames: Readonly<Record<MachineRole, string>> = {
+  "control-plane": "control plane",
+  worker: "worker",
+  store: "store-only machine",
+};
 
 export type MachineSettings = {
   readonly format: 1;
@@ -57,7 +67,8 @@ export type MachineSettings = {
   readonly ipv6Address?: string;
   readonly ipv6AddressIsNamed?: boolean;
   readonly apiPort: number;
-  readonly runtime: "containerd" | "hollow";
+  /** `none` on a store-only machine. */
+  readonly runtime: "containerd" | "hollow" | "none";
   /** Of the host's own container runtime. Without it the machine runs a containerd of its own. */
   readonly criSocket?: string;
   readonly labels: readonly string[];
@@ -71,7 +82,7 @@ export type MachineSettings = {
   readonly cluster: ClusterSettings;
   /** `host:port` of the API servers at the time of joining. The agent learns later ones. */
   readonly apiServers: readonly string[];
-  /** How the store member was first started; control planes only. */
+  /** How the store member was first started; absent on a worker. */
   readonly store?: { readonly initialCluster: string; readonly state: "new" | "existing" };
   /** A command that has not finished. */
   readonly operation?: Operation;
@@ -95,6 +106,10 @@ export type Operation = {
 
 export function clusterIdOf({ id, storeToken }: Pick<ClusterSettings, "id" | "storeToken">): string {
   return id ?? storeToken;
+}
+
+export function hasStoreMember({ role }: Pick<MachineSettings, "role">): boolean {
+  return role !== "worker";
 }
 
 export function disabledPartsOf({ disabled = [], cluster }: MachineSettings): readonly string[] {

@@ -1,6 +1,6 @@
 // The ports of a machine, those of Kubernetes and etcd where they have one. `listeners` is the one source for the preflight
 // checks, the firewall commands and the port table of docs/reference/ports.md.
-import { disabledPartsOf, type MachineSettings } from "@keelson/lifecycle";
+import { disabledPartsOf, type MachineRole, type MachineSettings } from "@keelson/lifecycle";
 
 export const machinePorts = {
   /** Unless `--apiserver-bind-port` says otherwise. */
@@ -8,6 +8,7 @@ export const machinePorts = {
   apiserverHealth: 6444,
   /** TCP: the local load balancer for the API servers. UDP: peer discovery. */
   front: 7443,
+  rollout: 7444,
   storeClient: 2379,
   storePeer: 2380,
   storeMetrics: 2381,
@@ -18,8 +19,9 @@ export const machinePorts = {
   logStoreMonitor: 10_241,
   /** Every release dials this number on the other machines. */
   natsRoute: 6222,
-  /** Fixed in services/pod-network. */
+  /** These two are fixed in services/pod-network. A host's own WireGuard link usually has 51820. */
   overlay: 8472,
+  wireGuard: 51_821,
   controllerManagerHealth: 10_257,
   schedulerHealth: 10_259,
   kubelet: 10_250,
@@ -49,7 +51,8 @@ export type Listener = {
   readonly lastPort?: number;
   readonly protocols: readonly Protocol[];
   readonly purpose: string;
-  readonly on: "control planes" | "every machine";
+  /** Nodes are control planes and workers. Store members are control planes and store-only machines. */
+  readonly on: "control planes" | "store members" | "nodes" | "every machine";
   /** `advertised`: the machine's address. `rules`: no socket; the rules of kube-proxy forward it. */
   readonly binds: readonly ("advertised" | "any" | "loopback" | "rules")[];
   /** Who must reach it; absent where only the machine itself does. */
@@ -67,7 +70,9 @@ const udp = ["UDP"] as const;
 const both = ["TCP", "UDP"] as const;
 const controlPlanes = { on: "control planes", protocols: tcp, binds: ["advertised"] } as const;
 const everyMachine = { on: "every machine", protocols: tcp, binds: ["any"] } as const;
-const proxied = { ...everyMachine, needs: "containerd" } as const;
+const storeMembers = { ...controlPlanes, on: "store members" } as const;
+const nodes = { ...everyMachine, on: "nodes" } as const;
+const proxied = { ...nodes, needs: "containerd" } as const;
 const localOnControlPlanes = { ...controlPlanes, binds: ["loopback"] } as const;
 const scraped = {
   ...controlPlanes,
@@ -75,7 +80,7 @@ const scraped = {
   from: "metrics collectors",
   isOptional: true,
 } as const;
-const local = { ...everyMachine, binds: ["loopback"] } as const;
+const local = { ...nodes, binds: ["loopback"] } as const;
 const ports = machinePorts;
 
 /** Everything that listens on a machine, with the default numbers. */
@@ -88,13 +93,13 @@ export const listeners: readonly Listener[] = [
     from: "every machine, pods, API clients",
   },
   {
-    ...controlPlanes,
+    ...storeMembers,
     port: ports.storeClient,
     purpose: "store clients",
     binds: ["advertised", "loopback"],
-    from: "control planes",
+    from: "store members",
   },
-  { ...controlPlanes, port: ports.storePeer, purpose: "store peers", from: "control planes" },
+  { ...storeMembers, port: ports.storePeer, purpose: "store peers", from: "store members" },
   {
     ...controlPlanes,
     port: ports.natsRoute,
@@ -105,11 +110,11 @@ export const listeners: readonly Listener[] = [
   { ...controlPlanes, port: ports.logStore, purpose: "log store", from: "control planes", needs: "nats-server" },
   {
     ...controlPlanes,
-    on: "every machine",
+    on: "nodes",
     port: ports.dns,
     purpose: "cluster DNS; on workers when it scales",
     protocols: both,
-    from: "every machine, pods",
+    from: "nodes, pods",
   },
   {
     ...controlPlanes,
@@ -125,12 +130,12 @@ export const listeners: readonly Listener[] = [
     binds: ["rules"],
     from: "Ingress clients",
   },
-  { ...controlPlanes, port: ports.ingressHttp, purpose: "Ingress HTTP", from: "every machine, pods, Ingress clients" },
+  { ...controlPlanes, port: ports.ingressHttp, purpose: "Ingress HTTP", from: "nodes, pods, Ingress clients" },
   {
     ...controlPlanes,
     port: ports.ingressHttps,
     purpose: "Ingress HTTPS",
-    from: "every machine, pods, Ingress clients",
+    from: "nodes, pods, Ingress clients",
   },
   {
     ...controlPlanes,
@@ -138,7 +143,7 @@ export const listeners: readonly Listener[] = [
     purpose: "Gateways, while any exist",
     // The ingress skips the ports that are taken, so none has to be free.
     binds: ["rules"],
-    from: "every machine, pods",
+    from: "nodes, pods",
     flag: ["ingress", "gateway-port-range"],
   },
   {
@@ -149,6 +154,14 @@ export const listeners: readonly Listener[] = [
     from: "every machine, also by broadcast",
   },
   {
+    ...everyMachine,
+    port: ports.rollout,
+    purpose: "orders of `upgrade --all` and `reconfigure --all`",
+    binds: ["advertised"],
+    from: "control planes",
+    isOptional: true,
+  },
+  {
     ...proxied,
     port: ports.overlay,
     purpose: "pod overlay (VXLAN)",
@@ -156,7 +169,14 @@ export const listeners: readonly Listener[] = [
     from: "machines in other subnets",
   },
   {
-    ...everyMachine,
+    ...proxied,
+    port: ports.wireGuard,
+    purpose: "WireGuard, instead of VXLAN, with `--pod-encryption`",
+    protocols: udp,
+    from: "nodes",
+  },
+  {
+    ...nodes,
     port: ports.kubelet,
     purpose: "kubelet",
     binds: ["advertised"],
@@ -167,7 +187,7 @@ export const listeners: readonly Listener[] = [
     ...proxied,
     port: ports.proxyHealthz,
     purpose: "kube-proxy health",
-    from: "every machine, external load balancers",
+    from: "nodes, external load balancers",
     flag: ["kube-proxy", "healthz-bind-address"],
   },
   {
@@ -193,7 +213,7 @@ export const listeners: readonly Listener[] = [
     isOptional: true,
     flag: ["kube-proxy", "metrics-bind-address"],
   },
-  { ...localOnControlPlanes, port: ports.storeMetrics, purpose: "store metrics" },
+  { ...storeMembers, binds: ["loopback"], port: ports.storeMetrics, purpose: "store metrics" },
   { ...localOnControlPlanes, port: ports.apiserverHealth, purpose: "API server health" },
   { ...scraped, port: ports.dnsHealth, purpose: "cluster DNS metrics; health on loopback" },
   { ...localOnControlPlanes, port: ports.metricsDatabase, purpose: "metrics database, if one is installed" },
@@ -208,19 +228,29 @@ export const listeners: readonly Listener[] = [
 
 /** By the names of `--disable`. A replacement may listen on the same ports. */
 const portsOfParts: Readonly<Record<string, readonly number[]>> = {
-  "pod-network": [ports.overlay, ports.podNetworkHealth],
+  "pod-network": [ports.overlay, ports.wireGuard, ports.podNetworkHealth],
   proxy: [ports.proxyHealth, ports.proxyHealthz, ports.proxyMetrics],
   dns: [ports.dns, ports.dnsHealth],
   ingress: [80, 443, ports.ingressHttp, ports.ingressHttps, ports.ingressHealth, gatewayPorts.port],
 };
 
+const rolesOf: Readonly<Record<Listener["on"], readonly MachineRole[]>> = {
+  "control planes": ["control-plane"],
+  "store members": ["control-plane", "store"],
+  nodes: ["control-plane", "worker"],
+  "every machine": ["control-plane", "worker", "store"],
+};
+
 /** The listeners of one machine, with the numbers that its settings give them. */
 export function listenersOf(settings: MachineSettings, hasNatsServer: boolean): readonly Listener[] {
   const present = [undefined, settings.runtime, hasNatsServer ? "nats-server" : undefined];
-  const unused = disabledPartsOf(settings).flatMap((part) => portsOfParts[part] ?? []);
+  const unused = [
+    ...disabledPartsOf(settings).flatMap((part) => portsOfParts[part] ?? []),
+    settings.cluster.podEncryption === undefined ? ports.wireGuard : ports.overlay,
+  ];
   return listeners
     .filter(({ port }) => !unused.includes(port))
-    .filter(({ on, needs }) => (on === "every machine" || settings.role === "control-plane") && present.includes(needs))
+    .filter(({ on, needs }) => rolesOf[on].includes(settings.role) && present.includes(needs))
     .flatMap((listener) => configured(listener, settings) ?? []);
 }
 

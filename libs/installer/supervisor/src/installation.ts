@@ -27,9 +27,11 @@ function findDataDir(): string {
 }
 
 /** Where Node keeps compiled code for the next start; an installed copy may not be the user's to write to. */
-export const compileCache = isInstalled
-  ? join(folderOf("XDG_CACHE_HOME", ".cache"), "keelson/node")
-  : join(root, "node_modules/.cache/node");
+export const compileCache = isInstalled ? join(userCacheFolder(), "node") : join(root, "node_modules/.cache/node");
+
+export function userCacheFolder(): string {
+  return join(folderOf("XDG_CACHE_HOME", ".cache"), "keelson");
+}
 
 /** One of the user's own folders, as the XDG Base Directory Specification names them. */
 function folderOf(variable: string, fallback: string): string {

@@ -67,7 +67,8 @@ function isSupervisor(pid: number): boolean {
   );
 }
 
-function isAlive(pid: number): boolean {
+/** False also for a process that has ended and was not reaped yet. */
+export function isAlive(pid: number): boolean {
   return /^\d+ \([^]*\) [^ZX]/.test(textOf(pid, "stat"));
 }
 

@@ -4,6 +4,7 @@ import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import type { ArchiveOptions, BackupManifest, BackupOrigin } from "@keelson/backup";
+import { roleNames } from "@keelson/lifecycle";
 import { AppError, messageOf } from "@keelson/base";
 import { loadSettings, type MachineFiles, machineFiles, machineManifest, type MachineSettings } from "@keelson/machine";
 import type { RpcChannel, TlsMaterial } from "@keelson/ports";
@@ -27,13 +28,16 @@ export type BackupSource = {
   archive(passphrase: string | undefined): Promise<ArchiveOptions | undefined>;
 };
 
-/** Undefined unless `dataDir` is a machine's. Throws AppError `cli.usage` on a worker. */
+/** Undefined unless `dataDir` is a machine's. Throws AppError `cli.usage` on one that is no control plane. */
 export function controlPlaneOf(dataDir: string): Machine | undefined {
   const files = machineFiles(resolve(dataDir, "../../.."));
   if (files.layout.dataDir !== resolve(dataDir) || !existsSync(files.settings)) return undefined;
   const settings = loadSettings(files.settings);
   if (settings.role === "control-plane") return { files, settings };
-  throw new AppError("cli.usage", `${settings.name} is a worker; run this on a control-plane machine`);
+  throw new AppError(
+    "cli.usage",
+    `${settings.name} is a ${roleNames[settings.role]}; run this on a control-plane machine`,
+  );
 }
 
 export async function withBackupSource<T>(dataDir: string, use: (source: BackupSource) => Promise<T>): Promise<T> {

@@ -6,8 +6,9 @@ import { AppError } from "@keelson/base";
 import type { Dashboard, DashboardOptions } from "@keelson/dashboard";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
 import type { Command, CommandContext } from "../command.ts";
-import { clusterFlags } from "../history/history-command.ts";
+import { clusterFlags, connect, recordingFlags } from "../history/history-command.ts";
 import { loadKubeconfig } from "../history/kubeconfig.ts";
+import { printable } from "../history/output.ts";
 
 const text = (help: string) => ({ kind: "string", default: undefined, help }) as const;
 
@@ -15,6 +16,7 @@ const personalFlags = {
   "data-dir": clusterFlags["data-dir"],
   kubeconfig: clusterFlags.kubeconfig,
   context: clusterFlags.context,
+  file: text("show a file of keelson export instead of a cluster"),
   "key-file": text("file with the key that admits a browser, of at least 16 characters; by default a new key"),
   open: { kind: "bool", default: true, help: "open the browser, if this is a terminal" },
 } as const satisfies FlagSpec;
@@ -34,6 +36,7 @@ const sharedFlags = {
 
 const flags = {
   ...personalFlags,
+  ...recordingFlags,
   port: { kind: "int", default: 0, min: 0, max: 65_535, help: "the port to listen on; 0 picks a free one" },
   json: clusterFlags.json,
   "public-url": text("share the dashboard at this https URL; every user signs in with their own token"),
@@ -59,8 +62,10 @@ ${flagsHelp(flags)}`,
     const { values } = parsed;
     const { newKey, serveDashboard } = await import("@keelson/dashboard");
     const publicUrl = values["public-url"];
+    if (values.recording === undefined) rejectGiven(values, ["recording-ca-file"], "needs --recording");
+    else rejectGiven(values, ["file"], "cannot be combined with --recording");
     const options =
-      publicUrl === undefined ? personalOptions(values, context, newKey) : sharedOptions(values, publicUrl);
+      publicUrl === undefined ? await personalOptions(values, context, newKey) : await sharedOptions(values, publicUrl);
     const dashboard = await serveDashboard(options);
     const { access } = options;
     const url = access.mode === "personal" ? `${dashboard.url}/#key=${access.key}` : dashboard.url;
@@ -74,20 +79,60 @@ ${flagsHelp(flags)}`,
   },
 };
 
-function personalOptions(values: Values, { env }: CommandContext, newKey: () => string): DashboardOptions {
+async function personalOptions(
+  values: Values,
+  context: CommandContext,
+  newKey: () => string,
+): Promise<DashboardOptions> {
   rejectGiven(values, Object.keys(sharedFlags), "needs --public-url");
   const key = readOptional(values["key-file"])?.trim() ?? newKey();
   if (!/^[\w-]{16,}$/.test(key)) throw usage("--key-file must hold at least 16 letters, digits, dashes or underscores");
-  const choice = { dataDir: values["data-dir"], kubeconfig: values.kubeconfig, context: values.context };
-  loadKubeconfig(choice, env); // a fault in it is reported before the dashboard starts
-  const access = { mode: "personal", key, loadKubeconfig: () => loadKubeconfig(choice, env) } as const;
-  return { access, host: "127.0.0.1", port: values.port };
+  const source =
+    values.recording !== undefined
+      ? await recordingSource(values, values.recording, context)
+      : values.file === undefined
+        ? liveSource(values, context)
+        : await fileSource(values, context);
+  return { access: { mode: "personal", key, ...source }, host: "127.0.0.1", port: values.port };
 }
 
-function sharedOptions(values: Values, address: string): DashboardOptions {
+function liveSource(values: Values, { env }: CommandContext) {
+  const choice = { dataDir: values["data-dir"], kubeconfig: values.kubeconfig, context: values.context };
+  loadKubeconfig(choice, env); // a fault in it is reported before the dashboard starts
+  return { loadKubeconfig: () => loadKubeconfig(choice, env) };
+}
+
+/** The file's API server lasts as long as this process. */
+async function fileSource(values: Values, context: CommandContext) {
+  const connection = await connect(values, "dashboard", context);
+  const { atMs, oldest } = await connection.get<{ atMs?: number; oldest: { atMs: number } }>("revisions/now");
+  return { loadKubeconfig: () => connection.api.config, endMs: atMs || oldest.atMs || Date.now() };
+}
+
+/** The recording stays open as long as this process. Without its cluster, it also stands for the present. */
+async function recordingSource(values: Values, location: string, context: CommandContext) {
+  const { reachRecording } = await import("../recording/connect.ts");
+  const choice = { dataDir: values["data-dir"], kubeconfig: values.kubeconfig, context: values.context };
+  const { load, findCluster } = await reachRecording(
+    { ...choice, location, caFile: values["recording-ca-file"] },
+    context,
+  );
+  try {
+    return { loadKubeconfig: await findCluster(), loadRecording: load };
+  } catch (error) {
+    const isChosen = Object.values(choice).some((value) => value !== undefined);
+    if (!(error instanceof AppError) || (isChosen && !error.retryable)) throw error;
+    context.err(
+      `warning: ${printable(error.message)}\nThe dashboard shows only the recording, and cannot change anything.\n`,
+    );
+    return { loadKubeconfig: load };
+  }
+}
+
+async function sharedOptions(values: Values, address: string): Promise<DashboardOptions> {
   rejectGiven(
     values,
-    ["data-dir", "kubeconfig", "context", "key-file"],
+    ["data-dir", "kubeconfig", "context", "file", "key-file"],
     "cannot be combined with --public-url: a shared dashboard has no credentials",
   );
   const publicUrl = URL.parse(address);
@@ -103,8 +148,11 @@ function sharedOptions(values: Values, address: string): DashboardOptions {
   if (port === 0) throw usage("--public-url needs --port");
   if ((certFile === undefined) !== (keyFile === undefined))
     throw usage("--tls-cert-file and --tls-private-key-file must be specified together");
+  const { sharedAddress } = await import("../recording/open.ts");
+  const recording =
+    values.recording === undefined ? undefined : sharedAddress(values.recording, values["recording-ca-file"]);
   return {
-    access: { mode: "shared", server, ca: readOptional(values["certificate-authority"]) },
+    access: { mode: "shared", server, ca: readOptional(values["certificate-authority"]), recording },
     host: values["bind-address"] ?? "127.0.0.1",
     port,
     publicUrl,

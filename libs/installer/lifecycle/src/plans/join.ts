@@ -1,5 +1,5 @@
-// `keelson join`. It succeeds when the Node is Ready, and otherwise leaves the machine as it was. Typed again after an
-// interruption, it goes on from what is there.
+// `keelson join`. It succeeds when the Node is Ready, or the member of a store-only machine votes, and otherwise leaves
+// the machine as it was. Typed again after an interruption, it goes on from what is there.
 import {
   isSuperseded,
   type MachineFacts,
@@ -11,7 +11,7 @@ import {
 } from "../facts.ts";
 import { generationOf, isNewer } from "../generation.ts";
 import { type Plan, reject, type Rejection, rollBack, save, shutDown, type Step } from "../plan.ts";
-import { clusterIdOf, type MachineSettings, type Operation } from "../settings.ts";
+import { clusterIdOf, hasStoreMember, type MachineSettings, type Operation } from "../settings.ts";
 import { areDown, noQuorum, startOrRemove, superseded, unfinished } from "./rejections.ts";
 
 export type JoinFacts = {
@@ -35,14 +35,15 @@ export function planJoin(facts: JoinFacts): Plan | Rejection {
   const conflict = present === undefined ? undefined : conflictWith(present, facts);
   if (conflict !== undefined) return conflict;
   if (present !== undefined && present.operation === undefined) {
-    const steps: Step[] = [{ kind: "start" }, { kind: "await-node-ready", name: wanted.name }];
-    return { steps, notes: ["this machine had already joined"] };
+    return { steps: [{ kind: "start" }, awaitReady(wanted)], notes: ["this machine had already joined"] };
   }
+  if (wanted.role === "store")
+    return node === undefined ? planMember(facts) : nameTaken(`there is a Node ${wanted.name}`);
   // The Node of a lost control plane stays Ready for a while. Whether that one is alive, the store knows at once.
   const replacesControlPlane = wanted.role === "control-plane" && node?.isControlPlane === true;
   if (node?.isReady === true && node.address !== wanted.address && !replacesControlPlane)
     return nameTaken(`the Node ${wanted.name} is Ready at ${node.address ?? "another address"}`);
-  if (wanted.role === "control-plane") return planControlPlane(facts);
+  if (wanted.role === "control-plane") return planMember(facts);
   if (node?.isControlPlane === true) return nameTaken(`the Node ${wanted.name} is a control plane`);
   return {
     prepare: checkpointOf(machine),
@@ -64,8 +65,7 @@ function conflictWith(present: MachineSettings, { machine, wanted }: JoinFacts):
   if (operation !== undefined && operation.kind !== "join") return unfinished(operation);
   if (clusterIdOf(present.cluster) !== clusterIdOf(wanted.cluster))
     return reject("machine.preflight", "this machine is in another cluster: run keelson reset first");
-  const isOutdated =
-    present.role === "control-plane" && isNewer(generationOf(wanted.cluster), generationOf(present.cluster));
+  const isOutdated = hasStoreMember(present) && isNewer(generationOf(wanted.cluster), generationOf(present.cluster));
   if (isOutdated || isSuperseded(machine)) return superseded;
   const fixed = ["name", "role", "address"] as const;
   const inEffect = ["apiPort", "runtime", "criSocket", "labels", "taints", "extraArgs"] as const;
@@ -80,9 +80,11 @@ function conflictWith(present: MachineSettings, { machine, wanted }: JoinFacts):
   );
 }
 
-function planControlPlane(facts: JoinFacts): Plan | Rejection {
+/** For a control plane, and for a store-only machine. */
+function planMember(facts: JoinFacts): Plan | Rejection {
   const { machine, wanted, node, store, peerUrlOf } = facts;
   const { name, address } = wanted;
+  const hasNode = wanted.role !== "store";
   const others = store.members.filter((member) => member.address !== address && member.name !== name);
   const peers = [...others.filter((member) => member.name !== ""), wanted];
   const initialCluster = peers.map((peer) => `${peer.name}=${peerUrlOf(peer.address)}`).join(",");
@@ -101,15 +103,15 @@ function planControlPlane(facts: JoinFacts): Plan | Rejection {
       // A member that votes already is not interrupted. An agent that was told to run nothing has to read that again.
       { kind: resumed?.operation?.run === "nothing" ? "restart" : "start" },
       { kind: "await-voter", address },
-      { kind: "label-control-plane", name },
-      { kind: "await-node-ready", name },
+      ...(hasNode ? [{ kind: "label-control-plane", name } as const] : []),
+      awaitReady(wanted),
       save(settings),
     ],
     undo: [
       // First, and the rest only if the store agrees: the data of a voter are never removed.
       { kind: "remove-member", address, except: replaced },
       ...shutDown(settings, preparing),
-      ...(node === undefined ? [{ kind: "delete-node", name } as const] : []),
+      ...(hasNode && node === undefined ? [{ kind: "delete-node", name } as const] : []),
       { kind: "roll-back", operation: preparing },
     ],
     finish: [{ kind: "discard-checkpoint", name: checkpoint }],
@@ -120,7 +122,10 @@ function planControlPlane(facts: JoinFacts): Plan | Rejection {
 function memberChanges({ wanted: { name, address }, store }: JoinFacts): readonly Step[] | Rejection {
   if (!store.hasQuorum) return noQuorum(store);
   const sameName = store.members.find((member) => member.name === name);
-  if (sameName?.isUp === true) return nameTaken(`the control plane ${name} is running at ${sameName.address}`);
+  if (sameName?.isUp === true) {
+    const kind = sameName.isStoreOnly === true ? "store-only machine" : "control plane";
+    return nameTaken(`the ${kind} ${name} is running at ${sameName.address}`);
+  }
   const voters = store.members.filter(({ isLearner }) => !isLearner);
   const replaced =
     voters.find((member) => member === sameName) ??
@@ -134,6 +139,10 @@ function memberChanges({ wanted: { name, address }, store }: JoinFacts): readonl
   // A learner that is down was left by an interrupted join. It has no vote, and it would block every other one.
   const abandoned = store.members.filter(({ isLearner, isUp }) => isLearner && !isUp);
   return [...abandoned.map(removal), { kind: "add-member", address, replaces: replaced?.id }];
+}
+
+function awaitReady({ role, name }: MachineSettings): Step {
+  return role === "store" ? { kind: "await-processes" } : { kind: "await-node-ready", name };
 }
 
 function removal({ address }: Member): Step {

@@ -12,7 +12,7 @@ import {
   votersDown,
 } from "../facts.ts";
 import { type Plan, reject, type Rejection, shutDown, type Step } from "../plan.ts";
-import type { MachineSettings } from "../settings.ts";
+import { type MachineSettings, roleNames } from "../settings.ts";
 import { areDown, inNoCluster, noQuorum, startOrRemove, superseded, unfinished } from "./rejections.ts";
 
 export type LeaveFacts = {
@@ -26,17 +26,22 @@ export type LeaveFacts = {
 
 /** Removes another machine, named by its Node or, if it never finished joining, by its address. */
 export function planRemoval(facts: LeaveFacts, name: string): Plan | Rejection {
-  const { machine, store, node } = facts;
+  const { machine, store } = facts;
   const { settings } = machine;
   if (settings === undefined) return inNoCluster;
-  if (settings.role === "worker")
-    return reject("machine.not-control-plane", `a worker cannot remove ${name}: run this on a control plane`);
+  if (settings.role !== "control-plane")
+    return reject(
+      "machine.not-control-plane",
+      `a ${roleNames[settings.role]} cannot remove ${name}: run this on a control plane`,
+    );
   if (isSuperseded(machine)) return superseded;
   if (settings.operation !== undefined) return unfinished(settings.operation);
   if (!store.hasQuorum) return noQuorum(store);
   const member = store.members.find((one) => one.name === name || one.address === name);
+  // A Node with the name of a store-only machine is another machine.
+  const node = member?.isStoreOnly === true ? undefined : facts.node;
   if (member === undefined && node === undefined) {
-    const known = `the control planes are ${store.members.map(nameOf).join(", ")}`;
+    const known = `the store's members are ${store.members.map(nameOf).join(", ")}`;
     return reject("machine.unknown", `there is no machine ${name}: ${known}, and kubectl get nodes lists the others`);
   }
   const obstacle = obstacleToRemoving(member, facts);
@@ -128,5 +133,7 @@ function isOnlyControlPlane({ machine, store }: LeaveFacts): boolean {
   if (settings?.role !== "control-plane" || isSuperseded(machine)) return false;
   if (settings.operation?.kind === "restore") return otherControlPlanes.length === 0;
   if (store.members.length === 0) return otherControlPlanes.length === 0;
-  return store.members.every(({ id, isLearner }) => isLearner || id === machine.memberId);
+  return store.members.every(
+    ({ id, isLearner, isStoreOnly = false }) => isLearner || isStoreOnly || id === machine.memberId,
+  );
 }

@@ -3,6 +3,7 @@
 import { AppError } from "@keelson/base";
 import { isSuperseded, type MachineFacts, ownMember, type StoreFacts, votersDown } from "../facts.ts";
 import { type Plan, reject, type Rejection, save, type Step } from "../plan.ts";
+import type { Release } from "../release.ts";
 import { type MachineSettings, withoutOperation } from "../settings.ts";
 import { areDown, inNoCluster, noQuorum, startOrRemove, superseded, unfinished } from "./rejections.ts";
 
@@ -10,11 +11,32 @@ export type RestartFacts = { readonly machine: MachineFacts; readonly store: Sto
 
 const restart: readonly Step[] = [{ kind: "restart" }, { kind: "await-processes" }];
 
-export function planUpgrade(facts: RestartFacts): Plan | Rejection {
+/** `installed`: given where a rollout has selected another release, which it replaces. */
+export function planUpgrade(facts: RestartFacts, installed?: Release): Plan | Rejection {
   const { settings } = facts.machine;
   if (settings === undefined) return inNoCluster;
   if (settings.operation !== undefined) return unfinished(settings.operation);
-  return obstacleToRestarting(settings, facts) ?? { steps: restart, notes: notesOf(facts) };
+  const select: readonly Step[] = installed === undefined ? [] : [{ kind: "select-release", current: installed }];
+  return obstacleToRestarting(settings, facts) ?? { steps: [...select, ...restart], notes: notesOf(facts) };
+}
+
+/** The release `candidate` becomes the machine's own only after its processes have been ready for `minReadyMs`. */
+export function planCandidate(
+  facts: RestartFacts,
+  { current, candidate }: { readonly current: Release; readonly candidate: Release },
+  minReadyMs: number,
+): Plan | Rejection {
+  const plan = planUpgrade(facts);
+  if ("reason" in plan) return plan;
+  return {
+    steps: [
+      { kind: "select-release", current, candidate },
+      ...restart,
+      { kind: "hold-steady", ms: minReadyMs },
+      { kind: "select-release", current: candidate },
+    ],
+    undo: [{ kind: "select-release", current }, ...restart],
+  };
 }
 
 /**
@@ -24,6 +46,7 @@ export function planUpgrade(facts: RestartFacts): Plan | Rejection {
 export function planReconfigure(
   facts: RestartFacts,
   change: (settings: MachineSettings) => MachineSettings,
+  minReadyMs = 0,
 ): Plan | Rejection {
   const { settings } = facts.machine;
   if (settings === undefined) return inNoCluster;
@@ -45,6 +68,7 @@ export function planReconfigure(
     steps: [
       save(wanted, { kind: "reconfigure", run: "everything", previous }),
       ...restartWorking,
+      ...(minReadyMs > 0 ? [{ kind: "hold-steady", ms: minReadyMs, except: failing } as const] : []),
       ...(isRepair ? [] : publish),
       save(wanted),
     ],

@@ -88,6 +88,11 @@ export function planRestore(facts: RestoreFacts): Plan | Rejection {
 function baseOf(previous: MachineSettings | undefined, { machine, source }: RestoreFacts): MachineSettings | Rejection {
   if (previous?.role === "worker")
     return reject("machine.not-control-plane", "a worker has no store: run this on a control plane or a new machine");
+  if (previous?.role === "store")
+    return reject(
+      "machine.not-control-plane",
+      "a store-only machine lacks the cluster's keys: run this on a control plane or a new machine",
+    );
   if (source.kind === "own-data") {
     if (previous?.operation !== undefined && previous.operation.kind !== "reconfigure")
       return unfinished(previous.operation);

@@ -1,5 +1,6 @@
 // The report of this machine's processes, in the format that `keelson status` and related commands read for every
 // cluster.
+import { hasStoreMember } from "@keelson/lifecycle";
 import { type ProcessSpec, type ProcessState, reportOf } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 import type { MachineReport } from "../host/service.ts";
@@ -21,19 +22,20 @@ export type MachineView = {
 
 export async function describeMachine(view: MachineView): Promise<MachineReport> {
   const { files, settings, specs, states, apiServers, warnings, problems, isHalted } = view;
-  const { name, address, role, runtime } = settings;
-  const leads = role === "control-plane";
+  const { name, address, runtime } = settings;
+  const hasMember = hasStoreMember(settings);
+  const hasNode = runtime !== "none";
   const ofNode = states.filter(({ kind }) => ["runtime", "network", "proxy", "node"].includes(kind));
   return {
     dataDir: files.layout.dataDir,
-    kubeconfig: files.kubeconfig(leads ? "admin" : "kubelet"),
-    server: frontUrl(settings),
+    kubeconfig: hasNode ? files.kubeconfig(hasMember ? "admin" : "kubelet") : undefined,
+    server: hasNode ? frontUrl(settings) : undefined,
     apiservers: apiServers.map((server) => `https://${server}`),
     store: {
-      endpoints: leads ? [clientUrl(address)] : [],
-      ca: leads ? files.pki("etcd/ca.crt") : undefined,
-      cert: leads ? files.pki("etcd/healthcheck-client.crt") : undefined,
-      key: leads ? files.pki("etcd/healthcheck-client.key") : undefined,
+      endpoints: hasMember ? [clientUrl(address)] : [],
+      ca: hasMember ? files.pki("etcd/ca.crt") : undefined,
+      cert: hasMember ? files.pki("etcd/healthcheck-client.crt") : undefined,
+      key: hasMember ? files.pki("etcd/healthcheck-client.key") : undefined,
     },
     nats: { servers: specs.filter(({ kind }) => kind === "nats").map((spec) => `nats://${spec.address}`) },
     processes: await Promise.all(
@@ -44,7 +46,7 @@ export async function describeMachine(view: MachineView): Promise<MachineReport>
         ),
       ),
     ),
-    members: leads
+    members: hasMember
       ? [
           {
             name,
@@ -55,7 +57,9 @@ export async function describeMachine(view: MachineView): Promise<MachineReport>
           },
         ]
       : [],
-    nodes: [{ name, runtime, on: true, ready: !isHalted && ofNode.every(({ ready }) => ready), address, enter: [] }],
+    nodes: hasNode
+      ? [{ name, runtime, on: true, ready: !isHalted && ofNode.every(({ ready }) => ready), address, enter: [] }]
+      : [],
     warnings,
     problems,
     isHalted,

@@ -37,7 +37,7 @@ export async function awaitOwnAddress(
     if (chosen !== undefined) {
       if (chosen.address !== settings.address)
         say(`the address ${settings.address} did not appear; this machine now advertises ${chosen.address}`);
-      return isDualStack(chosen.cluster) ? awaitIpv6Address(chosen, say, signal) : chosen;
+      return isDualStack(chosen.cluster) && chosen.role !== "store" ? awaitIpv6Address(chosen, say, signal) : chosen;
     }
     if (waitedMs < remindAtMs) continue;
     remindAtMs += remindEveryMs;

@@ -40,7 +40,7 @@ import type { RunningTask } from "../task.ts";
 import { describeMachine } from "./describe-machine.ts";
 import { maintenanceProcesses } from "./maintenance.ts";
 import { awaitOwnAddress } from "./own-address.ts";
-import { agentTasks } from "./tasks.ts";
+import { tasksOf } from "./tasks.ts";
 
 export type RunningMachine = {
   readonly settings: MachineSettings;
@@ -130,7 +130,7 @@ class Agent {
     const { files, settings } = this.#options;
     const { servers } = this.#apiServers;
     const loopback = ownAddress(settings.address);
-    this.#servers.push(await serveFront(machinePorts.front, () => servers.backends(), loopback));
+    if (this.#usesApi()) this.#servers.push(await serveFront(machinePorts.front, () => servers.backends(), loopback));
     // A restore can still be rolled back, so no other machine may hear of its generation.
     if (settings.operation?.kind === "restore") servers.set([`${loopback}:${settings.apiPort}`]);
     else await this.#discovery.listen();
@@ -171,7 +171,7 @@ class Agent {
     if (this.#ended !== undefined) return;
     this.supervisor.start();
     if (clearance.run !== "everything") return;
-    void this.#apiServers.follow(() => clientOf(files));
+    if (this.#usesApi()) void this.#apiServers.follow(() => clientOf(files));
     const context = {
       files,
       settings,
@@ -180,7 +180,7 @@ class Agent {
       problems: () => this.#problems(),
       apiServers: () => this.#apiServers.servers.addresses,
     };
-    this.#tasks = agentTasks.flatMap((start) => start(context) ?? []);
+    this.#tasks = tasksOf(settings).flatMap((start) => start(context) ?? []);
   }
 
   /** The agent itself stays, to say why and to tell other machines what it has heard. */
@@ -200,6 +200,11 @@ class Agent {
 
   #facts(): MachineFacts {
     return { ...this.#options.facts, newestGeneration: this.#discovery.newestGeneration };
+  }
+
+  /** A store-only machine has no credentials for it. */
+  #usesApi(): boolean {
+    return this.#options.settings.role !== "store";
   }
 
   #isInMaintenance(): boolean {
@@ -257,7 +262,7 @@ async function prepare(files: MachineFiles, settings: MachineSettings): Promise<
       writeRuntimeConfig(files, pause.reference, disabledPartsOf(settings).includes("pod-network")),
     );
   }
-  if (settings.role === "worker") return { files, settings, natsServer: undefined, images };
+  if (settings.role !== "control-plane") return { files, settings, natsServer: undefined, images };
   await renewAlone(files, settings, Date.now()).catch(tolerateFullDisk);
   return { files, settings, natsServer: findNatsServer(), metricsDatabase: findMetricsDatabase(), images };
 }

@@ -8,7 +8,12 @@ import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
 import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
 import { protectMachine } from "../host/protection.ts";
+import { publishCrossSignedCas } from "../rollout/cross-signed-cas.ts";
+import { serveRollouts } from "../rollout/serve-task.ts";
 import { keepCertificatesRenewed } from "../rotation/renewal-task.ts";
+import { deliverCertificates } from "../store-only/deliver-task.ts";
+import { installDeliveries } from "../store-only/install-task.ts";
+import type { MachineSettings } from "../settings/machine-settings.ts";
 import { keepChecking } from "../status/checks-task.ts";
 import { publishMachineReport } from "../status/report-task.ts";
 import type { AgentTask } from "../task.ts";
@@ -16,10 +21,23 @@ import { keepImages } from "./images-task.ts";
 import { applyManifests } from "./manifests-task.ts";
 import { promoteWhenReady } from "./promotion-task.ts";
 
-export const agentTasks: readonly AgentTask[] = [
+export function tasksOf({ role }: MachineSettings): readonly AgentTask[] {
+  return role === "store" ? storeOnlyTasks : nodeTasks;
+}
+
+const storeOnlyTasks: readonly AgentTask[] = [
+  promoteWhenReady,
+  installDeliveries,
+  serveRollouts,
+  keepChecking,
+  publishMachineReport,
+];
+
+const nodeTasks: readonly AgentTask[] = [
   protectMachine,
   promoteWhenReady,
   keepCertificatesRenewed,
+  deliverCertificates,
   keepClusterAccess,
   keepNetworkCredentials,
   discardJoinToken,
@@ -31,6 +49,8 @@ export const agentTasks: readonly AgentTask[] = [
   applyManifests,
   keepDnsScaled,
   keepImages,
+  serveRollouts,
+  publishCrossSignedCas,
   keepChecking,
   publishMachineReport,
 ];

@@ -20,23 +20,36 @@ export type DiscoveryMessage = {
   /** The sender requests a reply. */
   readonly asks?: boolean;
   readonly machine: Peer;
-  /** The sender is a control plane that has heard of a newer generation. Releases up to 0.4.0 neither send nor read it. */
+  /** The sender is a store-only machine that may run. */
+  readonly storeOnly?: boolean;
+  /** The sender has a store member, and has heard of a newer generation. Releases up to 0.4.0 neither send nor read it. */
   readonly superseded?: boolean;
   /** A control plane that may run sends its own generation. Any other machine sends the newest that it has seen. */
   readonly generation?: GenerationRecord | undefined;
 };
 
 /** The part of a message that describes its sender. */
-export type Sender = Pick<DiscoveryMessage, "machine" | "superseded" | "generation">;
+export type Sender = Pick<DiscoveryMessage, "machine" | "storeOnly" | "superseded" | "generation">;
 
 export function senderOf(announcement: Announcement, { name, apiPort }: MachineSettings): Sender {
-  const { address, servesApi, isSuperseded, generation } = announcement;
+  const { address, servesApi, isStoreOnly, isSuperseded, generation } = announcement;
   const machine = { name, address, ...(servesApi && { apiServer: `${address}:${apiPort}` }) };
-  return { machine, ...(isSuperseded === true && { superseded: true }), generation };
+  return {
+    machine,
+    ...(isStoreOnly === true && { storeOnly: true }),
+    ...(isSuperseded === true && { superseded: true }),
+    generation,
+  };
 }
 
-export function announcementOf({ machine, superseded = false, generation }: Sender): Announcement {
-  return { address: machine.address, servesApi: machine.apiServer !== undefined, isSuperseded: superseded, generation };
+export function announcementOf({ machine, storeOnly, superseded = false, generation }: Sender): Announcement {
+  return {
+    address: machine.address,
+    servesApi: machine.apiServer !== undefined,
+    isSuperseded: superseded,
+    generation,
+    ...(storeOnly === true && { isStoreOnly: true }),
+  };
 }
 
 export function encodeMessage(message: DiscoveryMessage): Buffer {
@@ -52,13 +65,14 @@ export function decodeMessage(bytes: Uint8Array): DiscoveryMessage | undefined {
   } catch {
     return undefined;
   }
-  const { v, cluster, asks, machine, superseded, generation } = fields ?? {};
+  const { v, cluster, asks, machine, storeOnly, superseded, generation } = fields ?? {};
   if (v !== formatVersion || !Array.isArray(cluster) || !isPeer(machine)) return undefined;
   if (generation !== undefined && !isGenerationRecord(generation)) return undefined;
   return {
     cluster,
     machine,
     ...(asks === true && { asks }),
+    ...(storeOnly === true && { storeOnly }),
     ...(superseded === true && { superseded }),
     ...(generation && { generation }),
   };

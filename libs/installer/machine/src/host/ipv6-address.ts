@@ -14,7 +14,7 @@ type IpLink = {
 
 /** For a new machine. Unchanged if it needs no IPv6 address, or has none, which the preflight checks report. */
 export function withIpv6Address(settings: MachineSettings): MachineSettings {
-  if (!isDualStack(settings.cluster)) return settings;
+  if (!isDualStack(settings.cluster) || settings.role === "store") return settings;
   const link = readHostNetwork().addresses.find(({ address }) => address === settings.address)?.link;
   const ipv6Address = chooseIpv6Address(settings, { present: readIpv6Addresses(), link });
   return ipv6Address === undefined ? settings : { ...settings, ipv6Address };

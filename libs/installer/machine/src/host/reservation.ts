@@ -25,6 +25,7 @@ export type Reservation = {
 const needs = {
   "control-plane": { milliCpu: 200, memoryMebibytes: 640, memoryShare: 0.1, memoryMebibytesMax: 4_096 },
   worker: { milliCpu: 50, memoryMebibytes: 256, memoryShare: 0.05, memoryMebibytesMax: 2_048 },
+  store: { milliCpu: 50, memoryMebibytes: 200, memoryShare: 0, memoryMebibytesMax: 200 },
 } as const;
 const milliCpuPerCore = 10;
 

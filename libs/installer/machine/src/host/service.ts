@@ -1,6 +1,6 @@
 // Starts and stops a machine's agent: as a systemd service or, without systemd, as a detached process that is not
 // restarted.
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,6 +19,7 @@ import {
 } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 import type { Problem } from "../problem.ts";
+import { ownRelease } from "../releases/selection.ts";
 import { outputOf, systemctl } from "./host-programs.ts";
 import { packagedFolder, packagedUnit, unitText } from "./systemd-unit.ts";
 
@@ -28,6 +29,7 @@ const readyLimitMs = 180_000;
 /** This many consecutive exits count as a crash loop. */
 const restartsMax = 4;
 const pollMs = 100;
+const restartsPollMs = 2_000;
 
 /** What the agent reports on its control socket. `isHalted`: it will start no process, and a warning says why. */
 export type MachineReport = ClusterReport & { readonly isHalted: boolean; readonly problems: readonly Problem[] };
@@ -50,30 +52,50 @@ export function isServiceRunning({ layout }: MachineFiles): Promise<boolean> {
 export async function startService(files: MachineFiles): Promise<void> {
   if (await isServiceRunning(files)) return;
   let hasExited = false;
+  let agent: ChildProcess | undefined;
   const { supervisorLog } = files.layout;
   if (hasSystemd(files)) {
     // After an upgrade, the path in the existing unit may be stale.
     if (hasPackagedUnit) rmSync(unitFile, { force: true });
-    else writeFileSync(unitFile, unitText([process.execPath, commandLine]));
+    else if (!(isFromRollout(files) && hasUnit(files)))
+      writeFileSync(unitFile, unitText([process.execPath, commandLine]));
     await systemctl("daemon-reload");
     await systemctl("enable", "--now", "--no-block", unitName);
   } else {
     mkdirSync(dirname(supervisorLog), { recursive: true, mode: 0o700 });
     const log = openSync(supervisorLog, "a", 0o600);
     const words = [ownModulesFlag, commandLine, "machine", "run", "--root", files.root];
-    spawn(process.execPath, words, { detached: true, stdio: ["ignore", log, log] })
-      .once("exit", () => (hasExited = true))
-      .unref();
+    agent = spawn(process.execPath, words, { detached: true, stdio: ["ignore", log, log] });
+    agent.once("exit", () => (hasExited = true)).unref();
     closeSync(log);
   }
   const deadline = new Deadline(readyLimitMs);
+  const keepsExiting = watchRestarts(files);
   while (!(await isServiceRunning(files))) {
-    if (hasExited || deadline.hasPassed()) {
+    if (hasExited || (await keepsExiting()) || deadline.hasPassed()) {
+      // Without its socket, nothing else could stop an agent that hangs.
+      agent?.kill("SIGKILL");
       const log = hasSystemd(files) ? "journalctl -u keelson" : supervisorLog;
       throw new AppError("machine.service", `the service did not start: see ${log}`);
     }
     await sleep(pollMs);
   }
+}
+
+/** systemd starts an agent that exits again and again, and a rollback should not have to wait for the time limit. */
+function watchRestarts(files: MachineFiles): () => Promise<boolean> {
+  let first: number | undefined;
+  let askAtMs = performance.now() + restartsPollMs;
+  return async () => {
+    if (!hasSystemd(files) || performance.now() < askAtMs) return false;
+    const restarts = Number.parseInt(
+      (await outputOf("systemctl", "show", "--property=NRestarts", "--value", unitName)) ?? "",
+    );
+    askAtMs = performance.now() + restartsPollMs;
+    if (Number.isNaN(restarts)) return false;
+    first ??= restarts;
+    return restarts - first >= restartsMax;
+  };
 }
 
 /** Containers keep running, and the next boot starts the service again. */
@@ -100,7 +122,13 @@ export async function removeService(files: MachineFiles): Promise<void> {
 }
 
 function hasUnit(files: MachineFiles): boolean {
-  return hasSystemd(files) && (hasPackagedUnit || existsSync(unitFile));
+  const usesPackagedUnit = hasPackagedUnit || (isFromRollout(files) && existsSync(packagedUnit));
+  return hasSystemd(files) && (usesPackagedUnit || existsSync(unitFile));
+}
+
+/** Such a release leaves the unit as it is: the installed one has to start first, to fall back when a candidate has failed. */
+function isFromRollout(files: MachineFiles): boolean {
+  return ownRelease(files).digest !== undefined;
 }
 
 /** Throws AppError `control.*`. */

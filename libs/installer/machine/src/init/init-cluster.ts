@@ -72,6 +72,7 @@ export function initRequest(
         loadBalancerAddresses: values["load-balancer-addresses"],
         disabled: values.disable,
         ...(values["cloud-provider"] === "external" && { cloudProvider: "external" }),
+        ...(values["pod-encryption"] === "wireguard" && { podEncryption: "wireguard" }),
         podSubnet: values["pod-network-cidr"],
         serviceSubnet: values["service-cidr"],
         dnsDomain: values["service-dns-domain"],

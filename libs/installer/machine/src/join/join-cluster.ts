@@ -24,6 +24,7 @@ import { authorityHash } from "../pki/authority-hash.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
 import type { joinFlags } from "../request/flags.ts";
 import { machineOf } from "../request/read-request.ts";
+import { storeOnlyMachineOf } from "../request/store-only.ts";
 import { type ClusterSettings, loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import { discover, type Discovery } from "./discover.ts";
 
@@ -35,7 +36,7 @@ export type JoinRequest = {
   readonly endpoint: string;
   readonly token: JoinToken;
   readonly hashes: readonly string[];
-  /** Undefined: a worker. */
+  /** Undefined for a worker. */
   readonly certificateKey: string | undefined;
   readonly ignored: readonly string[];
   readonly say: (phase: string, text: string) => void;
@@ -56,10 +57,11 @@ export function joinRequest(
     throw new AppError("cli.usage", "type the line that keelson init printed: keelson join HOST:PORT --token … ");
   if (hashes.length === 0 && !values["discovery-token-unsafe-skip-ca-verification"])
     throw new AppError("cli.usage", "--discovery-token-ca-cert-hash is missing: keelson init printed it");
-  if (values["control-plane"] && certificateKey === undefined)
+  const needsKey = (["control-plane", "store-only"] as const).find((flag) => values[flag]);
+  if (needsKey !== undefined && certificateKey === undefined)
     throw new AppError(
       "cli.usage",
-      "--control-plane needs --certificate-key: keelson token create --certificate-key new prints a new one",
+      `--${needsKey} needs --certificate-key: keelson token create --certificate-key new prints a new one`,
     );
   const [ofControlPlane] = Object.keys(readExtraArgs(values["extra-args"]).cluster);
   if (ofControlPlane !== undefined)
@@ -73,7 +75,10 @@ export function joinRequest(
     const advice = `--disable ${ofCluster} applies to the whole cluster: run keelson reconfigure on the control planes`;
     throw new AppError("cli.usage", disableProblems(disabled)[0] ?? advice);
   }
-  const machine = machineOf(values, certificateKey === undefined ? "worker" : "control-plane");
+  const role = certificateKey === undefined ? "worker" : "control-plane";
+  const machine = values["store-only"]
+    ? storeOnlyMachineOf(values, (text) => say("join", text))
+    : machineOf(values, role);
   return {
     files,
     machine: disabled.length === 0 ? machine : { ...machine, disabled },
@@ -88,7 +93,7 @@ export function joinRequest(
 
 type JoinInputs = Pick<LifecycleInputs, "credentials" | "writeCredentials"> & { readonly wanted: MachineSettings };
 
-/** Resolves when the Node is Ready. After a failure the machine is as it was. */
+/** Resolves when the Node is Ready, or the member of a store-only machine votes. After a failure the machine is as it was. */
 export async function joinCluster(request: JoinRequest): Promise<MachineSettings> {
   const { files, ignored, say } = request;
   const inputs = (await resumedInputs(request)) ?? (await discoveredInputs(request));
@@ -129,7 +134,8 @@ async function discoveredInputs(request: JoinRequest): Promise<JoinInputs> {
     });
     const keys = readSharedSecret(shared, certificateKey);
     const credentials = await credentialsFromKeys(files, keys);
-    const servers = new Set([...(await apiServers(found, credentials)), `${machine.address}:${machine.apiPort}`]);
+    const own = machine.role === "store" ? [] : [`${machine.address}:${machine.apiPort}`];
+    const servers = new Set([...(await apiServers(found, credentials)), ...own]);
     return {
       wanted: withIpv6Address({ ...machine, cluster, apiServers: [...servers] }),
       credentials,

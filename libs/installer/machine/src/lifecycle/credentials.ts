@@ -10,6 +10,7 @@ import { type ApiCredentials, installerKubeconfig } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
 import { ensureKubeconfigs, readKubeconfig } from "../pki/kubeconfigs.ts";
 import { ensureCertificates } from "../pki/machine-certificates.ts";
+import { installFirstCertificates } from "../pki/store-only-certificates.ts";
 import { findSettings } from "../settings/machine-settings.ts";
 import { storeAccess } from "../store/store-access.ts";
 
@@ -46,8 +47,9 @@ export async function credentialsFromKeys(files: MachineFiles, keys: ClusterKeys
   return { api: () => api ?? onDisk.api(), store: () => store ?? onDisk.store() };
 }
 
-/** Writes the cluster's keys, and issues the certificates and kubeconfig files of this control plane. */
+/** Writes the cluster's keys, and issues the certificates and kubeconfig files of this control plane. A store-only machine keeps none of the keys. */
 export async function installKeys(files: MachineFiles, settings: MachineSettings, keys: ClusterKeys): Promise<void> {
+  if (settings.role === "store") return installFirstCertificates(files, settings, keys);
   for (const [name, text] of Object.entries(keys)) writeWhole(files.pki(name), text);
   await ensureCertificates(files, settings);
   await ensureKubeconfigs(files, settings);

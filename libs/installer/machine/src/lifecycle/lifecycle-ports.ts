@@ -47,6 +47,7 @@ const quietProgress: Partial<Record<Step["kind"], string>> = {
   start: "starting the service",
   stop: "stopping the service",
   "await-processes": "waiting for this machine's processes",
+  "hold-steady": "watching this machine's processes",
   "label-control-plane": "waiting for the Node to register",
   "delete-node": "deleting the Node",
 };

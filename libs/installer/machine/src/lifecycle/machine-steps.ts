@@ -4,8 +4,11 @@ import { AppError, messageOf } from "@keelson/base";
 import type { MachineSettings, MachineStep } from "@keelson/lifecycle";
 import { stopLeftovers } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
+import { holdSteady } from "../host/hold-steady.ts";
 import { isHere } from "../host/processes-here.ts";
 import { awaitProcesses, startService, stopService } from "../host/service.ts";
+import { saveRollbackPoint } from "../releases/rollback-point.ts";
+import { selectRelease } from "../releases/selection.ts";
 import { saveSettings } from "../settings/machine-settings.ts";
 import { activateStagedStore, checkpointFolder, rollBack, stagedStore, wipe, writeCheckpoint } from "./checkpoint.ts";
 
@@ -60,6 +63,12 @@ async function perform(files: MachineFiles, inputs: MachineInputs, step: Machine
       return startService(files);
     case "await-processes":
       return awaitProcesses(files, ({ name }) => step.except?.includes(name) !== true);
+    case "hold-steady":
+      return holdSteady(files, step.ms, step.except);
+    case "select-release":
+      return selectRelease(files, step.current, step.candidate);
+    case "save-rollback-point":
+      return saveRollbackPoint(files, step.point);
     case "wipe":
       return wipe(files, inputs.say);
   }

@@ -31,8 +31,8 @@ export async function survey(
     isAgent: false,
     ca: () => ca,
     self: () => ({ machine: { name: "keelson-restore", address } }),
-    onMessage: ({ machine, generation }) => {
-      if (machine.apiServer !== undefined) hosts.add(machine.address);
+    onMessage: ({ machine, storeOnly, generation }) => {
+      if (machine.apiServer !== undefined || storeOnly === true) hosts.add(machine.address);
       if (generation !== undefined && isAuthentic(generation, certificatesIn(ca))) generations.push(generation);
     },
   });

@@ -32,7 +32,7 @@ export function ensureCertificates(
 }
 
 /** Test machines share the loopback interface, and each one's load balancer serves all API servers. */
-function loopbackAddresses(address: string): readonly string[] {
+export function loopbackAddresses(address: string): readonly string[] {
   if (!isLoopback(address)) return ["127.0.0.1", "::1"];
   const network = address.slice(0, address.lastIndexOf("."));
   return Array.from({ length: 16 }, (_, i) => `${network}.${i + 1}`);

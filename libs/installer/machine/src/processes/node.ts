@@ -62,7 +62,13 @@ function runtimeProcesses(input: MachineInput): readonly ProcessSpec[] {
 function podNetwork(input: MachineInput, kubeconfig: string): ProcessSpec {
   const { name, address, cluster } = input.settings;
   const instance = { ...onNode(input, "pod-network", machinePorts.podNetworkHealth), requiredFiles: [kubeconfig] };
-  return podNetworkSpec(instance, { kubeconfig, nodeName: name, nodeIp: address, clusterCidr: cluster.podSubnet });
+  return podNetworkSpec(instance, {
+    kubeconfig,
+    nodeName: name,
+    nodeIp: address,
+    clusterCidr: cluster.podSubnet,
+    encryption: cluster.podEncryption,
+  });
 }
 
 function proxy(input: MachineInput, kubeconfig: string): ProcessSpec {

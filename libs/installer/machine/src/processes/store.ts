@@ -28,6 +28,8 @@ export function storeMember(input: MachineInput): ProcessSpec {
     clientTls: pki.tls("store-server"),
     peerTls: { ...pki.tls("store-peer"), allowedCommonName: kubeadmLayout.storePeerCommonName },
     eventLog: eventLogAccess(input, "store"),
+    // Only the leader publishes the event log, and a store-only machine has no NATS server.
+    avoidsLeadership: settings.role === "store",
     // During a join the agent promotes it.
     dynamicMembership: {
       peerAddressesFile: peerAddressesFile(files),

@@ -25,6 +25,8 @@ export function checkClusterSettings(cluster: ClusterSettings): void {
   if (isRanges(podSubnet) && isRanges(serviceSubnet)) problems.push(...dualStackProblems(cluster));
   check("service-dns-domain", dnsDomain, (text) => dnsName.test(text), "a DNS name");
   problems.push(...disableProblems(cluster.disabled ?? []));
+  if (cluster.podEncryption !== undefined && cluster.disabled?.includes("pod-network") === true)
+    problems.push("--pod-encryption needs the built-in pod network, which --disable turns off");
   problems.push(...poolProblems(cluster).map((problem) => `--load-balancer-addresses: ${problem}`));
   if (problems.length > 0) throw new AppError("cli.usage", problems.join("; "));
 }

@@ -113,6 +113,12 @@ export const initFlags = {
     default: "10.244.0.0/16",
     help: "IP address range for pods; for dual stack one of each family, the primary one first",
   },
+  "pod-encryption": {
+    kind: "string",
+    default: "none",
+    oneOf: ["none", "wireguard"],
+    help: "wireguard encrypts the traffic between pods of different nodes; machines that join inherit it",
+  },
   "service-cidr": {
     kind: "string",
     default: "10.96.0.0/16",
@@ -148,5 +154,10 @@ export const joinFlags = {
     kind: "bool",
     default: false,
     help: "accepted for compatibility with kubeadm; --certificate-key selects the control-plane role",
+  },
+  "store-only": {
+    kind: "bool",
+    default: false,
+    help: "run only a voting store member, as the third beside two control planes; needs --certificate-key",
   },
 } as const satisfies FlagSpec;

@@ -34,6 +34,11 @@ export const reconfigureFlags = {
     help: "replaces the addresses for LoadBalancer Services: nodes, or CIDRs and ranges (FIRST-LAST)",
   },
   disable: { ...disableFlag, help: `replaces the ${disableFlag.help}; empty turns all on again` },
+  "pod-encryption": {
+    ...initFlags["pod-encryption"],
+    default: undefined,
+    help: "wireguard encrypts the traffic between pods of different nodes; nodes that differ in this cannot reach each other's pods",
+  },
   ...historyFlags,
   "ignore-checks": {
     kind: "list",
@@ -55,6 +60,7 @@ export const changeFlags = [
   "floating-ip",
   "load-balancer-addresses",
   "disable",
+  "pod-encryption",
   ...historyFlagNames,
   "ignore-checks",
 ] as const satisfies readonly (keyof Values)[];
@@ -65,7 +71,7 @@ export function reconfigured(settings: MachineSettings, values: Values, given: R
   const removed = readExtraArgs(values["remove-extra-args"].map((name) => `${name}=`));
   const changed = (side: keyof SplitArgs, present: ExtraArgs = {}): ExtraArgs =>
     withChanges(present, added[side], removed[side]);
-  const { controlPlaneEndpoint: oldEndpoint, floatingIp: oldFloatingIp, ...rest } = settings.cluster;
+  const { controlPlaneEndpoint: oldEndpoint, floatingIp: oldFloatingIp, podEncryption, ...rest } = settings.cluster;
   const controlPlaneEndpoint = values["control-plane-endpoint"] ?? oldEndpoint ?? "";
   const floatingIp = values["floating-ip"] ?? oldFloatingIp ?? "";
   const cluster: ClusterSettings = {
@@ -75,6 +81,7 @@ export function reconfigured(settings: MachineSettings, values: Values, given: R
     ...(given.has("apiserver-cert-extra-sans") && { certSANs: values["apiserver-cert-extra-sans"] }),
     ...(given.has("load-balancer-addresses") && { loadBalancerAddresses: values["load-balancer-addresses"] }),
     ...(given.has("disable") && { disabled: values.disable }),
+    ...((values["pod-encryption"] ?? podEncryption) === "wireguard" && { podEncryption: "wireguard" }),
     ...changedHistory(rest, checkedHistory(values), given),
     extraArgs: changed("cluster", rest.extraArgs),
   };
@@ -90,9 +97,22 @@ export function reconfigured(settings: MachineSettings, values: Values, given: R
       "cli.usage",
       `${ofControlPlane.join(", ")}: only control planes have this, and this is a worker`,
     );
+  if (settings.role === "store") rejectForStoreOnly(given, [added, removed]);
   const own = given.has("disable") && settings.disabled !== undefined && { disabled: [] };
   const ignored = given.has("ignore-checks") && { ignoredChecks: values["ignore-checks"].map(checkNameOf) };
   return { ...settings, ...own, ...ignored, extraArgs: changed("machine", settings.extraArgs), cluster };
+}
+
+function rejectForStoreOnly(given: ReadonlySet<string>, args: readonly SplitArgs[]): void {
+  const apply: readonly string[] = ["extra-args", "remove-extra-args", "ignore-checks", ...historyFlagNames];
+  const others = [
+    ...changeFlags.filter((flag) => given.has(flag) && !apply.includes(flag)).map((flag) => `--${flag}`),
+    ...args
+      .flatMap(({ machine, cluster }) => Object.keys({ ...machine, ...cluster }))
+      .filter((name) => name !== "store"),
+  ];
+  if (others.length > 0)
+    throw new AppError("cli.usage", `${others.join(", ")}: a store-only machine does not have this`);
 }
 
 function checkNameOf(given: string): string {

@@ -7,11 +7,13 @@ import type { MachineFiles } from "../files.ts";
 import { certificatesInKubeconfigs, readKubeconfig } from "../pki/kubeconfigs.ts";
 import { certificatesInFiles } from "../pki/machine-certificates.ts";
 import { machinePki } from "../pki/shared-keys.ts";
+import { storeOnlyCertificates } from "../pki/store-only-certificates.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { followTrust, publishTrust } from "./trust.ts";
 
 export function machineCertificates(files: MachineFiles, settings: MachineSettings): Certificates {
   if (settings.role === "worker") return { authorities: [], held: [workerCertificate(files, settings)] };
+  if (settings.role === "store") return { authorities: [], held: storeOnlyCertificates(files, settings) };
   return {
     authorities: machinePki(files).cas,
     held: [...certificatesInFiles(files, settings), ...certificatesInKubeconfigs(files, settings)],

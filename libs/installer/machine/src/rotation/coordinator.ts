@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNatsUserKey } from "@keelson/adapters/nkey";
 import { resources } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, messageOf } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import {
   createNextKeys,
@@ -16,6 +16,7 @@ import {
   planRotation,
   requireRotatable,
   type RotationAction,
+  type RotationMachine,
   type RotationOptions,
   tokenGraceNotice,
   whyNotSkip,
@@ -25,6 +26,8 @@ import { sharedSecretName } from "../api/shared-secrets.ts";
 import type { MachineFiles } from "../files.ts";
 import { machinePki, natsUsers, readCa } from "../pki/shared-keys.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
+import { storeAccess, withChannel } from "../store/store-access.ts";
+import { readStoreMachines } from "../store/store-machines.ts";
 import { machineCertificates } from "./all-certificates.ts";
 import {
   allowNodesToRead,
@@ -66,6 +69,7 @@ export async function rotateMachineCas(
   options: MachineRotationOptions,
 ): Promise<readonly string[]> {
   const settings = loadSettings(files.settings);
+  if (settings.role === "store") throw new AppError("machine.not-control-plane", "run this on a control-plane machine");
   requireRotatable({ pki: machinePki(files), certificates: () => machineCertificates(files, settings) });
   const coordinator = { ...options, files, name: settings.name };
   await withAdmin(files, (client) => begin(client, coordinator));
@@ -87,7 +91,7 @@ export async function rotateMachineCas(
 }
 
 async function begin(client: ApiClient, { files, name, skip, say }: Coordinator): Promise<void> {
-  const [stored, machines] = [await readRotation(client), await listMachines(client)];
+  const [stored, machines] = [await readRotation(client), await allMachines(client, files)];
   const oldCa = fingerprintOf(readCa(files, "cluster").certificate);
   const known = stored?.rotation;
   const isUnfinished =
@@ -110,6 +114,22 @@ async function begin(client: ApiClient, { files, name, skip, say }: Coordinator)
   say(`[${before.phase}] ${phaseDescriptions[before.phase]}`);
 }
 
+/** A store-only machine counts towards the quorum and restarts in turn, as control planes do. It gets none of the new keys. */
+async function allMachines(client: ApiClient, files: MachineFiles): Promise<readonly RotationMachine[]> {
+  const { address } = loadSettings(files.settings);
+  const storeOnly = await withChannel(address, storeAccess(files, []).tls, readStoreMachines).catch(
+    (error: unknown) => {
+      throw new AppError("machine.no-store", `this machine's store member does not answer: ${messageOf(error)}`, {
+        cause: error,
+      });
+    },
+  );
+  return [
+    ...(await listMachines(client)),
+    ...storeOnly.map(({ name, request }) => ({ name, isControlPlane: true, report: request?.rotation })),
+  ];
+}
+
 /** Each round has a new client, since the rotation replaces its certificate and restarts the API servers. */
 async function tryRound(coordinator: Coordinator): Promise<Round> {
   try {
@@ -126,7 +146,10 @@ async function runRound(client: ApiClient, coordinator: Coordinator): Promise<Ro
   if (stored === undefined)
     throw new AppError("machine.not-now", "the CA rotation was cancelled: its ConfigMap is gone");
   const { rotation } = stored;
-  const action = planRotation(rotation, await listMachines(client), { nowMs: Date.now(), tokenGraceMs });
+  const action = planRotation(rotation, await allMachines(client, coordinator.files), {
+    nowMs: Date.now(),
+    tokenGraceMs,
+  });
   const commit = async (change: Partial<Rotation>, ...lines: readonly string[]): Promise<Round> => {
     if (await writeRotation(client, { ...rotation, ...change }, stored)) lines.forEach((line) => say(line));
     return { kind: "progress" };

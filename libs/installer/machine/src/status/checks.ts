@@ -39,7 +39,7 @@ export type ClockFacts = {
   readonly role: MachineRole;
   /** The cluster's CAs; several during a rotation. */
   readonly authorities: readonly Validity[];
-  /** The certificate with which this machine's kubelet signs in. */
+  /** The certificate with which this machine's kubelet, or else its store member, signs in. */
   readonly own: Validity | undefined;
 };
 
@@ -62,7 +62,7 @@ export function checkValidity({ nowMs, role, authorities, own }: ClockFacts, set
       "If that date is right, run keelson certs rotate-ca. ",
     );
   if (own === undefined || (own.fromMs <= nowMs && nowMs <= own.toMs)) return [];
-  const renew = role === "worker" ? "run keelson reset and join again" : "the agent renews it within a minute";
+  const renew = role === "control-plane" ? "the agent renews it within a minute" : "run keelson reset and join again";
   const what =
     nowMs < own.fromMs
       ? `before this machine's certificate is valid (${timeOf(own.fromMs)})`

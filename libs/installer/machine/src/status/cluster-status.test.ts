@@ -76,3 +76,34 @@ test("a process that keeps crashing does not change the report", () => {
     ({ name: "dns", ready: false, alive, restarts }) as ProcessState;
   expect([notReadyOf([state(true, 1)]), notReadyOf([state(false, 2)])]).toEqual([["dns"], ["dns"]]);
 });
+
+test.each([
+  ["leader", "current", { up: ["cp-2", "third"], leader: "third" }],
+  ["down", "silent", { up: ["cp-2"], leader: undefined }],
+] as const)(
+  "a store-only machine whose member is %s is known from a control plane's report",
+  (storeRole, report, store) => {
+    const common = { address: "192.0.2.3", version: "1", notReady: [], warnings: [] };
+    const third = {
+      name: "third",
+      address: common.address,
+      storeRole,
+      report: encodeReport({ ...common, role: "store" }),
+    };
+    const relaying = (role: "control-plane" | "worker", name: string): string =>
+      encodeReport({
+        ...common,
+        role,
+        store: { role: "follower", voters: ["cp-2", "third"] },
+        storeMachines: [{ ...third, name }],
+      });
+    const status = statusOf(
+      node("a-worker", relaying("worker", "invented")),
+      node("cp-2", relaying("control-plane", "third")),
+    );
+    expect(status.machines.filter(({ role }) => role === "store")).toMatchObject([
+      { name: "third", node: "None", version: "1", report },
+    ]);
+    expect(status.store).toMatchObject(store);
+  },
+);

@@ -2,14 +2,22 @@
 import type { Node } from "@keelson/api";
 import type { Problem } from "../problem.ts";
 import type { MachineRole } from "../settings/machine-settings.ts";
-import { decodeReport, type MachineReport, reportAnnotation, stoppedReport, type StoreRole } from "./machine-report.ts";
+import {
+  decodeReport,
+  type MachineReport,
+  type RelayedReport,
+  reportAnnotation,
+  stoppedReport,
+  type StoreRole,
+} from "./machine-report.ts";
 
 export type MachineStatus = {
   readonly name: string;
   readonly role: MachineRole;
   readonly address: string | undefined;
   readonly version: string | undefined;
-  readonly node: "Ready" | "NotReady" | "Unknown";
+  /** A store-only machine has none. */
+  readonly node: "Ready" | "NotReady" | "Unknown" | "None";
   /**
    * `silent`: the machine does not answer, so its last report is not shown. `none`: it publishes no report, as earlier releases
    * do not. `stopped`: its agent was stopped.
@@ -47,20 +55,29 @@ export type Observed = {
 };
 
 export function clusterStatusOf({ server, nodes, unreachable, hasQuorum }: Observed): ClusterStatus {
-  const machines = nodes
-    .map((node) => machineOf(node, unreachable))
-    .toSorted((a, b) => a.role.localeCompare(b.role, "en") || a.name.localeCompare(b.name, "en", { numeric: true }));
-  const controlPlanes = machines.filter(({ role }) => role === "control-plane");
-  const leader = controlPlanes.find(({ storeRole }) => storeRole === "leader");
+  const ofNodes = nodes.map((node) => machineOf(node, unreachable)).toSorted(byRoleAndName);
+  const controlPlanes = ofNodes.filter(({ role }) => role === "control-plane");
   // The store's own list also has members whose Node is gone.
-  const witness = leader ?? controlPlanes.find(({ storeRole }) => storeRole === "follower");
-  const listed = reportOf(nodes.find(({ metadata }) => metadata.name === witness?.name))?.store?.voters;
-  const voters = listed ?? controlPlanes.map(({ name }) => name);
+  const witness = controlPlanes.find(isLeader) ?? controlPlanes.find(({ storeRole }) => storeRole === "follower");
+  const seen = reportOf(nodes.find(({ metadata }) => metadata.name === witness?.name));
+  const storeOnly = (seen?.storeMachines ?? []).map(storeOnlyMachineOf);
+  const members = [...controlPlanes, ...storeOnly];
+  const machines = [...ofNodes, ...storeOnly].toSorted(byRoleAndName);
+  const leader = members.find(isLeader);
+  const voters = seen?.store?.voters ?? controlPlanes.map(({ name }) => name);
   const votersThat = (test: (machine: MachineStatus) => boolean): readonly string[] =>
-    controlPlanes.filter((machine) => voters.includes(machine.name) && test(machine)).map(({ name }) => name);
+    members.filter((machine) => voters.includes(machine.name) && test(machine)).map(({ name }) => name);
   const up = votersThat(({ storeRole }) => storeRole === "leader" || storeRole === "follower");
   const unknown = votersThat(({ report }) => report === "none" || report === "unreadable");
   return { server, machines, store: { hasQuorum, voters, up, unknown, leader: hasQuorum ? leader?.name : undefined } };
+}
+
+function isLeader({ storeRole }: MachineStatus): boolean {
+  return storeRole === "leader";
+}
+
+function byRoleAndName(a: MachineStatus, b: MachineStatus): number {
+  return a.role.localeCompare(b.role, "en") || a.name.localeCompare(b.name, "en", { numeric: true });
 }
 
 /** By its label, which a node cannot give itself. */
@@ -88,6 +105,24 @@ function machineOf(node: Node, unreachable: ReadonlySet<string>): MachineStatus 
     node: readiness,
     report,
     storeRole: isControlPlane(node) ? current?.store?.role : undefined,
+    notReady: current?.notReady ?? [],
+    warnings: current?.warnings ?? [],
+    problems: last?.problems ?? [],
+  };
+}
+
+function storeOnlyMachineOf({ name, address, storeRole, report: text }: RelayedReport): MachineStatus {
+  const last = decodeReport(text ?? "");
+  const report = reportState(text, { isReadable: last !== undefined, isSilent: storeRole === "down" });
+  const current = report === "current" ? last : undefined;
+  return {
+    name,
+    role: "store",
+    address,
+    version: last?.version,
+    node: "None",
+    report,
+    storeRole: storeRole === "down" ? undefined : storeRole,
     notReady: current?.notReady ?? [],
     warnings: current?.warnings ?? [],
     problems: last?.problems ?? [],

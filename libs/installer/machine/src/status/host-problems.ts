@@ -20,7 +20,7 @@ export function diskProblems({ layout, kubelet, podLogs, runtime }: MachineFiles
 
 export function validityProblems(files: MachineFiles, { role }: MachineSettings): readonly Problem[] {
   const authorities = certificatesIn(textOf(files.pki("ca.crt")) ?? "").flatMap((one) => validityOf(one) ?? []);
-  const own = validityOf(ownCertificate(files) ?? "");
+  const own = validityOf((role === "store" ? textOf(files.pki("etcd/peer.crt")) : ownCertificate(files)) ?? "");
   return checkValidity({ nowMs: Date.now(), role, authorities, own }, setClockCommand());
 }
 

@@ -1,5 +1,6 @@
-// What a machine's agent says about itself in an annotation of its Node. It holds no times and no counters, so it changes only
-// when something happens. A node can write anything there: readers check the shape and treat every string as untrusted text.
+// What a machine's agent says about itself in an annotation of its Node or, on a store-only machine, in the store. It holds
+// no times and no counters, so it changes only when something happens.
+// A node can write anything there: readers check the shape and treat every string as untrusted text.
 import type { ProcessState } from "@keelson/supervisor";
 import type { Problem } from "../problem.ts";
 import type { MachineRole } from "../settings/machine-settings.ts";
@@ -31,6 +32,19 @@ export type MachineReport = {
   /** Absent in the reports of earlier releases. */
   readonly problems?: readonly Problem[];
   readonly store?: StoreReport;
+  /** Its agent can take part in `keelson upgrade --all`. */
+  readonly takesOrders?: true;
+  /** Control planes pass these on, since a store-only machine has no Node. */
+  readonly storeMachines?: readonly RelayedReport[];
+};
+
+export type RelayedReport = {
+  readonly name: string;
+  readonly address: string;
+  /** As its member has just told the control plane. */
+  readonly storeRole: StoreRole;
+  /** The last one that it published, encoded. */
+  readonly report?: string | undefined;
 };
 
 /** A process that keeps crashing has one entry throughout, so that it causes no stream of writes. */
@@ -53,8 +67,10 @@ export function encodeReport(report: MachineReport): string {
 
 /** Undefined for anything but a report of format 1. Unknown fields are ignored. */
 export function decodeReport(text: string): MachineReport | undefined {
-  const { format, role, address, version, notReady, warnings, problems, store } = fieldsOf(parse(text));
-  if (format !== 1 || (role !== "control-plane" && role !== "worker")) return undefined;
+  const { format, role, address, version, notReady, warnings, problems, store, storeMachines, takesOrders } = fieldsOf(
+    parse(text),
+  );
+  if (format !== 1 || (role !== "control-plane" && role !== "worker" && role !== "store")) return undefined;
   if (typeof address !== "string" || typeof version !== "string") return undefined;
   const member = fieldsOf(store);
   const storeRole = storeRoles.find((known) => known === member["role"]);
@@ -64,9 +80,21 @@ export function decodeReport(text: string): MachineReport | undefined {
     version: version.slice(0, 45),
     notReady: textsOf(notReady),
     warnings: textsOf(warnings),
+    ...(takesOrders === true && { takesOrders }),
     ...(problems !== undefined && { problems: problemsOf(problems) }),
     ...(storeRole === undefined ? {} : { store: { role: storeRole, voters: textsOf(member["voters"]) } }),
+    ...(storeMachines !== undefined && { storeMachines: relayedOf(storeMachines) }),
   };
+}
+
+function relayedOf(value: unknown): readonly RelayedReport[] {
+  return (Array.isArray(value) ? value.slice(0, itemsMax).map(fieldsOf) : []).flatMap((fields) => {
+    const { name, address, report } = fields;
+    const storeRole = storeRoles.find((known) => known === fields["storeRole"]);
+    if (typeof name !== "string" || typeof address !== "string" || storeRole === undefined) return [];
+    const own = { name: name.slice(0, textLengthMax), address: address.slice(0, 45), storeRole };
+    return typeof report === "string" ? { ...own, report } : own;
+  });
 }
 
 function parse(text: string): unknown {

@@ -1,14 +1,18 @@
-// The agent task that publishes this machine's report on its Node, with the node's own credentials and only when it differs.
+// The agent task that publishes this machine's report when it differs: on its Node, with the node's own credentials, or in the
+// store if it has no Node.
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { productVersion } from "@keelson/adapters/node";
 import { type Node, resources } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
-import { etcdserverpb } from "@keelson/wire";
+import { hasStoreMember } from "@keelson/lifecycle";
 import { apiOf } from "../api/api-access.ts";
 import { OwnMember } from "../store/own-member.ts";
+import { isCallFailure } from "../store/store-access.ts";
+import { writeOwnEntry } from "../store/store-machines.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
-import { encodeReport, notReadyOf, reportAnnotation, stoppedReport, type StoreReport } from "./machine-report.ts";
+import { encodeReport, notReadyOf, reportAnnotation, stoppedReport } from "./machine-report.ts";
+import { askMember, ReportRelay } from "./store-reports.ts";
 
 const checkEveryMs = 2_000;
 /** Warnings are costly to collect, and the Node may have been deleted and registered again. */
@@ -16,12 +20,21 @@ const resyncEveryMs = 30_000;
 const apiTimeoutMs = 5_000;
 /** The API may be gone already, and the machine must still stop promptly. */
 const finalReportTimeoutMs = 500;
-const storeCall = { timeoutMs: 10_000 } as const;
+
+type PublishOptions = { readonly timeoutMs: number; readonly signal?: AbortSignal };
+
+/** False where it is too early, or the receiver is down. */
+type Publish = (text: string, options: PublishOptions) => Promise<boolean>;
 
 export function publishMachineReport(context: AgentContext): RunningTask {
   const { files, settings, supervisor, describe, problems } = context;
   const { role, address } = settings;
-  const member = role === "control-plane" ? new OwnMember(files, address) : undefined;
+  const member = hasStoreMember(settings) ? new OwnMember(files, address) : undefined;
+  const relay = role === "control-plane" && member !== undefined ? new ReportRelay(files, member) : undefined;
+  const publish: Publish =
+    role === "store" && member !== undefined
+      ? (text, options) => writeReport(member, text, options)
+      : (text, options) => annotate(context, text, options);
   const stopping = new AbortController();
   const { signal } = stopping;
   let published: string | undefined;
@@ -42,9 +55,11 @@ export function publishMachineReport(context: AgentContext): RunningTask {
       notReady: notReadyOf(supervisor.states()),
       warnings,
       problems: problems(),
+      takesOrders: true,
       ...store,
+      ...(await relay?.collect()),
     });
-    if (text !== published && (await annotate(context, text, { timeoutMs: apiTimeoutMs, signal }))) published = text;
+    if (text !== published && (await publish(text, { timeoutMs: apiTimeoutMs, signal }))) published = text;
   };
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
@@ -55,13 +70,14 @@ export function publishMachineReport(context: AgentContext): RunningTask {
       await sleep(checkEveryMs, undefined, { signal }).catch(() => undefined);
     }
     member?.close();
+    relay?.close();
   };
   void run();
   return {
     warnings: () => (problem === undefined ? [] : [problem]),
     stop: async () => {
       stopping.abort();
-      await annotate(context, stoppedReport, { timeoutMs: finalReportTimeoutMs }).catch(() => undefined);
+      await publish(stoppedReport, { timeoutMs: finalReportTimeoutMs }).catch(() => undefined);
     },
   };
 }
@@ -75,7 +91,7 @@ function isOutage(error: unknown): boolean {
 async function annotate(
   { files, settings: { name } }: AgentContext,
   text: string,
-  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal?: AbortSignal },
+  { timeoutMs, signal }: PublishOptions,
 ): Promise<boolean> {
   if (!existsSync(files.kubeconfig("kubelet"))) return false;
   const client = apiOf(files.kubeconfig("kubelet"));
@@ -92,16 +108,13 @@ async function annotate(
   }
 }
 
-async function askMember(member: OwnMember): Promise<StoreReport> {
+async function writeReport(member: OwnMember, text: string, { timeoutMs, signal }: PublishOptions): Promise<boolean> {
+  if (signal?.aborted === true) return false;
   try {
-    return await member.call(async (channel) => {
-      const { header, leader, isLearner } = await channel.unary(etcdserverpb.Maintenance.Status, {}, storeCall);
-      const { members } = await channel.unary(etcdserverpb.Cluster.MemberList, {}, storeCall);
-      const voters = members.flatMap((one) => (one.isLearner ? [] : one.name)).toSorted();
-      if (leader === 0n) return { role: "no-leader", voters };
-      return { role: isLearner ? "learner" : leader === header?.memberId ? "leader" : "follower", voters };
-    });
-  } catch {
-    return { role: "down", voters: [] };
+    await member.call((channel) => writeOwnEntry(channel, { entry: "report", value: text, timeoutMs }));
+    return true;
+  } catch (error) {
+    if (!isCallFailure(error)) throw error;
+    return false;
   }
 }

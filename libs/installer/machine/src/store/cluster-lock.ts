@@ -11,7 +11,7 @@ import { isCallFailure, type StoreAccess, storeCall, withQuorum } from "./store-
 
 const { CompareResult, CompareTarget, KV, Lease } = etcdserverpb;
 
-const key = utf8("/keelson/lifecycle-lock");
+const clusterLockKey = "/keelson/lifecycle-lock";
 const leaseSeconds = 30;
 const renewMs = 5_000;
 /** An election is over within this. */
@@ -20,12 +20,13 @@ const quorumLimitMs = 6_000;
 const slowQuorumLimitMs = 60_000;
 const retryMs = 250;
 
-export async function tryClusterLock(access: StoreAccess, holder: string): Promise<LockAttempt> {
+/** `name`: the key of another lock of this kind. */
+export async function tryClusterLock(access: StoreAccess, holder: string, name = clusterLockKey): Promise<LockAttempt> {
   const quickUntilMs = performance.now() + quorumLimitMs;
   const deadline = new Deadline(slowQuorumLimitMs);
   for (;;) {
     try {
-      return await withQuorum(access, (channel) => acquire(channel, access, holder));
+      return await withQuorum(access, (channel) => acquire(channel, access, { holder, key: utf8(name) }));
     } catch (error) {
       if (!isCallFailure(error)) throw error;
       // A store that has reached its quota takes no lock, and raising the quota needs a restart.
@@ -38,7 +39,11 @@ export async function tryClusterLock(access: StoreAccess, holder: string): Promi
   }
 }
 
-async function acquire(channel: RpcChannel, access: StoreAccess, holder: string): Promise<LockAttempt> {
+async function acquire(
+  channel: RpcChannel,
+  access: StoreAccess,
+  { holder, key }: { readonly holder: string; readonly key: Uint8Array },
+): Promise<LockAttempt> {
   const [current] = (await channel.unary(KV.Range, { key }, storeCall)).kvs;
   if (current !== undefined && text(current.value) !== holder) return { kind: "held", holder: text(current.value) };
   const { ID: lease } = await channel.unary(Lease.LeaseGrant, { TTL: leaseSeconds }, storeCall);

@@ -9,13 +9,16 @@ import { etcdserverpb } from "@keelson/wire";
 import { machinePorts, peerUrl } from "../listeners.ts";
 import {
   hostsWithStore,
+  addressOf,
   isCallFailure,
+  memberIdText,
   statusAt,
   type StoreAccess,
   storeCall,
   withChannel,
   withQuorum,
 } from "./store-access.ts";
+import { storeOnlyMemberIds } from "./store-machines.ts";
 
 const { Cluster } = etcdserverpb;
 
@@ -30,13 +33,18 @@ const catchUpLimitMs = 15 * 60_000;
 /** As the quorum knows them, else as one member does; none when no member answers. */
 export async function listMembers(access: StoreAccess): Promise<readonly Member[]> {
   const members = (await attempt(() => withQuorum(access, currentMembers))) ?? (await lastKnownMembers(access));
+  const storeOnly =
+    (await attempt(() => withQuorum(access, storeOnlyMemberIds))) ??
+    (await fromAnyMember(access, storeOnlyMemberIds)) ??
+    [];
   return Promise.all(
     members.map(async (member) => ({
-      id: member.ID.toString(16).padStart(16, "0"),
+      id: memberIdText(member.ID),
       name: member.name,
       address: addressOf(member),
       isLearner: member.isLearner,
       isUp: await isUp(member, access),
+      isStoreOnly: storeOnly.includes(memberIdText(member.ID)),
     })),
   );
 }
@@ -64,13 +72,17 @@ async function currentMembers(channel: RpcChannel): Promise<readonly etcdserverp
 }
 
 async function lastKnownMembers(access: StoreAccess): Promise<readonly etcdserverpb.Member[]> {
+  const list = await fromAnyMember(access, (channel) => channel.unary(Cluster.MemberList, {}, storeCall));
+  return list?.members ?? [];
+}
+
+/** The answer of the first member that gives one, with or without quorum. */
+async function fromAnyMember<T>(access: StoreAccess, ask: (channel: RpcChannel) => Promise<T>): Promise<T | undefined> {
   for (const host of await hostsWithStore(access)) {
-    const list = await attempt(() =>
-      withChannel(host, access.tls, (channel) => channel.unary(Cluster.MemberList, {}, storeCall)),
-    );
-    if (list !== undefined) return list.members;
+    const answer = await attempt(() => withChannel(host, access.tls, ask));
+    if (answer !== undefined) return answer;
   }
-  return [];
+  return undefined;
 }
 
 async function isUp(member: etcdserverpb.Member, { tls }: StoreAccess): Promise<boolean> {
@@ -78,10 +90,6 @@ async function isUp(member: etcdserverpb.Member, { tls }: StoreAccess): Promise<
   if (member.name === "") return listensToPeers(addressOf(member));
   const status = await statusAt(addressOf(member), tls);
   return typeof status !== "string" && status.header?.memberId === member.ID;
-}
-
-function addressOf({ peerURLs: [url] }: etcdserverpb.Member): string {
-  return url === undefined ? "" : new URL(url).hostname;
 }
 
 function listensToPeers(host: string): Promise<boolean> {

@@ -1,4 +1,4 @@
-// The agent's connection to the store member on its own machine.
+// The agent's connection to the store member on its own machine, or to that of a store-only machine.
 import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import type { RpcChannel } from "@keelson/ports";

@@ -78,3 +78,11 @@ export async function withQuorum<T>({ hosts, tls }: StoreAccess, use: (channel: 
 export function isCallFailure(error: unknown): error is RpcError | AppError {
   return error instanceof RpcError || error instanceof AppError;
 }
+
+export function addressOf({ peerURLs: [url] }: etcdserverpb.Member): string {
+  return url === undefined ? "" : new URL(url).hostname;
+}
+
+export function memberIdText(id: bigint): string {
+  return id.toString(16).padStart(16, "0");
+}

@@ -23,16 +23,28 @@ export type BundleRecord = {
   readonly sources: readonly (readonly [path: string, changedMs: number, size: number])[];
 };
 
-/** The folders of services/ that have a main module. The dashboard has none: it runs within other programs. */
+/** The programs outside services/, by name: the folder of each one's main module. */
+const otherPrograms: ReadonlyMap<string, string> = new Map([
+  ["envtest", "libs/testing/envtest/src"],
+  ["plan", "libs/kubernetes/plan/src"],
+]);
+
+/** Those, and the folders of services/ that have a main module. The dashboard has none: it runs within other programs. */
 export function programNames(): readonly string[] {
-  return readdirSync(join(root, "services")).filter((name) => existsSync(mainOf(name)));
+  return [...readdirSync(join(root, "services")), ...otherPrograms.keys()].filter((name) => existsSync(mainOf(name)));
 }
 
 export function mainOf(service: string): string {
-  return join(root, "services", service, "src", `main${sourceEnding}`);
+  return join(root, otherPrograms.get(service) ?? `services/${service}/src`, `main${sourceEnding}`);
 }
 
-/** The file to run in place of `services/<service>/src/main.ts`; undefined when there is none, or when a source has changed. */
+/** The program whose main module is at `path`, from the root. */
+export function programAt(path: string): string | undefined {
+  const [, folder, service] = /^(services\/([a-z-]+)\/src|.+)\/main\.[jt]s$/.exec(path) ?? [];
+  return service ?? [...otherPrograms].find(([, other]) => other === folder)?.[0];
+}
+
+/** The file to run in place of a program's main module; undefined when there is none, or when a source has changed. */
 export function bundleOf(service: string): string | undefined {
   if (isInstalled) {
     const file = join(bundles, `${service}.mjs`);

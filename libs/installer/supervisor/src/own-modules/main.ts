@@ -3,12 +3,18 @@
 // and that package's type; with five hundred modules that is a third of the startup time.
 import { registerHooks, type ResolveFnOutput } from "node:module";
 import { pathToFileURL } from "node:url";
-import { bundleOf, isInstalled, requireBundlesVariable, root as rootFolder, sourceEnding } from "./bundles.ts";
+import {
+  bundleOf,
+  isInstalled,
+  programAt,
+  requireBundlesVariable,
+  root as rootFolder,
+  sourceEnding,
+} from "./bundles.ts";
 import { nameProcess } from "./process-name.ts";
 
 const format = isInstalled ? "module" : "module-typescript";
 const root = `${pathToFileURL(rootFolder).href}/`;
-const program = /^services\/([a-z-]+)\/src\/main\.[jt]s$/;
 
 function isOwn(url: string): boolean {
   return url.startsWith(root) && !url.includes("/node_modules/", root.length - 1);
@@ -16,7 +22,7 @@ function isOwn(url: string): boolean {
 
 /** Resolves the URL of a program's main module to its bundle. */
 function bundled(url: string): ResolveFnOutput | undefined {
-  const [, service] = (url.startsWith(root) && program.exec(url.slice(root.length))) || [];
+  const service = url.startsWith(root) ? programAt(url.slice(root.length)) : undefined;
   if (service === undefined) return undefined;
   nameProcess(service);
   const bundle = bundleOf(service);

@@ -86,6 +86,8 @@ To add a control plane, run this on the new machine within two hours (three cont
 
   ${join.controlPlane}
 
+With --store-only, it makes a small machine the third store member beside two control planes.
+
 To add a worker, run this on the new machine:
 
   ${join.worker}

@@ -1,14 +1,15 @@
 // `keelson join`: adds this machine to a cluster.
+import { roleNames } from "@keelson/lifecycle";
 import { joinCluster, joinFlags, joinRequest, machineFiles, readRequest } from "@keelson/machine";
 import { flagsHelp } from "@keelson/process";
 import type { Command } from "../../command.ts";
 
 export const joinCommand: Command = {
   name: "join",
-  summary: "join this machine to a cluster, as a control plane or a worker",
+  summary: "join this machine to a cluster, as a control plane, a worker or a store member",
   help: `keelson join HOST:PORT: join a cluster, using the command that keelson init printed. With --certificate-key this machine becomes
-a control plane, otherwise a worker. The command succeeds when the Node is Ready, and is rolled back if it fails. If it is
-interrupted, run it again.
+a control plane, otherwise a worker. With --store-only as well, it runs only a store member. The command succeeds when the Node is
+Ready or that member votes, and is rolled back if it fails. If it is interrupted, run it again.
 
 ${flagsHelp(joinFlags)}`,
   flags: joinFlags,
@@ -32,7 +33,7 @@ ${flagsHelp(joinFlags)}`,
     context.out(
       values.json
         ? `${JSON.stringify({ name, role })}\n`
-        : `\n${name} has joined the cluster as a ${role === "worker" ? role : "control plane"}, and is Ready.\n`,
+        : `\n${name} has joined the cluster as a ${roleNames[role]}, and ${role === "store" ? "its member votes" : "is Ready"}.\n`,
     );
     return 0;
   },

@@ -1,7 +1,15 @@
 // `keelson machine run` (which systemd starts), `keelson leave` and `keelson reset`.
-import { takeServiceManager } from "@keelson/adapters/node";
+import { startGcTuning, takeServiceManager } from "@keelson/adapters/node";
 import { AppError, messageOf } from "@keelson/base";
-import { leaveCluster, machineFiles, resetMachine, rootFlag, runMachine, type RunningMachine } from "@keelson/machine";
+import {
+  handOverAgent,
+  leaveCluster,
+  machineFiles,
+  resetMachine,
+  rootFlag,
+  runMachine,
+  type RunningMachine,
+} from "@keelson/machine";
 import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import type { Command } from "../../command.ts";
 import { createProgress } from "../../progress.ts";
@@ -22,6 +30,7 @@ install runs this command.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
     const files = machineFiles(readWords(rootFlag, argv, 0).values.root);
+    handOverAgent(files, ["machine", "run", ...argv]);
     // Without systemd they are a file, and a full disk must not end the agent.
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
     const systemd = takeServiceManager(process.env, context.problem);
@@ -47,6 +56,7 @@ install runs this command.\n\n${flagsHelp(rootFlag)}`,
       if (error instanceof Error && error.name === "AbortError") return 0; // stopped while it waited for its address
       throw error;
     }
+    if (machine.settings.role === "store") startGcTuning();
     const { supervisor } = machine;
     const progress = createProgress(context, false);
     supervisor.onChange(() => progress.show(supervisor.states()));
@@ -92,10 +102,10 @@ export function readWords<const Spec extends FlagSpec>(
   spec: Spec,
   argv: readonly string[],
   most: number,
-): { readonly values: FlagValues<Spec>; readonly names: readonly string[] } {
+): { readonly values: FlagValues<Spec>; readonly names: readonly string[]; readonly given: ReadonlySet<string> } {
   const parsed = parseFlags(spec, { argv });
   if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
-  const { values, positional } = parsed;
+  const { values, positional, given } = parsed;
   if (positional.length > most) throw new AppError("cli.usage", `unexpected: ${positional.slice(most).join(" ")}`);
-  return { values, names: positional };
+  return { values, names: positional, given };
 }

@@ -1,4 +1,4 @@
-// `keelson reconfigure`: changes this machine's settings after `init` or `join`.
+// `keelson reconfigure`: changes the settings of this machine, or of all, after `init` or `join`.
 import { AppError } from "@keelson/base";
 import {
   changeFlags,
@@ -8,24 +8,42 @@ import {
   reconfigured,
   reconfigureFlags,
   reconfigureMachine,
+  withFlags,
 } from "@keelson/machine";
 import { flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../../command.ts";
+import { checkRolloutFlags, rolloutFlags, runRollout } from "./rollout.ts";
+
+const flags = { ...reconfigureFlags, ...rolloutFlags };
 
 export const reconfigureCommand: Command = {
   name: "reconfigure",
-  summary: "change this machine's settings and restart it",
+  summary: "change the settings of this machine, or of all machines",
   help: `keelson reconfigure: change the given settings on this machine and restart its processes; containers keep running. If they do not
 become ready, the old settings are restored. Run it on one machine at a time. Without flags it prints the settings.
 
-${flagsHelp(reconfigureFlags)}`,
-  flags: reconfigureFlags,
+With --all it takes a backup, and changes one machine at a time, leaving out those that the flags do not concern. If a machine does not
+come up, all get their old settings back. After an interruption, run the command again.
+
+${flagsHelp(flags)}`,
+  flags,
   run: async (argv, context) => {
-    const parsed = parseFlags(reconfigureFlags, { argv });
+    const parsed = parseFlags(flags, { argv });
     if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
     const { values, positional, given } = parsed;
     if (positional.length > 0) throw new AppError("cli.usage", `unexpected argument: ${positional[0]}`);
+    checkRolloutFlags(values, given);
     const files = machineFiles(values.root);
+    if (values.rollback) return runRollout({ kind: "reconfigure", values, change: undefined }, context);
+    if (values.all) {
+      const named = changeFlags.filter((flag) => given.has(flag));
+      if (named.length === 0) throw new AppError("cli.usage", "--all needs a setting to change");
+      const changed = Object.fromEntries(named.map((flag) => [flag, values[flag]]));
+      withFlags(loadSettings(files.settings), changed); // rejects a bad value before any machine is asked
+      const ignoredPreflightErrors = values["ignore-preflight-errors"];
+      const kind = "reconfigure";
+      return runRollout({ kind, values, change: { kind, flags: changed, ignoredPreflightErrors } }, context);
+    }
     const change = (settings: MachineSettings): MachineSettings => reconfigured(settings, values, given);
     if (values["dry-run"] || !changeFlags.some((flag) => given.has(flag))) {
       context.out(`${JSON.stringify(change(loadSettings(files.settings)), null, 2)}\n`);

@@ -39,7 +39,7 @@ const ownRuntimePackages: ReadonlySet<string> = new Set([
   "containernetworking-plugins",
 ]);
 
-const upgradeKernel: Readonly<Record<Distribution, string>> = {
+export const upgradeKernel: Readonly<Record<Distribution, string>> = {
   debian: "apt-get update && apt-get full-upgrade (on Ubuntu also: apt-get install linux-generic)",
   fedora: "dnf install kernel kernel-modules kernel-modules-extra && dnf upgrade 'kernel*'",
   rhel: "dnf install kernel kernel-modules kernel-modules-extra && dnf upgrade 'kernel*'",

@@ -76,6 +76,11 @@ const v1 = (...names: readonly string[]): Change =>
 const port = (number: number, protocol: "TCP" | "UDP", code = "EADDRINUSE"): Change => ({
   unavailablePorts: ["192.0.2.7", "127.0.0.1"].map((host) => ({ port: number, protocol, host, purpose: "x", code })),
 });
+const encrypting = (change: Change): Change => ({
+  wireGuard: { hasTool: true, hasKernelSupport: true },
+  ...change,
+  settings: { cluster: { ...settings.cluster, podEncryption: "wireguard" }, ...change.settings },
+});
 const noCni = node({ missingPrograms: [{ program: "CNI plug-ins", debianPackage: "containernetworking-plugins" }] });
 
 test.each<[string, Change]>([
@@ -92,6 +97,11 @@ test.each<[string, Change]>([
     "Docker's FORWARD policy, which the agent handles",
     { firewall: { iptables: [{ command: "iptables", listing: "-P FORWARD DROP\n" }] } },
   ],
+  ["a node with WireGuard", encrypting({})],
+  [
+    "a small store-only machine",
+    { memoryBytes: 2 ** 28, hasNatsServer: false, containers: undefined, settings: { role: "store", runtime: "none" } },
+  ],
   ["ufw that is off", { firewall: { ufw: "Status: inactive\n" } }],
 ])("%s passes", (_, change) => {
   expect(findings(change)).toEqual([]);
@@ -103,6 +113,15 @@ test.each<[Change, RegExp]>([
   [{ existingStore: "/var/lib/keelson/store" }, /^ERROR DirAvailable/],
   [{ settings: { name: "a_\u001b" } }, /^ERROR Hostname: "a_\\u001b"/],
   [{ hasNatsServer: false, distribution: "rhel" }, /^WARNING NatsServer.*off: put a release of nats-server/],
+  [encrypting({ wireGuard: { hasTool: false, hasKernelSupport: true } }), /^ERROR WireGuard.*install wireguard-tools/],
+  [encrypting({ wireGuard: { hasTool: true, hasKernelSupport: false } }), /^ERROR WireGuard.*kernel module wireguard/],
+  [encrypting(port(51_821, "UDP")), /^ERROR WireGuard: port 51821/],
+  [encrypting({ settings: { disabled: ["pod-network"] } }), /^ERROR WireGuard.*built-in pod network/],
+  [
+    encrypting({ settings: { extraArgs: { "pod-network": { encryption: "none" } } } }),
+    /^ERROR WireGuard: use --pod-enc/,
+  ],
+  [encrypting({ firewall: { ufw: "Status: active\n" } }), /^WARNING Firewall[^]*,51821\/udp/],
   [port(2379, "TCP"), /^ERROR Port-2379.*ss -ltnp 'sport = 2379'/],
   [port(7443, "UDP"), /^ERROR Port-7443.*ss -lunp/],
   [port(2380, "TCP", "EADDRNOTAVAIL"), /^ERROR AdvertiseAddress/],

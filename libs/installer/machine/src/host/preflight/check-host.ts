@@ -8,6 +8,7 @@ import { isInSubnet, subnetOf } from "../host-address.ts";
 import { chooseIpv6Address } from "../ipv6-address.ts";
 import { checkContainers } from "./check-containers.ts";
 import { checkFirewall } from "./check-firewall.ts";
+import { checkWireGuard } from "./check-wireguard.ts";
 import type { HostFacts, UnavailablePort } from "./facts.ts";
 import { fatal, type Finding, warning } from "./finding.ts";
 
@@ -34,6 +35,7 @@ export function checkHost(facts: HostFacts, settings: MachineSettings): readonly
     ...checkInstallation(facts, settings),
     ...checkPorts(facts, settings),
     ...(containers === undefined ? [] : checkContainers(containers, { distribution, criSocket: settings.criSocket })),
+    ...checkWireGuard(facts, settings),
     ...checkResources(facts, settings),
     ...checkClock(facts),
     ...checkFloatingIp(facts, settings),
@@ -54,7 +56,7 @@ function* checkInstallation(facts: HostFacts, { name, role }: MachineSettings): 
     yield fatal("DirAvailable", `${existingStore} has data of an earlier cluster; remove it with: keelson reset`);
   if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name))
     yield fatal("Hostname", `${JSON.stringify(name)} is not a valid node name; set one with --node-name`);
-  const oldGlibc = role === "control-plane" ? glibcProblem(facts.glibc) : undefined;
+  const oldGlibc = role === "worker" ? undefined : glibcProblem(facts.glibc);
   if (oldGlibc !== undefined) yield fatal("Glibc", oldGlibc);
   if (role === "control-plane" && !facts.hasNatsServer)
     yield warning(
@@ -71,7 +73,8 @@ function* checkPorts({ unavailablePorts, addresses }: HostFacts, { address }: Ma
     yield fatal("AdvertiseAddress", `${text}; name another with --apiserver-advertise-address`);
   }
   const byPort = Map.groupBy(
-    unavailablePorts.filter((one) => !isForeign(one)),
+    // That of WireGuard has a check of its own, which also applies to a running machine.
+    unavailablePorts.filter((one) => !isForeign(one) && one.port !== machinePorts.wireGuard),
     ({ port, protocol }) => `${port}/${protocol}`,
   );
   for (const [first] of byPort.values()) if (first !== undefined) yield fatal(`Port-${first.port}`, portProblem(first));
@@ -125,6 +128,7 @@ function* checkClock({ nowMs, isClockSynchronized, distribution }: HostFacts): I
 
 function* checkIpv6({ addresses, ipv6Addresses = [] }: HostFacts, settings: MachineSettings): Iterable<Finding> {
   const { ipv6Address, ipv6AddressIsNamed = false } = settings;
+  if (settings.role === "store") return;
   if (!isDualStack(settings.cluster)) {
     if (ipv6AddressIsNamed) yield warning("IPv6Address", "--node-ipv6 has no effect: the cluster is not dual-stack");
     return;

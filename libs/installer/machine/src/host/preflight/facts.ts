@@ -30,6 +30,14 @@ export type HostFacts = {
   /** Undefined with simulated containers. */
   readonly containers: ContainerFacts | undefined;
   readonly firewall: FirewallFacts;
+  /** Gathered only for a node with real containers that is to encrypt. */
+  readonly wireGuard?: WireGuardFacts | undefined;
+};
+
+export type WireGuardFacts = {
+  readonly hasTool: boolean;
+  /** The kernel has created a link, in a network namespace of its own. */
+  readonly hasKernelSupport: boolean;
 };
 
 export type UnavailablePort = {

@@ -17,18 +17,19 @@ import { readHostNetwork } from "../host-address.ts";
 import { hostPrograms, outputOf } from "../host-programs.ts";
 import { readIpv6Addresses } from "../ipv6-address.ts";
 import { askCriVersion } from "./ask-cri.ts";
-import type { ContainerFacts, FirewallFacts, HostFacts, UnavailablePort } from "./facts.ts";
+import type { ContainerFacts, FirewallFacts, HostFacts, UnavailablePort, WireGuardFacts } from "./facts.ts";
 
 export async function gatherFacts(files: MachineFiles, settings: MachineSettings): Promise<HostFacts> {
   const store = files.layout.data("store");
   const { addresses } = readHostNetwork();
   const hasNatsServer = findProgram("nats-server") !== undefined;
-  const [isClockSynchronized, arping, unavailablePorts, containers, firewall] = await Promise.all([
+  const [isClockSynchronized, arping, unavailablePorts, containers, firewall, wireGuard] = await Promise.all([
     askClock(),
     findArping(hostPrograms),
     tryPorts(settings, hasNatsServer),
     settings.runtime === "containerd" ? containerFacts(settings) : undefined,
     gatherFirewallFacts(settings),
+    settings.runtime === "containerd" && settings.cluster.podEncryption !== undefined ? wireGuardFacts() : undefined,
   ]);
   return {
     distribution: hostDistribution(),
@@ -49,7 +50,22 @@ export async function gatherFacts(files: MachineFiles, settings: MachineSettings
     unavailablePorts,
     containers,
     firewall,
+    wireGuard,
   };
+}
+
+async function wireGuardFacts(): Promise<WireGuardFacts> {
+  const created = await outputOf(
+    "unshare",
+    "--net",
+    findProgram("ip") ?? "ip",
+    "link",
+    "add",
+    "probe",
+    "type",
+    "wireguard",
+  );
+  return { hasTool: findProgram("wg") !== undefined, hasKernelSupport: created !== undefined };
 }
 
 async function askClock(): Promise<boolean | undefined> {
@@ -60,12 +76,16 @@ async function askClock(): Promise<boolean | undefined> {
 }
 
 async function tryPorts(settings: MachineSettings, hasNatsServer: boolean): Promise<readonly UnavailablePort[]> {
-  // The overlay link of an earlier installation holds its port until the pod network takes the link over.
-  const hasOverlay = (await outputOf("ip", "link", "show", "keelson-vxlan")) !== undefined;
+  // The link of an earlier installation holds its port until the pod network takes the link over.
+  const [link, linkPort] =
+    settings.cluster.podEncryption === undefined
+      ? ["keelson-vxlan", machinePorts.overlay]
+      : ["keelson-wg", machinePorts.wireGuard];
+  const hasLink = (await outputOf("ip", "link", "show", link)) !== undefined;
   const unavailable: UnavailablePort[] = [];
   for (const listener of listenersOf(settings, hasNatsServer)) {
     const { port, protocols, purpose } = listener;
-    if (port === machinePorts.overlay && hasOverlay) continue;
+    if (port === linkPort && hasLink) continue;
     for (const protocol of protocols)
       for (const host of hostsOf(listener, settings.address)) {
         const code = await tryBind(protocol, host, port);

@@ -1,0 +1,88 @@
+// A machine's part in a rollout: whether it is as an order wants it, and the restart that makes it so. The restart runs in
+// a process of the release that is known to work, beside the agent, so that it can also take back an agent that cannot start.
+import { AppError, messageOf, must } from "@keelson/base";
+import { runLocked } from "../commands.ts";
+import { jobLockWaitMs } from "../limits.ts";
+import type { Step } from "../plan.ts";
+import { planReconfigure, planCandidate } from "../plans/restart.ts";
+import type { LifecyclePorts } from "../ports.ts";
+import type { Release } from "../release.ts";
+import { type MachineSettings, withoutOperation } from "../settings.ts";
+import { canonical, type Job, type Order, type RollbackPoint } from "./rollout.ts";
+
+export type OrderFacts = {
+  readonly settings: MachineSettings;
+  /** The one that the machine starts after a power cut. */
+  readonly release: Release;
+  readonly architecture: string;
+  readonly rollbackPoint: RollbackPoint | undefined;
+  /** Applies those flags of `keelson reconfigure` that concern a machine with these settings. */
+  readonly withFlags: (settings: MachineSettings, flags: Readonly<Record<string, unknown>>) => MachineSettings;
+};
+
+type Goal = { readonly release: Release } | { readonly change: (settings: MachineSettings) => MachineSettings };
+
+/** `running`: the release of the agent, which after an interruption may still be the candidate. */
+export function fulfils(order: Order, facts: OrderFacts, running: Release): boolean {
+  const { change, direction } = order;
+  if (direction === "back" && facts.rollbackPoint?.id !== order.id) return true;
+  if (direction === "forward" && change.kind === "upgrade" && !Object.hasOwn(change.digests, facts.architecture))
+    return false;
+  const goal = goalOf(order, facts);
+  if ("release" in goal) return [facts.release, running].every(({ digest }) => digest === goal.release.digest);
+  const { settings } = facts;
+  return settings.operation === undefined && canonical(goal.change(settings)) === canonical(settings);
+}
+
+/** If the machine does not come up, it goes back to what it had. */
+export async function carryOut(ports: LifecyclePorts, order: Order, facts: OrderFacts): Promise<Omit<Job, "attempt">> {
+  let hasBegun = false;
+  const perform = (step: Step): Promise<void> => {
+    hasBegun ||= step.kind !== "save-rollback-point";
+    return ports.perform(step);
+  };
+  try {
+    if (order.direction === "back" && facts.rollbackPoint?.id !== order.id) return { state: "done" };
+    const { settings, release } = facts;
+    const point = { id: order.id, release, settings: settings.operation?.previous ?? withoutOperation(settings) };
+    const prepare: readonly Step[] =
+      facts.rollbackPoint?.id === order.id ? [] : [{ kind: "save-rollback-point", point }];
+    const goal = goalOf(order, facts);
+    await runLocked({ ...ports, perform }, { settings, waitMs: jobLockWaitMs }, async (store) => {
+      const observed = { machine: await ports.machine(), store };
+      const plan =
+        "release" in goal
+          ? planCandidate(observed, { current: release, candidate: goal.release }, order.minReadyMs)
+          : planReconfigure(observed, goal.change, order.minReadyMs);
+      return "reason" in plan ? plan : { ...plan, prepare };
+    });
+    return { state: "done" };
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    return { state: hasBegun ? "failed" : "rejected", message: messageOf(error) };
+  }
+}
+
+function goalOf({ change, direction }: Order, { architecture, rollbackPoint, withFlags }: OrderFacts): Goal {
+  if (direction === "back") {
+    const { release, settings } = must(rollbackPoint, "only a machine that was touched goes back");
+    return change.kind === "upgrade" ? { release } : { change: (now) => takenBack(now, settings) };
+  }
+  if (change.kind === "reconfigure") return { change: (now) => withFlags(now, change.flags) };
+  const digest = must(change.digests[architecture], "the plan has a package for each machine");
+  return { release: { version: change.version, digest } };
+}
+
+/** The machine's address and the cluster's generation may have changed meanwhile, and stay. */
+function takenBack(now: MachineSettings, before: MachineSettings): MachineSettings {
+  const { extraArgs = {}, disabled = [], ignoredChecks = [] } = before;
+  const { id, storeToken, generation, formerControlPlanes } = now.cluster;
+  const cluster = {
+    ...before.cluster,
+    storeToken,
+    ...(id !== undefined && { id }),
+    ...(generation !== undefined && { generation }),
+    ...(formerControlPlanes !== undefined && { formerControlPlanes }),
+  };
+  return { ...now, extraArgs, disabled, ignoredChecks, cluster };
+}

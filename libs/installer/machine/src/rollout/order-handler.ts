@@ -1,0 +1,87 @@
+// The agent's side of the protocol. Until a request's signature is verified, it only gets a challenge, and its body is not read.
+import { randomBytes } from "node:crypto";
+import { AppError, messageOf, text, utf8 } from "@keelson/base";
+import type { Order } from "@keelson/lifecycle";
+import { certificatesIn } from "@keelson/pki";
+import type { HttpHandler, HttpRequest } from "@keelson/ports";
+import type { AgentContext } from "../task.ts";
+import { requireNoJob, startJob } from "./job.ts";
+import { crossSignedCasMax, messageBytesMax } from "./limits.ts";
+import { inspect, prepare } from "./own-orders.ts";
+import { acceptedCas, followCrossSigned, pinnedCasFile } from "./pinned-cas.ts";
+import { digestHeader, digestOf, isSignedClaim, paths, signatureHeader } from "./signed-requests.ts";
+import { unpackPackage } from "./unpack-package.ts";
+
+export type OrderContext = Pick<AgentContext, "files" | "supervisor"> & { readonly name: string };
+
+export function orderHandler(context: OrderContext): HttpHandler {
+  const { files, name } = context;
+  let challenge = newChallenge();
+  let isUnpacking = false;
+
+  /** Returns the digest that the body must have. */
+  const authenticate = ({ path, headers }: HttpRequest): string => {
+    const [digest = "", signature = ""] = [headers[digestHeader], headers[signatureHeader]];
+    if (!isSignedClaim({ machine: name, challenge, path, digest }, signature, acceptedCas(files)))
+      throw new AppError("rollout.unauthorized", `the request is not signed by a CA in ${pinnedCasFile(files)}`);
+    challenge = newChallenge();
+    return digest;
+  };
+
+  const receivePackage = async (request: HttpRequest, digest: string): Promise<object> => {
+    requireNoJob(files);
+    if (isUnpacking) throw new AppError("machine.not-now", "another package is being unpacked");
+    isUnpacking = true;
+    try {
+      await unpackPackage(files, digest, request.pieces());
+      return {};
+    } finally {
+      isUnpacking = false;
+    }
+  };
+
+  const answer = async (request: HttpRequest): Promise<object> => {
+    if (request.path === paths.challenge) {
+      followCrossSigned(files, certificatesIn(text(await request.body(messageBytesMax))).slice(0, crossSignedCasMax));
+      return { name, challenge };
+    }
+    const digest = authenticate(request);
+    if (request.path === paths.package) return receivePackage(request, digest);
+    const body = await request.body(messageBytesMax);
+    if (digestOf(body) !== digest)
+      throw new AppError("rollout.unauthorized", "the body is not the one that was signed");
+    return route(context, request.path, JSON.parse(text(body)) as Message);
+  };
+
+  return async (request, response) => {
+    const [status, body] = await answer(request).then(
+      (result) => [200, result] as const,
+      (error: unknown) => {
+        const isUnauthorized = error instanceof AppError && error.code === "rollout.unauthorized";
+        return [isUnauthorized ? 401 : 400, { error: messageOf(error) }] as const;
+      },
+    );
+    response.head(status, { "content-type": "application/json" });
+    response.end(utf8(JSON.stringify(body)));
+  };
+}
+
+type Message = { readonly order: Order; readonly attempt?: string };
+
+async function route(context: OrderContext, path: string, { order, attempt = "" }: Message): Promise<object> {
+  switch (path) {
+    case paths.inspect:
+      return inspect(context, order);
+    case paths.prepare:
+      return prepare(context.files, order);
+    case paths.start:
+      await startJob(context.files, order, attempt);
+      return {};
+    default:
+      throw new AppError("control.unknown", `no such request: ${path}`);
+  }
+}
+
+function newChallenge(): string {
+  return randomBytes(16).toString("hex");
+}

@@ -1,0 +1,137 @@
+// The ports of a rollout's coordinator on a real control plane.
+import { randomBytes } from "node:crypto";
+import { createReadStream, existsSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Node, resources } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import type { ClusterStep, ListedMachine, Order, RolloutPorts, Target } from "@keelson/lifecycle";
+import { bundleOf } from "@keelson/pki";
+import { etcdserverpb } from "@keelson/wire";
+import { apiAt, refused, retrying } from "../api/api-access.ts";
+import type { MachineFiles } from "../files.ts";
+import type { WithApi } from "../lifecycle/api-steps.ts";
+import { credentialsOnDisk } from "../lifecycle/credentials.ts";
+import { otherControlPlanes } from "../lifecycle/machine-facts.ts";
+import { machinePorts } from "../listeners.ts";
+import { knownApiServers } from "../load-balancer/api-server-tracker.ts";
+import { machinePki, readCa, trustedCas } from "../pki/shared-keys.ts";
+import { loadSettings } from "../settings/machine-settings.ts";
+import { tryClusterLock } from "../store/cluster-lock.ts";
+import { listMembers } from "../store/membership.ts";
+import { type StoreAccess, storeAccess, storeCall, withQuorum } from "../store/store-access.ts";
+import { callAgent, messageOfOrder, type Signer, stateIn } from "./agent-client.ts";
+import { drain, uncordon } from "./drain.ts";
+import { prepareTimeoutMs } from "./limits.ts";
+import { listMachines } from "./list-machines.ts";
+import { deleteRollout, readCrossSigned, readRollout, rolloutLockKey, writeRollout } from "./rollout-store.ts";
+import { paths } from "./signed-requests.ts";
+import type { VerifiedPackage } from "./verify-packages.ts";
+
+export type RolloutInputs = {
+  readonly packages: readonly VerifiedPackage[];
+  readonly backUp: () => Promise<void>;
+  readonly drainTimeoutMs: number;
+  readonly say: (text: string) => void;
+};
+
+/** Throws AppError `machine.not-control-plane`, or `certificate.no-authority` where the CA is external. */
+export function rolloutPorts(files: MachineFiles, inputs: RolloutInputs): RolloutPorts {
+  const { say } = inputs;
+  const settings = loadSettings(files.settings);
+  if (settings.role !== "control-plane")
+    throw new AppError("machine.not-control-plane", "run this as root on a control plane: only they have the CA's key");
+  if (existsSync(machinePki(files).rotationFile))
+    throw new AppError("machine.not-now", "a CA rotation is unfinished: finish it first with keelson certs rotate-ca");
+  const caKey = readCa(files, "cluster").key;
+  // This machine restarts too, so neither its store member nor its load balancer can be relied on.
+  const hosts = [settings.address, ...otherControlPlanes(files, settings)];
+  const store = storeAccess(files, hosts);
+  const withApi: WithApi = async (use) => {
+    const servers = knownApiServers(files, settings).map((server) => `https://${server}`);
+    const client = apiAt(servers, credentialsOnDisk(files).api());
+    return use(client).finally(() => client.close());
+  };
+  let signer: Promise<Signer> | undefined;
+  const call: Call = async (machine, path, content) => {
+    if (machine.address === "") throw new AppError("rollout.unreachable", "its Node has no IPv4 address");
+    const cas = bundleOf([trustedCas(files), store.tls.ca ?? ""]);
+    signer ??= readCrossSigned(store).then((crossSigned) => ({ cas, caKey, crossSigned, port: machinePorts.rollout }));
+    return callAgent(await signer, machine, path, content);
+  };
+  const perform = async (step: ClusterStep, order: Order): Promise<void> => {
+    switch (step.kind) {
+      case "prepare":
+        return prepare(call, step.machine, { order, ...inputs });
+      case "back-up":
+        return inputs.backUp();
+      case "save-rollout":
+        return writeRollout(store, step.rollout);
+      case "end-rollout":
+        return deleteRollout(store);
+      case "drain":
+        say(`${step.machine.name}: draining`);
+        return withApi((client) => drain(client, step.machine.name, inputs.drainTimeoutMs));
+      case "uncordon":
+        return withApi((client) => uncordon(client, step.machine.name));
+    }
+  };
+  return {
+    tryLock: (holder) => tryClusterLock(store, holder, rolloutLockKey),
+    members: async () => {
+      const members = await listMembers(store);
+      for (const { address } of members) if (!hosts.includes(address)) hosts.push(address);
+      return members;
+    },
+    storedRollout: () => readRollout(store),
+    machines: () => findMachines(store, withApi),
+    inspect: async (machine, order) => stateIn(await call(machine, paths.inspect, messageOfOrder({ order }))),
+    start: async (machine, order, attempt) =>
+      void (await call(machine, paths.start, messageOfOrder({ order, attempt }))),
+    perform,
+    newToken: () => randomBytes(8).toString("hex"),
+    monotonicMs: () => performance.now(),
+    sleep: (ms) => sleep(ms),
+    say,
+  };
+}
+
+type Call = (machine: Target, path: string, content: Parameters<typeof callAgent>[3]) => ReturnType<typeof callAgent>;
+
+async function prepare(
+  call: Call,
+  machine: Target,
+  { order, packages, say }: RolloutInputs & { readonly order: Order },
+): Promise<void> {
+  const check = (): ReturnType<Call> => call(machine, paths.prepare, messageOfOrder({ order }, prepareTimeoutMs));
+  try {
+    const { needs } = await check();
+    const needed = packages.find(({ digest }) => digest === needs);
+    if (needed === undefined) return;
+    say(`${machine.name}: sending the package`);
+    const { path, digest } = needed;
+    await call(machine, paths.package, { pieces: createReadStream(path), digest, timeoutMs: prepareTimeoutMs });
+    await check();
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    throw new AppError(error.code, `${machine.name}: ${error.message}`, { cause: error });
+  }
+}
+
+async function findMachines(store: StoreAccess, withApi: WithApi): Promise<readonly ListedMachine[]> {
+  const nodes = await retrying(async () => {
+    const listed = await withApi((client) => client.list<Node>(resources.nodes, { withoutOwners: true }));
+    if (!listed.ok) throw refused("the list of Nodes", listed.status);
+    return listed.object.items;
+  });
+  // It only decides the order.
+  const leader = await withQuorum(store, (channel) =>
+    channel.unary(etcdserverpb.Maintenance.Status, {}, storeCall),
+  ).then(
+    (status) => status.leader.toString(16).padStart(16, "0"),
+    () => undefined,
+  );
+  const members = await listMembers(store);
+  // Without them, control planes would be taken for workers.
+  if (members.length === 0) throw new AppError("machine.no-store", "no store member answers");
+  return listMachines(members, nodes, leader);
+}

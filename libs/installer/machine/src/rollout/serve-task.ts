@@ -1,0 +1,52 @@
+// The agent task that listens for the orders of a rollout, with the serving certificate that the machine has anyway.
+import { createNodeHttpServer } from "@keelson/adapters/http";
+import { certificatesIn, textOf } from "@keelson/pki";
+import type { HttpListener } from "@keelson/ports";
+import { machinePorts } from "../listeners.ts";
+import { machinePki, trustedCas } from "../pki/shared-keys.ts";
+import { readKubeletPair } from "../pki/worker-certificates.ts";
+import { repeat } from "../repeat.ts";
+import type { AgentContext, RunningTask } from "../task.ts";
+import { reloadEveryMs } from "./limits.ts";
+import { orderHandler } from "./order-handler.ts";
+import { pinCas } from "./pinned-cas.ts";
+
+type Context = Pick<AgentContext, "files" | "settings" | "supervisor">;
+type Pair = { readonly certificate: string; readonly key: string };
+
+const firstCertificatePollMs = 500;
+
+export function serveRollouts(context: Context): RunningTask {
+  const { files, settings, supervisor } = context;
+  const handler = orderHandler({ files, supervisor, name: settings.name });
+  let serving: { readonly certificate: string; readonly listener: HttpListener } | undefined;
+  const close = async (): Promise<void> => {
+    const listener = serving?.listener;
+    serving = undefined;
+    await listener?.close(0);
+  };
+  const task = repeat("listen for keelson upgrade --all", async (signal) => {
+    const pair = servingPair(context);
+    if (pair === undefined) return { againMs: firstCertificatePollMs };
+    pinCas(files, settings.role === "store" ? undefined : pair.certificate);
+    if (pair.certificate === serving?.certificate) return { againMs: reloadEveryMs };
+    await close();
+    const address = `${settings.address}:${machinePorts.rollout}`;
+    const tls = { ...pair, ca: trustedCas(files) };
+    serving = { ...pair, listener: await createNodeHttpServer().listen({ address, tls }, handler) };
+    if (signal.aborted) await close();
+    return { againMs: reloadEveryMs };
+  });
+  return { warnings: task.warnings, stop: () => Promise.resolve(task.stop()).then(close) };
+}
+
+/** Undefined on a worker whose kubelet has no serving certificate yet. */
+function servingPair({ files, settings: { role } }: Context): Pair | undefined {
+  if (role === "worker") {
+    const key = readKubeletPair(files, "kubelet-server");
+    return key === undefined ? undefined : { certificate: certificatesIn(key).join(""), key };
+  }
+  const { certFile, keyFile } = machinePki(files).tls(role === "store" ? "store-server" : "kubelet-serving");
+  const [certificate, key] = [textOf(certFile), textOf(keyFile)];
+  return certificate === undefined || key === undefined ? undefined : { certificate, key };
+}
