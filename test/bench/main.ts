@@ -3,6 +3,7 @@ import { apiserver } from "./apiserver.ts";
 import { cluster } from "./cluster.ts";
 import { dashboard } from "./dashboard.ts";
 import { dns } from "./dns.ts";
+import { envtest } from "./envtest.ts";
 import { footprint } from "./footprint.ts";
 import { history } from "./history.ts";
 import { kubelets } from "./kubelets.ts";
@@ -10,7 +11,10 @@ import { libraries } from "./libraries.ts";
 import { logs } from "./logs.ts";
 import { nodes } from "./nodes.ts";
 import { overload } from "./overload.ts";
+import { plan } from "./plan.ts";
 import { proxy } from "./proxy.ts";
+import { recording } from "./recording.ts";
+import { scale } from "./scale.ts";
 import { scheduler } from "./scheduler.ts";
 import { storeSize } from "./store-size.ts";
 import { storeCpu } from "./store-cpu.ts";
@@ -27,6 +31,7 @@ const benches: Readonly<
   },
   dashboard: { what: "100,000 pods in a browser: first page, scrolling, filtering, what is sent", run: dashboard },
   dns: { what: "cluster DNS: responses per second, and CPU time per response", run: dns },
+  envtest: { what: "the start of envtest beside upstream's programs, and the reset of a test cluster", run: envtest },
   footprint: { what: "time from `up` to Ready nodes; memory and idle CPU of every process", run: footprint },
   history: {
     what: "a month of 100 nodes: its archive, its index, and log, blame and why at its far end",
@@ -37,7 +42,10 @@ const benches: Readonly<
   logs: { what: "20,000 log lines a second from one node, and API write latency with and without them", run: logs },
   nodes: { what: "real containers: time to Running, a full node, a rolling restart under load", run: nodes },
   overload: { what: "leases and elections while one client floods an API server or the store", run: overload },
+  plan: { what: "keelson plan on 1,000 and 10,000 pods: an apply, a drain and a lost zone", run: plan },
   proxy: { what: "nftables sync of 10,000 Services, and an update of one", run: proxy },
+  recording: { what: "the memory of keelson record with 10,000 pods; plan prints it too", run: recording },
+  scale: { what: "clusterloader2 on 5,000 nodes and 150,000 pods, while the store's leaders are killed", run: scale },
   scheduler: {
     what: "scheduling throughput with the workloads of upstream's scheduler_perf",
     run: scheduler,

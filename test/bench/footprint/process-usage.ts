@@ -1,5 +1,5 @@
-// A process's CPU time, wake-ups and memory, from /proc. Memory is PSS, so shared pages are counted once in the sum
-// over processes.
+// A process's CPU time, wake-ups and memory, from /proc. PSS counts shared pages once in the sum over processes.
+// Anonymous memory leaves out mapped files, such as the program, which the kernel can drop.
 import { readdirSync, readFileSync } from "node:fs";
 
 const ticksPerSecond = 100;
@@ -22,11 +22,12 @@ export function usageOf(pid: number): Usage {
   };
 }
 
-export type Memory = { readonly pssMb: number; readonly rssMb: number };
+export type Memory = { readonly pssMb: number; readonly rssMb: number; readonly anonymousMb: number };
 
 export function memoryOf(pid: number): Memory {
   const rollup = `/proc/${pid}/smaps_rollup`;
-  return { pssMb: numberIn(rollup, "Pss") / 1024, rssMb: numberIn(rollup, "Rss") / 1024 };
+  const mb = (name: string): number => numberIn(rollup, name) / 1024;
+  return { pssMb: mb("Pss"), rssMb: mb("Rss"), anonymousMb: mb("Anonymous") };
 }
 
 /** Seconds after the machine's start at which the process began, to a hundredth. */

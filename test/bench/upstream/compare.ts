@@ -1,4 +1,4 @@
-// Runs one scenario on upstream's control plane and on Keelson's, in turns, and prints the medians and their ratios.
+// Runs one scenario on upstream's control plane and on Keelson's, in turns, and prints the medians, ranges and ratios.
 import { ensureBundles } from "@keelson/supervisor";
 import { onPath } from "../../e2e/local-cluster.ts";
 import type { ServerKind } from "../apiserver/servers.ts";
@@ -19,8 +19,9 @@ export async function compareWithUpstream(rounds: number, scenario: Scenario): P
     for (const kind of ["keelson", "kubernetes"] as const) results[kind].push(await runOn(kind, scenario));
   printRow("", ["kubernetes", "keelson", "ratio"]);
   for (const name of Object.keys(results.keelson[0] ?? {})) {
-    const [peer, own] = [median(results.kubernetes, name), median(results.keelson, name)];
-    printRow(name, [peer.toFixed(1), own.toFixed(1), (own / peer).toFixed(2)]);
+    const [peer, own] = [spreadOf(results.kubernetes, name), spreadOf(results.keelson, name)];
+    printRow(name, [peer.median.toFixed(1), own.median.toFixed(1), (own.median / peer.median).toFixed(2)]);
+    if (rounds > 1) printRow("  range", [peer.range, own.range]);
   }
 }
 
@@ -29,11 +30,10 @@ async function runOn(kind: ServerKind, scenario: Scenario): Promise<Figures> {
   const plane = await startControlPlane(kind);
   try {
     const figures = await scenario(plane, (performance.now() - beganMs) / 1000);
-    printRow(kind, ["PSS MB", "RSS MB", "CPU s"]);
-    const supervisor = plane.supervisor === undefined ? [] : [["supervisor (not compared)", plane.supervisor] as const];
-    for (const [name, pid] of [...plane.pids, ...supervisor]) {
-      const { pssMb, rssMb } = memoryOf(pid);
-      printRow(`  ${name}`, [pssMb.toFixed(0), rssMb.toFixed(0), usageOf(pid).cpuSeconds.toFixed(1)]);
+    printRow(kind, ["anonymous MB", "PSS MB", "CPU s"]);
+    for (const [name, pid] of processesOf(plane)) {
+      const { pssMb, anonymousMb } = memoryOf(pid);
+      printRow(`  ${name}`, [anonymousMb.toFixed(0), pssMb.toFixed(0), usageOf(pid).cpuSeconds.toFixed(1)]);
     }
     return figures;
   } finally {
@@ -41,21 +41,32 @@ async function runOn(kind: ServerKind, scenario: Scenario): Promise<Figures> {
   }
 }
 
-/** Of all components since their start. */
-export function cpuSecondsOf({ pids }: ControlPlane): number {
-  return pids.values().reduce((sum, pid) => sum + usageOf(pid).cpuSeconds, 0);
+function processesOf({ pids, supervisor }: ControlPlane): readonly (readonly [name: string, pid: number])[] {
+  return supervisor === undefined ? [...pids] : [...pids, ["supervisor", supervisor]];
 }
 
-/** The PSS of all components. */
-export function memoryMbOf({ pids }: ControlPlane): number {
-  return pids.values().reduce((sum, pid) => sum + memoryOf(pid).pssMb, 0);
+/** Of all processes since their start. */
+export function cpuSecondsOf(plane: ControlPlane): number {
+  return processesOf(plane).reduce((sum, [, pid]) => sum + usageOf(pid).cpuSeconds, 0);
 }
 
-function median(results: readonly Figures[], name: string): number {
+/** The memory of all processes, as figures whose names begin with `when`. */
+export function memoryFigures(plane: ControlPlane, when: string): Figures {
+  const all = processesOf(plane).map(([, pid]) => memoryOf(pid));
+  return {
+    [`${when}, anonymous MB`]: all.reduce((sum, { anonymousMb }) => sum + anonymousMb, 0),
+    [`${when}, PSS MB`]: all.reduce((sum, { pssMb }) => sum + pssMb, 0),
+  };
+}
+
+function spreadOf(results: readonly Figures[], name: string): { readonly median: number; readonly range: string } {
   const sorted = results.map((figures) => figures[name] ?? Number.NaN).sort((a, b) => a - b);
-  return sorted[sorted.length >> 1] ?? Number.NaN;
+  return {
+    median: sorted[sorted.length >> 1] ?? Number.NaN,
+    range: `${sorted[0]?.toFixed(1)}–${sorted.at(-1)?.toFixed(1)}`,
+  };
 }
 
 function printRow(name: string, cells: readonly string[]): void {
-  process.stdout.write(`${name.padEnd(36)}${cells.map((cell) => cell.padStart(12)).join("")}\n`);
+  process.stdout.write(`${name.padEnd(36)}${cells.map((cell) => cell.padStart(16)).join("")}\n`);
 }

@@ -20,12 +20,19 @@ export type ControlPlane = {
 };
 
 export const upstreamPrograms = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-const portBase = 27_400;
+const usualPortBase = 27_400;
 const readyMs = 180_000;
 
+/** Flags are for upstream's programs, beside or in place of the usual ones. */
+export type UpstreamOptions = {
+  readonly portBase?: number;
+  readonly apiserver?: Readonly<Record<string, string | number>>;
+  readonly controllerManager?: Readonly<Record<string, string | number>>;
+};
+
 /** Resolves when controller manager and scheduler have both acted. */
-export async function startControlPlane(kind: ServerKind): Promise<ControlPlane> {
-  const plane = await (kind === "keelson" ? startKeelson() : startUpstream());
+export async function startControlPlane(kind: ServerKind, options: UpstreamOptions = {}): Promise<ControlPlane> {
+  const plane = await (kind === "keelson" ? startKeelson() : startUpstream(options));
   const exists = async (path: string): Promise<boolean> => (await plane.client.ask("GET", path)).status === 200;
   const works = async (): Promise<boolean> =>
     (await exists("/api/v1/namespaces/default/serviceaccounts/default")) &&
@@ -40,7 +47,7 @@ export async function startControlPlane(kind: ServerKind): Promise<ControlPlane>
 }
 
 async function startKeelson(): Promise<ControlPlane> {
-  const flags = [`--port-base=${portBase}`, "--runtime=hollow", "--nodes=0", ...smallControlPlane];
+  const flags = [`--port-base=${usualPortBase}`, "--runtime=hollow", "--nodes=0", ...smallControlPlane];
   const cluster = await startLocalCluster(flags);
   const { dataDir, report } = cluster;
   const client = connect(report.apiservers[0] ?? "", adminKeys(dataDir));
@@ -57,12 +64,14 @@ async function startKeelson(): Promise<ControlPlane> {
   };
 }
 
-async function startUpstream(): Promise<ControlPlane> {
+async function startUpstream(options: UpstreamOptions): Promise<ControlPlane> {
+  const { portBase = usualPortBase } = options;
   const directory = temporaryDirectory("upstream");
   const server = await startServer("kubernetes", directory, portBase, {
     "authorization-mode": "Node,RBAC",
     "disable-admission-plugins": "",
     "enable-admission-plugins": "NodeRestriction",
+    ...options.apiserver,
   });
   const { kubeconfig } = server;
   const shared = {
@@ -80,6 +89,7 @@ async function startUpstream(): Promise<ControlPlane> {
       "secure-port": portBase + 11,
       "root-ca-file": join(directory, "ca.crt"),
       "service-account-private-key-file": join(directory, "accounts.key"),
+      ...options.controllerManager,
     },
     "kube-scheduler": { ...shared, "secure-port": portBase + 12 },
   };

@@ -8,7 +8,7 @@ import type { ApiClient } from "../apiserver/client.ts";
 import { render, stopMs } from "../apiserver/servers.ts";
 import { deploymentPath, untilReady } from "../cluster/deployment.ts";
 import { readySince } from "../cluster/ready-nodes.ts";
-import { cpuSecondsOf, memoryMbOf, type Scenario } from "./compare.ts";
+import { cpuSecondsOf, memoryFigures, type Scenario } from "./compare.ts";
 
 const hollowMain = new URL("../../../services/hollow/src/main.ts", import.meta.url).pathname;
 const nodesReadyMs = 600_000;
@@ -25,7 +25,7 @@ export function idle({ settle, window }: { readonly settle: number; readonly win
       "first start, seconds": startSeconds,
       "first start, CPU seconds": startCpu,
       "idle, % of one core": ((cpuSecondsOf(plane) - before) / window) * 100,
-      "idle, MB": memoryMbOf(plane),
+      ...memoryFigures(plane, "idle"),
     };
   };
 }
@@ -50,7 +50,7 @@ export function scaleUp({ nodes, pods }: { readonly nodes: number; readonly pods
       return {
         "pods per second": (pods * 1000) / (performance.now() - beganMs),
         "CPU ms per pod": ((cpuSecondsOf(plane) - before) * 1000) / pods,
-        "MB when the last pod is ready": memoryMbOf(plane),
+        ...memoryFigures(plane, "with all pods"),
       };
     } finally {
       await endProcess(fleet, "SIGTERM", stopMs);

@@ -1,0 +1,75 @@
+// clusterloader2 reads request latencies from the Prometheus behind the Service monitoring/prometheus-k8s. Simulated nodes run no
+// programs, so a Prometheus on the host takes the address of a simulated pod that this Service selects.
+import { spawn } from "node:child_process";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { eventually, type LocalCluster, type Ran, temporaryDirectory } from "../../e2e/local-cluster.ts";
+import type { OfflineMachine } from "../../e2e/offline-machine.ts";
+import { endProcess } from "../../harness/end-process.ts";
+
+export type Prometheus = { readonly pid: number; readonly stop: () => Promise<void> };
+
+const port = 9090;
+const podMs = 300_000;
+const stopMs = 10_000;
+
+const pod = `
+{ apiVersion: v1, kind: Namespace, metadata: { name: monitoring } }
+---
+apiVersion: v1
+kind: Pod
+metadata:
+  name: prometheus
+  namespace: monitoring
+  labels: { app.kubernetes.io/managed-by: prometheus-operator, prometheus: k8s }
+spec:
+  containers: [{ name: prometheus, image: prometheus, ports: [{ name: web, containerPort: ${port} }] }]
+`;
+
+export async function startPrometheus(
+  program: string,
+  { enter }: OfflineMachine,
+  cluster: LocalCluster,
+): Promise<Prometheus> {
+  const podAddress = async (): Promise<string | false> => {
+    outputOf(await cluster.kubectlApply(pod));
+    return (
+      outputOf(await cluster.kubectl("get", "-nmonitoring", "pod/prometheus", "-ojsonpath={.status.podIP}")) || false
+    );
+  };
+  const address = await eventually("the address of Prometheus' pod", podAddress, podMs);
+  outputOf(await cluster.run("ip", ["address", "add", `${address}/32`, "dev", "lo"]));
+  const folder = temporaryDirectory("prometheus");
+  const configuration = join(folder, "prometheus.yml");
+  const job = { job_name: "keelson", scrape_interval: "15s", static_configs: [{ targets: targetsOf(cluster) }] };
+  writeFileSync(configuration, JSON.stringify({ scrape_configs: [job] }));
+  const [command, ...words] = [
+    ...enter,
+    program,
+    `--config.file=${configuration}`,
+    `--storage.tsdb.path=${join(folder, "data")}`,
+    `--web.listen-address=${address}:${port}`,
+    "--log.level=error",
+  ];
+  const child = spawn(command, words, { stdio: ["ignore", "ignore", "inherit"] });
+  return {
+    pid: child.pid ?? 0,
+    stop: async () => {
+      await endProcess(child, "SIGTERM", stopMs);
+      rmSync(folder, { recursive: true });
+    },
+  };
+}
+
+/** clusterloader2 waits for four targets. */
+function targetsOf({ report }: LocalCluster): readonly string[] {
+  return report.processes.flatMap(({ pid }) => {
+    const flags = readFileSync(`/proc/${pid}/cmdline`, "utf8");
+    return /--(?:health-address=|listen-metrics-urls=http:\/\/)([\d.:]+)/.exec(flags)?.[1] ?? [];
+  });
+}
+
+function outputOf({ code, out, err }: Ran): string {
+  if (code !== 0) throw new Error(err);
+  return out;
+}

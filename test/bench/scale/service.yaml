@@ -1,0 +1,10 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: "{{.Name}}"
+spec:
+  selector:
+    app: "{{.Name}}"
+  ports:
+    - port: 80
+      targetPort: 8080
