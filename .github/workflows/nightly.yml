@@ -15,7 +15,24 @@ jobs:
       matrix:
         # Each tier of test/nightly/tiers.ts on a machine of its own.
         tier:
-          [e2e, nodes, vm, conformance, gateway-api, chaos, backup, parity, soak, fuzzing, history, planted, simulation]
+          [
+            e2e,
+            nodes,
+            vm,
+            conformance,
+            gateway-api,
+            plan,
+            chaos,
+            operator-chaos,
+            backup,
+            parity,
+            soak,
+            fuzzing,
+            history,
+            recording,
+            planted,
+            simulation,
+          ]
     uses: ./.github/workflows/on-debian.yml
     with:
       command: npm run nightly -- ${{ matrix.tier }} --logs .cache/artifact

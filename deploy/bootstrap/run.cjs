@@ -5,7 +5,12 @@ const { spawnSync } = require("node:child_process");
 const { isAbsolute, join } = require("node:path");
 const { handOver } = require("./hand-over.cjs");
 const { compiledOnce, handToMain } = require("./hand-to-main.cjs");
-const { ensureNightlyPrograms, ensureTestPrograms, ensureVmPrograms } = require("./test-programs.cjs");
+const {
+  ensureFromCondaForge,
+  ensureNightlyPrograms,
+  ensureTestPrograms,
+  ensureVmPrograms,
+} = require("./test-programs.cjs");
 const {
   ensureClusterPrograms,
   ensureDependencies,
@@ -58,6 +63,14 @@ const commands = {
   vm: (args) => {
     if (!asksForHelp(args)) ensureVmPrograms();
     handOver(nodeBinary(), [join(root, "test/vm/main.ts"), ...args], { env: environment(), cwd: root });
+  },
+  "plan-parity": (args) => {
+    ensureFromCondaForge("kube-apiserver");
+    handOver(nodeBinary(), [join(root, "test/plan/main.ts"), ...args], { env: environment(), cwd: root });
+  },
+  recording: (args) => {
+    for (const program of ["kube-apiserver", "kubelet"]) ensureFromCondaForge(program);
+    handOver(nodeBinary(), [join(root, "test/history/recording/main.ts"), ...args], { env: environment(), cwd: root });
   },
   operators: (args) => {
     if (!process.env.KUBECONFIG) ensureClusterPrograms(["--runtime=hollow"]);

@@ -43,10 +43,17 @@ const virtualMachines = {
   "mkfs.ext4": "e2fsprogs",
   "qemu-system-x86_64": "qemu-system-x86",
   ssh: "openssh-client",
+  tcpdump: "tcpdump",
+  wg: "wireguard-tools",
 };
 
 /** Commands that Debian does not package, and their packages in conda-forge. `weed` is S3-compatible storage. */
-const condaForge = { helm: "kubernetes-helm=4.2", kubelet: "kubernetes-node=1.34", weed: "seaweedfs=4.18" };
+const condaForge = {
+  helm: "kubernetes-helm=4.2",
+  "kube-apiserver": "kubernetes-server=1.34",
+  kubelet: "kubernetes-node=1.34",
+  weed: "seaweedfs=4.18",
+};
 
 /** `isComplete`: for every test, not only those of a plain `npm test`. */
 function ensureTestPrograms(isComplete) {
@@ -61,6 +68,7 @@ function ensureNightlyPrograms() {
   ensureTestPrograms(true);
   if (ensureTools({ pg_lsclusters: "postgresql" }).length > 0)
     say("PostgreSQL is missing; the power cut test will be skipped");
+  ensureTools({ tcpdump: "tcpdump", wg: "wireguard-tools", "wireguard-go": "wireguard-go" });
   ensureCrictl();
   ensureFromCondaForge("helm");
 }
@@ -91,4 +99,4 @@ function ensureFromCondaForge(command) {
     say(`${wanted} could not be installed; its tests cannot run`);
 }
 
-module.exports = { ensureNightlyPrograms, ensureTestPrograms, ensureVmPrograms };
+module.exports = { ensureFromCondaForge, ensureNightlyPrograms, ensureTestPrograms, ensureVmPrograms };

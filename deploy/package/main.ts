@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { copyFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
+import { build } from "rolldown";
 import { sourceRevision } from "@keelson/adapters/node";
 import { installedHooks } from "./installed-files.ts";
 import { dashboardModulesFile } from "./sbom.ts";
@@ -43,6 +44,14 @@ for (const file of globSync(["**/*.js", "**/*.d.ts"], { cwd: output })) {
     copyFileSync(join(root, path), join(output, path));
   }
 }
+
+// For test runners that cannot load ES modules, such as jest. It lies beside its source, from where it finds the command.
+const testing = join(output, "libs/testing/cluster/src");
+await build({
+  input: join(testing, "mod.js"),
+  platform: "node",
+  output: { file: join(testing, "mod.cjs"), format: "cjs" },
+});
 
 // An agent of 0.4 or earlier keeps running while its package is replaced, and starts its children with this path.
 const earlierHooks = join(output, "libs/supervisor/src/own-modules/main.js");

@@ -16,7 +16,8 @@ function section(): string {
     one.from === undefined ? [] : `${row(one)} ${one.from}${one.isOptional === true ? " (optional)" : ""} |`,
   );
   const local = sorted.filter(({ from }) => from === undefined).map(row);
-  return `A firewall must allow these ports, and replies to outgoing connections. \`npm run docs\` generates both tables.
+  return `A firewall must allow these ports, and replies to outgoing connections. *Nodes* are control planes and workers, and *store members* are
+control planes and [store-only machines](../cluster/two-servers.md). \`npm run docs\` generates both tables.
 
 | Port | Protocol | Listens on | Purpose | Must be reachable from |
 |---|---|---|---|---|

@@ -41,10 +41,11 @@ export const nightlyTiers: readonly NightlyTier[] = [
   {
     name: "conformance",
     summary:
-      "the tests modelled on Kubernetes' conformance suite, operators in Node and Go, and client-go over protobuf",
+      "the tests modelled on Kubernetes' conformance suite, operators in Node and Go, envtest, and client-go over protobuf",
     commands: () => [
       ["test/conformance/main.ts", "--class=a,w,b,c"],
       ["test/operators/main.ts"],
+      ["test/envtest/main.ts"],
       ["test/go-client/main.ts"],
     ],
   },
@@ -55,12 +56,22 @@ export const nightlyTiers: readonly NightlyTier[] = [
     commands: () => [["test/gateway-api/main.ts"]],
   },
   {
+    name: "plan",
+    summary: "200 generated changes, planned and then made on upstream's control plane",
+    commands: ({ seed }) => [["deploy/bootstrap/run.cjs", "plan-parity", `--seed=${seed}`]],
+  },
+  {
     name: "chaos",
     summary: "every fault scenario on real processes, and the lies that its checkers must find",
     commands: ({ seed }) => [
       ["chaos/run.ts", `--seed=${seed}`, "all"],
       ["chaos/run.ts", `--seed=${seed}`, "planted"],
     ],
+  },
+  {
+    name: "operator-chaos",
+    summary: "keelson chaos operator must find each bug planted in a Go operator, and nothing in the correct one",
+    commands: () => [["test/operators/planted/main.ts"]],
   },
   {
     name: "backup",
@@ -102,6 +113,15 @@ export const nightlyTiers: readonly NightlyTier[] = [
       ]),
   },
   {
+    name: "recording",
+    summary: "keelson record against upstream's cluster, and why on recorded incidents",
+    runsSources: true,
+    commands: ({ seed }) => [
+      ["deploy/bootstrap/run.cjs", "recording"],
+      ["test/history/recording/incidents/main.ts", `--seed=${seed}`, "--seeds=500"],
+    ],
+  },
+  {
     name: "planted",
     summary: "the simulator must find every planted bug",
     runsSources: true,
@@ -122,6 +142,7 @@ export const nightlyTiers: readonly NightlyTier[] = [
         "--quiet",
       ]),
       ["test/sim/lifecycle/main.ts", `--seed=${seed}`, `--seeds=${Math.ceil(minutes * 2_000)}`],
+      ["test/sim/lifecycle/rollout/main.ts", `--seed=${seed}`, `--seeds=${Math.ceil(minutes * 500)}`],
     ],
   },
 ];

@@ -8,7 +8,7 @@ const root = "services/apiserver/src/";
 
 const layers: FolderLayers = [
   ["ids.ts", "limits.ts", "outcome.ts", "tls-files.ts", "world.ts"],
-  ["request", "encryption", "live-token-keys.ts", "self-signed.ts", "tls.ts", "version.ts"],
+  ["request", "encryption", "offline-world.ts", "live-token-keys.ts", "self-signed.ts", "tls.ts", "version.ts"],
   ["cache"],
   ["catalog", "storage"],
   ["allocation", "egress", "quota"],
@@ -19,11 +19,12 @@ const layers: FolderLayers = [
   ["registry"],
   ["routes"],
   ["filters"],
-  ["monitoring"],
+  ["flags", "monitoring"],
   ["config.ts"],
   ["server.ts"],
   ["assemble.ts"],
-  ["recorded", "service.ts"],
+  ["in-memory", "recorded", "service.ts"],
+  ["on-node.ts"],
   ["main.ts", "mod.ts", "testing"],
 ];
 

@@ -9,13 +9,14 @@ const product = readSources().filter(
   ({ path }) =>
     /^(libs|services|deploy)\//.test(path) &&
     !isTest(path) &&
-    !/^libs\/platform\/sim\/|\/(testing|test|proof)\//.test(path),
+    !/^libs\/platform\/sim\/|(?<!^libs)\/(testing|test|proof)\//.test(path),
 );
 
 /** Quoted words of the same form: files, names, and spans of traces. */
 const notCodes: ReadonlySet<string> = new Set([
   "cluster.json",
   "cluster.local",
+  "cluster.log",
   "control.sock",
   "http.paths",
   "proxy.kubeconfig",
@@ -27,8 +28,8 @@ const notCodes: ReadonlySet<string> = new Set([
 test("docs/reference/errors.md has every error code, and only those", () => {
   // A code may be chosen before it is thrown, so all words of an area that something is thrown from count.
   const text = product.map((source) => source.text).join("\n");
-  const areas = new Set([...text.matchAll(/\bAppError\(\s*"([a-z]+)\.[a-z-]+"/g)].map(([, area]) => area));
-  const words = [...text.matchAll(/"(([a-z]+)\.[a-z][a-z-]+)"/g)].filter(([, , area]) => areas.has(area));
+  const areas = new Set([...text.matchAll(/\bAppError\(\s*"([a-z-]+)\.[a-z-]+"/g)].map(([, area]) => area));
+  const words = [...text.matchAll(/"(([a-z-]+)\.[a-z][a-z-]+)"/g)].filter(([, , area]) => areas.has(area));
   const thrown = new Set(words.map(([, word = ""]) => word).filter((word) => !notCodes.has(word)));
   const explained = [...page.matchAll(/^\| (`[^|]+)\|/gm)].flatMap(([, cell = ""]) =>
     [...cell.matchAll(/`([^`]+)`/g)].map(([, code = ""]) => code),

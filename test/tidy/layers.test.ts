@@ -26,7 +26,7 @@ test("relative imports stay inside their package", () => {
   expect(escapes).toEqual([]);
 });
 
-test("only main.ts sees the adapters, and services never import services", () => {
+test("only main.ts and on-node.ts see the adapters, and services never import services", () => {
   const wrong = sources
     .filter(
       ({ path }) =>
@@ -37,7 +37,7 @@ test("only main.ts sees the adapters, and services never import services", () =>
         .filter(
           (specifier) =>
             specifier.startsWith("@keelson/service-") ||
-            (isAdapters(specifier) && !path.endsWith("/main.ts")) ||
+            (isAdapters(specifier) && !buildsNodeWorld(path)) ||
             specifier === "@keelson/sim",
         )
         .map((specifier) => `${path} imports ${specifier}`),
@@ -65,8 +65,7 @@ function allowed(path: string, folder: string, specifier: string): boolean {
   if (specifier.startsWith("@keelson/")) {
     const target = packageOf(folderOfPackage(specifier));
     if (target === undefined) return false;
-    // main.ts is the one file of a service that builds the Node world.
-    if (isAdapters(specifier) && path.endsWith("/main.ts")) return true;
+    if (isAdapters(specifier) && buildsNodeWorld(path)) return true;
     if (target.rule.layer < rule.layer && !isAdapters(specifier)) return true;
     if (rule.layer === 6) return true;
     return rule.sameLayer?.includes(specifier) === true || folderOfPackage(specifier) === folder;
@@ -77,6 +76,11 @@ function allowed(path: string, folder: string, specifier: string): boolean {
       typeof library === "string" ? library === specifier : library.test(specifier),
     ) === true
   );
+}
+
+/** A service that other programs hold in their own process does so in on-node.ts. */
+function buildsNodeWorld(path: string): boolean {
+  return path.endsWith("/main.ts") || path.endsWith("/on-node.ts");
 }
 
 /** Whole, or one of its entries. */

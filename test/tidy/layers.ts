@@ -61,6 +61,8 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/kubernetes/control": { layer: 3, sameLayer: ["@keelson/process", "@keelson/process/yaml", "@keelson/feeds"] },
   // The client of its API is built on the API client.
   "libs/apiserver/history": { layer: 3, sameLayer: ["@keelson/feeds", "@keelson/control"] },
+  // It reads with the API client, and writes what the history reads.
+  "libs/apiserver/recorder": { layer: 3, sameLayer: ["@keelson/feeds", "@keelson/control", "@keelson/history"] },
   "libs/platform/adapters": {
     layer: 4,
     libraries: [
@@ -126,9 +128,12 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
     layer: 6,
     libraries: [/^(?:react|react-dom\/client|wouter|cmdk|uplot)$/, /^@(?:codemirror|lezer|tanstack|xterm)\//],
   },
+  // Runs the API server, the controllers and the scheduler in one process.
+  "libs/kubernetes/plan": { layer: 6, libraries: [/^node:/] },
   "libs/installer/local": { layer: 6, libraries: [/^node:/] },
   "libs/installer/machine": { layer: 6, libraries: [/^node:/, "yaml"] },
-  "deploy/package": { layer: 6, libraries: [/^node:/] },
+  "libs/testing": { layer: 6, libraries: [/^node:/] },
+  "deploy/package": { layer: 6, libraries: [/^node:/, "rolldown"] },
   test: { layer: 6, libraries: [/.*/] },
   chaos: { layer: 6, libraries: [/.*/] },
 };

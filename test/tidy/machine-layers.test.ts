@@ -5,13 +5,14 @@ import { type FolderLayers, layerViolations } from "./folder-layers.ts";
 
 const layers: FolderLayers = [
   ["files.ts", "full-disk.ts", "listeners.ts", "problem.ts", "settings"],
-  ["pki", "store", "task.ts"],
+  ["pki", "releases", "store", "task.ts"],
   ["api", "repeat.ts"],
   ["access", "backup", "credentials", "host", "load-balancer"],
   ["discovery"],
   ["floating-ip", "processes", "request", "status"],
   ["dns", "lifecycle", "rotation"],
-  ["init", "join", "leave", "upgrade"],
+  ["rollout"],
+  ["init", "join", "leave", "store-only", "upgrade"],
   ["agent", "restore"],
   ["mod.ts"],
 ];

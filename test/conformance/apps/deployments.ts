@@ -80,7 +80,9 @@ export const tests: Tests = {
 
     await context.patch(`${deployments}/web/scale`, { spec: { replicas: 2 } });
     await rolledOut(context);
-    const patched = await context.patch<V1Deployment>(`${deployments}/web/status`, { status: { readyReplicas: 0 } });
+    const patched = await context.patch<V1Deployment>(`${deployments}/web/status`, {
+      status: { readyReplicas: 0, availableReplicas: 0 },
+    });
     assert.equal(patched.status?.readyReplicas ?? 0, 0);
     assert.equal((await context.read<V1Deployment>(`${deployments}/web/status`)).metadata?.name, "web");
 

@@ -54,12 +54,12 @@ export const tests: Tests = {
     const beginning = await revisionNow(context);
     await start(context);
     await pods(context, 2);
-    const startTime = new Date(Math.trunc(Date.now() / 1000) * 1000).toISOString().replace(".000", "");
     const patched = await context.patch<V1Job>(`${path}/status`, {
       metadata: { annotations: { patchedstatus: "true" } },
-      status: { startTime },
+      status: { conditions: [{ type: "StatusPatch", status: "True" }] },
     });
     assert.equal(patched.metadata?.annotations?.["patchedstatus"], "true");
+    assert.equal(patched.status?.conditions?.[0]?.type, "StatusPatch");
     const condition = { type: "StatusUpdate", status: "True", reason: "Test", message: "Set by a test" };
     await replace<V1Job>(context, `${path}/status`, (old) => ({
       ...old,

@@ -72,7 +72,7 @@ const lifecycleOfController: TestBody = async (context) => {
   });
   await pods(context, 1);
   await context.patch(path, { metadata: { labels: { patched: "true" } } });
-  await context.patch(`${path}/status`, { status: { readyReplicas: 0 } });
+  await context.patch(`${path}/status`, { status: { readyReplicas: 0, availableReplicas: 0 } });
   assert.equal((await context.read<V1ReplicationController>(`${path}/status`)).metadata?.labels?.["patched"], "true");
   await context.patch(`${path}/scale`, { spec: { replicas: 2 } });
   await pods(context, 2);
