@@ -1,29 +1,37 @@
 // clusterloader2 reads request latencies from the Prometheus behind the Service monitoring/prometheus-k8s. Simulated nodes run no
-// programs, so a Prometheus on the host takes the address of a simulated pod that this Service selects.
+// programs, so a Prometheus on the host takes the address of a pod that is never scheduled, and is an endpoint of this Service.
 import { spawn } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, type LocalCluster, type Ran, temporaryDirectory } from "../../e2e/local-cluster.ts";
+import { type LocalCluster, type Ran, temporaryDirectory } from "../../e2e/local-cluster.ts";
 import type { OfflineMachine } from "../../e2e/offline-machine.ts";
 import { endProcess } from "../../harness/end-process.ts";
 
 export type Prometheus = { readonly pid: number; readonly stop: () => Promise<void> };
 
+const address = "192.0.2.9";
 const port = 9090;
-const podMs = 300_000;
 const stopMs = 10_000;
 
-const pod = `
+const manifests = `
 { apiVersion: v1, kind: Namespace, metadata: { name: monitoring } }
+---
+{ apiVersion: v1, kind: ServiceAccount, metadata: { name: host, namespace: monitoring } }
 ---
 apiVersion: v1
 kind: Pod
-metadata:
-  name: prometheus
-  namespace: monitoring
-  labels: { app.kubernetes.io/managed-by: prometheus-operator, prometheus: k8s }
+metadata: { name: prometheus, namespace: monitoring }
 spec:
-  containers: [{ name: prometheus, image: prometheus, ports: [{ name: web, containerPort: ${port} }] }]
+  schedulerName: none
+  serviceAccountName: host
+  containers: [{ name: prometheus, image: prometheus }]
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: { name: host, namespace: monitoring, labels: { kubernetes.io/service-name: prometheus-k8s } }
+addressType: IPv4
+ports: [{ name: web, port: ${port} }]
+endpoints: [{ addresses: [${address}], targetRef: { kind: Pod, namespace: monitoring, name: prometheus } }]
 `;
 
 export async function startPrometheus(
@@ -31,13 +39,9 @@ export async function startPrometheus(
   { enter }: OfflineMachine,
   cluster: LocalCluster,
 ): Promise<Prometheus> {
-  const podAddress = async (): Promise<string | false> => {
-    outputOf(await cluster.kubectlApply(pod));
-    return (
-      outputOf(await cluster.kubectl("get", "-nmonitoring", "pod/prometheus", "-ojsonpath={.status.podIP}")) || false
-    );
-  };
-  const address = await eventually("the address of Prometheus' pod", podAddress, podMs);
+  outputOf(await cluster.kubectlApply(manifests));
+  const status = JSON.stringify({ status: { podIP: address } });
+  outputOf(await cluster.kubectl("patch", "-nmonitoring", "pod/prometheus", "--subresource=status", "-p", status));
   outputOf(await cluster.run("ip", ["address", "add", `${address}/32`, "dev", "lo"]));
   const folder = temporaryDirectory("prometheus");
   const configuration = join(folder, "prometheus.yml");

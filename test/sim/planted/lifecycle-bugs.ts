@@ -25,8 +25,8 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     what: "a restored control plane does not wait for an old one that the backup does not name",
     finder: "lifecycle",
     file: `${lifecycle}/generation-exchange.ts`,
-    find: "(servesApi || isSuperseded) &&",
-    replace: "servesApi &&",
+    find: "(servesApi || isStoreOnly || isSuperseded) &&",
+    replace: "(servesApi || isStoreOnly) &&",
   },
   {
     name: "generation-is-not-saved",

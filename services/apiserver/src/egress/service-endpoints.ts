@@ -3,7 +3,13 @@
 import { childAt, type KubeObject, numberAt, objectsAt, stringAt, stringsAt } from "@keelson/api";
 import type { ObjectStore } from "../storage/object-store.ts";
 
-export type ServiceEndpoint = { readonly address: string; readonly port: string; readonly nodeName: string };
+export type ServiceEndpoint = {
+  readonly address: string;
+  readonly port: string;
+  readonly nodeName: string;
+  /** The name in its `targetRef`, which the author of the endpoint is free to choose. */
+  readonly targetName?: string;
+};
 
 export function endpointsOf(
   objects: Pick<ObjectStore, "cached" | "cachedBelow">,
@@ -26,6 +32,7 @@ export function endpointsOf(
       address: stringAt(one, "ip"),
       port: String(port),
       nodeName: stringAt(one, "nodeName"),
+      targetName: stringAt(one, "targetRef", "name"),
     }));
   });
 }
@@ -39,6 +46,7 @@ function inSlice(slice: KubeObject, portName: string): readonly ServiceEndpoint[
   return objectsAt(slice, "endpoints").flatMap((endpoint) => {
     const [address] = stringsAt(endpoint, "addresses");
     if (address === undefined || childAt(endpoint, "conditions")?.["ready"] === false) return [];
-    return [{ address, port: String(port), nodeName: stringAt(endpoint, "nodeName") }];
+    const targetName = stringAt(endpoint, "targetRef", "name");
+    return [{ address, port: String(port), nodeName: stringAt(endpoint, "nodeName"), targetName }];
   });
 }

@@ -31,9 +31,19 @@ function serviceBackend(parts: ServiceParts, service: KubeObject, { scheme, name
     return { ok: false, status: serviceUnavailable(`no service port ${port} found for service "${name}"`) };
   const only = port === "" && ports.length === 1 ? ports[0] : undefined;
   const portName = stringAt(byNumber ?? only, "name") || (byNumber === undefined ? port : "");
-  const found = endpointsOf(parts.objects, service, portName);
+  const found = endpointsOf(parts.objects, service, portName).filter((endpoint) => isOwnPod(parts, service, endpoint));
   if (found.length === 0)
     return { ok: false, status: serviceUnavailable(`no endpoints available for service "${name}"`) };
   const [dice = 0] = parts.world.entropy.bytes(1);
   return backendAt(parts.objects, scheme, found[dice % found.length] as ServiceEndpoint);
+}
+
+/** Whoever may write endpoints can put any address there, and must not reach it from the API server's network. */
+function isOwnPod(
+  { objects }: ServiceParts,
+  service: KubeObject,
+  { address, targetName = "" }: ServiceEndpoint,
+): boolean {
+  const pod = objects.cached(`/registry/pods/${service.metadata.namespace}/${targetName}`)?.object;
+  return objectsAt(pod, "status", "podIPs").some((own) => stringAt(own, "ip") === address);
 }

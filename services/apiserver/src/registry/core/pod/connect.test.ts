@@ -67,6 +67,7 @@ it("a pod is reached at its first port, or at the one that is named", async () =
 
 it("a Service is reached at a ready endpoint", async () => {
   const ports = [{ name: "http", port: 80, targetPort: 8080 }];
+  await pod("unready", "n1", "10.1.0.8");
   await write("POST", `${core}/services`, { metadata: { name: "web" }, spec: { ports } });
   expect(await goes(`${core}/services/web/proxy/`)).toBe(503);
   await write("POST", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", {
@@ -74,13 +75,28 @@ it("a Service is reached at a ready endpoint", async () => {
     addressType: "IPv4",
     ports: [{ name: "http", port: 8080, protocol: "TCP" }],
     endpoints: [
-      { addresses: ["10.1.0.8"], conditions: { ready: false } },
-      { addresses: ["10.1.0.9"], conditions: { ready: true } },
+      { addresses: ["10.1.0.8"], conditions: { ready: false }, targetRef: { kind: "Pod", name: "unready" } },
+      { addresses: ["10.1.0.7"], conditions: { ready: true }, targetRef: { kind: "Pod", name: "web" } },
     ],
   });
   for (const name of ["web", "web:http", "web:80", "http:web:80"])
-    expect(await goes(`${core}/services/${name}/proxy/`)).toBe("http://10.1.0.9:8080/");
+    expect(await goes(`${core}/services/${name}/proxy/`)).toBe("http://10.1.0.7:8080/");
   expect(await goes(`${core}/services/web:81/proxy/`)).toBe(503);
+});
+
+it("a Service is not reached at an address that is no pod's of its namespace", async () => {
+  await write("POST", `${core}/services`, { metadata: { name: "web" }, spec: { ports: [{ port: 80 }] } });
+  await write("POST", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", {
+    metadata: { name: "web-1", labels: { "kubernetes.io/service-name": "web" } },
+    addressType: "IPv4",
+    ports: [{ name: "", port: 8080 }],
+    endpoints: [
+      { addresses: ["10.1.0.7"] },
+      { addresses: ["10.0.0.1"], targetRef: { kind: "Pod", name: "web" } },
+      { addresses: ["10.1.0.7"], targetRef: { kind: "Pod", name: "absent" } },
+    ],
+  });
+  expect(await goes(`${core}/services/web/proxy/`)).toBe(503);
 });
 
 it("credentials stay here, links and redirects are made to fit", async () => {
