@@ -13,7 +13,7 @@ const address = "192.0.2.9";
 const port = 9090;
 const stopMs = 10_000;
 
-const manifests = `
+const manifests = `---
 { apiVersion: v1, kind: Namespace, metadata: { name: monitoring } }
 ---
 { apiVersion: v1, kind: ServiceAccount, metadata: { name: host, namespace: monitoring } }
