@@ -2,14 +2,13 @@
 // and a copy of the cluster that is restored elsewhere does not write to the same location.
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import type { ContinuousSettings } from "@keelson/backup";
 import { BackupProcess } from "@keelson/backup/process";
 import { AppError, messageOf } from "@keelson/base";
-import { ownModulesFlag, sourceEnding } from "@keelson/supervisor";
+import { mainOf, ownModulesFlag } from "@keelson/supervisor";
 
-const commandLine = fileURLToPath(new URL(`../../../../services/cli/src/main${sourceEnding}`, import.meta.url));
+const commandLine = mainOf("cli");
 const pollMs = 2_000;
 
 export function keepBackedUp(dataDir: string): BackupProcess {

@@ -1,17 +1,16 @@
 // The agent's tasks for scheduled and continuous backups. Each backup runs in a separate process, because the agent's event loop also
 // relays API traffic.
 import { spawn } from "node:child_process";
-import { fileURLToPath } from "node:url";
 import { BackupProcess } from "@keelson/backup/process";
 import { formatDuration } from "@keelson/base";
-import { ownModulesFlag, sourceEnding } from "@keelson/supervisor";
+import { mainOf, ownModulesFlag } from "@keelson/supervisor";
 import { findSettings } from "../settings/machine-settings.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { cleanUpLimitMs, messageCharsMax, pollMs, runLimitMs } from "./limits.ts";
 import { withScheduleStore } from "./schedule-store.ts";
 import { BackupScheduler, type RunOutcome } from "./scheduler.ts";
 
-const commandLine = fileURLToPath(new URL(`../../../../../services/cli/src/main${sourceEnding}`, import.meta.url));
+const commandLine = mainOf("cli");
 
 export function runScheduledBackups({ files, settings }: AgentContext): RunningTask | undefined {
   if (settings.role !== "control-plane") return undefined;

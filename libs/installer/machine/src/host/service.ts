@@ -4,7 +4,6 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { AppError, messageOf } from "@keelson/base";
 import {
   accepts,
@@ -12,9 +11,9 @@ import {
   type ClusterReport,
   Deadline,
   logPlace,
+  mainOf,
   ownModulesFlag,
   type ProcessState,
-  sourceEnding,
   startingPids,
 } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
@@ -35,7 +34,7 @@ const restartsPollMs = 2_000;
 export type MachineReport = ClusterReport & { readonly isHalted: boolean; readonly problems: readonly Problem[] };
 export const unitName = "keelson.service";
 const unitFile = `/etc/systemd/system/${unitName}`;
-const commandLine = fileURLToPath(new URL(`../../../../../services/cli/src/main${sourceEnding}`, import.meta.url));
+const commandLine = mainOf("cli");
 /** An installation other than the distribution's package, such as a checkout, gets its own unit. */
 const hasPackagedUnit = commandLine.startsWith(`${packagedFolder}/`) && existsSync(packagedUnit);
 

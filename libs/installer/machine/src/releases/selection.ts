@@ -2,11 +2,10 @@
 // always starts the installed `keelson`, which hands over to that release. So every release reads this file: only add to it.
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError, messageOf, productVersion } from "@keelson/base";
 import { type Release, releaseToStart, type Selection } from "@keelson/lifecycle";
-import { ownModulesFlag, sourceEnding } from "@keelson/supervisor";
+import { mainOf, ownModulesFlag } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 import { identityOf, isRunning, type ProcessIdentity } from "./process-identity.ts";
 
@@ -15,7 +14,7 @@ type StoredSelection = Selection<ProcessIdentity> & {
   readonly installedCommand: readonly string[];
 };
 
-const commandLine = fileURLToPath(new URL(`../../../../../services/cli/src/main${sourceEnding}`, import.meta.url));
+const commandLine = mainOf("cli");
 const ownCommand = [process.execPath, ownModulesFlag, commandLine];
 
 export function releasesFolder({ layout }: MachineFiles): string {

@@ -3,6 +3,7 @@ import { createNodeHttpClient } from "@keelson/adapters/http";
 import { AppError, concatBytes, text, utf8 } from "@keelson/base";
 import type { Job, MachineState, Target } from "@keelson/lifecycle";
 import type { HttpClientRequest, HttpOrigin } from "@keelson/ports";
+import { fieldsOf } from "../status/machine-report.ts";
 import { callTimeoutMs, messageBytesMax, textLengthMax } from "./limits.ts";
 import { digestHeader, digestOf, paths, signatureHeader, signClaim } from "./signed-requests.ts";
 
@@ -78,10 +79,6 @@ function parse(json: string): Fields {
   } catch {
     throw new AppError("rollout.rejected", "its answer is not JSON");
   }
-}
-
-function fieldsOf(value: unknown): Fields {
-  return typeof value === "object" && value !== null ? (value as Fields) : {};
 }
 
 /** One line that cannot control a terminal. */

@@ -18,7 +18,7 @@ import { machinePki, readCa, trustedCas } from "../pki/shared-keys.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
 import { tryClusterLock } from "../store/cluster-lock.ts";
 import { listMembers } from "../store/membership.ts";
-import { type StoreAccess, storeAccess, storeCall, withQuorum } from "../store/store-access.ts";
+import { memberIdText, type StoreAccess, storeAccess, storeCall, withQuorum } from "../store/store-access.ts";
 import { callAgent, messageOfOrder, type Signer, stateIn } from "./agent-client.ts";
 import { drain, uncordon } from "./drain.ts";
 import { prepareTimeoutMs } from "./limits.ts";
@@ -127,7 +127,7 @@ async function findMachines(store: StoreAccess, withApi: WithApi): Promise<reado
   const leader = await withQuorum(store, (channel) =>
     channel.unary(etcdserverpb.Maintenance.Status, {}, storeCall),
   ).then(
-    (status) => status.leader.toString(16).padStart(16, "0"),
+    (status) => memberIdText(status.leader),
     () => undefined,
   );
   const members = await listMembers(store);

@@ -1,6 +1,6 @@
 // What the store holds about store-only machines, which have neither a Node nor access to the API. The entries are under the
 // member's ID, so a machine that takes over a name or an address inherits none.
-import { text, utf8 } from "@keelson/base";
+import { prefixEnd, text, utf8 } from "@keelson/base";
 import type { EnvelopeKeys, MachineReport, RotationPhase } from "@keelson/pki";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
@@ -109,9 +109,9 @@ function keyOf(memberId: string, entry: Entry): Uint8Array {
   return utf8(`${prefix}${memberId}/${entry}`);
 }
 
-/** `folder` ends in a slash, and `0` is the next character. */
 function below(folder: string): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
-  return { key: utf8(folder), rangeEnd: utf8(`${folder.slice(0, -1)}0`) };
+  const key = utf8(folder);
+  return { key, rangeEnd: prefixEnd(key) };
 }
 
 function parse<T extends { readonly publicKey: string }>(value: string | undefined): T | undefined {

@@ -4,6 +4,7 @@ import {
   builtinKinds,
   childAt,
   conform,
+  formatApiVersion,
   type JsonObject,
   type KubeObject,
   objectsAt,
@@ -21,8 +22,12 @@ export function reduced(type: ResourceType, object: KubeObject, { isMetadataOnly
   const { managedFields: _owners, annotations: all, ...rest } = object.metadata;
   const { [lastAppliedAnnotation]: _applied, ...annotations } = all ?? {};
   const metadata = Object.keys(annotations).length === 0 ? rest : { ...rest, annotations };
-  const apiVersion = type.group === "" ? type.version : `${type.group}/${type.version}`;
-  const kept = { ...(!isMetadataOnly && object), apiVersion, kind: type.kind, metadata } as JsonObject;
+  const kept = {
+    ...(!isMetadataOnly && object),
+    apiVersion: formatApiVersion(type),
+    kind: type.kind,
+    metadata,
+  } as JsonObject;
   return (reducers[resourceId(type)]?.(kept) ?? kept) as KubeObject;
 }
 
