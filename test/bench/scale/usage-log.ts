@@ -1,5 +1,5 @@
 // The CPU time and peak memory of each process over a run in which processes are killed and started again.
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import type { ClusterReport } from "@keelson/supervisor";
 import { memoryOf, usageOf } from "../footprint/process-usage.ts";
 
@@ -49,9 +49,9 @@ export class UsageLog {
   }
 
   #read(name: string, pid: number | undefined): Row {
-    if (pid === undefined || !existsSync(`/proc/${pid}`)) return { cpuSeconds: 0, anonymousMb: 0, pssMb: 0 };
-    const { cpuSeconds } = usageOf(pid);
-    const { anonymousMb, pssMb } = memoryOf(pid);
+    const totals = pid === undefined ? undefined : totalsOf(pid);
+    if (pid === undefined || totals === undefined) return { cpuSeconds: 0, anonymousMb: 0, pssMb: 0 };
+    const { cpuSeconds, anonymousMb, pssMb } = totals;
     const row = { cpuSeconds: cpuSeconds - (this.#cpuSeconds.get(pid) ?? 0), anonymousMb, pssMb };
     this.#cpuSeconds.set(pid, cpuSeconds);
     this.#add(name, row);
@@ -65,5 +65,15 @@ export class UsageLog {
       anonymousMb: Math.max(before.anonymousMb, anonymousMb),
       pssMb: Math.max(before.pssMb, pssMb),
     });
+  }
+}
+
+/** Undefined for a process that has exited, also if it has not been reaped yet. */
+function totalsOf(pid: number): Row | undefined {
+  try {
+    return { ...usageOf(pid), ...memoryOf(pid) };
+  } catch (error) {
+    if (["ENOENT", "ESRCH"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
+    throw error;
   }
 }
