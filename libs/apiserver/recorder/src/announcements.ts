@@ -20,7 +20,7 @@ export class Announcements {
     this.#clock = clock;
   }
 
-  /** Whoever knows `id` can withdraw the announcement. */
+  /** `id` must be secret: it is all that a withdrawal needs. */
   add(id: string, request: KnownRequest): void {
     const atMs = this.#clock.monoMs();
     for (const [other, announced] of this.#byId) if (announced.atMs < atMs - requestKeptMs) this.withdraw(other);

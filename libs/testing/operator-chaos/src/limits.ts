@@ -2,7 +2,7 @@
 
 /** At least; each worker makes one. */
 export const undisturbedRuns = 4;
-/** Further undisturbed runs before a difference is believed. */
+/** Further undisturbed runs that check whether a difference also occurs without faults. */
 export const controlRuns = 2;
 /** Runs in which a shrunk set of faults may show its difference again. */
 export const confirmAttemptsMax = 3;

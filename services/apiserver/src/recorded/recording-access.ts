@@ -5,7 +5,7 @@ import type { Attributes, Decision, UserInfo } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import type { Viewers } from "./viewers.ts";
 
-/** Whoever can read the files of a recording, an export or a backup. */
+/** The user with read access to the files of a recording, an export or a backup. */
 export const owner: UserInfo = {
   name: "keelson",
   uid: "",

@@ -11,7 +11,7 @@ import type { SavedRecording } from "@keelson/recorder";
 import { objectIn } from "../history/json-line.ts";
 import { deferAlsoAtExit, type PrivateMember, startPrivateMember } from "../history/private-member.ts";
 
-/** Whoever sends the token may read everything. */
+/** The token grants read access to everything. */
 export type OwnerAccess = { readonly url: string; readonly token: string };
 
 const format = "keelson-recording";

@@ -1,5 +1,5 @@
 // A request to an agent can make it run code as root, so the key of the cluster CA signs each one. A certificate would not do:
-// whoever may approve a CertificateSigningRequest can get one, but no API request yields this signature. It covers the
+// any user who can approve a CertificateSigningRequest can get one, but no API request yields this signature. It covers the
 // machine's name and a challenge that is valid once, so it cannot be replayed, there or elsewhere.
 import { createHash, createPublicKey, sign, verify } from "node:crypto";
 

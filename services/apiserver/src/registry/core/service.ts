@@ -38,7 +38,7 @@ function serviceBackend(parts: ServiceParts, service: KubeObject, { scheme, name
   return backendAt(parts.objects, scheme, found[dice % found.length] as ServiceEndpoint);
 }
 
-/** Whoever may write endpoints can put any address there, and must not reach it from the API server's network. */
+/** Prevents server-side request forgery: a user who can write endpoints can put any address there. */
 function isOwnPod(
   { objects }: ServiceParts,
   service: KubeObject,
