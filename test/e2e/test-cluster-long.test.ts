@@ -56,6 +56,7 @@ async function createFixtures(api: ApiTransport): Promise<void> {
   await api.call("POST", `${shop}/resourcequotas`, { metadata: { name: "a" }, spec: { hard: { pods: "6" } } });
   await api.call("POST", `${shop}/configmaps`, { metadata: { name: "a", finalizers: ["example.com/never"] } });
   await has(widgets, () => true);
+  await has("/apis/apiregistration.k8s.io/v1/apiservices/v1.example.com", () => true);
   await api.call("POST", widgets, { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "a" } });
   await rollOut(api, "shop", "a", 2);
   await api.call("POST", `${shop}/services`, serviceOf("a", { clusterIP: "10.96.0.50", nodePort: 30_050 }));
