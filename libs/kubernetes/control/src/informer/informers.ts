@@ -42,6 +42,8 @@ class SharedInformers implements Informers {
   readonly #makeFeed: InformersOptions["feed"];
   readonly #watch: typeof followWatch;
   readonly #informers = new Map<string, ResourceInformer<ObjectLike>>();
+  /** Spares every read of a controller the building and hashing of an id. */
+  readonly #byType = new WeakMap<ResourceType, ResourceInformer<ObjectLike>>();
   /** Informers fed by the log, by the log's name of their resource. */
   readonly #fed = new Map<string, ResourceInformer<ObjectLike>>();
   readonly #relists = new Map<string, () => void>();
@@ -146,8 +148,12 @@ class SharedInformers implements Informers {
   }
 
   #whole<T extends ObjectLike>(type: ResourceType<T>): ResourceInformer<T> {
-    const informer = this.#informers.get(resourceId(type));
-    assert(informer !== undefined, "the resource was declared with of()", { resource: resourceId(type) });
+    let informer = this.#byType.get(type);
+    if (informer === undefined) {
+      informer = this.#informers.get(resourceId(type));
+      assert(informer !== undefined, "the resource was declared with of()", { resource: resourceId(type) });
+      this.#byType.set(type, informer);
+    }
     return informer as unknown as ResourceInformer<T>;
   }
 

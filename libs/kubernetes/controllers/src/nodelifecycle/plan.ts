@@ -79,17 +79,19 @@ function outageExtent(view: ObjectView, node: Node): OutageExtent {
   const nodes = view.list(type).filter(({ metadata }) => metadata.labels?.[excludeDisruptionLabel] === undefined);
   const isDown = (one: Node): boolean => keyOf(one) === keyOf(node) || !isNodeReady(one);
   if (nodes.length > 0 && nodes.every(isDown)) return "all";
-  const zone = zoneOf(node);
-  const inZone = nodes.filter((one) => zoneOf(one) === zone);
+  const [region, zone] = [regionOf(node), zoneOf(node)];
+  const inZone = nodes.filter((one) => zoneOf(one) === zone && regionOf(one) === region);
   const down = inZone.filter(isDown).length;
   if (inZone.length > smallZoneNodes || down === inZone.length) return "few";
   return down > 2 && down / inZone.length >= 0.55 ? "most" : "few";
 }
 
 function zoneOf({ metadata: { labels } }: Node): string {
-  const label = (name: string): string =>
-    labels?.[`failure-domain.beta.kubernetes.io/${name}`] ?? labels?.[`topology.kubernetes.io/${name}`] ?? "";
-  return `${label("region")}/${label("zone")}`;
+  return labels?.["failure-domain.beta.kubernetes.io/zone"] ?? labels?.["topology.kubernetes.io/zone"] ?? "";
+}
+
+function regionOf({ metadata: { labels } }: Node): string {
+  return labels?.["failure-domain.beta.kubernetes.io/region"] ?? labels?.["topology.kubernetes.io/region"] ?? "";
 }
 
 type OutageExtent = "few" | "most" | "all";
