@@ -191,10 +191,10 @@ test("an outcome that depends on the scheduler's choice says so", async () => {
   const report = await plan(
     cluster,
     apply(deployment("first", 1, { cpu: "3" }), deployment("second", 1, { cpu: "3", ...inEast })),
-    { runs: 6 },
+    { runs: 10 },
   );
   expect(linesOf(report)[0]).toMatch(
-    /^Pending: second 1 pod: 0\/2 nodes are available: .*Insufficient cpu.*\(in [1-5] of 6 simulations\)$/,
+    /^Pending: second 1 pod: 0\/2 nodes are available: .*Insufficient cpu.*\(in [1-9] of 10 simulations\)$/,
   );
 });
 

@@ -8,7 +8,7 @@ import { startComponents } from "../src/simulation/components.ts";
 import { Copy } from "../src/simulation/copy.ts";
 import { type Manifest, manifest } from "./manifests.ts";
 
-export type MemoryCluster = Pick<Copy, "client" | "clock" | "log"> & {
+export type MemoryCluster = Pick<Copy, "client" | "clock" | "log" | "server"> & {
   readonly send: Send;
   /** Namespaced objects go to `default` unless they say otherwise. Then `settleMs` pass. */
   create(objects: readonly Manifest[], settleMs?: number): Promise<void>;
@@ -42,5 +42,5 @@ export async function startMemoryCluster(
     await clock.advance(settleMs);
   };
   await create([manifest("v1 Namespace", "default"), ...objects]);
-  return { client, clock, log, send: server.request, create };
+  return { client, clock, log, server, send: server.request, create };
 }

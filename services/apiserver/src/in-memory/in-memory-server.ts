@@ -14,6 +14,7 @@ import { runQuotaController } from "../quota/run-controller.ts";
 import { systemCause } from "../storage/system-writes.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { createMemoryStore } from "./memory-store.ts";
+import { updateStatus } from "./update-status.ts";
 
 /** `object` is shared and must not be mutated. For a deletion it is the last state. */
 export type StoredChange = {
@@ -26,6 +27,8 @@ export type InMemoryServer = {
   readonly kinds: () => KindTable;
   /** Stores an object as it is, with its UID and status, and without admission. */
   load(kind: Kind, object: KubeObject): Promise<void>;
+  /** Faster than a request, and without admission. Undefined if it takes a request, for example after a conflict. */
+  updateStatus(kind: Kind, wanted: KubeObject): Promise<KubeObject | undefined>;
   /** Runs the controllers of quotas and CustomResourceDefinitions until the scope stops. */
   start(): void;
   request(request: HttpClientRequest): Promise<HttpClientResponse>;
@@ -68,6 +71,7 @@ export function createInMemoryServer(
       const { namespace = "", name = "" } = object.metadata;
       await server.objects.create(storageKey(kind, namespace, name), object, { cause: systemCause, dryRun: false });
     },
+    updateStatus: (kind, wanted) => updateStatus(server.objects, kind, wanted),
     start: () => {
       world.scope.run("quotas", (scope) => runQuotaController(server, scope));
       world.scope.run("definitions", (scope) => runCrdController(server, scope));
@@ -80,7 +84,8 @@ export function createInMemoryServer(
 function changeIn(cache: WatchCache, { events, revision }: RevisionRecord): StoredChange {
   const collection = cache.collection(resourceOfKey(must(events[0], "a revision has an event").key));
   const { type, object } = must(collection.changeAt(collection.end - 1), "the cache has the latest change");
-  return { type, object: object.object, revision };
+  // The caller holds on to the parsed object, so dropping it from the cache would save nothing.
+  return { type, object: object.kept, revision };
 }
 
 const caller = { commonName: "keelson", organizations: ["system:masters"] };

@@ -33,7 +33,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
   let compacted = 0;
   let archivedFrom = 0;
   const thinned = new Set<number>();
-  const log: { readonly revision: number; readonly event: mvccpb.Event; readonly cause: Uint8Array }[] = [];
+  const log: { readonly revision: number; readonly event: mvccpb.Event; readonly cause: unknown }[] = [];
   const versions = new Map<string, Version[]>();
   /** Every key that was ever written, in order. */
   const keys: Uint8Array[] = [];
@@ -46,7 +46,9 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     versions.get(text(key))?.findLast((version) => version.revision <= at)?.entry;
 
   const change = (key: Uint8Array, value: Uint8Array | undefined): number => {
-    const before = current(key);
+    const name = text(key);
+    const earlier = versions.get(name) ?? [];
+    const before = earlier.at(-1)?.entry;
     revision++;
     const entry: StoreEntry = {
       key,
@@ -55,14 +57,13 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
       createRevision: before?.createRevision ?? revision,
       version: (before?.version ?? 0) + 1,
     };
-    const earlier = versions.get(text(key)) ?? [];
     if (earlier.length === 0) keys.splice(firstFrom(keys, key), 0, key);
     earlier.push({ revision, entry: value === undefined ? undefined : entry });
-    versions.set(text(key), earlier);
+    versions.set(name, earlier);
     const kv = { ...entry, lease: 0n };
     log.push({
       revision,
-      cause: utf8(JSON.stringify(causes.at(-1) ?? {})),
+      cause: causes.at(-1),
       event: {
         type: value === undefined ? 1 : 0,
         kv,
@@ -122,7 +123,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     { value, expected, how }: { value: Uint8Array | undefined; expected: number; how: StoreWriteOptions | undefined },
   ): StoreWrite => {
     causes.push(how?.cause);
-    const before = current(utf8(key));
+    const before = versions.get(key)?.at(-1)?.entry;
     if ((before?.modRevision ?? 0) !== expected) return { ok: false, current: before, revision };
     if (how?.guard?.holds(current(utf8(how.guard.key))) === false) throw new AppError("store.fenced", how.guard.key);
     return { ok: true, revision: change(utf8(key), value) };
@@ -144,9 +145,13 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
       scan: async (after, { archived, until } = {}) => ({
         revisions: logFrom(after + 1)
           .filter((item) => item.revision <= (until || revision) && isKept(item.revision, archived))
-          .map(({ event, ...item }) => {
+          .map(({ event, cause, ...item }) => {
             const kv = must(event.kv, "an event has a key");
-            return { ...item, keys: [{ key: kv.key, version: event.type === 1 ? 0 : kv.version }] };
+            return {
+              ...item,
+              cause: encodeCause(cause),
+              keys: [{ key: kv.key, version: event.type === 1 ? 0 : kv.version }],
+            };
           }),
         currentRevision: revision,
         compactedRevision: compacted,
@@ -162,7 +167,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
         wanted
           .toSorted((a, b) => a - b)
           .flatMap((at) => (isKept(at, archived) ? (log[at - firstRevision] ?? []) : []))
-          .map(({ event, ...item }) => ({ ...item, events: [event] })),
+          .map(({ event, cause, ...item }) => ({ ...item, cause: encodeCause(cause), events: [event] })),
       erase: async (key, replacement) => {
         const kept = current(utf8(key));
         for (const { entry } of versions.get(key) ?? [])
@@ -211,6 +216,10 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     },
     close: () => undefined,
   };
+}
+
+function encodeCause(cause: unknown): Uint8Array {
+  return utf8(JSON.stringify(cause ?? {}));
 }
 
 /** The position of the first of the ordered keys that is not below `key`. */

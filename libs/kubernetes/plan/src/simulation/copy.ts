@@ -12,6 +12,7 @@ import { clientOver } from "../cluster/requests.ts";
 import type { Snapshot } from "../cluster/snapshot.ts";
 import { horizonMs, writesPerObject } from "../limits.ts";
 import { ObjectLog } from "./object-log.ts";
+import { withDirectStatusWrites } from "./status-writes.ts";
 
 /** An admission plugin that lacks its objects would reject every pod that names one. */
 const pluginNeeds = {
@@ -52,7 +53,8 @@ export class Copy {
       { clock, entropy, scope: this.scope, telemetry: silentTelemetry },
       { flags: flagsFor(snapshot), isUntracked, onChange: (change) => this.log.add(change) },
     );
-    this.client = { ...clientOver(this.server.request, clock), list: this.log.list };
+    const client = { ...clientOver(this.server.request, clock), list: this.log.list };
+    this.client = isUntracked ? withDirectStatusWrites(client, this.server, this.log) : client;
     const { logger } = silentTelemetry;
     this.informers = createInformers({
       client: this.client,

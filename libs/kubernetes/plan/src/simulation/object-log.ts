@@ -55,6 +55,11 @@ export class ObjectLog {
     });
   }
 
+  /** By key. Unlike a state, it goes on changing. */
+  current(type: Pick<ResourceType, "group" | "kind">): ReadonlyMap<string, KubeObject> {
+    return this.#resource(type).objects;
+  }
+
   state(): State {
     return new State(new Map([...this.#resources].map(([id, { objects }]) => [id, new Map(objects)])));
   }

@@ -35,14 +35,12 @@ function narrowed(spec: ControllerSpec, { type, path }: Selecting): ControllerSp
     return shortest === undefined ? view : withList(view, pods, shortest);
   };
   const forChange = (view: ObjectView, { previous, object }: Change<ObjectLike>): ObjectView => {
-    const labels = [previous, object].flatMap((pod) =>
-      pod ? [anyLabel(pod), ...labelKeys(pod, pod.metadata?.labels)] : [],
-    );
-    return withList(
-      view,
-      type,
-      [...new Set(labels)].flatMap((label) => view.by(type, index, label)),
-    );
+    const pod = object ?? previous;
+    const [before, after] = [previous?.metadata?.labels, object?.metadata?.labels];
+    const labels = [anyLabel(pod), ...labelKeys(pod, after), ...(before === after ? [] : labelKeys(pod, before))];
+    const selecting = new Set<ObjectLike>();
+    for (const label of labels) for (const one of view.by(type, index, label)) selecting.add(one);
+    return withList(view, type, [...selecting]);
   };
   return {
     ...spec,
