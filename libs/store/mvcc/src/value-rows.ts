@@ -2,7 +2,7 @@
 // table and the events hold a reference (key-value-bytes.ts). New rows come last in the table, so writing them dirties
 // no old pages. A value is deleted when the event that replaced it is swept.
 import { allocateBytes, assert } from "@keelson/base";
-import { keyOf, modRevisionOf, referenceTo, tagValue, valueSpan, wholeLengthOf } from "./key-value-bytes.ts";
+import { keyOf, keySpan, modRevisionOf, referenceTo, tagValue, valueSpan, wholeLengthOf } from "./key-value-bytes.ts";
 import { leafRowBytesMax, pageBytes, pageHeadBytes, separateValueBytesMin } from "./limits.ts";
 import { valueKey } from "./row-keys.ts";
 import type { WideTable } from "./wide-table.ts";
@@ -76,6 +76,10 @@ export function deleteValue(values: WideTable, stored: Uint8Array): void {
   if (headLength(length, key.length) < length) values.delete(valueKey(modRevision, "tail", key));
 }
 
+/** The key is a copy: V8 keeps a short reference on its heap, and would allocate a buffer for a view of it. */
 function nameOf(kv: Uint8Array): ValueName {
-  return { key: keyOf(kv), modRevision: modRevisionOf(kv) };
+  const { start, end } = keySpan(kv, 0);
+  const key = allocateBytes(end - start);
+  for (let i = 0; i < key.length; i++) key[i] = kv[start + i] as number;
+  return { key, modRevision: modRevisionOf(kv) };
 }
