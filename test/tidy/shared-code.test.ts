@@ -44,6 +44,18 @@ const shared: readonly Shared[] = [
     examples: ["function textAt(object: JsonObject, name: string): string {"],
   },
   {
+    name: "shell quoting",
+    owners: ["libs/platform/base/src/shell.ts"],
+    pattern: /'\\+''/,
+    examples: [String.raw`word.replaceAll("'", "'\\''")`],
+  },
+  {
+    name: "the name of the mirror and last-applied annotations",
+    owners: ["libs/kubernetes/api/src/object/node-pods.ts", "libs/kubernetes/api/src/managed/last-applied.ts"],
+    pattern: /kubernetes\.io\/(?:config\.mirror|last-applied-configuration)"/,
+    examples: ['annotations["kubernetes.io/config.mirror"]'],
+  },
+  {
     name: "writing a draft and renaming it",
     owners: ["libs/platform/process/src/write-atomically.ts", "libs/platform/adapters/src/node/whole-file.ts"],
     pattern: /\brename(?:Sync)?\((?:draft|part|partial|temporary|`[^`]*\.(?:new|tmp|part)`),/,

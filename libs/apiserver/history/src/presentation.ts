@@ -1,5 +1,5 @@
 // Prepares stored objects for people: removes bookkeeping fields, and hides the values of Secrets.
-import { fieldAt, type JsonObject, objectAt } from "@keelson/api";
+import { fieldAt, type JsonObject, lastAppliedAnnotation, objectAt } from "@keelson/api";
 import { withField, withoutFields } from "./json.ts";
 import { isResource, type ResourceRef } from "./object-ref.ts";
 import { unrecordedValuesAnnotation } from "./recording/unrecorded-values.ts";
@@ -7,7 +7,7 @@ import { unrecordedValuesAnnotation } from "./recording/unrecorded-values.ts";
 /** An object before and after a change; undefined where it did not exist. */
 export type Versions = { readonly before: JsonObject | undefined; readonly after: JsonObject | undefined };
 
-const lastApplied = ["metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"];
+const lastApplied = ["metadata", "annotations", lastAppliedAnnotation];
 
 const bookkeeping = [
   ["metadata", "managedFields"],

@@ -54,6 +54,7 @@ export {
   qualifiedKind,
   qualifiedResource,
 } from "./object/kube-object.ts";
+export { isDrainable, isMirrorPod, mirrorAnnotation } from "./object/node-pods.ts";
 
 // gen: types of every built-in kind and `resources`, the typed constants
 export type * from "./gen/objects.ts";
@@ -296,6 +297,7 @@ export { managerOfUserAgent } from "./managed/managers.ts";
 export { revertManagers } from "./managed/revert.ts";
 export type { Writer } from "./managed/track.ts";
 export { sameButForTimes, trackManagedFields } from "./managed/track.ts";
+export { lastAppliedAnnotation } from "./managed/last-applied.ts";
 
 export * from "./deprecated.ts";
 

@@ -1,13 +1,11 @@
 // Static pods, which a node runs from local manifests with or without an API server. Each is represented in the API by
 // a mirror pod, which is never run and carries the static pod's status.
-import { builtinKinds, decodeBody, formatTime, strategyOf, type Pod } from "@keelson/api";
+import { builtinKinds, decodeBody, formatTime, mirrorAnnotation, type Pod, strategyOf } from "@keelson/api";
 import { fingerprint } from "./fingerprint.ts";
 
 const sourceAnnotation = "kubernetes.io/config.source";
 const hashAnnotation = "kubernetes.io/config.hash";
 const seenAnnotation = "kubernetes.io/config.seen";
-/** Holds the hash of the static pod that a mirror pod represents. */
-export const mirrorAnnotation = "kubernetes.io/config.mirror";
 
 export type StaticPod = { readonly ok: true; readonly pod: Pod } | { readonly ok: false; readonly problem: string };
 

@@ -36,6 +36,7 @@ export type { Prng } from "./prng.ts";
 export { createPrng } from "./prng.ts";
 export type { Init } from "./init.ts";
 export { byteString, OrderedMap } from "./ordered-map.ts";
+export { shellWord } from "./shell.ts";
 export { lengthOfVarint, putVarint, readVarint } from "./varint.ts";
 export { kubernetesGitVersion, productVersion } from "./version.ts";
 export { DecayingPeak } from "./decaying-peak.ts";

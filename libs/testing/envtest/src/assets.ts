@@ -15,7 +15,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, messageOf, shellWord } from "@keelson/base";
 import { ensureBundles, mainOf, ownModulesFlag } from "@keelson/supervisor";
 
 /** Keelson's program for each name that envtest looks for. */
@@ -66,11 +66,11 @@ async function scriptOf(program: string, cache: string): Promise<string> {
   const env = { NODE_COMPILE_CACHE: cache };
   const { stdout: help } = await promisify(execFile)(process.execPath, [...args, "--help"], { env });
   return `${header}# envtest reads the help before every start, so it is printed without starting Node.js.
-if [ "$*" = --help ]; then printf %s ${quoted(help)}; exit; fi
+if [ "$*" = --help ]; then printf %s ${shellWord(help)}; exit; fi
 # The suite's settings for Node.js and OpenTelemetry are not meant for the control plane.
 unset NODE_OPTIONS
-export OTEL_SDK_DISABLED=true NODE_COMPILE_CACHE=${quoted(cache)}
-exec ${[process.execPath, ...args].map(quoted).join(" ")} "$@"
+export OTEL_SDK_DISABLED=true NODE_COMPILE_CACHE=${shellWord(cache)}
+exec ${[process.execPath, ...args].map(shellWord).join(" ")} "$@"
 `;
 }
 
@@ -78,8 +78,4 @@ function replace(path: string, write: (draft: string) => void): void {
   const draft = `${path}.${randomUUID()}`;
   write(draft);
   renameSync(draft, path);
-}
-
-function quoted(word: string): string {
-  return `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -1,5 +1,5 @@
 // The result as lines of text and as JSON.
-import { formatDuration } from "@keelson/base";
+import { formatDuration, shellWord } from "@keelson/base";
 import { describeFault, formatFault } from "./faults/fault.ts";
 import type { Request } from "./run/contract.ts";
 import type { Scenario } from "./scenario/scenario.ts";
@@ -98,10 +98,6 @@ function requestLine({ verb, object, code, revision, fields, fault }: Request, t
 
 function repeatCommand({ faults }: Finding, { commandFor }: ReportContext): readonly string[] {
   return commandFor(faults.map(formatFault).join(","));
-}
-
-function shellWord(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }
 
 function shorten(value: string): string {

@@ -7,6 +7,7 @@ import {
   type KubeObject,
   type LabelSelector,
   labelsMatch,
+  mirrorAnnotation,
   objectAt,
   objectsAt,
   shape,
@@ -23,7 +24,7 @@ export function podPreset(parts: SystemWriteParts): AdmissionPlugin {
     mutate: async (request) => {
       if (request.operation !== "CREATE" || !isCore(request, "pods")) return unchanged(request);
       const { annotations = {}, labels = {} } = request.object.metadata;
-      if (annotations[`${presetAnnotationPrefix}/exclude`] === "true" || "kubernetes.io/config.mirror" in annotations)
+      if (annotations[`${presetAnnotationPrefix}/exclude`] === "true" || mirrorAnnotation in annotations)
         return unchanged(request);
       const matching = parts.objects
         .cachedBelow(`/registry/settings.k8s.io/podpresets/${request.namespace}/`)

@@ -4,6 +4,7 @@ import {
   childAt,
   type FailureStatus,
   forbidden,
+  isMirrorPod,
   type JsonObject,
   type KubeObject,
   objectAt,
@@ -24,7 +25,7 @@ export function serviceAccount(lookup: Lookup, suffix: () => string): AdmissionP
     name: "ServiceAccount",
     mutate: async (request) => {
       if (request.operation !== "CREATE" || !isCore(request, "pods")) return unchanged(request);
-      if (request.object.metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined) return unchanged(request);
+      if (isMirrorPod(request.object)) return unchanged(request);
       const spec = objectAt(request.object, "spec");
       const name = stringAt(spec, "serviceAccountName") || "default";
       const account = await lookup.get(`/registry/serviceaccounts/${request.namespace}/${name}`);

@@ -8,7 +8,12 @@ const number = (why: string): Flag => ({ kind: "int", default: 0, help: `no effe
 const duration = (why: string): Flag => ({ kind: "duration", default: 0, help: `no effect: ${why}` });
 /** `actual` is how this server behaves. */
 const toggle = (actual: boolean, why: string): Flag => ({ kind: "bool", default: actual, help: `no effect: ${why}` });
-const refused = (why: string): Flag => ({ kind: "string", default: undefined, help: `not supported: ${why}` });
+const refused = (why: string): Flag & { readonly isRefused: true } => ({
+  kind: "string",
+  default: undefined,
+  help: `not supported: ${why}`,
+  isRefused: true,
+});
 
 const logs = "logs are JSON lines on stderr; see --log-level";
 const profiles = "there is no profiling endpoint";
@@ -101,7 +106,7 @@ export function reportUnsupported(
 ): void {
   for (const [name, flag] of Object.entries(unsupportedFlags)) {
     if (!given.has(name) || (flag.kind === "bool" && values[name] === flag.default)) continue;
-    if (flag.help.startsWith("not supported")) problems.push(`--${name} is ${flag.help}`);
+    if ("isRefused" in flag) problems.push(`--${name} is ${flag.help}`);
     else warnings.push(`--${name} has ${flag.help}`);
   }
 }

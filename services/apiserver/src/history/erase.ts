@@ -4,6 +4,7 @@ import {
   isJsonObject,
   type JsonObject,
   type KubeObject,
+  lastAppliedAnnotation,
   modifiedConflict,
   notFound,
   objectAt,
@@ -24,8 +25,6 @@ import { causeOf } from "../request/request-context.ts";
 import { badParameter, type HistoryRequest } from "./history-request.ts";
 import { historyClientOf } from "./past-store.ts";
 
-const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
-
 export async function erase(request: HistoryRequest): Promise<object> {
   const { store, context } = request;
   const reader = request.reader.withSecrets();
@@ -41,7 +40,7 @@ export async function erase(request: HistoryRequest): Promise<object> {
   await historyClientOf(store).erase(keyOfRef(ref), utf8(JSON.stringify(replacement)), causeOf(context));
   const copies = found.copies.flatMap((copy) => {
     const isOwn = isCleaned && keyOfRef(copy.ref) === keyOfRef(ref);
-    const fields = copy.fields.filter((field) => !isOwn || !field.includes(lastApplied));
+    const fields = copy.fields.filter((field) => !isOwn || !field.includes(lastAppliedAnnotation));
     return fields.length === 0 ? [] : { ...copy, fields };
   });
   return { object: displayName(ref), exists, copies, isComplete: found.isComplete };
@@ -72,10 +71,10 @@ async function cleanLastApplied({ objects, context }: HistoryRequest, ref: Objec
   };
   const result = await objects.modify(keyOfRef(ref), options, ({ object }) => {
     const { metadata } = object;
-    const cleaned = withoutEarlierValues(metadata.annotations?.[lastApplied] ?? "", object);
+    const cleaned = withoutEarlierValues(metadata.annotations?.[lastAppliedAnnotation] ?? "", object);
     isCleaned = cleaned !== undefined;
     if (cleaned === undefined) return { kind: "keep" };
-    const annotations = { ...metadata.annotations, [lastApplied]: cleaned };
+    const annotations = { ...metadata.annotations, [lastAppliedAnnotation]: cleaned };
     return { kind: "write", object: { ...object, metadata: { ...metadata, annotations } } };
   });
   if (result.ok || result.status.code === 404) return isCleaned;

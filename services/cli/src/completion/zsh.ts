@@ -1,4 +1,5 @@
 // The completion script for zsh, with a description of each command and flag.
+import { shellWord } from "@keelson/base";
 import type { FlagEntry, Positions } from "./positions.ts";
 
 export function zshCompletion({ groups, commands }: Positions): string {
@@ -45,5 +46,5 @@ function values(flags: readonly FlagEntry[]): string {
 
 /** The first colon ends the word. */
 function entry(word: string, about: string): string {
-  return `'${`${word}:${about}`.replaceAll("'", "'\\''")}'`;
+  return shellWord(`${word}:${about}`);
 }

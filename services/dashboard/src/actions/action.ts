@@ -1,6 +1,7 @@
 // What every action has: a preview that changes nothing, and its execution.
 import { randomUUID } from "node:crypto";
 import type { JsonObject } from "@keelson/api";
+import { shellWord } from "@keelson/base";
 import { hideSecretValues, type PatchLine, patchLines, withoutBookkeeping } from "@keelson/history";
 import { type Change, mergePatchBetween } from "@keelson/plan/child-process";
 import type { Headers } from "../cluster/api.ts";
@@ -81,6 +82,7 @@ export function updateChange(target: Target, before: JsonObject, after: JsonObje
 /** `kubectl WORDS KIND/NAME FLAGS`, quoted for a shell. */
 export function kubectl(words: string, { resource, namespace, name }: Target, ...flags: readonly string[]): string {
   const object = resource === "nodes" && /cordon|drain/.test(words) ? name : `${resource}/${name}`;
-  const quote = (word: string): string => (/^[\w./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
-  return ["kubectl", words, ...[object, ...(namespace === "" ? [] : ["-n", namespace]), ...flags].map(quote)].join(" ");
+  return ["kubectl", words, ...[object, ...(namespace === "" ? [] : ["-n", namespace]), ...flags].map(shellWord)].join(
+    " ",
+  );
 }

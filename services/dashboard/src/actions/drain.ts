@@ -1,6 +1,14 @@
 // Drains a node as kubectl does: cordons it, and evicts its pods within their disruption budgets.
 import { setTimeout as sleep } from "node:timers/promises";
-import { controllerReference, fieldAt, type JsonObject, listAt, textAt } from "@keelson/api";
+import {
+  controllerReference,
+  fieldAt,
+  isDrainable,
+  type JsonObject,
+  type KubeObject,
+  listAt,
+  textAt,
+} from "@keelson/api";
 import type { Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { drainTimeoutMs, retryMs } from "../limits.ts";
@@ -38,17 +46,12 @@ export function drain(user: User, node: Target, isForced: boolean): Action {
   };
 }
 
-/** Without daemon pods, which would come back, and static pods, which the API cannot stop. */
 async function evictablePods({ api }: User, node: Target): Promise<readonly JsonObject[]> {
   const pods = listAt(
     await api.get("/api/v1/pods", { fieldSelector: `spec.nodeName=${node.name}` }),
     "items",
   ) as JsonObject[];
-  return pods.filter(
-    (pod) =>
-      textAt(controllerReference(pod), "kind") !== "DaemonSet" &&
-      fieldAt(pod, "metadata", "annotations", "kubernetes.io/config.mirror") === undefined,
-  );
+  return pods.filter((pod) => isDrainable(pod as KubeObject));
 }
 
 function lossesOf(pods: readonly JsonObject[]): readonly string[] {

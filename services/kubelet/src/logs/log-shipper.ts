@@ -1,7 +1,7 @@
 // Ships the logs of this node's containers to one sink, at least once and in order. One batch is in flight at a time, and
 // the log files are the queue: a run holds at most one pass of lines in memory. When a batch fails, each of its runs tries
 // again alone, in turn with the others, so a run whose lines always fail delays nobody for long.
-import type { Pod } from "@keelson/api";
+import { isMirrorPod, type Pod } from "@keelson/api";
 import { AppError, backoffMs, messageOf, must, type Prng, withJitter } from "@keelson/base";
 import { countLines, lastTime, RateLimit, runKey, type SentChunk } from "@keelson/logs";
 import { containerLogPath, podLogDirectory, type RuntimePod } from "@keelson/pods";
@@ -97,7 +97,7 @@ export class LogShipper {
   #apiPodOf({ namespace, name, uid }: RuntimePod): ApiPod | undefined {
     const metadata = this.#options.apiPod(`${namespace}/${name}`)?.metadata;
     if (metadata?.uid === undefined) return undefined;
-    const isSame = metadata.uid === uid || metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined;
+    const isSame = metadata.uid === uid || isMirrorPod({ metadata });
     return isSame ? { uid: metadata.uid, resourceVersion: metadata.resourceVersion ?? "" } : undefined;
   }
 

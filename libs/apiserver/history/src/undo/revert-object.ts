@@ -4,6 +4,7 @@ import {
   jsonEqual,
   type JsonObject,
   type JsonValue,
+  lastAppliedAnnotation,
   listAt,
   type ManagedFieldsEntry,
   revertManagers,
@@ -13,7 +14,7 @@ import { withField } from "../json.ts";
 import type { ManagedEdit } from "./plan.ts";
 import { withoutServerFields } from "./restorable.ts";
 
-const lastApplied = ["metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"];
+const lastApplied = ["metadata", "annotations", lastAppliedAnnotation];
 
 /** The edit between two stored versions. */
 export function managedEdit({ before, after }: Edit): ManagedEdit {

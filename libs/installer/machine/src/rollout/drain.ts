@@ -1,6 +1,6 @@
 // `--drain`: cordons a Node and evicts its pods through the Eviction API, which honours PodDisruptionBudgets.
 import { setTimeout as sleep } from "node:timers/promises";
-import { controllerOf, keyOf, type Node, type Pod, resources } from "@keelson/api";
+import { controllerOf, isDrainable, keyOf, type Node, type Pod, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { refused, retrying } from "../api/api-access.ts";
@@ -8,7 +8,6 @@ import { evictEveryMs } from "./limits.ts";
 
 /** Written together with the cordon, so that a Node that an administrator has cordoned is never uncordoned. */
 const cordonAnnotation = "keelson.dev/cordoned-by-rollout";
-const mirrorAnnotation = "kubernetes.io/config.mirror";
 const namedPodsMax = 5;
 
 /** If it fails, the Node is uncordoned again. Throws AppError `rollout.drain`, or that of the API. */
@@ -81,9 +80,7 @@ async function evict(client: ApiClient, pod: Pod): Promise<string> {
 
 function hasToLeave(pod: Pod): boolean {
   const hasEnded = pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed";
-  return (
-    !hasEnded && pod.metadata.annotations?.[mirrorAnnotation] === undefined && controllerOf(pod)?.kind !== "DaemonSet"
-  );
+  return !hasEnded && isDrainable(pod);
 }
 
 function cannotDrain(node: string, why: string, pods: readonly string[]): AppError {

@@ -9,7 +9,7 @@ import { positionOfObject } from "./elements.ts";
 import { sparse } from "./sparse.ts";
 import { differenceFields, emptyFieldSet, type FieldSet } from "./field-set.ts";
 
-const lastAppliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
+export const lastAppliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
 
 /**
  * Keeps the annotation current during server-side apply, so that a later client-side apply can compute which fields to

@@ -1,5 +1,5 @@
 // The annotations by which Deployment and ReplicaSet keep track of each other; kubectl's rollout commands read them.
-import type { Deployment, ReplicaSet } from "@keelson/api";
+import { type Deployment, lastAppliedAnnotation, type ReplicaSet } from "@keelson/api";
 import { revisionHistoryBytesMax } from "../limits.ts";
 import { maxSurge } from "./rollout-limits.ts";
 
@@ -11,7 +11,7 @@ export const templateHashLabel = "pod-template-hash";
 
 /** Not copied from a Deployment to its ReplicaSets. */
 const ownAnnotations = new Set([
-  "kubectl.kubernetes.io/last-applied-configuration",
+  lastAppliedAnnotation,
   revisionAnnotation,
   revisionHistoryAnnotation,
   desiredAnnotation,

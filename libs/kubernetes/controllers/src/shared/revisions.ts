@@ -1,14 +1,15 @@
 // ControllerRevisions: the history of templates that DaemonSets and StatefulSets keep for rollout history and undo.
 import {
-  keyOf,
-  resources,
   type Action,
   type ControllerRevision,
   type JsonObject,
+  keyOf,
   type LabelSelector,
+  lastAppliedAnnotation,
   type ObjectLike,
   type ObjectView,
   type PodTemplateSpec,
+  resources,
   type ResourceType,
 } from "@keelson/api";
 import { objectNameMax, sameJson, suffixedName, templateHash } from "./names.ts";
@@ -130,6 +131,6 @@ function creation(
 }
 
 function withoutApplied(annotations: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  const { "kubectl.kubernetes.io/last-applied-configuration": _applied, ...rest } = annotations;
+  const { [lastAppliedAnnotation]: _applied, ...rest } = annotations;
   return rest;
 }

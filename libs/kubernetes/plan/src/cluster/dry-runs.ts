@@ -5,6 +5,7 @@ import {
   isJsonObject,
   type JsonObject,
   type KubeObject,
+  lastAppliedAnnotation,
   mergePatch,
   objectKey,
   parseApiVersion,
@@ -20,7 +21,6 @@ import { withField } from "@keelson/history";
 import type { HttpHeaders } from "@keelson/ports";
 import type { AdmittedWrite, Apply, Manifests, Target } from "../change.ts";
 import { threeWayPatch } from "./apply-patch.ts";
-import { lastAppliedAnnotation } from "./reduce.ts";
 import { deleteRequest, metadataOnly, type Send, write, type WriteRequest } from "./requests.ts";
 
 export type Refusal = { readonly code: number; readonly message: string };

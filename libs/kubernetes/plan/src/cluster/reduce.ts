@@ -7,6 +7,7 @@ import {
   formatApiVersion,
   type JsonObject,
   type KubeObject,
+  lastAppliedAnnotation,
   objectsAt,
   resourceId,
   type ResourceType,
@@ -14,8 +15,6 @@ import {
 } from "@keelson/api";
 import { must } from "@keelson/base";
 import { withField, withoutFields } from "@keelson/history";
-
-export const lastAppliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
 
 /** The annotation of a client-side apply repeats the object, also the values of a Secret. */
 export function reduced(type: ResourceType, object: KubeObject, { isMetadataOnly = false } = {}): KubeObject {

@@ -1,7 +1,7 @@
 // Everything that a plan needs from the real cluster: its objects, and the change as its admission has seen it. After
 // this, the cluster is not asked again.
 import {
-  controllerOf,
+  isDrainable,
   keyOf,
   type KubeObject,
   type Node,
@@ -137,14 +137,8 @@ function selectNodes(snapshot: Snapshot, text: string): readonly string[] {
   return selected.map(keyOf);
 }
 
-/** Daemon pods and static pods belong to their node. */
-export function isMovable(pod: Pod): boolean {
-  const isStatic = pod.metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined;
-  return !isStatic && controllerOf(pod)?.kind !== "DaemonSet";
-}
-
 export function isEvictedByDrain(pod: Pod, node: string): boolean {
-  return pod.spec?.nodeName === node && isMovable(pod);
+  return pod.spec?.nodeName === node && isDrainable(pod);
 }
 
 async function tryDrain(send: Send, snapshot: Snapshot, named: string): Promise<Drain> {

@@ -1,7 +1,6 @@
 // What stands in the way of a change: quotas and admission, disruption budgets, finalizers, lost nodes and failed Jobs.
-import { conditionOf, isTerminating, resources, stringAt, textAt } from "@keelson/api";
+import { conditionOf, isDrainable, isTerminating, resources, stringAt, textAt } from "@keelson/api";
 import { isActive } from "@keelson/controllers";
-import { isMovable } from "../cluster/scenario.ts";
 import { idOf, refOf } from "../names.ts";
 import type { Blockage, ObjectRef } from "../report.ts";
 import type { RefusedCreate } from "../simulation/refused-creates.ts";
@@ -66,7 +65,7 @@ function heldByLostNode({ scenario }: Simulation, { object, before, after }: Wor
 
 function leftOnLostNode({ scenario }: Simulation, { object, after }: Workload): Blockage | undefined {
   const left = after.filter(
-    (pod) => isActive(pod) && scenario.lostNodes.has(pod.spec?.nodeName ?? "") && isMovable(pod),
+    (pod) => isActive(pod) && scenario.lostNodes.has(pod.spec?.nodeName ?? "") && isDrainable(pod),
   );
   if (left.length === 0) return undefined;
   const message = `${counted(left.length, "pod")} will not be evicted from the lost nodes: either tolerations or the size of the outage prevent it`;

@@ -33,7 +33,7 @@ async function run(write: Write, isDirect: boolean, policies: ReturnType<typeof 
   const pod = (): KubeObject => must([...log.current(pods).values()][0], "the pod exists");
   const response = await write(isDirect ? withDirectStatusWrites(client, server, log) : client, pod() as Pod);
   const json = JSON.stringify([response, pod()], (key, value) => (key === "managedFields" ? undefined : value));
-  return { outcome: JSON.parse(json), requests: requests.flatMap(({ mock }) => mock.calls).length };
+  return { outcome: JSON.parse(json), requests: requests.reduce((sum, { mock }) => sum + mock.calls.length, 0) };
 }
 
 test.each([

@@ -1,11 +1,20 @@
 // The credentials that a node may request: tokens and certificates for the pods it runs, and certificates in its own name.
-import { childAt, type JsonObject, type KubeObject, notFound, objectsAt, stringAt, stringsAt } from "@keelson/api";
+import {
+  childAt,
+  isMirrorPod,
+  type JsonObject,
+  type KubeObject,
+  notFound,
+  objectsAt,
+  stringAt,
+  stringsAt,
+} from "@keelson/api";
 import { resourceAttributes } from "@keelson/rest";
 import type { Lookup } from "../../storage/lookup.ts";
 import type { AdmissionRequest } from "../admission.ts";
 import { subjectValues } from "../certificate-approval.ts";
 import type { CheckContext, Verdict } from "./check.ts";
-import { mirrorAnnotation, nodeOf } from "./pods.ts";
+import { nodeOf } from "./pods.ts";
 
 const kubeletSigners: ReadonlySet<string> = new Set([
   "kubernetes.io/kubelet-serving",
@@ -78,7 +87,7 @@ export async function checkPodCertificateRequest(request: AdmissionRequest, cont
   const pod = await lookup.get(`/registry/pods/${namespace}/${field("podName")}`);
   const podName = JSON.stringify(`${namespace}/${field("podName")}`);
   if (pod === undefined || nodeOf(pod) !== node) return `pod ${podName} is not running on ${who}`;
-  if (pod.metadata.annotations?.[mirrorAnnotation] !== undefined) return `pod ${podName} is a mirror pod`;
+  if (isMirrorPod(pod)) return `pod ${podName} is a mirror pod`;
   const account = stringAt(pod, "spec", "serviceAccountName");
   const actual = {
     podUID: pod.metadata.uid,

@@ -1,11 +1,9 @@
 // What a node may do to pods: create mirror pods that reference no API objects, and update the status of, evict and
 // delete its own pods.
-import { childAt, jsonEqual, type KubeObject, notFound, objectsAt, stringAt } from "@keelson/api";
+import { childAt, jsonEqual, type KubeObject, mirrorAnnotation, notFound, objectsAt, stringAt } from "@keelson/api";
 import { uses } from "../../auth/node-authorizer.ts";
 import type { AdmissionRequest } from "../admission.ts";
 import type { CheckContext, Verdict } from "./check.ts";
-
-export const mirrorAnnotation = "kubernetes.io/config.mirror";
 
 export function checkPod(request: AdmissionRequest, context: CheckContext): Promise<Verdict> | Verdict {
   const { operation, subresource, object, old } = request;

@@ -1,10 +1,10 @@
 // The `pods/ephemeralcontainers` subresource, which can only add ephemeral containers.
+import { isMirrorPod } from "../../../object/node-pods.ts";
 import type { Pod } from "../../../gen/core-v1.ts";
 import { jsonEqual } from "../../../object/json.ts";
 import type { SubresourceSpec } from "../../../strategies/strategy.ts";
 import { emptyPodSpec, validatePod } from "./spec.ts";
 import { changedFields } from "./update.ts";
-import { isMirrorPod } from "./well-known.ts";
 
 export const ephemeralContainersSubresource: SubresourceSpec<Pod> = {
   prepare({ metadata, spec }, old) {

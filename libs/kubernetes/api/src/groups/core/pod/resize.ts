@@ -1,11 +1,12 @@
 // The `pods/resize` subresource, which changes the CPU and memory of containers and sidecars.
+import { isMirrorPod } from "../../../object/node-pods.ts";
 import type { Container, Pod, ResourceRequirements } from "../../../gen/core-v1.ts";
 import type { SubresourceSpec } from "../../../strategies/strategy.ts";
 import { jsonEqual } from "../../../object/json.ts";
 import type { Problems } from "../../../validation/problems.ts";
 import { computeQosClass, qosClassOf } from "./qos.ts";
 import { emptyPodSpec, validatePod } from "./spec.ts";
-import { isMirrorPod, isSidecar } from "./well-known.ts";
+import { isSidecar } from "./well-known.ts";
 
 const lists = ["containers", "initContainers"] as const;
 

@@ -1,5 +1,6 @@
 // Validation of pods and pod templates. Problems are reported in upstream's order, and at upstream's paths even where
 // those are not the path of the field.
+import { isMirrorPod } from "../../../object/node-pods.ts";
 import type { Pod, PodResourceClaim, PodSpec, PodTemplateSpec } from "../../../gen/core-v1.ts";
 import { dnsLabelProblems, dnsSubdomainProblems, labelKeyProblems } from "../../../validation/names.ts";
 import { validateAnnotations, validateLabels } from "../../../validation/object-meta-validation.ts";
@@ -15,7 +16,7 @@ import { validateAffinity, validateSchedulingGates, validateTopologySpread } fro
 import { validateHostUsers, validatePodSecurityContext } from "./security-context.ts";
 import { validateProfileAnnotations } from "./security-profiles.ts";
 import { validateVolumes } from "./volumes.ts";
-import { eachContainer, isMirrorPod } from "./well-known.ts";
+import { eachContainer } from "./well-known.ts";
 
 export const emptyPodSpec: PodSpec = { containers: [] };
 export const int32Max = 2_147_483_647;

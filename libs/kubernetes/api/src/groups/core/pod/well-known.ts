@@ -1,9 +1,10 @@
 // The annotations of a pod that the API server interprets, and the walk over a pod's containers.
-import type { Container, Pod, PodSpec } from "../../../gen/core-v1.ts";
+import type { Container, PodSpec } from "../../../gen/core-v1.ts";
+import { mirrorAnnotation } from "../../../object/node-pods.ts";
 import type { Problems } from "../../../validation/problems.ts";
 
 export const podAnnotations = {
-  mirror: "kubernetes.io/config.mirror",
+  mirror: mirrorAnnotation,
   deletionCost: "controller.kubernetes.io/pod-deletion-cost",
   tolerations: "scheduler.alpha.kubernetes.io/tolerations",
   podSeccomp: "seccomp.security.alpha.kubernetes.io/pod",
@@ -13,10 +14,6 @@ export const podAnnotations = {
 } as const;
 
 export const containerLists = ["initContainers", "containers", "ephemeralContainers"] as const;
-
-export function isMirrorPod(pod: Pick<Pod, "metadata">): boolean {
-  return pod.metadata.annotations?.[podAnnotations.mirror] !== undefined;
-}
 
 export function isSidecar(initContainer: Container): boolean {
   return initContainer.restartPolicy === "Always";
