@@ -14,7 +14,7 @@ export type ControlPlane = {
   readonly kubeconfig: string;
   /** The components by name. */
   readonly pids: ReadonlyMap<string, number>;
-  /** Keelson's supervisor. Upstream leaves its job to systemd or a kubelet, so it is reported but not compared. */
+  /** Keelson's supervisor. It is counted, although upstream leaves its job to systemd or a kubelet. */
   readonly supervisor?: number;
   readonly stop: () => Promise<void>;
 };
