@@ -19,7 +19,7 @@ const limitMs = 60_000;
 function firewallOf(name: string): string {
   const page = readFileSync(join(repository, "docs/reference/ports.md"), "utf8");
   const rules = [...page.matchAll(/^\| ([\d-]+) \| ([A-Z, ]+) \| ([a-z ]+) \| [^|\n]+ \| [^|\n]+ \|$/gm)]
-    .filter(([, , , on]) => on === "every machine" || name.startsWith("cp-"))
+    .filter(([, , , on]) => on === "every machine" || on === "nodes" || name.startsWith("cp-"))
     .flatMap(([, ports, protocols = ""]) =>
       protocols.split(", ").map((one) => `${one.toLowerCase()} dport ${ports} accept`),
     );
