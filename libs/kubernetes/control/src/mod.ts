@@ -43,6 +43,7 @@ export { logResource, objectKeyOf, storageKey } from "./informer/storage-key.ts"
 export { ObjectStore } from "./informer/store.ts";
 export type { WatchFollower, WatchWorld } from "./informer/watch-stream.ts";
 export { followWatch } from "./informer/watch-stream.ts";
+export { shareWith } from "./informer/share.ts";
 export type { Decision } from "./control-loop/contract.ts";
 export type { ControlLoopWorld } from "./control-loop/control-loop.ts";
 export { declareInformers, runController } from "./control-loop/control-loop.ts";

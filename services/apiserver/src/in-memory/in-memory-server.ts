@@ -14,7 +14,7 @@ import { runQuotaController } from "../quota/run-controller.ts";
 import { systemCause } from "../storage/system-writes.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { createMemoryStore } from "./memory-store.ts";
-import { updateStatus } from "./update-status.ts";
+import { type FieldUpdate, updateField } from "./update-field.ts";
 
 /** `object` is shared and must not be mutated. For a deletion it is the last state. */
 export type StoredChange = {
@@ -28,7 +28,7 @@ export type InMemoryServer = {
   /** Stores an object as it is, with its UID and status, and without admission. */
   load(kind: Kind, object: KubeObject): Promise<void>;
   /** Faster than a request, and without admission. Undefined if it takes a request, for example after a conflict. */
-  updateStatus(kind: Kind, wanted: KubeObject): Promise<KubeObject | undefined>;
+  updateField(update: FieldUpdate): Promise<KubeObject | undefined>;
   /** Runs the controllers of quotas and CustomResourceDefinitions until the scope stops. */
   start(): void;
   request(request: HttpClientRequest): Promise<HttpClientResponse>;
@@ -69,9 +69,10 @@ export function createInMemoryServer(
     kinds: server.kinds,
     load: async (kind, object) => {
       const { namespace = "", name = "" } = object.metadata;
-      await server.objects.create(storageKey(kind, namespace, name), object, { cause: systemCause, dryRun: false });
+      const key = storageKey(kind, namespace, name);
+      await store.create(key, server.cache.ownWrites.begin(key, object).value, { cause: systemCause });
     },
-    updateStatus: (kind, wanted) => updateStatus(server.objects, kind, wanted),
+    updateField: (update) => updateField(server.objects, update),
     start: () => {
       world.scope.run("quotas", (scope) => runQuotaController(server, scope));
       world.scope.run("definitions", (scope) => runCrdController(server, scope));

@@ -13,7 +13,7 @@ import {
   stringAt,
 } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { type ApiClient, type ApiFailure, type Discovery, inParallel, listResource } from "@keelson/control";
+import { type ApiClient, type ApiFailure, type Discovery, inParallel, listResource, shareWith } from "@keelson/control";
 import type { Clock } from "@keelson/ports";
 import { reduced } from "./reduce.ts";
 import { clientOver, type Send } from "./requests.ts";
@@ -137,8 +137,12 @@ class Reader {
       this.#count += items.length;
       if (this.#count > objectsMax)
         throw new AppError("plan.too-large", `the cluster has more than ${objectsMax} objects, too many to simulate`);
-      for (const item of items as readonly KubeObject[])
-        objects.set(keyOf(item), reduced(type, item, { isMetadataOnly }));
+      // Neighbours in a list are mostly alike.
+      let previous: KubeObject | undefined;
+      for (const item of items as readonly KubeObject[]) {
+        previous = shareWith(reduced(type, item, { isMetadataOnly }), previous);
+        objects.set(keyOf(item), previous);
+      }
     };
     const client = isMetadataOnly ? this.#metadata : this.#whole;
     for (const namespace of (type.namespaced ? this.namespaces : undefined) ?? [undefined]) {

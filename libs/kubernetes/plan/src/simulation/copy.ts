@@ -12,7 +12,7 @@ import { clientOver } from "../cluster/requests.ts";
 import type { Snapshot } from "../cluster/snapshot.ts";
 import { horizonMs, writesPerObject } from "../limits.ts";
 import { ObjectLog } from "./object-log.ts";
-import { withDirectStatusWrites } from "./status-writes.ts";
+import { withDirectWrites } from "./direct-writes.ts";
 
 /** An admission plugin that lacks its objects would reject every pod that names one. */
 const pluginNeeds = {
@@ -54,7 +54,7 @@ export class Copy {
       { flags: flagsFor(snapshot), isUntracked, onChange: (change) => this.log.add(change) },
     );
     const client = { ...clientOver(this.server.request, clock), list: this.log.list };
-    this.client = isUntracked ? withDirectStatusWrites(client, this.server, this.log) : client;
+    this.client = isUntracked ? withDirectWrites(client, this.server, this.log) : client;
     const { logger } = silentTelemetry;
     this.informers = createInformers({
       client: this.client,

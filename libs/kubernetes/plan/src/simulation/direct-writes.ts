@@ -1,5 +1,5 @@
-// Two thirds of a simulation's writes are status updates of pods and workloads. They are handed to the copy's API server as
-// objects, which costs a fraction of a request.
+// Three quarters of a simulation's writes update a status or the endpoints of a slice. They are handed to the copy's API server
+// as objects, which costs a fraction of a request.
 import {
   type Kind,
   type KubeObject,
@@ -16,14 +16,15 @@ import type { ApiClient, ApiOutcome } from "@keelson/control";
 import type { InMemoryServer } from "@keelson/service-apiserver";
 import type { ObjectLog } from "./object-log.ts";
 
-/** No admission plugin looks at their status. */
-const frequent: ReadonlySet<ResourceType> = new Set<ResourceType>([
-  resources.pods,
-  resources.deployments,
-  resources.replicasets,
-  resources.statefulsets,
-  resources.daemonsets,
-  resources.poddisruptionbudgets,
+/** No admission plugin looks at these fields. */
+const frequentFields: ReadonlyMap<ResourceType, string> = new Map<ResourceType, string>([
+  [resources.pods, "status"],
+  [resources.deployments, "status"],
+  [resources.replicasets, "status"],
+  [resources.statefulsets, "status"],
+  [resources.daemonsets, "status"],
+  [resources.poddisruptionbudgets, "status"],
+  [resources.endpointslices, "endpoints"],
 ]);
 
 const policyTypes = ["ValidatingAdmissionPolicy", "MutatingAdmissionPolicy"].map((kind) => ({
@@ -32,17 +33,19 @@ const policyTypes = ["ValidatingAdmissionPolicy", "MutatingAdmissionPolicy"].map
 }));
 
 /** Every other write, and every one that would fail, is a request of `client`. */
-export function withDirectStatusWrites(client: ApiClient, server: InMemoryServer, log: ObjectLog): ApiClient {
+export function withDirectWrites(client: ApiClient, server: InMemoryServer, log: ObjectLog): ApiClient {
   const direct = async <T extends ObjectLike>(
     type: ResourceType<T>,
     subresource: string | undefined,
     make: (kind: Kind) => unknown,
   ): Promise<ApiOutcome<T> | undefined> => {
-    if (subresource !== "status" || !frequent.has(type)) return undefined;
-    if (policyTypes.some((policies) => log.current(policies).values().some(mayMatchStatus))) return undefined;
+    const field = frequentFields.get(type);
+    if (field === undefined || subresource !== (field === "status" ? field : undefined)) return undefined;
+    const applies = (policy: KubeObject): boolean => mayMatch(policy, type.resource, subresource);
+    if (policyTypes.some((policies) => log.current(policies).values().some(applies))) return undefined;
     const kind = server.kinds().preferred(type.group, type.resource);
     const wanted = kind && (make(kind) as KubeObject | undefined);
-    const object = kind && wanted && (await server.updateStatus(kind, wanted));
+    const object = kind && wanted && (await server.updateField({ kind, field, wanted }));
     return object && { ok: true, object: object as unknown as T };
   };
   return {
@@ -56,20 +59,22 @@ export function withDirectStatusWrites(client: ApiClient, server: InMemoryServer
   };
 }
 
-function mayMatchStatus(policy: KubeObject): boolean {
-  return objectsAt(policy, "spec", "matchConstraints", "resourceRules").some((rule) =>
-    stringsAt(rule, "resources").some((resource) => /\/(status|\*)$/.test(resource)),
-  );
+function mayMatch(policy: KubeObject, resource: string, subresource: string | undefined): boolean {
+  return objectsAt(policy, "spec", "matchConstraints", "resourceRules")
+    .flatMap((rule) => stringsAt(rule, "resources"))
+    .map((pattern) => pattern.split("/"))
+    .some(([whole, part]) => (whole === "*" || whole === resource) && (part === "*" || part === subresource));
 }
 
 type Patch = { readonly kind: Kind; readonly patch: unknown; readonly type: PatchType };
 
 function patched(object: KubeObject | undefined, { kind, patch, type }: Patch): unknown {
   if (object === undefined || kind.definition === undefined) return undefined;
-  const { spec: _unchanged, ...rest } = object;
   // A request leaves out the fields that are undefined.
   const sent: unknown = JSON.parse(JSON.stringify(patch));
-  if (type === "merge") return mergePatch(rest, sent);
+  // Patching copies all that it is given.
+  const { spec: _spec, ...rest } = object;
+  if (type === "merge") return { ...object, ...(mergePatch(rest, sent) as object) };
   const result = type === "strategic" ? strategicMergePatch(rest, sent, kind.definition) : undefined;
-  return result?.ok === true ? result.value : undefined;
+  return result?.ok === true ? { ...object, ...result.value } : undefined;
 }
