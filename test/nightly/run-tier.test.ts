@@ -1,5 +1,5 @@
 // Proves that a nightly tier fails when any of its commands fails, hangs or is interrupted, and that its log is kept.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
@@ -26,6 +26,17 @@ test("a failed command fails the tier, and the next one still runs", async () =>
 test("a command that hangs is stopped", async () => {
   const outcome = await runTier({ ...run, commands: [hanging], limitMs: 100 });
   expect(outcome).toEqual({ passed: false, summary: expect.stringContaining("stopped at its limit") });
+});
+
+test("what a command leaves running is killed", async () => {
+  const leaving = [
+    "-p",
+    `const left = child_process.spawn("sleep", ["60"]); left.unref(); console.log(String(left.pid)); process.exit()`,
+  ];
+  const { summary: pid } = await runTier({ ...run, commands: [leaving] });
+  expect(pid).toMatch(/^\d+$/);
+  // A process that has ended has no program, even before it is reaped.
+  await expect.poll(() => existsSync(`/proc/${pid}/exe`), { timeout: 20_000 }).toBe(false);
 });
 
 test("nothing starts after an interruption", async () => {

@@ -49,7 +49,11 @@ async function runCommand(args: readonly string[], log: number, run: TierRun): P
     detached: true,
   });
   const signalGroup = (signal: NodeJS.Signals): void => {
-    if (child.pid !== undefined) process.kill(-child.pid, signal);
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, signal);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+    }
   };
   let stopped: string | undefined;
   let killer: NodeJS.Timeout | undefined;
@@ -66,6 +70,8 @@ async function runCommand(args: readonly string[], log: number, run: TierRun): P
   run.signal.removeEventListener("abort", interrupt);
   clearTimeout(limit);
   clearTimeout(killer);
+  // What outlives the command would hold the ports of the next one.
+  signalGroup("SIGKILL");
   return { passed: code === 0 && stopped === undefined, summary: stopped ?? lastLine(run.logFile) };
 }
 
