@@ -1,7 +1,6 @@
 // Presets of the options that expose particular control plane bugs. The search for planted bugs uses them, and any seed
-// may pick one at random.
-import { defaultLeadershipTerms } from "@keelson/control";
-import type { ClusterOptions, Slowness } from "./options.ts";
+// may pick one at random. This file is loaded before a bug is planted, so it must import nothing of the product.
+import type { ClusterOptions } from "./options.ts";
 
 export type ClusterCorner = Partial<ClusterOptions>;
 
@@ -86,24 +85,6 @@ export const long: ClusterCorner = {
   safetyMs: 25_000,
   thinkMs: 200,
 };
-
-/** The product's default timeouts and no faults, for a cluster that becomes slow. */
-export const slow: ClusterCorner = {
-  ...{ clusterFaults: [], busFaultEveryMs: 0, busChaos: 0, users: 0, compactEveryMs: 0, safetyMs: 120_000 },
-  ...{ lossShare: 0, duplicateShare: 0, reorderShare: 0, spikeShare: 0 },
-  ...{ heartbeatMs: 50, electionMs: 300, nodeLeaseSeconds: 40, nodeGraceMs: 40_000 },
-  leaseMs: defaultLeadershipTerms.leaseDurationMs,
-  renewMs: defaultLeadershipTerms.renewDeadlineMs,
-  retryMs: defaultLeadershipTerms.retryPeriodMs,
-};
-export const slownesses: readonly Slowness[] = [
-  { syncMs: 400 },
-  { syncMs: 1_100 },
-  { syncMs: 2_000 },
-  { stallMs: 10_000 },
-  { syncMs: 1_100, stallMs: 10_000 },
-  { roundTripMs: 300 },
-];
 
 /** The presets that any seed may pick. */
 export const clusterCorners: readonly ClusterCorner[] = [

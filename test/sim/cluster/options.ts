@@ -2,7 +2,8 @@
 // store's options.
 import { createPrng, type Prng } from "@keelson/base";
 import { generateOptions, type SimOptions } from "../store/options.ts";
-import { clusterCorners, slow, slownesses, succession } from "./corners.ts";
+import { clusterCorners, succession } from "./corners.ts";
+import { slow, slownesses } from "./slow-options.ts";
 
 /** What can happen to a process of the control plane or of a node, and to what is between them. */
 export const clusterFaultKinds = [

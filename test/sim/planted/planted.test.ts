@@ -1,5 +1,6 @@
-// Proves that every planted bug still applies to the product's source. `npm run sim -- planted`, which `npm test` runs,
+// Proves that every planted bug still applies to the product's source. `npm run sim -- planted`, which runs nightly,
 // proves that each is found.
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -13,4 +14,14 @@ test.each(plantedBugs)("$name has its place", (bug) => {
     expect(readFileSync(join(repository, file), "utf8")).toContain(find);
     expect(replace).not.toBe(find);
   }
+});
+
+test("the list of bugs loads no file that a bug changes, which would then stay as it is", () => {
+  const program = `
+    require("node:module").registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
+    import("./bugs.ts");`;
+  const loaded = execFileSync(process.execPath, ["-e", program], { cwd: import.meta.dirname, encoding: "utf8" });
+  expect(loaded).toContain("/cluster-bugs.ts");
+  const edited = plantedBugs.flatMap((bug) => editsOf(bug, false)).map(({ file }) => file);
+  expect(edited.filter((file) => loaded.includes(`/${file}\n`))).toEqual([]);
 });
