@@ -112,7 +112,7 @@ function tryNode(node: NodeState, input: PreemptionInput, podClass: PodClass): C
 
 /** Higher priority first; among equals the one that has run longer. */
 function moreImportant(a: PodInfo, b: PodInfo): number {
-  return b.priority - a.priority || a.createdMs - b.createdMs;
+  return b.priority - a.priority || a.startedMs - b.startedMs || a.createdMs - b.createdMs;
 }
 
 /**
@@ -123,13 +123,13 @@ function compareCandidates(a: Candidate, b: Candidate): number {
   const highest = (candidate: Candidate): number => candidate.victims[0]?.priority ?? Number.NEGATIVE_INFINITY;
   const sum = (candidate: Candidate): number =>
     candidate.victims.reduce((total, victim) => total + victim.priority + 2 ** 31, 0);
-  const youngest = (candidate: Candidate): number => candidate.victims[0]?.createdMs ?? 0;
+  const [firstOfA, firstOfB] = [a.victims[0], b.victims[0]];
   return (
     a.violations - b.violations ||
     highest(a) - highest(b) ||
     sum(a) - sum(b) ||
     a.victims.length - b.victims.length ||
-    youngest(b) - youngest(a) ||
+    (firstOfA && firstOfB && moreImportant(firstOfB, firstOfA)) ||
     (a.node < b.node ? -1 : 1)
   );
 }

@@ -29,6 +29,7 @@ export function referencePreemption({ view, pod, rejections, profile }: Preempti
       highest(a.victims) - highest(b.victims) ||
       sum(a.victims) - sum(b.victims) ||
       a.victims.length - b.victims.length ||
+      (b.victims[0]?.startedMs ?? 0) - (a.victims[0]?.startedMs ?? 0) ||
       (b.victims[0]?.createdMs ?? 0) - (a.victims[0]?.createdMs ?? 0) ||
       (a.node < b.node ? -1 : 1),
   );
@@ -36,7 +37,7 @@ export function referencePreemption({ view, pod, rejections, profile }: Preempti
 }
 
 function moreImportant(a: PodInfo, b: PodInfo): number {
-  return b.priority - a.priority || a.createdMs - b.createdMs;
+  return b.priority - a.priority || a.startedMs - b.startedMs || a.createdMs - b.createdMs;
 }
 
 function highest(victims: readonly PodInfo[]): number {

@@ -32,6 +32,8 @@ export type PodInfo = {
   readonly labels: Labels;
   readonly priority: number;
   readonly createdMs: number;
+  /** When its kubelet accepted it. Until then, later than any time. */
+  readonly startedMs: number;
   readonly terminating: boolean;
   /** Uid of the controlling owner. */
   readonly ownerUid: string | undefined;
@@ -103,6 +105,7 @@ export function podInfo(pod: Pod): PodInfo {
     labels: metadata?.labels ?? {},
     priority: spec?.priority ?? 0,
     createdMs: parseTime(metadata?.creationTimestamp) ?? 0,
+    startedMs: startedMsOf(pod),
     terminating: typeof metadata?.deletionTimestamp === "string",
     ownerUid: controllerOf(pod)?.uid,
     request,
@@ -134,7 +137,11 @@ export function renewedInfo(info: PodInfo, pod: Pod): PodInfo | undefined {
     controllerOf(pod)?.uid === info.ownerUid &&
     jsonEqual(metadata.labels ?? {}, info.labels) &&
     reservesSame(info.pod, pod);
-  return isSame ? { ...info, pod } : undefined;
+  return isSame ? { ...info, pod, startedMs: startedMsOf(pod) } : undefined;
+}
+
+function startedMsOf({ status }: Pod): number {
+  return parseTime(status?.startTime) ?? Number.MAX_SAFE_INTEGER;
 }
 
 function claimsOf(pod: Pod): readonly PodClaim[] {
