@@ -198,6 +198,28 @@ test("an outcome that depends on the scheduler's choice says so", async () => {
   );
 });
 
+describe("of two pods, a preemption takes", () => {
+  const high = manifest("scheduling.k8s.io/v1 PriorityClass", "high", { value: 1_000 });
+  const urgent = apply(deployment("urgent", 1, { cpu: "2", pod: { priorityClassName: "high" } }));
+
+  test("the one that started last, although it was created first", async () => {
+    const gated = deployment("late", 1, { cpu: "2", pod: { schedulingGates: [{ name: "wait" }] } });
+    const cluster = await startMemoryCluster([node("a", "east"), high, gated]);
+    const [key = ""] = cluster.log.current(resources.pods).keys();
+    await cluster.create([deployment("early", 1, { cpu: "2" })]);
+    await cluster.client.patch(resources.pods, key, { spec: { schedulingGates: null } }, { type: "merge" });
+    await cluster.create([]);
+    const { pods } = await plan(cluster, urgent);
+    expect(pods.map(({ object }) => object.name).sort()).toEqual(["late", "urgent"]);
+  });
+
+  test("either, if they started in the same second", async () => {
+    const both = ["one", "two"].map((name) => deployment(name, 1, { cpu: "2" }));
+    const { pending } = await plan(await startMemoryCluster([node("a", "east"), high, ...both]), urgent, { runs: 10 });
+    expect(pending.map(({ object }) => object.name).sort()).toEqual(["one", "two"]);
+  });
+});
+
 test("operators, autoscalers, the webhooks of pods and later effects are named, and only a CRD gets a dry run", async () => {
   const configured = { container: { envFrom: [{ configMapRef: { name: "settings" } }] } };
   const schema: JsonObject = { openAPIV3Schema: { type: "object", properties: { size: { type: "integer" } } } };

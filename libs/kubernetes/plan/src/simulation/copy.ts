@@ -11,8 +11,9 @@ import { createVirtualClock, silentTelemetry, type VirtualClock } from "@keelson
 import { clientOver } from "../cluster/requests.ts";
 import type { Snapshot } from "../cluster/snapshot.ts";
 import { horizonMs, writesPerObject } from "../limits.ts";
-import { ObjectLog } from "./object-log.ts";
 import { withDirectWrites } from "./direct-writes.ts";
+import { ObjectLog } from "./object-log.ts";
+import { withRandomStartFraction } from "./start-times.ts";
 
 /** An admission plugin that lacks its objects would reject every pod that names one. */
 const pluginNeeds = {
@@ -71,10 +72,14 @@ export class Copy {
     const uids = new Set(
       collections.flatMap(({ objects }) => [...objects.values()].map(({ metadata }) => metadata.uid)),
     );
+    const startTimes = this.prng.fork("start times");
     for (const { type, objects } of collections) {
       const kind = this.server.kinds().preferred(type.group, type.resource);
-      if (kind !== undefined)
-        for (const object of objects.values()) await this.server.load(kind, withKnownOwners(object, uids));
+      if (kind === undefined) continue;
+      for (const object of objects.values()) {
+        const varied = resourceId(type) === "pods" ? withRandomStartFraction(object, startTimes) : object;
+        await this.server.load(kind, withKnownOwners(varied, uids));
+      }
     }
     this.#objects = this.log.revision;
     this.server.start();

@@ -1,9 +1,9 @@
-// Drains a node of the copy as `kubectl drain` does: cordons it, evicts all its pods at once, and tries again while a
+// Drains a node of the copy as `kubectl drain` does: cordons it, evicts all its pods in parallel, and tries again while a
 // disruption budget says no.
 import { keyOf, objectsAt, type Pod, resources, textAt } from "@keelson/api";
 import { evictionRequest, write } from "../cluster/requests.ts";
 import { type Drain, isEvictedByDrain } from "../cluster/scenario.ts";
-import { evictionRetryMs } from "../limits.ts";
+import { evictionRetryMs, evictionSpreadMs } from "../limits.ts";
 import type { Blockage } from "../report.ts";
 import type { Copy } from "./copy.ts";
 
@@ -13,8 +13,10 @@ export type RefusedEviction = Pick<Blockage, "by" | "message"> & { readonly pod:
 export async function startDrain(copy: Copy, { node, denied }: Drain): Promise<ReadonlyMap<string, RefusedEviction>> {
   const { client, informers, log, scope, server } = copy;
   await client.patch(resources.nodes, node, { spec: { unschedulable: true } }, { type: "merge" });
+  const prng = copy.prng.fork("drain");
   const refused = new Map<string, RefusedEviction>();
   const evict = async (key: string, pod: Pod): Promise<void> => {
+    await scope.sleep(prng.below(evictionSpreadMs));
     for (let seen = 0; !scope.stopped; await scope.sleep(evictionRetryMs)) {
       if (informers.get(resources.pods, key)?.metadata.uid !== pod.metadata.uid) break;
       if (seen === log.revision) continue;
