@@ -31,20 +31,21 @@ export async function soak({ minutes, seed, say, onStart }: SoakOptions): Promis
     await sleep(settleLimitMs / 10);
     const before = await takeCensus(cluster);
     const startedMs = performance.now();
-    const lots: string[] = [];
+    const batches: string[] = [];
     let made = 0;
     let lineMs = startedMs;
     while (performance.now() - startedMs < minutes * 60_000) {
-      const batch = `lot-${++made}`;
-      lots.push(batch);
+      const batch = `batch-${++made}`;
+      batches.push(batch);
       await add(cluster, batch);
-      while (lots.length >= batchesAtOnce) await remove(cluster, lots.splice(prng.below(lots.length), 1)[0] ?? batch);
+      while (batches.length >= batchesAtOnce)
+        await remove(cluster, batches.splice(prng.below(batches.length), 1)[0] ?? batch);
       if (performance.now() - lineMs < lineEveryMs) continue;
       lineMs = performance.now();
       const took = Math.round((lineMs - startedMs) / 60_000);
       say(`${took} min, ${made * podsPerBatch} pods so far; ${summary(await takeCensus(cluster))}`);
     }
-    for (const batch of lots) await remove(cluster, batch);
+    for (const batch of batches) await remove(cluster, batch);
     let after = before;
     await becomes(async () => {
       after = await takeCensus(cluster);
@@ -97,7 +98,7 @@ async function add(cluster: NodesCluster, batch: string): Promise<void> {
 }
 
 async function remove(cluster: NodesCluster, batch: string): Promise<void> {
-  await cluster.kubectl("delete", "pod,service", "-l", `lot=${batch}`, readyLimit);
+  await cluster.kubectl("delete", "pod,service", "-l", `batch=${batch}`, readyLimit);
 }
 
 /** All nodes together. */
