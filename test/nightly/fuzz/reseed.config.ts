@@ -13,13 +13,19 @@ const { seed, runsFactor, defaultRuns, propertyMsMax } = vi.hoisted(() => ({
 
 vi.mock("fast-check", async (original) => {
   const real = await original<typeof import("fast-check")>();
-  const assert = <T>(property: IRawProperty<T>, parameters: Parameters<T> = {}): unknown =>
-    real.assert(property, {
+  const assert = <T>(property: IRawProperty<T>, parameters: Parameters<T> = {}): unknown => {
+    const run = property.run.bind(property);
+    let latest: unknown;
+    property.run = (value) => (latest = run(value));
+    const outcome = real.assert(property, {
       ...parameters,
       seed,
       numRuns: (parameters.numRuns ?? defaultRuns) * runsFactor,
       interruptAfterTimeLimit: propertyMsMax,
     });
+    // The time limit abandons a run, which would go on during the next test.
+    return outcome instanceof Promise ? outcome.finally(() => latest) : outcome;
+  };
   return { ...real, assert, default: { ...real.default, assert } };
 });
 

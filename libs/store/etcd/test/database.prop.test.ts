@@ -88,7 +88,8 @@ describe("etcd's database of a state", () => {
       if (first > 1) compacted++;
       expect([copy.revision, copy.compactedRevision, copy.liveBytes]).toEqual([
         state.revision,
-        state.compactedRevision,
+        // A compaction at revision 0 removes nothing, and is not written.
+        state.compactedRevision || -1,
         state.liveBytes,
       ]);
       for (let revision = first; revision <= state.revision; revision++)
