@@ -1,4 +1,5 @@
-// Proves that a caller that has canceled gets no lock or leadership, unless its next call could continue the claim.
+// Proves that a caller that has canceled gets no lock or leadership, unless its next call could continue the claim, and
+// that a long queue is read in turns.
 import type { RpcCallContext } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { expect, test } from "vitest";
@@ -22,4 +23,25 @@ test("a claim under a lease of the call goes with its caller", async () => {
 
 test("a claim under the caller's lease stays, because the caller may already be retrying", async () => {
   await expect(turnOfOneWhoLeaves({ isOwnLease: false })).resolves.toBeUndefined();
+});
+
+test("each waiter of a long queue sorts it in a turn of its own", async () => {
+  const turns: (() => void)[] = [];
+  let sorted = 0;
+  const range = ({ countOnly }: { readonly countOnly: boolean }) => {
+    if (!countOnly) sorted++;
+    return { ok: true, value: { kvs: [], count: 1_000 } };
+  };
+  const node = {
+    barrier: { wait: async () => undefined },
+    admission: { turns: { next: () => new Promise<void>((resolve) => turns.push(resolve)) } },
+    state: { range },
+  } as unknown as StoreNode;
+  const waiters = [2, 3, 4].map((revision) =>
+    waitForTurn(node, new Uint8Array([1]), { revision, isOwnLease: true }, {} as RpcCallContext),
+  );
+  await expect.poll(() => turns.length).toBe(3);
+  turns[0]?.();
+  await waiters[0];
+  expect(sorted).toBe(1);
 });

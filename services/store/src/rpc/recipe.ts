@@ -1,6 +1,7 @@
 // What the lock and election recipes share: claims (leased keys under a name), queuing by create revision, and leases
 // that last as long as a call.
 import { AppError, concatBytes, prefixEnd, utf8 } from "@keelson/base";
+import type { RangeAnswer } from "@keelson/etcd";
 import { RpcError, rpcStatus, type RpcCallContext, type UnaryHandler } from "@keelson/ports";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import type { StoreNode } from "../member/store-node.ts";
@@ -13,6 +14,8 @@ const { CompareResult, CompareTarget, SortOrder, SortTarget, TxnResponse } = etc
 /** The TTL of a lease granted for one call, and its renewal interval. */
 const callLeaseSeconds = 60;
 const callLeaseRenewMs = 20_000;
+/** A longer queue is read as background work, one waiter in each turn of the event loop. */
+const claimsAtOnceMax = 32;
 
 export type Claim = {
   readonly key: Uint8Array;
@@ -64,21 +67,21 @@ export async function waitForTurn(
   { revision, isOwnLease }: Turn,
   context: RpcCallContext,
 ): Promise<void> {
+  const claims = { key: prefix, rangeEnd: prefixEnd(prefix) };
   for (;;) {
     await node.barrier.wait();
+    // The read sorts all claims, and one barrier releases many waiters. Together they would block the event loop.
+    if (read(node, { ...claims, countOnly: true }).count > claimsAtOnceMax) await node.admission.turns.next();
+    // A claim under the caller's own lease may already belong to its next call.
+    if (context.cancelled && isOwnLease) throw toRpcError(loopErrors.callerGone);
     const before = readOne(node, {
-      key: prefix,
-      rangeEnd: prefixEnd(prefix),
+      ...claims,
       limit: 1,
       sortOrder: SortOrder.DESCEND,
       sortTarget: SortTarget.CREATE,
       maxCreateRevision: revision - 1,
     });
-    if (before === undefined) {
-      // A claim under the caller's own lease may already belong to its next call.
-      if (context.cancelled && isOwnLease) throw toRpcError(loopErrors.callerGone);
-      return;
-    }
+    if (before === undefined) return;
     await deleted(node, before.key, context);
   }
 }
@@ -92,9 +95,12 @@ type ReadOptions = Parameters<typeof etcdserverpb.RangeRequest.encode>[0];
 
 /** First key of a local range read. */
 export function readOne(node: StoreNode, request: ReadOptions): mvccpb.KeyValue | undefined {
-  const whole = etcdserverpb.RangeRequest.decode(etcdserverpb.RangeRequest.encode(request));
-  const kv = valueOf(node.state.range(whole)).kvs[0];
+  const [kv] = read(node, request).kvs;
   return kv === undefined ? undefined : mvccpb.KeyValue.decode(kv);
+}
+
+function read(node: StoreNode, request: ReadOptions): RangeAnswer {
+  return valueOf(node.state.range(etcdserverpb.RangeRequest.decode(etcdserverpb.RangeRequest.encode(request))));
 }
 
 /** Calls `onEvent` for every event of a key or range from `startRevision` on, until `onEvent` returns true. */
