@@ -269,6 +269,19 @@ const streams: ParityCase[] = [
       tap.close();
     },
   },
+  {
+    name: "prev_kv of keys that one transaction puts and deletes",
+    run: async (session) => {
+      await session.put("w/a", "before");
+      const tap = session.watch();
+      await tap.create({ ...prefix, prevKv: true });
+      const puts = ["w/a", "w/b"].map((key) => ({ requestPut: { key: utf8(key), value: utf8("within") } }));
+      const deletion = { requestDeleteRange: { key: utf8("w/"), rangeEnd: utf8("\0") } };
+      await session.call(etcdserverpb.KV.Txn, { success: [...puts, deletion] });
+      await tap.events(0, 4);
+      tap.close();
+    },
+  },
 ];
 
 export const watchGroups: readonly ParityGroup[] = [

@@ -1,6 +1,6 @@
 // The pure part of Watch: encoding events once per revision for all streams, filtering them for a watcher, and
 // validating a create request.
-import { compareBytes } from "@keelson/base";
+import { byteString, compareBytes } from "@keelson/base";
 import type { RevisionRecord } from "@keelson/mvcc";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { etcdErrors } from "./errors.ts";
@@ -19,13 +19,24 @@ export function encodeEvents(record: RevisionRecord, options: { readonly prevKv:
 }
 
 function encodeAll(record: RevisionRecord, withPrevious: boolean): readonly Uint8Array[] {
-  return record.events.map((event) =>
+  const previous = withPrevious ? previousOf(record) : [];
+  return record.events.map((event, i) =>
     mvccpb.Event.encode({
       type: event.type === "put" ? mvccpb.EventType.PUT : mvccpb.EventType.DELETE,
       kv: event.kvBytes,
-      prevKv: withPrevious ? event.prevKvBytes : undefined,
+      prevKv: previous[i],
     }),
   );
+}
+
+/**
+ * Each event's prev_kv. A transaction can put a key and then delete a range without an end. etcd then reports what the key
+ * was before the revision, not what the deletion removed.
+ */
+function previousOf({ events }: RevisionRecord): readonly (Uint8Array | undefined)[] {
+  if (events.every(({ type }) => type === events[0]?.type)) return events.map(({ prevKvBytes }) => prevKvBytes);
+  const before = new Map(events.toReversed().map(({ key, prevKvBytes }) => [byteString(key), prevKvBytes]));
+  return events.map(({ type, key, prevKvBytes }) => (type === "put" ? prevKvBytes : before.get(byteString(key))));
 }
 
 /** What a watcher asked to see. */
