@@ -21,3 +21,12 @@ test.each(["a release that crashes on workers soon after it was ready", "a good 
     expect(at).toBeGreaterThan(40);
   },
 );
+
+test("a machine whose own rollback fails before its restart is still taken back", async () => {
+  const faults = [
+    { kind: "kill-coordinator", at: 28 },
+    { kind: "step-fails", at: 50 },
+  ] as const;
+  const { violation } = await runRolloutModel(396_490_840, { scenario: "a setting that breaks workers", faults });
+  expect(violation).toBeUndefined();
+});

@@ -62,17 +62,20 @@ export function planReconfigure(
     wanted.role === "control-plane" && JSON.stringify(wanted.cluster) !== JSON.stringify(previous.cluster);
   const publish = publishes ? [{ kind: "publish-settings", settings: wanted } as const] : [];
   const { failing = [] } = facts.machine;
-  const restartWorking: readonly Step[] = [{ kind: "restart" }, { kind: "await-processes", except: failing }];
+  const awaitWorking: Step = { kind: "await-processes", except: failing };
+  const inProgress = { kind: "reconfigure", run: "everything", previous } as const;
   const isRepair = failing.length > 0;
   return {
     steps: [
-      save(wanted, { kind: "reconfigure", run: "everything", previous }),
-      ...restartWorking,
+      save(wanted, inProgress),
+      { kind: "restart" },
+      awaitWorking,
       ...(minReadyMs > 0 ? [{ kind: "hold-steady", ms: minReadyMs, except: failing } as const] : []),
       ...(isRepair ? [] : publish),
       save(wanted),
     ],
-    undo: [save(previous), ...restartWorking],
+    // Until the restart, the agent runs with the new settings whatever the file says.
+    undo: [save(previous, inProgress), { kind: "restart" }, save(previous), awaitWorking],
     finish: isRepair ? [{ kind: "await-processes" }, ...publish] : [],
     notes: notesOf(facts),
   };
