@@ -119,6 +119,8 @@ export class Operator {
       },
       afterStep: () => (inject("after"), void steps++),
       aroundAttempt: (step, attempt) => {
+        // It may take its member down after a later command has seen it up.
+        if (isForced) this.#faults++;
         const isExcused = isForced || isRestore || this.#faults !== before.faults || world.live !== liveAtStart;
         return this.#guarded(machine, isExcused ? undefined : `${command.kind}, step ${step.kind},`, attempt);
       },
