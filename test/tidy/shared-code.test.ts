@@ -46,7 +46,7 @@ const shared: readonly Shared[] = [
   {
     name: "shell quoting",
     owners: ["libs/platform/base/src/shell.ts"],
-    pattern: /'\\+''/,
+    pattern: /replace(?:All)?\(.*'\\+''/,
     examples: [String.raw`word.replaceAll("'", "'\\''")`],
   },
   {

@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { shellWord } from "@keelson/base";
 import { eventually, type Ran, runCommand } from "../e2e/local-cluster.ts";
 import { outputOf } from "../machines/lab.ts";
 import { mustRun } from "./command.ts";
@@ -65,7 +66,7 @@ export class Guest {
 
   /** Runs a bash script, which stops at its first failing command. Never rejects for that. */
   attempt(script: string): Promise<Ran> {
-    const ssh = ["ssh", ...this.#sshArguments(), `bash -eo pipefail -c '${script.replaceAll("'", "'\\''")}'`];
+    const ssh = ["ssh", ...this.#sshArguments(), `bash -eo pipefail -c ${shellWord(script)}`];
     return runCommand("timeout", [String(stepLimitMs / 1_000), ...ssh]);
   }
 

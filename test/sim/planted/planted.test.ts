@@ -18,10 +18,10 @@ test.each(plantedBugs)("$name has its place", (bug) => {
 
 test("the list of bugs loads no file that a bug changes, which would then stay as it is", () => {
   const program = `
-    require("node:module").registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
+    require("node:module").registerHooks({ load: (url, context, next) => (process.stdout.write(url + " "), next(url, context)) });
     import("./bugs.ts");`;
   const loaded = execFileSync(process.execPath, ["-e", program], { cwd: import.meta.dirname, encoding: "utf8" });
   expect(loaded).toContain("/cluster-bugs.ts");
   const edited = plantedBugs.flatMap((bug) => editsOf(bug, false)).map(({ file }) => file);
-  expect(edited.filter((file) => loaded.includes(`/${file}\n`))).toEqual([]);
+  expect(edited.filter((file) => loaded.includes(`/${file} `))).toEqual([]);
 });

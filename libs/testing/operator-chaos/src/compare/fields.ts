@@ -1,6 +1,15 @@
 // Flattens an object into the fields that are compared. It leaves out what records the way to a state rather than the
 // state, since a correct operator may take another way under faults.
-import { controllerReference, fieldAt, isJsonObject, isList, type JsonValue, stringsAt, textAt } from "@keelson/api";
+import {
+  controllerReference,
+  fieldAt,
+  isJsonObject,
+  isList,
+  type JsonValue,
+  lastAppliedAnnotation,
+  stringsAt,
+  textAt,
+} from "@keelson/api";
 import { decodeBase64Loose, emptyBytes, text } from "@keelson/base";
 import { childrenOf, formatPath, isSecret, resourceName, type StoredObject } from "@keelson/history";
 
@@ -28,7 +37,7 @@ const metadataLeftOut = new Set(["name", "uid", "resourceVersion", "generation",
 /** Wherever they occur, because operators copy labels, annotations and ports. */
 const namesLeftOut = new Set([
   conflictAnnotation,
-  "kubectl.kubernetes.io/last-applied-configuration",
+  lastAppliedAnnotation,
   "deployment.kubernetes.io/revision",
   "deployment.kubernetes.io/revision-history",
   "deprecated.daemonset.template.generation",
