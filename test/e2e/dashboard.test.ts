@@ -253,7 +253,8 @@ describe.skipIf(whyNoMachine() !== undefined || chromiumPath() === undefined)(
       await page.getByRole("navigation", { name: "Views of the object" }).getByText("Logs").click();
       const log = page.getByRole("log");
       await page.getByLabel("Search the logs").fill("<B>");
-      await log.locator("mark").waitFor();
+      // Until the result of the search arrives, the page is busy and marks the matches among all lines.
+      await page.locator('[aria-busy="false"] > [role="log"] mark').waitFor();
       expect(await log.locator(".log-text").allInnerTexts()).toEqual([markup]);
       expect(await page.locator("img, b").count()).toBe(0);
       await checkView("deleted-pod-logs");
