@@ -29,7 +29,10 @@ test("a command that hangs is stopped", async () => {
 });
 
 test("what a command leaves running is killed", async () => {
-  const leaving = ["-p", `const left = child_process.spawn("sleep", ["60"]); left.unref(); String(left.pid)`];
+  const leaving = [
+    "-p",
+    `const left = child_process.spawn("sleep", ["60"], { stdio: "ignore" }); left.unref(); String(left.pid)`,
+  ];
   const { summary: pid } = await runTier({ ...run, commands: [leaving] });
   expect(pid).toMatch(/^\d+$/);
   // A process that has ended has no program, even before it is reaped.
