@@ -63,7 +63,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "list-older-than-it-says",
-    seed: 3,
+    seed: 9,
     what: "a list names a revision that its content has not reached",
     file: "services/apiserver/src/rest/read-state.ts",
     find: 'pageFromCache(parts, request, cache.revision) };\n    case "newest"',
@@ -80,7 +80,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "history-without-a-floor",
-    seed: 4,
+    seed: 2,
     what: "a watch from before the history begins at the oldest change that is left instead of 410 Gone",
     file: "services/apiserver/src/cache/collection.ts",
     find: "if (revision < this.#historyStart) return undefined;",
