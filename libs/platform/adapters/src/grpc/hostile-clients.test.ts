@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { rpcStatus, streaming, unary, type RpcListener, type RpcMethod } from "@keelson/ports";
 import { textMethod } from "../../test/text-method.ts";
 import { createGrpcJsClient } from "../grpc-js/client.ts";
-import { streamBufferBytesMax } from "./limits.ts";
+import { partialRequestBytesMax, streamBufferBytesMax } from "./limits.ts";
 import { createGrpcClient } from "./rpc-client.ts";
 import { createGrpcServer } from "./rpc-server.ts";
 
@@ -171,6 +171,26 @@ describe("a message beyond the bound", () => {
     stream.write(Buffer.from([0, 0x7f, 0, 0, 0, 1]));
     await expect.poll(() => running.chats, { timeout: 5_000 }).toBe(0);
   });
+});
+
+it("fails the oldest unfinished request when their memory runs out, and serves the others", async () => {
+  const session = connect(`http://${server.address}`);
+  sessions.push(session);
+  const request = Buffer.alloc(512 * 1024);
+  request.writeUInt32BE(request.length - 5, 1);
+  const sentBytes = 70_000; // enough for the whole buffer to be allocated
+  const streams = [];
+  const failures: unknown[] = [];
+  for (let index = 0; index <= partialRequestBytesMax / request.length; index++) {
+    const stream = session.request({ ":method": "POST", ":path": Never.path, "content-type": "application/grpc" });
+    stream.on("error", () => {});
+    stream.on("response", (headers) => failures.push([index, Number(headers["grpc-status"])]));
+    await new Promise((resolve) => stream.write(request.subarray(0, sentBytes), resolve));
+    streams.push(stream);
+  }
+  streams[1]?.end(request.subarray(sentBytes));
+  await expect.poll(() => running.never, { timeout: 10_000 }).toBe(1);
+  await expect.poll(() => failures, { timeout: 10_000 }).toEqual([[0, rpcStatus.resourceExhausted]]);
 });
 
 /** DATA with an empty message, and RST_STREAM with CANCEL. */

@@ -37,6 +37,9 @@ export const lingerMs = 1_000;
 /** Running handlers per connection, including those of cancelled calls; further calls are refused. */
 export const runningCallsMax = 20_000;
 
+/** Buffers of one listener for request messages that have not fully arrived. */
+export const partialRequestBytesMax = 256 * 1024 * 1024;
+
 /** Bytes a response stream may hold unsent before its handler is told to wait. */
 export const streamBufferBytesMax = 256 * 1024;
 

@@ -24,7 +24,7 @@ export class MessageReader {
   readonly #options: MessageReaderOptions;
   readonly #onMessage: (message: Uint8Array) => void;
   /** Header and body of the partial message. */
-  #part: Uint8Array = new Uint8Array(0);
+  #part = new Uint8Array(0);
   #have = 0;
 
   constructor(options: MessageReaderOptions, onMessage: (message: Uint8Array) => void) {
@@ -35,6 +35,18 @@ export class MessageReader {
   /** Whether a message has begun that is not complete. */
   get partial(): boolean {
     return this.#have > 0;
+  }
+
+  /** Allocated for the partial message. */
+  get bufferBytes(): number {
+    return this.#part.length;
+  }
+
+  /** Drops the partial message. Detaching frees its memory now; an idle process may not collect garbage for long. */
+  discard(): void {
+    if (!this.partial) return;
+    this.#part = new Uint8Array(this.#part.buffer.transfer(0));
+    this.#have = 0;
   }
 
   push(bytes: Uint8Array, start: number, end: number): void {

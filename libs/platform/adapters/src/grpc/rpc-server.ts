@@ -25,11 +25,13 @@ import { Intake } from "./intake.ts";
 import { Inbox } from "./inbox.ts";
 import {
   callStepsPerRound,
+  partialRequestBytesMax,
   receiveHeadroomBytes,
   runningCallsMax,
   serverKeepaliveMs,
   serverKeepaliveTimeoutMs,
 } from "./limits.ts";
+import { PartialRequests } from "./partial-requests.ts";
 import { answerPlainly, createPlainHttpServer } from "./plain-http.ts";
 import { refuseOversized, ServerCall, type CallHost, type Route } from "./server-call.ts";
 import { readTimeout, statusOnly } from "./status.ts";
@@ -63,6 +65,7 @@ class GrpcServer implements RpcListener {
   readonly #methods: ReadonlyMap<string, Serve>;
   readonly #pumps = new Set<ConnectionPump>();
   readonly #intake = new Intake(callStepsPerRound);
+  readonly #partialRequests = new PartialRequests(partialRequestBytesMax);
   #acceptor: Awaited<ReturnType<typeof openAcceptor>> | undefined;
   #http1: ReturnType<typeof createPlainHttpServer>;
   #http1Calls = 0;
@@ -126,7 +129,7 @@ class GrpcServer implements RpcListener {
   }
 
   #connect(socket: Socket): void {
-    const host = new ServerConnection(socket, this.#logger);
+    const host = new ServerConnection(socket, this.#logger, this.#partialRequests);
     const events: PumpEvents = {
       onRequest: (stream, head) => this.#onRequest(stream, head, host),
       onGoaway: () => {}, // the client ends its streams, then the connection
@@ -193,6 +196,7 @@ const pollMs = 2;
 /** One client connection on the server: the peer's identity, and keepalive. */
 class ServerConnection implements CallHost {
   readonly logger: Logger;
+  readonly partialRequests: PartialRequests;
   readonly #socket: Socket;
   running = 0;
   #peer: string | undefined;
@@ -200,9 +204,10 @@ class ServerConnection implements CallHost {
   #interval: NodeJS.Timeout | undefined;
   #deadline: NodeJS.Timeout | undefined;
 
-  constructor(socket: Socket, logger: Logger) {
+  constructor(socket: Socket, logger: Logger, partialRequests: PartialRequests) {
     this.#socket = socket;
     this.logger = logger;
+    this.partialRequests = partialRequests;
   }
 
   get peer(): string {

@@ -19,11 +19,13 @@ import {
   writeMessageHead,
   type MessageReaderOptions,
 } from "./message-reader.ts";
+import type { PartialRequest, PartialRequests } from "./partial-requests.ts";
 import { okTrailers, responseHead, statusOnly, statusTrailers, type CallStatus } from "./status.ts";
 
 /** What calls of one connection have in common. */
 export interface CallHost {
   readonly logger: Logger;
+  readonly partialRequests: PartialRequests;
   readonly peer: string;
   readonly peerCommonName: string | undefined;
   /** Running handlers, including those of cancelled calls. */
@@ -44,7 +46,7 @@ export interface Route {
 
 const scratchHead = new Uint8Array(messageHeadBytes);
 
-export class ServerCall implements StreamReceiver, RpcCallContext {
+export class ServerCall implements StreamReceiver, RpcCallContext, PartialRequest {
   readonly stream: Stream;
   readonly route: Route;
   readonly host: CallHost;
@@ -117,7 +119,7 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
   onReset(_code: number): void {
     if (!this.#ended) {
       this.#ended = true;
-      clearTimeout(this.#timer);
+      this.#release();
       this.#cancel();
     }
     this.#notifyDrained();
@@ -132,6 +134,13 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
     if (callbacks === undefined) return;
     this.#onClose = undefined;
     for (const callback of callbacks) callback();
+  }
+
+  // PartialRequest
+
+  evict(): void {
+    this.end({ code: rpcStatus.resourceExhausted, details: "grpc: too many partly received requests" });
+    this.#cancel();
   }
 
   // Called by the server.
@@ -190,7 +199,7 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
   end(status?: CallStatus): void {
     if (this.#ended) return;
     this.#ended = true;
-    if (this.#timer !== undefined) clearTimeout(this.#timer);
+    this.#release();
     this.stream.end(this.#trailers(status));
     this.#notifyDrained();
   }
@@ -224,6 +233,14 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
       });
     }
     this.#reader.push(bytes, start, end);
+    if (!this.#ended) this.host.partialRequests.update(this, this.#reader.bufferBytes);
+  }
+
+  #release(): void {
+    if (this.#timer !== undefined) clearTimeout(this.#timer);
+    if (this.#reader === undefined) return;
+    this.#reader.discard();
+    this.host.partialRequests.remove(this);
   }
 
   #expire(): void {
