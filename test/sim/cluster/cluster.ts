@@ -134,7 +134,7 @@ export class Cluster {
       runtimes: this.#runtimes,
       watches,
       leading: () => leaders.leading(),
-      afterNextWrite: (callback) => leaders.afterNextWrite(callback),
+      afterNextWrite: (callback, pathPart) => leaders.afterNextWrite(callback, pathPart),
       startNode: (node) => this.#startNode(node),
     });
     this.#checkPeriodically();

@@ -5,6 +5,7 @@ import type { SimBusServers, SimNetwork } from "@keelson/sim";
 import type { Member } from "../store/members.ts";
 import type { ClusterContext } from "./cluster-context.ts";
 import type { Host } from "./host.ts";
+import type { LeaderCheck } from "./leaders.ts";
 import type { ClusterFaultKind } from "./options.ts";
 import type { Runtimes } from "./runtimes.ts";
 import type { StalledWatches } from "./stalled-watches.ts";
@@ -22,8 +23,7 @@ export type ClusterFaultParts = {
   readonly watches: StalledWatches;
   /** The schedulers and controller managers that currently lead. */
   readonly leading: () => readonly Host[];
-  /** Calls back once, when a leader has sent its next write. */
-  readonly afterNextWrite: (callback: (writer: Host, server: string) => void) => void;
+  readonly afterNextWrite: LeaderCheck["afterNextWrite"];
   readonly startNode: (node: Host) => void;
 };
 
@@ -103,6 +103,9 @@ export class ClusterFaults {
       case "crash-between-writes":
       case "freeze-mid-write":
         return this.#ofLeader(kind, lengthMs);
+      case "freeze-mid-binding":
+        this.#freezeMidWrite(lengthMs, "/binding");
+        return "whoever binds next";
       case "stale-successor":
         return this.#staleSuccessor(lengthMs);
       case "kubelet-kill":
@@ -175,15 +178,17 @@ export class ClusterFaults {
    * Pauses a machine with both the writer and its API server after the write has arrived but before it is read. It is
    * executed when the machine resumes, possibly under another leader.
    */
-  #freezeMidWrite(lengthMs: number): void {
+  #freezeMidWrite(lengthMs: number, pathPart?: string): void {
     const { context, afterNextWrite, apiservers } = this.#parts;
-    afterNextWrite((writer, server) =>
-      this.#later(0, () => {
-        context.story(`${writer.name} and ${server} stand still with a write between them`);
-        context.count("writes held by a standstill");
-        this.#pause(writer.process, lengthMs);
-        this.#pause(apiservers.find(({ name }) => name === server)?.process, lengthMs);
-      }),
+    afterNextWrite(
+      (writer, server) =>
+        this.#later(0, () => {
+          context.story(`${writer.name} and ${server} stand still with a write between them`);
+          context.count("writes held by a standstill");
+          this.#pause(writer.process, lengthMs);
+          this.#pause(apiservers.find(({ name }) => name === server)?.process, lengthMs);
+        }),
+      pathPart,
     );
   }
 

@@ -17,7 +17,7 @@ export class LeaderCheck {
   readonly #context: ClusterContext;
   readonly #candidates: () => readonly Candidate[];
   readonly #known = new Map<string, string>();
-  #afterNextWrite: AfterWrite | undefined;
+  #afterNextWrite: { readonly callback: AfterWrite; readonly pathPart: string } | undefined;
 
   constructor(context: ClusterContext, candidates: () => readonly Candidate[]) {
     this.#context = context;
@@ -29,9 +29,9 @@ export class LeaderCheck {
     return this.#candidates().filter(({ service }) => service?.leadership.leading === true);
   }
 
-  /** Calls back once, when a leader has sent its next write. */
-  afterNextWrite(callback: AfterWrite): void {
-    this.#afterNextWrite = callback;
+  /** Calls back once, when a leader has sent its next write to a path that contains `pathPart`. */
+  afterNextWrite(callback: AfterWrite, pathPart = ""): void {
+    this.#afterNextWrite = { callback, pathPart };
   }
 
   /** A client on the host `from` sends a request. */
@@ -41,9 +41,11 @@ export class LeaderCheck {
     // Any candidate may write Leases and Events.
     if (/\/(leases|events)(\/|\?|$)/.test(target)) return;
     this.#look();
-    const callback = this.#afterNextWrite;
-    this.#afterNextWrite = undefined;
-    callback?.(candidate, to);
+    const waiting = this.#afterNextWrite;
+    if (waiting !== undefined && target.includes(waiting.pathPart)) {
+      this.#afterNextWrite = undefined;
+      waiting.callback(candidate, to);
+    }
     if (candidate.service?.leadership.leading === true) return;
     this.#context.violation(`${from} writes without leading: ${method} ${target}`);
   }

@@ -31,10 +31,11 @@ export const clusterFaultKinds = [
 ] as const;
 /** Generated separately, so that existing seeds keep their meaning. */
 export const laterFaultKinds = ["crash-between-writes", "deaf-to-store", "freeze-mid-write"] as const;
-/** `stale-successor` needs a cluster that watches, so only its preset has it. */
+/** `stale-successor` needs a cluster that watches, so only its preset has it. `freeze-mid-binding` is for a planted bug. */
 export type ClusterFaultKind =
   | (typeof clusterFaultKinds)[number]
   | (typeof laterFaultKinds)[number]
+  | "freeze-mid-binding"
   | "stale-successor";
 
 /** Typical values; the simulated disks and links vary them by a factor of two or more. */
