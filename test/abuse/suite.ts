@@ -1,6 +1,6 @@
 // The list of attacks, and one round of them: each runs for a while against a random member and is then checked by the
 // oracle.
-import { createPrng } from "@keelson/base";
+import { createPrng, messageOf } from "@keelson/base";
 import { Target, type Attack } from "./attack.ts";
 import { byteAttacks } from "./attacks/bytes.ts";
 import { certificateAttacks } from "./attacks/certificates.ts";
@@ -58,6 +58,8 @@ export async function runAttack(
   } finally {
     target.end();
   }
-  const findings = await oracle.findings(attack.forgesMembers === true);
+  const findings = await oracle
+    .findings(attack.forgesMembers === true)
+    .catch((error: unknown) => [{ what: "the cluster could not be checked", details: messageOf(error) }]);
   return { attack: attack.name, findings, seconds: (performance.now() - since) / 1000 };
 }
