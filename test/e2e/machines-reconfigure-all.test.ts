@@ -50,7 +50,8 @@ test("a mistyped flag restarts nothing", { timeout }, async () => {
   expect((await reconfigureAll("--extra-args", "kubelet.max-pod=1")).err).toMatch(/max-pod.*No machine was changed/);
 });
 
-test("a setting that breaks one machine is taken back from the others", { timeout }, async () => {
+// The kubelet keeps trying its port, and a busy machine waits up to thirty minutes for it.
+test("a setting that breaks one machine is taken back from the others", { timeout: 3 * timeout }, async () => {
   const flags = ["--extra-args", "kubelet.port=17443"];
   const squatter = createServer().listen(17_443, worker.address);
   try {

@@ -3,8 +3,9 @@ import { createNodeHttpClient } from "@keelson/adapters/http";
 import { AppError, concatBytes, text, utf8 } from "@keelson/base";
 import type { Job, MachineState, Target } from "@keelson/lifecycle";
 import type { HttpClientRequest, HttpOrigin } from "@keelson/ports";
+import { retrying } from "../api/api-access.ts";
 import { fieldsOf } from "../status/machine-report.ts";
-import { callTimeoutMs, messageBytesMax, textLengthMax } from "./limits.ts";
+import { callTimeoutMs, connectLimitMs, messageBytesMax, textLengthMax } from "./limits.ts";
 import { digestHeader, digestOf, paths, signatureHeader, signClaim } from "./signed-requests.ts";
 
 export type Signer = {
@@ -30,7 +31,10 @@ export async function callAgent(signer: Signer, machine: Target, path: string, c
   const limit = setTimeout(() => origin.close(), callTimeoutMs + (content.timeoutMs ?? 0));
   try {
     const body = utf8(signer.crossSigned.join(""));
-    const { name, challenge } = await post(origin, { target: paths.challenge, body, timeoutMs: callTimeoutMs });
+    const { name, challenge } = await retrying(
+      () => post(origin, { target: paths.challenge, body, timeoutMs: callTimeoutMs }),
+      connectLimitMs,
+    );
     if (name !== machine.name) throw new AppError("rollout.rejected", `${machine.address} is ${textIn(name)}`);
     const { digest, ...rest } = content;
     const signature = signClaim({ machine: machine.name, challenge: textIn(challenge), path, digest }, signer.caKey);
