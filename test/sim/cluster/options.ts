@@ -49,6 +49,8 @@ export type ClusterOptions = Omit<SimOptions, "faults"> & {
   readonly managers: number;
   readonly nodes: number;
   readonly users: number;
+  /** The only operations of the users, by their names in user.ts. */
+  readonly operations?: readonly string[];
   readonly leaseMs: number;
   readonly renewMs: number;
   readonly retryMs: number;
@@ -62,6 +64,8 @@ export type ClusterOptions = Omit<SimOptions, "faults"> & {
   readonly faultMs: readonly number[];
   /** Mean time between two faults of the event log's servers; 0: none. */
   readonly busFaultEveryMs: number;
+  /** Some writes of pod status fail, and arrive up to this much later. */
+  readonly lateStatusMs?: number;
   /** Replaces the faults and the users: see slow-cluster.ts. */
   readonly slowness?: Slowness;
 };

@@ -29,6 +29,7 @@ import {
 } from "@keelson/sim";
 import type { Life } from "./host.ts";
 import { apiserverPort, kubeconfig, tokens } from "./identities.ts";
+import { withLateStatus } from "./late-status.ts";
 import type { ClusterOptions } from "./options.ts";
 import type { StalledWatches } from "./stalled-watches.ts";
 
@@ -169,16 +170,17 @@ export function bootKubelet(wiring: Wiring, life: Life, runtimeAddress: string):
 /** What every client of the API servers has. */
 function clientWorld({ addresses, openEventBus, onRequest, options }: Wiring, life: Life, user: string) {
   const { process, network, scope, telemetry } = life;
+  const http = createSimHttpClient({
+    network,
+    process,
+    onRequest: (request, to) => onRequest(request, process.host, to),
+  });
   return {
     clock: process.clock,
     entropy: process.entropy,
     scope,
     telemetry,
-    httpClient: createSimHttpClient({
-      network,
-      process,
-      onRequest: (request, to) => onRequest(request, process.host, to),
-    }),
+    httpClient: options.lateStatusMs === undefined ? http : withLateStatus(http, life, options.lateStatusMs),
     eventBus: options.fedByLog ? openEventBus(process) : undefined,
     api: parseKubeconfig(kubeconfig(addresses.apiservers, user), () => ""),
   };

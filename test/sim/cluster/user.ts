@@ -73,7 +73,8 @@ export class User {
     this.#process = userProcess(parts, this.name, 100 + number);
     this.#prng = parts.context.prng.fork(`${this.name}-choices`);
     this.#client = userClient(parts, this.#process, number);
-    this.#operations = this.#table();
+    const { operations } = parts.context.options;
+    this.#operations = this.#table().filter(([, name]) => operations?.includes(name) ?? true);
     this.#process.wake("work", 3_000 + this.#prng.float() * 500, () => void this.#run());
   }
 

@@ -233,26 +233,19 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "status-without-uid",
-    seed: 8,
+    seed: 5,
     what: "a kubelet's late report lands on another pod of the same name",
     file: "services/kubelet/src/pods/status-writer.ts",
     find: "metadata: { uid: pod.metadata?.uid, ...(revision > 0 ? { resourceVersion: String(revision) } : {}) },",
     replace: "metadata: {},",
-    // An API server holds a report for longer than a pod of a StatefulSet lives.
+    // A report is delayed for longer than a pod of a StatefulSet lives.
     narrow: {
       ...calm,
-      clusterFaults: ["cut-from-store"],
-      faultMs: [8_000],
-      faultEveryMs: 3_000,
-      leaseMs: 2_000,
-      renewMs: 1_700,
-      retryMs: 500,
-      thinkMs: 60,
-      apiservers: 3,
-      schedulers: 1,
-      managers: 1,
+      lateStatusMs: 6_000,
+      operations: ["create statefulset", "delete pod"],
+      thinkMs: 1_000,
       nodes: 1,
-      users: 5,
+      users: 2,
     },
   },
   {
@@ -289,7 +282,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "makes-twins",
-    seed: 11,
+    seed: 7,
     what: "a creation whose answer was lost is planned again under another name before the view shows the first",
     file: "libs/kubernetes/control/src/control-loop/execute.ts",
     find: 'reason !== "AlreadyExists") return undefined;',
