@@ -1,6 +1,6 @@
 // The ports of a rollout's coordinator on a real control plane.
 import { randomBytes } from "node:crypto";
-import { createReadStream, existsSync } from "node:fs";
+import { createReadStream } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
@@ -14,7 +14,8 @@ import { credentialsOnDisk } from "../lifecycle/credentials.ts";
 import { otherControlPlanes } from "../lifecycle/machine-facts.ts";
 import { machinePorts } from "../listeners.ts";
 import { knownApiServers } from "../load-balancer/api-server-tracker.ts";
-import { machinePki, readCa, trustedCas } from "../pki/shared-keys.ts";
+import { readCa, trustedCas } from "../pki/shared-keys.ts";
+import { isUnfinished, readOwnState } from "../rotation/shared-state.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
 import { tryClusterLock } from "../store/cluster-lock.ts";
 import { listMembers } from "../store/membership.ts";
@@ -40,7 +41,7 @@ export function rolloutPorts(files: MachineFiles, inputs: RolloutInputs): Rollou
   const settings = loadSettings(files.settings);
   if (settings.role !== "control-plane")
     throw new AppError("machine.not-control-plane", "run this as root on a control plane: only they have the CA's key");
-  if (existsSync(machinePki(files).rotationFile))
+  if (isUnfinished(readOwnState(files)))
     throw new AppError("machine.not-now", "a CA rotation is unfinished: finish it first with keelson certs rotate-ca");
   const caKey = readCa(files, "cluster").key;
   // This machine restarts too, so neither its store member nor its load balancer can be relied on.

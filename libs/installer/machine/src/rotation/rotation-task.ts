@@ -8,7 +8,15 @@ import { machinePki } from "../pki/shared-keys.ts";
 import { repeat, type StepResult } from "../repeat.ts";
 import type { RunningTask } from "../task.ts";
 import { runControlPlanePhase, type RotatingMachine, runWorkerPhase } from "./machine-phases.ts";
-import { type OwnState, readOwnState, readRotation, type Rotation, sendReport, writeOwnState } from "./shared-state.ts";
+import {
+  isUnfinished,
+  type OwnState,
+  readOwnState,
+  readRotation,
+  type Rotation,
+  sendReport,
+  writeOwnState,
+} from "./shared-state.ts";
 
 const idlePollMs = 10_000;
 const activePollMs = 1_000;
@@ -83,7 +91,7 @@ function concernsMachine({ phase, oldCa, newCa }: Rotation, { files }: RotatingM
 }
 
 function describe(own: OwnState | undefined): readonly string[] {
-  if (own === undefined || own.completed === "retire-token-key") return [];
+  if (!isUnfinished(own)) return [];
   const key = own.envelopeKeys === undefined ? "" : `, key ${envelopeKeyId(own.envelopeKeys.publicKey)}`;
   const state = `last phase here: ${own.completed ?? "none"}${key}`;
   return [`a CA rotation is unfinished (${state}): keelson certs rotate-ca continues it`];

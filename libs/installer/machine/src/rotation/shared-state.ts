@@ -106,6 +106,11 @@ export function readOwnState(files: MachineFiles): OwnState | undefined {
   return parse<OwnState>(textOf(machinePki(files).rotationFile));
 }
 
+/** A machine that has completed the last phase keeps its state until it sees that all others have. */
+export function isUnfinished(own: OwnState | undefined): own is OwnState {
+  return own !== undefined && own.completed !== "retire-token-key";
+}
+
 export function writeOwnState(files: MachineFiles, state: OwnState): void {
   writeWhole(machinePki(files).rotationFile, `${JSON.stringify(state)}\n`);
 }
