@@ -56,8 +56,8 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${oldCommi
         ),
       );
     const [history, pods] = [await past(), await podsOf(lab, "cp-1", "web")];
-    const sinceMs = Date.now();
     for (const name of names) {
+      const sinceMs = Date.now();
       const writer = lab.start(name === "cp-1" ? "cp-2" : "cp-1", [process.execPath, writerProgram]);
       const upgraded = await lab.keelson(name, "upgrade");
       const { acknowledged, lost, errors, longestGapMs } = JSON.parse(await writer.stop()) as Written;
@@ -65,11 +65,14 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${oldCommi
       outputOf(upgraded, [name]);
       expect({ lost, errors }).toEqual({ lost: [], errors: [] });
       expect(acknowledged).toBeGreaterThan(10);
+      // The old release stops its proxy with its DNS server, so this machine's own pods still send queries there.
+      const traffic = await trafficSince(lab, "cp-1", { sinceMs, machines: names.filter((other) => other !== name) });
+      process.stdout.write(`application on the other machines: ${JSON.stringify(traffic)}\n`);
+      // Its DNS servers also share one EndpointSlice: the first to stop deletes it, and the others look every 15 s.
+      if (name === names[0]) expect(traffic.longestGapMs).toBeLessThan(20_000);
+      else expect(traffic.failed).toBeLessThan(traffic.ok / 50);
+      await awaitAnswers(lab, "cp-1", names);
     }
-    const traffic = await trafficSince(lab, "cp-1", { sinceMs, machines: names });
-    process.stdout.write(`application: ${JSON.stringify(traffic)}\n`);
-    expect(traffic.failed).toBeLessThan(traffic.ok / 10);
-    await awaitAnswers(lab, "cp-1", names);
     expect(await podsOf(lab, "cp-1", "web")).toEqual(pods);
     expect((await past()).map((text) => JSON.parse(text))).toEqual(history.map((text) => JSON.parse(text)));
     expect(await lab.readyNodes("cp-1")).toEqual(names);
