@@ -145,6 +145,19 @@ test("an answer that is cut is fetched whole over TCP, and given so to those who
   expect(other.asked).toHaveLength(1);
 });
 
+test("the queries that are queued on a connection are not forwarded after a stop", async () => {
+  const other = await startOther(() => ({ questions: [{ name: "unrelated.test", type: "A" }] }));
+  const { service } = await start([`--forward=127.0.0.1:${other.port}`]);
+  const queries = ["a.test", "b.test"].map((name) =>
+    packet.streamEncode({ type: "query", questions: [{ name, type: "A" }] }),
+  );
+  const socket = connect(Number(service.address.split(":").at(-1)), "127.0.0.1").on("error", () => undefined);
+  socket.end(Buffer.concat(queries));
+  await expect.poll(() => other.asked, { timeout: 5_000 }).toContain("a.test");
+  await closers.pop()?.();
+  expect(other.asked).not.toContain("b.test");
+}, 60_000);
+
 test("any free port is one that is free for datagrams and for connections", async () => {
   const connections = createNodeConnections();
   let taken = 0;

@@ -28,7 +28,7 @@ import type { Service } from "@keelson/process";
 import type { DnsConfig } from "./config.ts";
 import { drainMs, portTriesMax, streamClientsMax } from "./limits.ts";
 import { AnswerCounts } from "./metrics.ts";
-import { serveStream } from "./stream-clients.ts";
+import { type Answer, serveStream } from "./stream-clients.ts";
 import { Upstream } from "./upstream.ts";
 
 export type DnsWorld = {
@@ -104,9 +104,11 @@ class DnsServer implements DnsService {
     const { listenAddress, port } = this.#config;
     const host = listenAddress.includes(":") ? `[${listenAddress}]` : listenAddress;
     const socket = await datagrams.open(`${host}:${port}`, (bytes, from) => this.#serve(socket, bytes, from));
+    // A connection may have many queries queued, and a shutdown must not wait for each to be forwarded.
+    const answer: Answer = (query) => (scope.stopped ? undefined : this.#answer(query, "stream"));
     try {
       this.#listener = await connections.listen(socket.address, streamClientsMax, (stream) =>
-        scope.run("client", () => serveStream(stream, clock, (query) => this.#answer(query, "stream"))),
+        scope.run("client", () => serveStream(stream, clock, answer)),
       );
     } catch (error) {
       await socket.close();
