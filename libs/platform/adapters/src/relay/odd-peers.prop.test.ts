@@ -60,6 +60,9 @@ const oddHttp2Request = fc.record({
   cookie: fc.subarray(["a=1", "b=2"]),
 });
 
+/** Against rapid resets, the server ends a connection on which 1,000 streams were reset in a burst. */
+const resetsPerSession = 400;
+
 type Rig = {
   /** What the backend answers, and what it last received. */
   readonly backend: { response: string; received: string };
@@ -78,7 +81,9 @@ async function startRig(): Promise<Rig> {
   );
   const certificate = await selfSigned("a");
   const [plain, secure] = [await startRelay(address), await startRelay(address, () => certificate)];
-  const session = connectHttp2(`https://${secure.listener.address}`, { rejectUnauthorized: false });
+  const openSession = () => connectHttp2(`https://${secure.listener.address}`, { rejectUnauthorized: false });
+  let session = openSession();
+  let resets = 0;
   onTestFinished(() => session.destroy());
   return {
     backend,
@@ -92,6 +97,10 @@ async function startRig(): Promise<Rig> {
     },
     http2: (headers, isImpatient = false) =>
       new Promise((resolve) => {
+        if (isImpatient && ++resets % resetsPerSession === 0) {
+          session.close();
+          session = openSession();
+        }
         let answer: IncomingHttpHeaders = {};
         const stream = session.request(headers).on("error", () => undefined);
         stream.on("response", (received) => (answer = received)).on("close", () => resolve(answer));
