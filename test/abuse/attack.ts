@@ -12,6 +12,8 @@ export type Attack = {
   readonly only?: "plain" | "tls";
   /** It impersonates a member, so elections may follow. */
   readonly forgesMembers?: boolean;
+  /** It fills buffers up to this stated limit. Once they are freed, malloc may keep their pages for reuse. */
+  readonly buffersMb?: number;
   run(target: Target): Promise<void>;
 };
 

@@ -33,6 +33,7 @@ type Baseline = { readonly ownMb: number; readonly fds: number; readonly logByte
 export class Oracle {
   readonly #cluster: StoreCluster;
   readonly #baselines = new Map<number, Baseline>();
+  readonly #keptMb = new Map<number, number>();
   #leader = 0n;
   #term = 0;
   #writes = 0;
@@ -57,6 +58,11 @@ export class Oracle {
     }
     this.#peaks.clear();
     this.#watch = setInterval(() => this.#notePeaks(), peakPollMs);
+  }
+
+  /** Adds to the memory that may stay in a member. The limit of its peak is unchanged. */
+  mayKeep(member: number, mb: number): void {
+    this.#keptMb.set(member, mb);
   }
 
   #notePeaks(): void {
@@ -140,7 +146,7 @@ export class Oracle {
     for (;;) {
       const ownMb = this.#cluster.ownMb(member);
       const { fds } = this.#cluster.footprint(member);
-      const fat = ownMb > before.ownMb + ownMbMargin;
+      const fat = ownMb > before.ownMb + ownMbMargin + (this.#keptMb.get(member) ?? 0);
       const open = fds > before.fds + fdMargin;
       if (!fat && !open) return [];
       if (performance.now() > until) {

@@ -52,7 +52,9 @@ export async function runAttack(
   const since = performance.now();
   const prng = createPrng(`${seed}/${attack.name}`);
   await oracle.begin();
-  const target = new Target({ cluster, member: prng.pick(cluster.members), prng, ms: attackMs });
+  const member = prng.pick(cluster.members);
+  if (attack.buffersMb !== undefined) oracle.mayKeep(member, attack.buffersMb);
+  const target = new Target({ cluster, member, prng, ms: attackMs });
   try {
     await attack.run(target);
   } finally {

@@ -74,7 +74,7 @@ export const requestAttacks: readonly Attack[] = [
   { name: "bent requests", run: mutatedRequests },
   { name: "deep transactions", run: deepTransactions },
   { name: "lying message frames", run: invalidFrames },
-  { name: "unfinished messages", run: unfinishedMessages },
+  { name: "unfinished messages", run: unfinishedMessages, buffersMb: 256 },
   { name: "foreign content types", run: foreignContent },
 ];
 
