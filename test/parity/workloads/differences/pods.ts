@@ -101,12 +101,6 @@ export const differences: readonly Difference[] = [
   },
   {
     reason:
-      "Input that is piped to `kubectl attach -i` reaches a container with `stdinOnce`. On upstream 1.34, the container's input was closed empty.",
-    upstreamVaries: true,
-    observed: { "stdinOnce closes a container's input when the first client leaves": { message: "3\n" } },
-  },
-  {
-    reason:
       "A claim's `dataSourceRef` may name another namespace, as with upstream's feature gate `CrossNamespaceVolumeDataSource`; by default upstream drops such a source. A source without `apiGroup` is returned without the field, where upstream has `null`.",
     observed: {
       "a claim's data source is handed to the external provisioner": {

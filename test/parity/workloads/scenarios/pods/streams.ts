@@ -180,12 +180,14 @@ export const scenarios: readonly Scenario[] = [
     "stdinOnce closes a container's input when the first client leaves",
     { fields: ["Container.stdinOnce"], slow: true },
     async (t) => {
-      await createPod(t, "wc -l > /dev/termination-log", {
+      await createPod(t, "while read line; do echo got $line >&2; echo; done | wc -l > /dev/termination-log", {
         spec: { restartPolicy: "Never" },
         container: { stdin: true, stdinOnce: true },
       });
       await t.ready("p");
-      await onHost(t, "{ seq 3; sleep 8; } | k attach -i p");
+      // Input that ends as soon as the client has attached can be lost, also on upstream.
+      const untilRead = "for i in $(seq 120); do grep -qs 'got 3' out && break; sleep 1; done";
+      await onHost(t, `{ seq 3; ${untilRead}; } | k attach -i p >out 2>&1`);
       t.observe("message", statusOf(await t.finished("p"))?.state?.terminated?.message);
     },
   ),
