@@ -43,8 +43,8 @@ export class Cluster {
   }
 
   /** One value of each pod with the label `app`, such as `.metadata.name`. */
-  async podValues(app: string, path: string): Promise<readonly string[]> {
-    const text = await this.kubectl("get", "pods", "-l", `app=${app}`, "-o", `jsonpath={.items[*]${path}}`);
+  async podValues(app: string, path: string, ...flags: readonly string[]): Promise<readonly string[]> {
+    const text = await this.kubectl("get", "pods", "-l", `app=${app}`, ...flags, "-o", `jsonpath={.items[*]${path}}`);
     return text.split(" ").filter((value) => value !== "");
   }
 

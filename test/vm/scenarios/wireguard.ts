@@ -9,6 +9,8 @@ import type { Scenario } from "../scenario.ts";
 
 const marker = "readable-on-the-router";
 const encrypt = "keelson reconfigure --pod-encryption=wireguard";
+/** Earlier scenarios leave pods that have ended. */
+const onlyRunning = "--field-selector=status.phase=Running";
 /** Many full packets, from a pod whose link still has the MTU of before. */
 const bulkBytes = 200_000;
 
@@ -25,7 +27,7 @@ export const wireGuard: Scenario = {
     const nodeSelector = { "kubernetes.io/hostname": second.name };
     await cluster.apply(deployment("remote", 1, { nodeSelector, containers: [{ name: "main", image }] }));
     const containers = await containerIds(cluster);
-    const [web = ""] = await cluster.podValues("web", ".status.podIP");
+    const [web = ""] = await cluster.podValues("web", ".status.podIP", onlyRunning);
     const call = (): Promise<string> => inRemotePod(cluster, `timeout 5 wget -qO- 'http://${web}/?${marker}'`);
     const seen = async (when: string, traffic: () => Promise<unknown>): Promise<Seen> => {
       const found = seenIn(await capture(second.name, traffic), web);
@@ -100,7 +102,7 @@ function inRemotePod(cluster: Cluster, script: string): Promise<string> {
 
 /** Resolves with the bytes that the remote pod has received from the first web pod, which has the address `from`. */
 async function downloadBulk(cluster: Cluster, from: string): Promise<number> {
-  const [pod = ""] = await cluster.podValues("web", ".metadata.name");
+  const [pod = ""] = await cluster.podValues("web", ".metadata.name", onlyRunning);
   await cluster.kubectl("exec", pod, "--", "sh", "-c", `head -c ${bulkBytes} /dev/zero >/www/bulk`);
   return Number(await inRemotePod(cluster, `timeout 60 wget -qO- http://${from}/bulk | wc -c`));
 }
