@@ -22,6 +22,7 @@ test.skipIf(binary === "")(
     for (const release of [() => Promise.resolve(servers.thaw(0)), () => servers.kill(0)]) {
       await expect.poll(() => bus.connected, patience).toBe(true);
       servers.freeze(0);
+      await expect.poll(() => servers.isFrozen(0), patience).toBe(true);
       for (let i = 0; i < 8; i++) bus.publish(beaconSubject, mebibyte);
       await new Promise(setImmediate);
       expect(bus.outboundBytes).toBeGreaterThanOrEqual(8 * mebibyte.length);

@@ -1,7 +1,7 @@
 // Real nats-server processes for tests, configured as the product configures them, in a temporary directory. They are
 // stopped only by pid.
 import { spawn, type ChildProcess } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,6 +17,8 @@ export interface NatsFixture {
   /** SIGKILL. */
   kill(index: number): Promise<void>;
   freeze(index: number): void;
+  /** On a busy machine, threads run on for a while after `freeze`. */
+  isFrozen(index: number): boolean;
   thaw(index: number): void;
   stop(): Promise<void>;
 }
@@ -68,12 +70,18 @@ export async function startNatsServers(options: {
     start,
     kill,
     freeze: (index) => void processes[index]?.kill("SIGSTOP"),
+    isFrozen: (index) => allThreadsStopped(processes[index]?.pid ?? 0),
     thaw: (index) => void processes[index]?.kill("SIGCONT"),
     stop: async () => {
       await Promise.all(processes.map((_, i) => kill(i)));
       rmSync(directory, { recursive: true, force: true });
     },
   };
+}
+
+function allThreadsStopped(pid: number): boolean {
+  const threads = `/proc/${pid}/task`;
+  return readdirSync(threads).every((id) => /^State:\s+T/m.test(readFileSync(`${threads}/${id}/status`, "utf8")));
 }
 
 async function reachable(port: number): Promise<void> {
