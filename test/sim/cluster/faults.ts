@@ -105,7 +105,7 @@ export class ClusterFaults {
         return this.#ofLeader(kind, lengthMs);
       case "freeze-mid-binding":
         this.#freezeMidWrite(lengthMs, "/binding");
-        return "whoever binds next";
+        return "the scheduler at its next binding";
       case "stale-successor":
         return this.#staleSuccessor(lengthMs);
       case "kubelet-kill":

@@ -1,5 +1,5 @@
-// Bounds the memory that one listener holds for request messages that have not fully arrived. Flow control cannot do
-// this, because a message may be larger than a stream's window.
+// Bounds the memory that one listener holds for request messages that have not fully arrived. Flow control does not,
+// because the connection's window is refilled on receipt.
 
 export interface PartialRequest {
   /** Fails the call and frees its buffer. */
