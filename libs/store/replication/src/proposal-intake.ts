@@ -3,6 +3,8 @@
 import type { MemberId } from "./member.ts";
 
 interface Taken {
+  readonly member: MemberId;
+  readonly bootId: bigint;
   /** Proposals below this sequence have an outcome at their origin. Late duplicates are ignored. */
   lowest: number;
   readonly sequences: Set<number>;
@@ -10,13 +12,14 @@ interface Taken {
 
 export class ProposalIntake {
   #term = 0;
-  readonly #taken = new Map<string, Taken>();
+  /** One for each process that has forwarded proposals in this term, the newest last. */
+  #taken: Taken[] = [];
 
   /** Sets the term and the origin's lowest pending sequence. Call it before `isDuplicate`. */
   begin(term: number, origin: { readonly member: MemberId; readonly bootId: bigint; readonly lowest: number }): void {
     if (term !== this.#term) {
       this.#term = term;
-      this.#taken.clear();
+      this.#taken = [];
     }
     const taken = this.#of(origin.member, origin.bootId);
     if (origin.lowest <= taken.lowest) return;
@@ -34,11 +37,10 @@ export class ProposalIntake {
   }
 
   #of(member: MemberId, bootId: bigint): Taken {
-    const key = `${member}/${bootId}`;
-    let taken = this.#taken.get(key);
+    let taken = this.#taken.findLast((one) => one.member === member && one.bootId === bootId);
     if (taken === undefined) {
-      taken = { lowest: 0, sequences: new Set() };
-      this.#taken.set(key, taken);
+      taken = { member, bootId, lowest: 0, sequences: new Set() };
+      this.#taken.push(taken);
     }
     return taken;
   }

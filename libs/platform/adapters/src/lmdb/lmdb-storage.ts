@@ -50,6 +50,8 @@ class LmdbStorage implements OrderedStorage {
   #deferred: DeferredChanges | undefined;
   readonly #open: OpenChanges = { writing: false, count: 0, rows: 0, bytes: 0 };
   #sealedBytes = 0;
+  /** Kept until the file or the set of tables changes, since reading them takes a call for each table. */
+  #committedSizes: Sizes | undefined;
   #written = false;
   #commit: Promise<void> | undefined;
   /** The next commit has begun, or there will be none. */
@@ -78,6 +80,7 @@ class LmdbStorage implements OrderedStorage {
     if (known !== undefined) return known;
     const table = new LmdbTable(openTree(this.#root, name), this.#open);
     this.#tables.set(name, table);
+    this.#committedSizes = undefined;
     return table;
   }
 
@@ -114,11 +117,9 @@ class LmdbStorage implements OrderedStorage {
     await this.#root.flushed;
   }
 
-  size(): { readonly totalBytes: number; readonly usedBytes: number } {
-    const stats = this.#root.getStats() as EnvironmentStats;
-    const totalBytes = (stats.lastPageNumber + 1) * stats.pageSize;
-    const waiting = this.#waiting + this.#sealedBytes;
-    return { totalBytes, usedBytes: Math.max(totalBytes - this.#freeBytes(stats), 0) + waiting };
+  size(): Sizes {
+    const { totalBytes, usedBytes } = (this.#committedSizes ??= this.#readSizes());
+    return { totalBytes, usedBytes: usedBytes + this.#waiting + this.#sealedBytes };
   }
 
   async defragment(): Promise<void> {
@@ -257,6 +258,7 @@ class LmdbStorage implements OrderedStorage {
       this.#root.resetReadTxn();
       for (const table of this.#tables.values()) table.committed();
       this.#sealedBytes = 0;
+      this.#committedSizes = undefined;
       defragmentation?.resolve(await this.#moveToCompactCopy());
     } catch (error) {
       this.#fail(`lmdb: ${await reasonOf(error)}`, error);
@@ -285,23 +287,28 @@ class LmdbStorage implements OrderedStorage {
     removeCompactCopy(this.#directory);
     this.#root = openRoot(this.#directory);
     for (const [name, table] of this.#tables) table.moveTo(openTree(this.#root, name));
+    this.#committedSizes = undefined;
     await old.close();
     return undefined;
   }
 
   /** Free pages are listed in the free tree; its size is all that is known without walking it. */
-  #freeBytes(stats: EnvironmentStats): number {
+  #readSizes(): Sizes {
+    const stats = this.#root.getStats() as EnvironmentStats;
     let used = 3;
     for (const tree of [stats.free, stats.root, ...[...this.#tables.values()].map((table) => table.stats())]) {
       used += tree.treeBranchPageCount + tree.treeLeafPageCount + tree.overflowPages;
     }
-    return Math.max((stats.lastPageNumber + 1 - used) * stats.pageSize, 0);
+    const pages = stats.lastPageNumber + 1;
+    return { totalBytes: pages * stats.pageSize, usedBytes: Math.min(used, pages) * stats.pageSize };
   }
 }
 
 function unlessDiskFull(error: unknown): void {
   if (!(error instanceof AppError && error.code === "disk.full")) throw error;
 }
+
+type Sizes = ReturnType<OrderedStorage["size"]>;
 
 interface EnvironmentStats extends TreeStats {
   readonly pageSize: number;
