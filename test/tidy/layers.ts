@@ -70,6 +70,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
       /^@peculiar\/asn1-/,
       /^@noble\/ciphers\//,
       "@grpc/grpc-js",
+      "@node-rs/crc32",
       "protobufjs/light.js",
       "bcrypt",
       "jose",

@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import {
   createGrpcClient,
   createGrpcServer,
-  createNodeNames,
   createNodeHttpServer,
+  createNodeNames,
   createNodeNetProbe,
   createNodeSecrets,
   createYoungCollection,
@@ -16,6 +16,7 @@ import {
   readTextFile,
   requireFreeSpace,
   runMain,
+  useNativeCrc32c,
   withoutSyncs,
 } from "@keelson/adapters/store";
 import { archiveDirectory } from "@keelson/archive";
@@ -27,6 +28,8 @@ import { apiVersion } from "./version.ts";
 
 /** etcd's buckets. */
 const commitSeconds = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i);
+
+useNativeCrc32c();
 
 await runMain({
   name: "keelson-store",

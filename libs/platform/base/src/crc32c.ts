@@ -8,8 +8,22 @@ const table = buildTable();
 /** From this length on, a DataView saves more than it costs. */
 const wordwiseBytesMin = 256;
 
+/** From this length on, native code saves more than the call costs. */
+const nativeBytesMin = 512;
+
+type Crc32c = (bytes: Uint8Array, seed: number) => number;
+
+const native: { crc32c?: Crc32c } = {};
+
+/** Has long inputs summed by a faster implementation of the same function, for the rest of the process. */
+export function accelerateCrc32c(implementation: Crc32c): void {
+  native.crc32c = implementation;
+}
+
 /** Continues a CRC-32C over `bytes`; start with 0. Returns an unsigned 32-bit integer. */
 export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.length): number {
+  if (end - start >= nativeBytesMin && native.crc32c !== undefined)
+    return native.crc32c(end - start === bytes.length ? bytes : bytes.subarray(start, end), seed >>> 0);
   let crc = ~seed;
   let at = start;
   if (end - start >= wordwiseBytesMin) {

@@ -11,7 +11,7 @@ import { type BundleRecord, bundles, isInstalled, mainOf, programNames, root } f
 const setsKept = 20;
 
 /** Packages that load native addons or data files from their own folder. Node loads them from node_modules. */
-const unbundled = ["@grpc/grpc-js", "bcrypt", "lmdb", "msgpackr"];
+const unbundled = ["@grpc/grpc-js", "@node-rs/crc32", "bcrypt", "lmdb", "msgpackr"];
 
 const began = Date.now();
 const home = dirname(bundles);

@@ -8,6 +8,7 @@ export { openLmdbStorage } from "../lmdb/lmdb-storage.ts";
 export { lockDirectory } from "../node/directory-lock.ts";
 export { diskSpace, requireFreeSpace } from "../node/free-space.ts";
 export { createNodeNames } from "../node/names.ts";
+export { useNativeCrc32c } from "../node/native-crc32c.ts";
 export { createNodeNetProbe } from "../node/net-probe.ts";
 export { runMain } from "../node/run-main.ts";
 export { createNodeSecrets } from "../node/secrets.ts";
