@@ -22,6 +22,7 @@ import {
 import { LiveReads } from "../autoscaling/live-reads.ts";
 import { budgetRetryMs, disruptionMs, recheckMs } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
+import { bySelector, candidatePods, candidateSelectors, podsByLabel } from "../shared/label-indexes.ts";
 import { isActive, isReady, isTerminating } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { expectedPodsOf } from "./expected-pods.ts";
@@ -33,11 +34,11 @@ export const disruptionController: ControllerSpec = {
   name: "disruption",
   component: "controllermanager",
   reads: [resources.deployments, resources.replicasets, resources.statefulsets, resources.replicationcontrollers],
+  indexes: [podsByLabel, bySelector(type, ({ spec }) => spec?.selector?.matchLabels)],
   triggers: [
     trigger(type, (change) => (change.kind === "deleted" ? [] : [change.key])),
     trigger(resources.pods, (change, view) =>
-      view
-        .list(type, (change.object ?? change.previous).metadata.namespace ?? "")
+      candidateSelectors(view, type, change)
         .filter((budget) => [change.previous, change.object].some((pod) => pod !== undefined && covers(budget, pod)))
         .map(keyOf),
     ),
@@ -50,7 +51,7 @@ export const disruptionController: ControllerSpec = {
 export function planBudget(view: ObjectView, key: ObjectKey, { nowMs, answers }: PlanContext): Plan {
   const budget = view.get(type, key);
   if (budget?.spec === undefined) return idlePlan();
-  const pods = view.list(resources.pods, budget.metadata.namespace ?? "").filter((pod) => covers(budget, pod));
+  const pods = candidatePods(view, budget, budget.spec.selector?.matchLabels).filter((pod) => covers(budget, pod));
   const reads = new LiveReads(answers);
   const found = expectedPodsOf(view, budget, { pods, reads });
   if (reads.open.length > 0) return { ...idlePlan(), asks: reads.open };

@@ -34,7 +34,11 @@ const answers = new Map<string, ApiAnswer>([
   ["/apis/apps/v1/namespaces/a/daemonsets/o/scale", { ok: false, code: 404, message: "not found" }],
 ]);
 const plan = (objects: readonly ObjectLike[], revision = 100) =>
-  disruptionController.plan(tableView(objects, { revision }), "a/b", contextAt(noon, { answers }));
+  disruptionController.plan(
+    tableView(objects, { revision, indexes: disruptionController.indexes }),
+    "a/b",
+    contextAt(noon, { answers }),
+  );
 const statusOf = (objects: readonly ObjectLike[]): unknown => {
   const { status } = plan(objects);
   return status?.verb === "update" ? (status.object as PodDisruptionBudget).status : undefined;

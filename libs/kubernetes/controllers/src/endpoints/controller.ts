@@ -16,12 +16,13 @@ import {
 import { endpointsMax } from "../limits.ts";
 import { sameJson, stableJson } from "../shared/names.ts";
 import {
+  type Backend,
+  backendIndexes,
+  type BackendPort,
   backendsOf,
   portsOf,
   servicesOf,
   targetRef,
-  type Backend,
-  type BackendPort,
 } from "../shared/service-endpoints.ts";
 import { filterYielding, yieldingPlan } from "../shared/yielding.ts";
 
@@ -32,9 +33,10 @@ const leaderAnnotation = "control-plane.alpha.kubernetes.io/leader";
 export const endpointsController: ControllerSpec = {
   name: "endpoints",
   component: "endpoint-controller",
+  indexes: backendIndexes,
   triggers: [
     trigger(resources.services, (change) => [change.key]),
-    trigger(resources.pods, (change, view) => servicesOf(view, [change.previous, change.object])),
+    trigger(resources.pods, servicesOf),
     trigger(resources.endpoints, (change) =>
       change.kind === "updated" ? [change.key] : change.kind === "deleted" ? [change.key] : [],
     ),

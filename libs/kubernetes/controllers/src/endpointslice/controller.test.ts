@@ -49,6 +49,23 @@ test("every pod is in one slice, and a change rewrites only the slices that it c
   expect(uids(replaced)).not.toContain("u7");
 });
 
+test("the first pods go into the placeholder slice, unless that belongs to an earlier Service of the name", () => {
+  const { plan, indexes } = endpointSliceController;
+  const planFor = (...objects: ObjectLike[]) => plan(tableView(objects, { indexes }), "d/web", contextAt());
+  const placeholders = written<EndpointSlice>(planFor(service));
+  expect(planFor(service, pod(1), ...placeholders).steps.flat()).toMatchObject([
+    {
+      verb: "update",
+      object: { metadata: placeholders[0]?.metadata, ports: [{ port: 80 }], endpoints: [{ addresses: ["10.0.0.1"] }] },
+    },
+  ]);
+  const successor = { ...service, metadata: { ...service.metadata, uid: "T" } };
+  expect(planFor(successor, pod(1), ...placeholders).steps.flat()).toMatchObject([
+    { verb: "create" },
+    { verb: "delete" },
+  ]);
+});
+
 test("Endpoints are cut off at their limit, and ready addresses come first", () => {
   const few = pods.map((_, index) => pod(index, index % 10 === 0 ? "True" : "False"));
   const [endpoints] = written<Endpoints>(planOf(endpointsController, few));

@@ -18,8 +18,15 @@ import {
 } from "@keelson/api";
 import { endpointsPerSlice, objectsPerYield } from "../limits.ts";
 import { generatedName, sameJson } from "../shared/names.ts";
-import { controllerReference } from "../shared/owners.ts";
-import { backendsOf, portsOf, servicesOf, targetRef, type Backend } from "../shared/service-endpoints.ts";
+import { controllerReference, controllerReferenceOf } from "../shared/owners.ts";
+import {
+  type Backend,
+  backendIndexes,
+  backendsOf,
+  portsOf,
+  servicesOf,
+  targetRef,
+} from "../shared/service-endpoints.ts";
 import { forEachYielding, yieldingPlan } from "../shared/yielding.ts";
 
 const serviceLabel = "kubernetes.io/service-name";
@@ -38,11 +45,11 @@ const slicesByService = viewIndex(resources.endpointslices, "service", (slice) =
 export const endpointSliceController: ControllerSpec = {
   name: "endpointslice",
   component: "endpoint-slice-controller",
-  indexes: [slicesByService],
+  indexes: [slicesByService, ...backendIndexes],
   reads: [resources.nodes],
   triggers: [
     trigger(resources.services, (change) => [change.key]),
-    trigger(resources.pods, (change, view) => servicesOf(view, [change.previous, change.object])),
+    trigger(resources.pods, servicesOf),
     trigger(resources.endpointslices, (change) => {
       const { labels, namespace } = (change.object ?? change.previous).metadata;
       return labels?.[managedLabel] === manager && change.kind !== "added"
@@ -102,12 +109,13 @@ function* planFamily(view: ObjectView, request: Request): Yielding<readonly Acti
   const { service, family, present, kept, context } = request;
   const labels = labelsOf(service);
   const actions: Action[] = [];
+  const unplaced: Group[] = [];
   for (const { ports, endpoints } of yield* groupByPorts(view, request)) {
     const own = present.filter(
       (slice) => slice.addressType === family && !kept.has(slice) && samePorts(slice.ports, ports),
     );
     const write = ([slice, chunk]: Assignment): void => {
-      if (slice === undefined) actions.push(creation(service, { family, ports, endpoints: chunk, labels, context }));
+      if (slice === undefined) unplaced.push({ ports, endpoints: chunk });
       else {
         kept.add(slice);
         const next: EndpointSlice = { ...slice, endpoints: chunk, metadata: { ...slice.metadata, labels } };
@@ -116,6 +124,23 @@ function* planFamily(view: ObjectView, request: Request): Yielding<readonly Acti
       }
     };
     yield* forEachYielding(yield* assign(own, endpoints), write, slicesPerYield);
+  }
+  // A slice that would be deleted is reused, so consumers see one change. Those of an earlier Service go with their owner.
+  const unused = present.filter(
+    (slice) =>
+      slice.addressType === family &&
+      !kept.has(slice) &&
+      controllerReferenceOf(slice)?.uid === service.metadata.uid &&
+      slice.metadata.deletionTimestamp === undefined,
+  );
+  for (const group of unplaced) {
+    const slice = unused.pop();
+    if (slice === undefined) actions.push(creation(service, { ...group, family, labels, context }));
+    else {
+      kept.add(slice);
+      const object: EndpointSlice = { ...slice, ...group, metadata: { ...slice.metadata, labels } };
+      actions.push({ verb: "update", type: resources.endpointslices, object });
+    }
   }
   return actions;
 }

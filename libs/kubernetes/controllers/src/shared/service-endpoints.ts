@@ -1,11 +1,15 @@
 // The pods and ports that back a Service; shared by the Endpoints and EndpointSlice controllers.
+import { bySelector, candidatePods, candidateSelectors, podsByLabel } from "./label-indexes.ts";
 import {
-  resources,
+  type Change,
+  hasLabels,
+  keyOf,
+  type Labels,
   type ObjectView,
   type Pod,
+  resources,
   type Service,
   type ServicePort,
-  hasLabels,
   type Yielding,
 } from "@keelson/api";
 import { isReady, isTerminating, isFinished } from "./pods.ts";
@@ -28,12 +32,15 @@ export type BackendPort = {
   readonly appProtocol?: string | undefined;
 };
 
+/** What `backendsOf` and `servicesOf` need. */
+export const backendIndexes = [podsByLabel, bySelector(resources.services, ({ spec }) => spec?.selector)];
+
 /** Pods selected by the service that have an address, in key order. */
 export function* backendsOf(view: ObjectView, service: Service): Yielding<readonly Backend[]> {
   const selector = service.spec?.selector ?? {};
   const always = service.spec?.publishNotReadyAddresses === true;
   const backends: Backend[] = [];
-  yield* forEachYielding(view.list(resources.pods, service.metadata.namespace ?? ""), (pod) => {
+  yield* forEachYielding(candidatePods(view, service, selector), (pod) => {
     if (!hasLabels(pod.metadata.labels, selector)) return;
     const addresses =
       pod.status?.podIPs?.map(({ ip }) => ip) ?? (pod.status?.podIP === undefined ? [] : [pod.status.podIP]);
@@ -78,17 +85,13 @@ function targetPort(port: ServicePort, pod: Pod): number | undefined {
 }
 
 /** Keys of the services that a pod's change concerns. */
-export function servicesOf(view: ObjectView, pods: readonly (Pod | undefined)[]): readonly string[] {
-  const keys = new Set<string>();
-  for (const pod of pods) {
-    if (pod === undefined) continue;
-    for (const service of view.list(resources.services, pod.metadata.namespace ?? "")) {
-      const selector = service.spec?.selector ?? {};
-      if (Object.keys(selector).length > 0 && hasLabels(pod.metadata.labels, selector))
-        keys.add(`${service.metadata.namespace ?? ""}/${service.metadata.name ?? ""}`);
-    }
-  }
-  return [...keys];
+export function servicesOf(change: Change<Pod>, view: ObjectView): readonly string[] {
+  const versions = [change.previous, change.object].filter((pod) => pod !== undefined);
+  const selects = (selector: Labels): boolean =>
+    Object.keys(selector).length > 0 && versions.some(({ metadata }) => hasLabels(metadata.labels, selector));
+  return candidateSelectors(view, resources.services, change)
+    .filter(({ spec }) => selects(spec?.selector ?? {}))
+    .map(keyOf);
 }
 
 /** Reference to the pod as endpoints carry it. */

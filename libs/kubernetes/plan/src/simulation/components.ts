@@ -1,5 +1,6 @@
 // Starts everything that acts on a copy: the control plane, and what stands in for kubelets and provisioners.
 import { createDecisionLog, declareInformers, runController } from "@keelson/control";
+import { disruptionController, endpointSliceController } from "@keelson/controllers";
 import { silentTelemetry } from "@keelson/sim";
 import type { Snapshot } from "../cluster/snapshot.ts";
 import { quietMs } from "../limits.ts";
@@ -8,7 +9,6 @@ import type { Copy } from "./copy.ts";
 import { Kubelets } from "./kubelets.ts";
 import { externalProvisioners } from "./provisioners.ts";
 import { RefusedCreates } from "./refused-creates.ts";
-import { selectingControllers } from "./selecting-controllers.ts";
 
 export type Components = { readonly kubelets: Kubelets; readonly creates: RefusedCreates };
 
@@ -21,7 +21,7 @@ export async function startComponents(
   const creates = new RefusedCreates(client, clock);
   const startControlPlane = prepareControlPlane(copy, { snapshot, client: creates.client, schedulerNames });
   const kubelets = new Kubelets(copy, snapshot);
-  const specs = [...selectingControllers, externalProvisioners(snapshot)];
+  const specs = [endpointSliceController, disruptionController, externalProvisioners(snapshot)];
   for (const spec of specs) declareInformers(informers, spec);
   informers.start(scope);
   await clock.until(() => informers.unsynced().length === 0, quietMs);
