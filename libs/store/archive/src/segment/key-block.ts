@@ -14,6 +14,12 @@ export interface StoredVersion extends VersionHead {
 
 export type ChangeHead = Change<StoredVersion>;
 
+/** A value as a block holds it: whole, or as the difference to the value before it. */
+export interface StoredValue {
+  readonly isDifference: boolean;
+  readonly bytes: Uint8Array;
+}
+
 /** What the index says about a key block. */
 export interface KeyBlockFacts {
   readonly firstKey: Uint8Array;
@@ -50,8 +56,8 @@ export class KeyBlockBuilder {
     return storedBytes < Math.max(chainStoredBytes, 4 * before.value.length) && isSameVersion(last.after, before);
   }
 
-  /** `isChained` is what `continuesChain` said. */
-  add(change: Change, isChained: boolean): void {
+  /** `isChained` is what `continuesChain` said. `stored` is the new value as another block holds it for this change. */
+  add(change: Change, isChained: boolean, stored?: StoredValue): void {
     const { key, revision, sub, isAlone, before, after } = change;
     const last = this.#last !== undefined && compareKeys(this.#last.key, key) === 0 ? this.#last : undefined;
     const heads = this.#heads;
@@ -70,7 +76,7 @@ export class KeyBlockBuilder {
       heads.int64(revision - before.modRevision);
       this.#addVersion(before, undefined);
     }
-    if (after !== undefined) this.#addVersion(after, before);
+    if (after !== undefined) this.#addVersion(after, before, stored);
     this.#createdMin = Math.min(this.#createdMin, before?.createRevision ?? this.#createdMin);
     this.#first ??= change;
     this.#last = change;
@@ -98,21 +104,25 @@ export class KeyBlockBuilder {
   }
 
   /** Numbers are written relative to `base`, so that those of an ordinary update are the same each time. */
-  #addVersion(version: Version, base: Version | undefined): void {
+  #addVersion(version: Version, base: Version | undefined, stored = storedValueOf(version, base)): void {
     const { createRevision, modRevision, value } = version;
     this.#heads.int64(createRevision - (base?.createRevision ?? modRevision));
     this.#heads.int64(version.version - (base?.version ?? 0));
     this.#heads.bigint64(version.lease);
     this.#heads.bool(version.isErased);
-    const difference = base === undefined ? undefined : differenceOf(base.value, value);
-    this.#values.bool(difference !== undefined);
-    this.#values.bytes(difference ?? value);
-    const storedBytes = (difference ?? value).length;
+    this.#values.bool(stored.isDifference);
+    this.#values.bytes(stored.bytes);
+    const storedBytes = stored.bytes.length;
     this.bytes += storedBytes;
     this.#chain.versions++;
     this.#chain.valueBytes += value.length;
     this.#chain.storedBytes += storedBytes;
   }
+}
+
+function storedValueOf({ value }: Version, base: Version | undefined): StoredValue {
+  const difference = base && differenceOf(base.value, value);
+  return { isDifference: difference !== undefined, bytes: difference ?? value };
 }
 
 /** Throws WireError. */
@@ -145,7 +155,7 @@ export function decodeHeads(bytes: Uint8Array): ChangeHead[] {
 
 /** The values of a block. Reading them in order applies each difference once. Its methods throw WireError. */
 export class BlockValues {
-  readonly #stored: { readonly isDifference: boolean; readonly bytes: Uint8Array }[] = [];
+  readonly #stored: StoredValue[] = [];
   #last: { readonly slot: number; readonly version: Version } | undefined;
 
   constructor(bytes: Uint8Array) {
@@ -163,6 +173,10 @@ export class BlockValues {
       this.#last = { slot, version: { createRevision, modRevision, version, lease, isErased, value } };
     }
     return this.#last.version;
+  }
+
+  stored({ slot }: StoredVersion): StoredValue | undefined {
+    return this.#stored[slot];
   }
 
   #value(slot: number): Uint8Array {

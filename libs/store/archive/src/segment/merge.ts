@@ -2,7 +2,7 @@
 import { must } from "@keelson/base";
 import type { Compression } from "@keelson/ports";
 import { blockRowsMax, logBlockBytes } from "../limits.ts";
-import { type Change, compareKeys } from "./change.ts";
+import { compareKeys } from "./change.ts";
 import type { BlockValues, ChangeHead } from "./key-block.ts";
 import type { SegmentFile } from "./segment-file.ts";
 import { SegmentWriter } from "./segment-writer.ts";
@@ -30,7 +30,7 @@ export async function* mergedChunks(
     for (const cursor of cursors) {
       while (cursor.key !== undefined && compareKeys(cursor.key, key) === 0) {
         key = cursor.key; // the next comparison is then one of identity
-        writer.addChange(cursor.take());
+        cursor.moveTo(writer);
         if (cursor.key === undefined) await cursor.loadBlock();
         if (writer.isDue) yield writer.take();
       }
@@ -63,9 +63,11 @@ class ChangeCursor {
     return this.#heads[this.#at]?.key;
   }
 
-  take(): Change {
+  moveTo(writer: SegmentWriter): void {
     const head = must(this.#heads[this.#at++], "the block has another change");
-    return this.#source.checking(() => must(this.#values, "a block is loaded").change(head));
+    const values = must(this.#values, "a block is loaded");
+    const change = this.#source.checking(() => values.change(head));
+    writer.addChange(change, head.after && values.stored(head.after));
   }
 
   async loadBlock(): Promise<void> {

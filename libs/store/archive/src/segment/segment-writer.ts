@@ -6,7 +6,7 @@ import type { LogRow, SegmentLabel } from "../contract.ts";
 import { blockRowsMax, keyBlockBytes, logBlockBytes, stepValueBytes } from "../limits.ts";
 import type { Change } from "./change.ts";
 import { encodeFooter, encodeIndex, type KeyBlock, type LogBlock, marker, type Part } from "./frame.ts";
-import { KeyBlockBuilder } from "./key-block.ts";
+import { KeyBlockBuilder, type StoredValue } from "./key-block.ts";
 import { encodeLogBlock } from "./log-block.ts";
 
 export class SegmentWriter {
@@ -49,11 +49,12 @@ export class SegmentWriter {
     if (this.#rows.length >= blockRowsMax || this.#rowBytes >= logBlockBytes) this.#closeLogBlock();
   }
 
-  addChange(change: Change): void {
+  /** `stored` is the new value as another segment holds it for this change, and saves computing its difference. */
+  addChange(change: Change, stored?: StoredValue): void {
     const isChained = this.#changes.continuesChain(change);
     if (!isChained && (this.#changes.rows >= blockRowsMax || this.#changes.bytes >= keyBlockBytes))
       this.#closeKeyBlock();
-    this.#changes.add(change, isChained);
+    this.#changes.add(change, isChained, stored);
     this.#comparedBytes += change.after?.value.length ?? 0;
   }
 
