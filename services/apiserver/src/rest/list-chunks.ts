@@ -4,8 +4,8 @@ import { concatBytes } from "@keelson/base";
 import type { Kind } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import type { CachedObject } from "../cache/cached-object.ts";
-import { listChunkBytes } from "../limits.ts";
 import { itemsEnd, itemsHead, comma, type ListMetadata, itemPieces } from "./forms.ts";
+import { TimeSlices } from "./time-slices.ts";
 
 export async function* listChunks(
   kind: Kind,
@@ -14,18 +14,15 @@ export async function* listChunks(
   clock: Clock,
 ): AsyncGenerator<Uint8Array> {
   let parts: Uint8Array[] = [itemsHead(kind, metadata)];
-  let bytes = 0;
+  const slices = new TimeSlices(clock);
   for (const [index, object] of objects.entries()) {
     if (index > 0) parts.push(comma);
-    for (const piece of itemPieces(object, kind, false)) {
-      parts.push(piece);
-      bytes += piece.length;
-    }
-    if (bytes < listChunkBytes) continue;
+    const pieces = itemPieces(object, kind, false);
+    parts.push(...pieces);
+    if (!slices.endsAfter(pieces.reduce((bytes, piece) => bytes + piece.length, 0))) continue;
     yield concatBytes(parts);
     parts = [];
-    bytes = 0;
-    await new Promise<void>((resolve) => clock.soon(resolve));
+    await slices.next();
   }
   yield concatBytes([...parts, itemsEnd]);
 }

@@ -4,8 +4,8 @@ import { concatBytes } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
-import { listChunkBytes } from "../limits.ts";
 import { type ListMetadata, variantOf } from "./forms.ts";
+import { TimeSlices } from "./time-slices.ts";
 
 export function protobufList(kind: Kind, metadata: ListMetadata, objects: readonly CachedObject[]): Uint8Array {
   return concatBytes(framed(kind, metadata, objects.map(itemEncoder(kind))));
@@ -21,25 +21,20 @@ export async function* protobufListChunks(
   objects: readonly CachedObject[],
   clock: Clock,
 ): AsyncGenerator<Uint8Array> {
-  const nextTurn = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
+  const slices = new TimeSlices(clock);
   const encode = itemEncoder(kind);
   const items: Uint8Array[] = [];
-  let bytes = 0;
   for (const object of objects) {
     items.push(encode(object));
-    bytes += object.value.length;
-    if (bytes < listChunkBytes) continue;
-    bytes = 0;
-    await nextTurn();
+    if (slices.endsAfter(object.value.length)) await slices.next();
   }
   let chunk: Uint8Array[] = [];
   for (const piece of framed(kind, metadata, items)) {
     chunk.push(piece);
-    bytes += piece.length;
-    if (bytes < listChunkBytes) continue;
+    if (!slices.endsAfter(piece.length)) continue;
     yield concatBytes(chunk);
-    [chunk, bytes] = [[], 0];
-    await nextTurn();
+    chunk = [];
+    await slices.next();
   }
   yield concatBytes(chunk);
 }
