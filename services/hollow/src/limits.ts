@@ -23,7 +23,8 @@ export const requestBytesMax = 16 * 1024 * 1024;
 
 /** Concurrent writes per resource in a fleet. */
 export const nodeWritesMax = 16;
-export const leaseWritesMax = 64;
+/** 5,000 nodes keep renewing every 10 s while a request takes up to half a second. */
+export const leaseWritesMax = 256;
 export const podWritesMax = 32;
 /** Initial and maximum backoff after a failed write. */
 export const retryMinMs = 100;
