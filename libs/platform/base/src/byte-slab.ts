@@ -10,19 +10,19 @@ const heapBytesMax = 64;
 
 /** Use one slab per group of arrays with similar lifetimes. */
 export class ByteSlab {
-  #bytes = new Uint8Array(0);
-  #used = 0;
+  #buffer = new ArrayBuffer(0);
+  #used = slabBytes;
 
   /** Zeroed bytes; their `buffer` is shared, so that views need `byteOffset`. */
   allocate(length: number): Uint8Array {
     if (length <= heapBytesMax || length > sharedBytesMax) return new Uint8Array(length);
-    if (this.#used + length > this.#bytes.length) {
-      this.#bytes = new Uint8Array(slabBytes);
+    if (this.#used + length > slabBytes) {
+      this.#buffer = new ArrayBuffer(slabBytes);
       this.#used = 0;
     }
     const start = this.#used;
     this.#used = start + ((length + 7) & ~7);
-    return new Uint8Array(this.#bytes.buffer, start, length);
+    return new Uint8Array(this.#buffer, start, length);
   }
 }
 

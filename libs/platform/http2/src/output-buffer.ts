@@ -45,10 +45,10 @@ export class OutputBuffer {
     return taken;
   }
 
-  /** Returns a buffer from `take` for reuse, once nothing reads it. */
+  /** Returns a buffer from `take` for reuse, once nothing reads it. Of two, the larger is kept. */
   recycle(taken: Uint8Array): void {
     const { buffer } = taken;
-    if (this.#spare === undefined && buffer.byteLength <= outputBufferKeptBytes) {
+    if (buffer.byteLength > (this.#spare?.length ?? 0) && buffer.byteLength <= outputBufferKeptBytes) {
       this.#spare = new Uint8Array(buffer as ArrayBuffer);
     }
   }

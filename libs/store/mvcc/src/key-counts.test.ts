@@ -38,7 +38,8 @@ test("counts of random ranges over growing and shrinking keys", () => {
     if (round % 7 === 0) counts = new KeyCounts(keys, wide("counts"));
     for (let n = 0; n < 20; n++) {
       const from = prng.below(bound);
-      const to = prng.below(bound);
+      // The last end of a round is the first of the next, as for the pages of a list that changes meanwhile.
+      const to = n % 19 === 0 ? bound - 50 : prng.below(bound);
       const plain = [...model].filter((i) => i >= from && i < to).length;
       expect(counts.count(key(from), key(to))).toBe(plain);
       expect(counts.count(key(from), undefined)).toBe([...model].filter((i) => i >= from).length);

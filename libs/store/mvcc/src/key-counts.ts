@@ -11,6 +11,8 @@ interface Block {
   readonly start: Uint8Array;
   readonly name: string;
   count: number;
+  /** The keys of the block before the last end that was asked for, until one is added or removed. Pages share their end. */
+  before: { readonly end: string; readonly count: number } | undefined;
 }
 
 /** Row keys must not be empty, but the first block starts at the empty key. */
@@ -45,6 +47,7 @@ export class KeyCounts {
     const index = this.#blockOf(byteString(key));
     const block = must(this.#blocks[index], "every key has a block");
     block.count++;
+    block.before = undefined;
     this.#changed.add(block);
     this.#total++;
     if (block.count > countBlockKeysMax) this.#split(index);
@@ -55,6 +58,7 @@ export class KeyCounts {
     const block = must(this.#blocks[index], "every key has a block");
     assert(block.count > 0, "a removed key was counted");
     block.count--;
+    block.before = undefined;
     this.#changed.add(block);
     this.#total--;
     if (block.count > 0 || index === 0) return;
@@ -83,8 +87,15 @@ export class KeyCounts {
     let sum = this.#startsWith(first, from) ? this.#countOf(first) : this.#keys.count(from, second?.start);
     const whole = to === undefined ? last + 1 : last;
     for (let i = first + 1; i < whole; i++) sum += this.#countOf(i);
-    if (to !== undefined) sum += this.#keys.count(must(this.#blocks[last], "the last block exists").start, to);
+    if (to !== undefined) sum += this.#countBefore(last, to);
     return sum;
+  }
+
+  #countBefore(index: number, to: Uint8Array): number {
+    const block = must(this.#blocks[index], "the last block exists");
+    const end = byteString(to);
+    if (block.before?.end !== end) block.before = { end, count: this.#keys.count(block.start, to) };
+    return block.before.count;
   }
 
   #countOf(index: number): number {
@@ -123,5 +134,5 @@ export class KeyCounts {
 }
 
 function newBlock(start: Uint8Array, count: number): Block {
-  return { start, name: byteString(start), count };
+  return { start, name: byteString(start), count, before: undefined };
 }
