@@ -1,3 +1,4 @@
+// How much of a long list is encoded in one turn, by how long the other requests took.
 import { expect, test } from "vitest";
 import { listChunkBytes, listSliceMax } from "../limits.ts";
 import { TimeSlices } from "./time-slices.ts";

@@ -1,3 +1,4 @@
+// Members with and without the native checksum must agree on every WAL record and state hash.
 import { createHash } from "node:crypto";
 import { crc32c } from "@keelson/base";
 import { expect, test } from "vitest";
