@@ -18,7 +18,8 @@ import {
 } from "@keelson/api";
 import { endpointsPerSlice, objectsPerYield } from "../limits.ts";
 import { generatedName, sameJson } from "../shared/names.ts";
-import { controllerReference, controllerReferenceOf } from "../shared/owners.ts";
+import { controllerReference, isControlledBy } from "../shared/owners.ts";
+import { isTerminating } from "../shared/pods.ts";
 import {
   type Backend,
   backendIndexes,
@@ -125,13 +126,10 @@ function* planFamily(view: ObjectView, request: Request): Yielding<readonly Acti
     };
     yield* forEachYielding(yield* assign(own, endpoints), write, slicesPerYield);
   }
-  // A slice that would be deleted is reused, so consumers see one change. Those of an earlier Service go with their owner.
+  // A slice that would be deleted is reused, so consumers see one change, unless the garbage collector may remove it.
   const unused = present.filter(
     (slice) =>
-      slice.addressType === family &&
-      !kept.has(slice) &&
-      controllerReferenceOf(slice)?.uid === service.metadata.uid &&
-      slice.metadata.deletionTimestamp === undefined,
+      slice.addressType === family && !kept.has(slice) && isControlledBy(slice, service) && !isTerminating(slice),
   );
   for (const group of unplaced) {
     const slice = unused.pop();

@@ -1,5 +1,4 @@
 // The pods and ports that back a Service; shared by the Endpoints and EndpointSlice controllers.
-import { bySelector, candidatePods, candidateSelectors, podsByLabel } from "./label-indexes.ts";
 import {
   type Change,
   hasLabels,
@@ -12,6 +11,7 @@ import {
   type ServicePort,
   type Yielding,
 } from "@keelson/api";
+import { bySelector, candidatePods, candidateSelectors, podsByLabel } from "./label-indexes.ts";
 import { isReady, isTerminating, isFinished } from "./pods.ts";
 import { forEachYielding } from "./yielding.ts";
 
