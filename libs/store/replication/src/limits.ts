@@ -86,8 +86,8 @@ export const commitNoticeMs = 3;
 export const repeatedAckMs = 20;
 /** The largest WAL batch whose buffer is reused for the next one. */
 export const walBufferBytesMax = 1 << 20;
-/** A segment is zeroed in pieces of this size. Linux caches each as one folio, and writes to larger ones cost more. */
-export const zeroFillBytes = 128 << 10;
+/** Zeros are written in pieces of this size when a segment is prepared. */
+export const zeroFillBytes = 1 << 20;
 /** Delay before a write that found the disk full is repeated. */
 export const diskFullRetryMs = 500;
 /** Delay before this member publishes its name and URLs again. */
