@@ -24,13 +24,13 @@ export function productImages(
   version: string,
   architecture: Architecture,
 ): Readonly<Record<string, Image>> {
-  const files = installedFiles()
-    .filter(({ path }) => path !== installedNode)
-    .map(({ path, source }) => file(`${home}/${path}`, readFileSync(source)));
+  const installed = installedFiles().filter(({ path }) => path !== installedNode);
+  const addons = installed.map(({ source }) => source).filter((source) => source.endsWith(".node"));
+  const files = installed.map(({ path, source }) => file(`${home}/${path}`, readFileSync(source)));
   const isModule = ({ path }: TarEntry): boolean => path.startsWith(`${home}/node_modules/`);
   // The layers that change least come first, so that they are shared between images.
   const layers = [
-    [...nodeRuntimeFiles(), ...systemFiles],
+    [...nodeRuntimeFiles(addons), ...systemFiles],
     withFolders(files.filter(isModule)),
     withFolders([...files.filter((entry) => !isModule(entry)), ...commands()]),
   ];

@@ -1,11 +1,19 @@
 // The running Node.js binary and its shared libraries, at the same paths as on this machine.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
+import { must } from "@keelson/base";
 import { directory, program, type TarEntry } from "../archive/tar.ts";
 
-export function nodeRuntimeFiles(): TarEntry[] {
-  const libraries = librariesOf(process.execPath);
+/** `addons`: the paths of native addons, whose shared libraries are included too. */
+export function nodeRuntimeFiles(addons: readonly string[] = []): TarEntry[] {
+  const ofNode = librariesOf(process.execPath);
+  const loader = (): string =>
+    must(
+      ofNode.find((path) => basename(path).startsWith("ld-")),
+      "Node.js has a dynamic loader",
+    );
+  const libraries = [...new Set([...ofNode, ...addons.flatMap((addon) => librariesOf(`/${loader()}`, addon))])].sort();
   const folders = new Set(libraries.flatMap(parents));
   return [
     ...[...folders].sort().map((path) => directory(path)),
@@ -16,9 +24,9 @@ export function nodeRuntimeFiles(): TarEntry[] {
 }
 
 /** Paths without the leading slash. The dynamic loader lists them, as it does for ldd. */
-function librariesOf(path: string): readonly string[] {
-  const list = execFileSync(path, { env: { LD_TRACE_LOADED_OBJECTS: "1" }, encoding: "utf8" });
-  return [...list.matchAll(/(?:^|=>)\s*\/(\S+) \(0x/gm)].map((match) => match[1] as string).sort();
+function librariesOf(executable: string, ...args: readonly string[]): readonly string[] {
+  const list = execFileSync(executable, args, { env: { LD_TRACE_LOADED_OBJECTS: "1" }, encoding: "utf8" });
+  return [...list.matchAll(/(?:^|=>)\s*\/(\S+) \(0x/gm)].map((match) => match[1] as string);
 }
 
 /** `lib`, `lib/x86_64-linux-gnu`. */
