@@ -38,22 +38,31 @@ export type EndpointReconciler = {
 export function startEndpointReconciler(parts: EndpointsParts, scope: Scope): EndpointReconciler {
   const own = scope.child("endpoints");
   let lease: bigint | undefined;
+  /** The lease that this server's keys were last written with. */
+  let attached: bigint | undefined;
+  const renew = async (): Promise<void> => {
+    const renewed = lease;
+    if (renewed !== undefined && !(await parts.store.renewLease(renewed)) && lease === renewed) lease = undefined;
+  };
   const reconcile = async (): Promise<void> => {
-    const isLeased = lease !== undefined && (await parts.store.renewLease(lease));
+    const current = (lease ??= await parts.store.grantLease(leaseSeconds));
     let addresses = await announced(parts);
     if (own.stopped) return;
-    if (!isLeased || !ownAddresses(parts).every((address) => addresses.includes(address))) {
-      lease = await announce(parts);
+    if (attached !== current || !ownAddresses(parts).every((address) => addresses.includes(address))) {
+      await announce(parts, current);
+      attached = current;
       addresses = await announced(parts);
     }
     await writeEndpoints(parts, addresses);
   };
-  own.run("reconcile", async () => {
-    while (!own.stopped) {
-      await warnOnFailure(parts, reconcile);
-      await own.sleep(everyMs);
-    }
-  });
+  // Renewals have a loop of their own, because on slow disks the writes of one reconciliation outlast the lease.
+  for (const [name, step] of Object.entries({ renew, reconcile }))
+    own.run(name, async () => {
+      while (!own.stopped) {
+        await warnOnFailure(parts, step);
+        await own.sleep(everyMs);
+      }
+    });
   return {
     withdraw: async () => {
       const { clock } = parts.world;
@@ -91,16 +100,14 @@ async function withdraw(parts: EndpointsParts): Promise<boolean> {
   return others.length > 0;
 }
 
-async function announce(parts: EndpointsParts): Promise<bigint> {
+async function announce(parts: EndpointsParts, lease: bigint): Promise<void> {
   const { store } = parts;
-  const lease = await store.grantLease(leaseSeconds);
   for (const address of ownAddresses(parts)) {
     const [key, value] = [prefix + address, utf8(JSON.stringify({ address }))];
     const { entry } = await store.get(key);
     if (entry === undefined) await store.create(key, value, { lease, cause: systemCause });
     else await store.update(key, value, entry.modRevision, { lease, cause: systemCause });
   }
-  return lease;
 }
 
 function ownAddresses({ config }: EndpointsParts): readonly string[] {
