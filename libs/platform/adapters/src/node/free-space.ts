@@ -5,6 +5,10 @@ import { dirname, resolve } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 
 const mebibyte = 1024 ** 2;
+/** The file system type of ext2, ext3 and ext4. */
+const extType = 0xef53;
+/** ext4 keeps up to this many blocks for its own metadata. It reports them as free, but not even root can write them. */
+const extReservedBlocks = 4096;
 
 /** Throws AppError `dir.unusable` when nothing can be written, and `disk.full` when fewer than `bytesMin` are free. */
 export function requireFreeSpace(directory: string, bytesMin: number): void {
@@ -24,10 +28,12 @@ export function requireFreeSpace(directory: string, bytesMin: number): void {
 
 /** The size of the file system that holds `path`, and how much of it this process can still write. */
 export function diskSpace(path: string): { readonly totalBytes: number; readonly freeBytes: number } {
-  const { bsize, blocks, bfree, bavail } = statfsSync(nearestExisting(path));
+  const { type, bsize, blocks, bfree, bavail } = statfsSync(nearestExisting(path));
   // Some FUSE and network file systems report no size.
   if (blocks === 0) return { totalBytes: Number.POSITIVE_INFINITY, freeBytes: Number.POSITIVE_INFINITY };
-  const free = process.getuid?.() === 0 ? bfree : bavail; // a part is kept for root
+  // Only on ext4 may root write more than others. On btrfs, `bfree` includes space that no file can use.
+  const hasRootReserve = type === extType && process.getuid?.() === 0;
+  const free = hasRootReserve ? Math.max(bavail, bfree - extReservedBlocks) : bavail;
   return { totalBytes: bsize * blocks, freeBytes: bsize * free };
 }
 
