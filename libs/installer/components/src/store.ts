@@ -6,6 +6,10 @@ import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type
 /** A busy member fills the young generation, which then takes two to three times this many MB. */
 export const storeNodeFlags: readonly string[] = ["--max-semi-space-size=8"];
 
+/** For a member that saves memory: more frequent garbage collections, and a shorter Raft log, which is held in memory. */
+const smallNodeFlags: readonly string[] = ["--max-semi-space-size=1", "--optimize-for-size"];
+const shortLog = { "snapshot-count": 1_000, "snapshot-catchup-entries": 1_000 } as const;
+
 /** By default glibc gives each thread its own malloc arena, and what one has freed cannot serve the others. */
 export const storeEnvironment: Readonly<Record<string, string>> = { MALLOC_ARENA_MAX: "1" };
 
@@ -25,6 +29,8 @@ export type StoreOptions = Omit<HistorySettings, "historyMs"> & {
   readonly eventLog: EventLogAccess | undefined;
   /** It hands leadership to another member. */
   readonly avoidsLeadership?: boolean;
+  /** It runs on a small machine, and serves no clients. */
+  readonly savesMemory?: boolean;
   /** For a cluster whose members join, leave and change their addresses. */
   readonly dynamicMembership?: {
     readonly peerAddressesFile: string;
@@ -62,6 +68,7 @@ export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpe
     }),
     ...eventLogFlags(options.eventLog),
     ...(options.avoidsLeadership === true && { "avoid-leadership": true }),
+    ...(options.savesMemory === true && shortLog),
     ...(dynamicMembership && {
       // A new member is a learner until it has caught up, so a join never weakens the quorum.
       "auto-promote": dynamicMembership.autoPromote ?? true,
@@ -76,7 +83,7 @@ export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpe
     stage: 0,
     flags,
     address: options.clientUrl,
-    nodeFlags: storeNodeFlags,
+    nodeFlags: options.savesMemory === true ? smallNodeFlags : storeNodeFlags,
     ownHealth: true,
   });
   return { ...spec, env: { ...spec.env, ...storeEnvironment } };

@@ -30,6 +30,7 @@ export function storeMember(input: MachineInput): ProcessSpec {
     eventLog: eventLogAccess(input, "store"),
     // Only the leader publishes the event log, and a store-only machine has no NATS server.
     avoidsLeadership: settings.role === "store",
+    savesMemory: settings.role === "store",
     // During a join the agent promotes it.
     dynamicMembership: {
       peerAddressesFile: peerAddressesFile(files),
