@@ -1,6 +1,7 @@
 // Protobuf wire format, writing side: one growing buffer, no intermediate objects. A nested message is written
 // in place; its length is known only afterwards, so one byte is kept free for it and the bytes are moved up in
-// the rarer case that it needs more. Called by generated codecs only.
+// the rarer case that it needs more. Long byte strings stay out of the buffer, and are copied once, into the result.
+// Called by generated codecs only.
 import { allocateBytes, assert, emptyBytes, putShortAscii } from "@keelson/base";
 
 const encoder = new TextEncoder();
@@ -10,14 +11,21 @@ const two32 = 0x1_0000_0000;
 const spare: { buffer: Uint8Array | undefined } = { buffer: undefined };
 const spareBytes = 4 * 1024;
 const spareBytesMax = 64 * 1024;
-/** Extra capacity after a long value, for the fields that follow it. */
+/** Extra capacity after a long string, for the fields that follow it. */
 const afterLongBytes = 1024;
+/** From this length on, a byte string costs more to move than to keep apart. */
+const apartBytesMin = 1024;
 /** Strings up to this length are encoded in place, which reserves three bytes per character. */
 const inPlaceCharactersMax = 4096;
+
+/** A byte string that belongs before offset `at` of the buffer. */
+type Apart = { at: number; readonly value: Uint8Array };
 
 export class ByteWriter {
   #buffer: Uint8Array;
   #length = 0;
+  /** In the order of their offsets. */
+  #apart: Apart[] | undefined = undefined;
 
   constructor() {
     this.#buffer = spare.buffer ?? new Uint8Array(spareBytes);
@@ -28,12 +36,13 @@ export class ByteWriter {
   finish(): Uint8Array {
     const written = this.#buffer.subarray(0, this.#length);
     if (this.#buffer.length <= spareBytesMax) spare.buffer = this.#buffer;
-    else if (this.#length > this.#buffer.length / 2) {
+    else if (this.#apart === undefined && this.#length > this.#buffer.length / 2) {
       this.#buffer = emptyBytes;
       return written; // large and mostly full: handed over as it is
     }
     this.#buffer = emptyBytes;
     this.#length = 0;
+    if (this.#apart !== undefined) return interleave(written, this.#apart);
     const bytes = allocateBytes(written.length);
     bytes.set(written);
     return bytes;
@@ -72,7 +81,13 @@ export class ByteWriter {
     this.#length += 8;
   }
 
+  /** `value` must not change before `finish`. */
   bytes(value: Uint8Array): void {
+    if (value.length >= apartBytesMin) {
+      this.uint32(value.length);
+      (this.#apart ??= []).push({ at: this.#length, value });
+      return;
+    }
     this.#reserve(value.length + 5);
     this.#length = putVarint32(this.#buffer, this.#length, value.length);
     this.#buffer.set(value, this.#length);
@@ -96,7 +111,10 @@ export class ByteWriter {
   }
 
   close(start: number): void {
-    const size = this.#length - start;
+    const apart = this.#apart ?? noneApart;
+    let size = this.#length - start;
+    let inside = apart.length;
+    while (inside > 0 && (apart[inside - 1] as Apart).at >= start) size += (apart[--inside] as Apart).value.length;
     if (size < 0x80) {
       this.#buffer[start - 1] = size;
       return;
@@ -106,6 +124,7 @@ export class ByteWriter {
     this.#buffer.copyWithin(start + extra, start, this.#length);
     putVarint32(this.#buffer, start - 1, size);
     this.#length += extra;
+    for (; inside < apart.length; inside++) (apart[inside] as Apart).at += extra;
   }
 
   #varint64(low: number, high: number): void {
@@ -130,6 +149,24 @@ export class ByteWriter {
     larger.set(this.#buffer.subarray(0, this.#length));
     this.#buffer = larger;
   }
+}
+
+const noneApart: readonly Apart[] = [];
+
+function interleave(written: Uint8Array, apart: readonly Apart[]): Uint8Array {
+  let size = written.length;
+  for (const { value } of apart) size += value.length;
+  const bytes = allocateBytes(size);
+  let from = 0;
+  let to = 0;
+  for (const { at, value } of apart) {
+    bytes.set(written.subarray(from, at), to);
+    bytes.set(value, to + at - from);
+    to += at - from + value.length;
+    from = at;
+  }
+  bytes.set(written.subarray(from), to);
+  return bytes;
 }
 
 function putVarint32(buffer: Uint8Array, start: number, value: number): number {

@@ -42,6 +42,27 @@ test("a key-value encodes as protobufjs encodes it, and decodes to itself", () =
   );
 });
 
+test("long and short values in nested messages encode as protobufjs encodes them", () => {
+  const reference = root.lookupType("etcdserverpb.TxnRequest");
+  const bytes = fc
+    .tuple(fc.constantFrom(1, 120, 1_023, 1_024, 16_380, 70_000), fc.nat(8))
+    .map(([length, more]) => new Uint8Array(length + more).map((_, at) => at + more));
+  const { txn } = fc.letrec((tie) => {
+    const put = fc.record({ requestPut: fc.record({ key: bytes, value: bytes, prevKv: fc.constant(true) }) });
+    const operations = fc.array(fc.oneof({ maxDepth: 2 }, put, fc.record({ requestTxn: tie("txn") })), {
+      maxLength: 3,
+    });
+    return { txn: fc.record({ success: operations, failure: operations }) };
+  });
+  fc.assert(
+    fc.property(txn, (message) => {
+      const expected = reference.encode(reference.fromObject(message)).finish();
+      expect(Buffer.compare(etcdserverpb.TxnRequest.encode(message), expected)).toBe(0);
+    }),
+    { seed: 1, numRuns: 60 },
+  );
+});
+
 test("nested messages, oneofs and pre-encoded parts survive a round trip", () => {
   const encodedPut = etcdserverpb.PutRequest.encode({ key: new Uint8Array([1]), value: new Uint8Array(500) });
   const txn = etcdserverpb.TxnRequest.decode(
