@@ -9,6 +9,11 @@ export interface DiskFile {
   read(offset: number, length: number): Promise<Uint8Array>;
   /** `write`, then `datasync` of at least these bytes, as one step where the system can. */
   writeDurably(bytes: Uint8Array, offset: number): Promise<void>;
+  /**
+   * Writes `length` zeros from the start, past the page cache, as are the `writeDurably` calls that then fill the file
+   * in order. For a log that is rarely read. False if the file system cannot do that; then use `write`.
+   */
+  preallocateDirect?(length: number): Promise<boolean>;
   /** Makes written contents durable (fdatasync). */
   datasync(): Promise<void>;
   /** Extends or truncates the file to `length` bytes; new bytes read as zero. */

@@ -136,7 +136,8 @@ export class WalFiles {
     await closingOnError(file, async () => {
       // An unused segment keeps its blocks, which a full disk might not give back.
       if (!this.#unused.delete(sequence)) await file.truncate(0);
-      await fillWithZeros(file, 0, this.#segmentBytes);
+      if ((await file.preallocateDirect?.(this.#segmentBytes)) !== true)
+        await fillWithZeros(file, 0, this.#segmentBytes);
       await file.datasync();
       await this.#disk.syncDirectory(this.#directory);
     });

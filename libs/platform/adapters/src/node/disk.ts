@@ -1,9 +1,11 @@
 // The Disk port over node:fs. Directories are 0700 and files 0600, since they hold the cluster's state.
-import { constants, type Dir, existsSync, write } from "node:fs";
+import { constants, type Dir, existsSync } from "node:fs";
 import { type FileHandle, open, opendir, rename, rm } from "node:fs/promises";
 import { AppError, messageOf } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
+import { DirectAppender } from "./direct-appender.ts";
 import { makeDirectories } from "./directories.ts";
+import { writeAll } from "./write-all.ts";
 
 export function createNodeDisk(): Disk {
   return {
@@ -30,6 +32,8 @@ class NodeFile implements DiskFile {
   readonly #handle: FileHandle;
   /** The same file, open so that a write returns when its bytes are durable. */
   #durable: FileHandle | undefined;
+  /** From `preallocateDirect` until the file is changed in any other way than by appending. */
+  #appender: DirectAppender | undefined;
 
   constructor(path: string, handle: FileHandle) {
     this.#path = path;
@@ -37,12 +41,25 @@ class NodeFile implements DiskFile {
   }
 
   write(bytes: Uint8Array, offset: number): Promise<void> {
-    return failing("disk.write", () => writeAll(this.#handle, bytes, offset));
+    return failing("disk.write", async () => {
+      await this.#endAppending();
+      await writeAll(this.#handle, bytes, offset);
+    });
+  }
+
+  preallocateDirect(length: number): Promise<boolean> {
+    return failing("disk.write", async () => {
+      await this.#endAppending();
+      this.#appender = await DirectAppender.preallocate(this.#path, length);
+      return this.#appender !== undefined;
+    });
   }
 
   /** O_DSYNC: one trip to the thread pool and one system call instead of two each. */
   writeDurably(bytes: Uint8Array, offset: number): Promise<void> {
     return failing("disk.sync", async () => {
+      if (this.#appender?.fits(offset, bytes.length) === true) return this.#appender.append(bytes);
+      await this.#endAppending();
       this.#durable ??= await open(this.#path, constants.O_WRONLY | constants.O_DSYNC);
       await writeAll(this.#durable, bytes, offset);
     });
@@ -66,7 +83,10 @@ class NodeFile implements DiskFile {
   }
 
   truncate(length: number): Promise<void> {
-    return failing("disk.truncate", () => this.#handle.truncate(length));
+    return failing("disk.truncate", async () => {
+      await this.#endAppending();
+      await this.#handle.truncate(length);
+    });
   }
 
   async size(): Promise<number> {
@@ -75,24 +95,17 @@ class NodeFile implements DiskFile {
 
   close(): Promise<void> {
     return failing("disk.close", async () => {
+      await this.#endAppending();
       await this.#durable?.close();
       await this.#handle.close();
     });
   }
-}
 
-/** Uses callbacks, which are cheaper than the handle's promises: sequential requests each cost one WAL write. */
-function writeAll({ fd }: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const writeFrom = (done: number): void => {
-      write(fd, bytes, done, bytes.length - done, offset + done, (error, written) => {
-        if (error !== null) reject(error);
-        else if (done + written < bytes.length) writeFrom(done + written);
-        else resolve();
-      });
-    };
-    writeFrom(0);
-  });
+  async #endAppending(): Promise<void> {
+    const appender = this.#appender;
+    this.#appender = undefined;
+    await appender?.close();
+  }
 }
 
 async function openFile(path: string, create: boolean): Promise<FileHandle> {
