@@ -67,6 +67,8 @@ export interface Core {
   appendedAtTick: number;
   /** Ticks until this member campaigns to replace a leader that is known to be dead; otherwise undefined. */
   successionIn: number | undefined;
+  /** The last term in which this member gave up a pre-vote in favour of another. */
+  withdrewInTerm: number | undefined;
 
   votes: Map<MemberId, boolean>;
   progress: Map<MemberId, Progress>;

@@ -156,6 +156,7 @@ export function onVoteRequest(core: Core, request: VoteRequest): void {
   const reply = { from: core.id, to: request.from, granted };
   if (request.type === "pre-vote") {
     send(core, { ...reply, type: "pre-vote-response", term: granted ? request.term : core.term });
+    if (granted) withdrawFor(core, request.from);
     return;
   }
   if (granted) {
@@ -164,6 +165,16 @@ export function onVoteRequest(core: Core, request: VoteRequest): void {
     resetElectionTimer(core);
   }
   sendWhenDurable(core, { ...reply, type: "vote-response", term: core.term });
+}
+
+/**
+ * Two members whose pre-votes cross would both win them, split the vote, and wait for another timeout. So the one with
+ * the higher id withdraws. It does so once per term, because the other may be unable to reach a quorum.
+ */
+function withdrawFor(core: Core, rival: MemberId): void {
+  if (core.role !== "pre-candidate" || rival > core.id || core.withdrewInTerm === core.term) return;
+  core.withdrewInTerm = core.term;
+  becomeFollower(core, core.term, undefined);
 }
 
 export function onVoteResponse(core: Core, response: VoteResponse): void {

@@ -111,6 +111,7 @@ export class Raft {
       heartbeatElapsed: 0,
       appendedAtTick: 0,
       successionIn: undefined,
+      withdrewInTerm: undefined,
       votes: new Map(),
       progress: new Map(),
       uncommittedBytes: 0,
