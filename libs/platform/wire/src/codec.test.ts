@@ -47,7 +47,7 @@ test("long and short values in nested messages encode as protobufjs encodes them
   const bytes = fc
     .tuple(fc.constantFrom(1, 120, 1_023, 1_024, 16_380, 70_000), fc.nat(8))
     .map(([length, more]) => new Uint8Array(length + more).map((_, at) => at + more));
-  const { txn } = fc.letrec((tie) => {
+  const { txn } = fc.letrec<{ txn: Parameters<typeof etcdserverpb.TxnRequest.encode>[0] }>((tie) => {
     const put = fc.record({ requestPut: fc.record({ key: bytes, value: bytes, prevKv: fc.constant(true) }) });
     const operations = fc.array(fc.oneof({ maxDepth: 2 }, put, fc.record({ requestTxn: tie("txn") })), {
       maxLength: 3,
