@@ -13,7 +13,7 @@ import {
   type TlsMaterial,
 } from "@keelson/ports";
 import { MemberHealth } from "../members/member-health.ts";
-import { serves } from "../members/serves.ts";
+import { commits, serves } from "../members/serves.ts";
 import { FailureDetector, type MemberFailure } from "./failure-detector.ts";
 import { backoffMaxMs, backoffMinMs, callBudgetMs, callTimeoutMs } from "./limits.ts";
 
@@ -161,18 +161,20 @@ export class Endpoints {
     const detector = new FailureDetector({
       clock: this.#clock,
       isReachable: async (timeoutMs) => (await probe?.probe(bareAddress(endpoint), timeoutMs)) !== "silent",
-      isAnotherBetter: () => this.#isAnotherBetter(member),
+      isAnotherBetter: (latencyMs) => this.#isAnotherBetter(member, latencyMs),
       onFailure: (failure) => this.#cut(member, failure),
     });
     const member: Member = { endpoint, channel: this.#connect(endpoint), detector };
     return member;
   }
 
-  async #isAnotherBetter(member: Member): Promise<boolean> {
+  /** A read does not show that another is better: while all disks stall, those that have every committed entry serve it. */
+  async #isAnotherBetter(member: Member, latencyMs: number): Promise<boolean> {
     const others = this.#members.filter((other) => other !== member);
     if (others.length === 0) return false;
     const [own, ...theirs] = await Promise.all([member, ...others].map(({ channel }) => serves(channel)));
-    return own === false && theirs.includes(true);
+    const serving = others.find((_, i) => theirs[i]);
+    return own === false && serving !== undefined && (await commits(serving.channel, latencyMs));
   }
 
   #connect(endpoint: string): RpcChannel {

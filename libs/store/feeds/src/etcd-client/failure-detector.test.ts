@@ -1,5 +1,5 @@
 // Tests that calls to an unreachable host fail over within a second, that a stuck member is left only for one that
-// serves, and that slow or distant members are waited for.
+// commits writes, and that slow or distant members are waited for.
 import { type NetProbe, type RpcChannel, type RpcClient, RpcError, rpcStatus } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
@@ -41,16 +41,16 @@ test.each([
   expect(answered).toEqual([answer, afterMs]);
 });
 
-/** Calls once. Each member answers after its delay, and probes of its port take `roundTripMs`. */
-async function callOnce(delays: Record<string, number>, roundTripMs = 0) {
+/** Calls once. Each member answers after its delay, a write also after `commitMs`, and probes of its port take `roundTripMs`. */
+async function callOnce(delays: Record<string, number>, roundTripMs = 0, commitMs = 0) {
   const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   const rpcClient: RpcClient = {
     connect: (name) => {
       const { promise: closed, reject: close } = Promise.withResolvers<never>();
       closed.catch(() => undefined);
-      const unary = (_method: unknown, _request: unknown, { timeoutMs }: { timeoutMs: number }) => {
+      const unary = ({ path }: typeof method, _request: unknown, { timeoutMs }: { timeoutMs: number }) => {
         const { promise, resolve, reject } = Promise.withResolvers<string>();
-        clock.after(delays[name] ?? 0, () => resolve(name));
+        clock.after((delays[name] ?? 0) + (path.endsWith("/Txn") ? commitMs : 0), () => resolve(name));
         clock.after(timeoutMs, () => reject(new RpcError(rpcStatus.deadlineExceeded, "too late")));
         return Promise.race([closed, promise]);
       };
@@ -83,4 +83,8 @@ test("a member is waited for while the others are as slow", async () => {
 
 test("a host whose round trips outlast the probes is not taken for dead a second time", async () => {
   expect(await callOnce({ one: 900 }, 300)).toMatchObject({ by: "one" });
+});
+
+test("a member is not left for one that serves reads while no write commits", async () => {
+  expect(await callOnce({ one: 10_000, two: 0 }, 0, 10_000)).toEqual({ by: "one", ambiguous: false, afterMs: 10_000 });
 });

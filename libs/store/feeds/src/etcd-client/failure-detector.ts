@@ -2,7 +2,7 @@
 // may be as slow, and an abandoned write has an unknown outcome. There are two reasons:
 //   - Its host is down. Connections take a long time to break, so its port is probed: a live host accepts connections
 //     however busy its processes are.
-//   - It is stuck: silent for much longer than its recent calls took, while another member serves.
+//   - It is stuck: silent for much longer than its recent calls took, while another member commits writes.
 // Nothing runs while no call is pending.
 import { DecayingPeak } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
@@ -14,8 +14,8 @@ export type FailureDetectorOptions = {
   readonly clock: Clock;
   /** Whether the host responds to a connection attempt in time. */
   readonly isReachable: (timeoutMs: number) => Promise<boolean>;
-  /** Whether another member serves and this one does not. */
-  readonly isAnotherBetter: () => Promise<boolean>;
+  /** Whether another member commits writes and this one does not serve. `latencyMs` is that of recent calls. */
+  readonly isAnotherBetter: (latencyMs: number) => Promise<boolean>;
   readonly onFailure: (failure: MemberFailure) => void;
 };
 
@@ -71,8 +71,9 @@ export class FailureDetector {
     const { clock, isAnotherBetter } = this.#options;
     if (silenceMs < silentMs) return undefined;
     if (!(await this.#isReachable())) return "unreachable";
-    if (silenceMs < Math.max(stuckMs, stuckLatencyFactor * this.#latency.at(clock.monoMs()))) return undefined;
-    return (await isAnotherBetter()) ? "stuck" : undefined;
+    const latencyMs = this.#latency.at(clock.monoMs());
+    if (silenceMs < Math.max(stuckMs, stuckLatencyFactor * latencyMs)) return undefined;
+    return (await isAnotherBetter(latencyMs)) ? "stuck" : undefined;
   }
 
   async #isReachable(): Promise<boolean> {

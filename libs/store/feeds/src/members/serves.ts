@@ -1,9 +1,22 @@
-// The health probe of a store member: a small linearizable read, which needs a leader.
+// The health probes of a store member: a small linearizable read, which needs a leader, and a write that changes
+// nothing, which also needs the disks of a quorum.
 import { type RpcCallOptions, type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { probeTimeoutMs } from "./limits.ts";
 
 const probeRequest = { key: new TextEncoder().encode("health"), limit: 1, keysOnly: true };
+/** No revision is negative, so nothing is deleted. */
+const emptyWrite = {
+  compare: [
+    {
+      key: probeRequest.key,
+      target: etcdserverpb.CompareTarget.MOD,
+      result: etcdserverpb.CompareResult.LESS,
+      modRevision: 0,
+    },
+  ],
+  success: [{ requestDeleteRange: { key: probeRequest.key } }],
+};
 const learnerText = "etcdserver: rpc not supported for learner";
 
 /** `withUser` adds the token when auth is enabled. */
@@ -17,6 +30,13 @@ export async function serves(
   } catch (error) {
     return canServe(error);
   }
+}
+
+/** `extraMs` is allowed for slow disks. */
+export function commits(channel: RpcChannel, extraMs: number): Promise<boolean> {
+  return channel
+    .unary(etcdserverpb.KV.Txn, emptyWrite, { timeoutMs: probeTimeoutMs + extraMs })
+    .then(() => true, canServe);
 }
 
 /** False when the member is unreachable, is a learner, has no leader or timed out. */
