@@ -38,19 +38,17 @@ export type EndpointReconciler = {
 export function startEndpointReconciler(parts: EndpointsParts, scope: Scope): EndpointReconciler {
   const own = scope.child("endpoints");
   let lease: bigint | undefined;
-  /** The lease that this server's keys were last written with. */
-  let attached: bigint | undefined;
   const renew = async (): Promise<void> => {
     const renewed = lease;
     if (renewed !== undefined && !(await parts.store.renewLease(renewed)) && lease === renewed) lease = undefined;
   };
   const reconcile = async (): Promise<void> => {
-    const current = (lease ??= await parts.store.grantLease(leaseSeconds));
     let addresses = await announced(parts);
     if (own.stopped) return;
-    if (attached !== current || !ownAddresses(parts).every((address) => addresses.includes(address))) {
-      await announce(parts, current);
-      attached = current;
+    if (lease === undefined || !ownAddresses(parts).every((address) => addresses.includes(address))) {
+      await renew(); // finds out whether the lease has expired
+      lease ??= await parts.store.grantLease(leaseSeconds);
+      await announce(parts, lease);
       addresses = await announced(parts);
     }
     await writeEndpoints(parts, addresses);
