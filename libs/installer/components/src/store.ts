@@ -29,7 +29,7 @@ export type StoreOptions = Omit<HistorySettings, "historyMs"> & {
   readonly eventLog: EventLogAccess | undefined;
   /** It hands leadership to another member. */
   readonly avoidsLeadership?: boolean;
-  /** It runs on a small machine, and serves no clients. */
+  /** It runs on a small machine, and trades CPU time for memory. */
   readonly savesMemory?: boolean;
   /** For a cluster whose members join, leave and change their addresses. */
   readonly dynamicMembership?: {

@@ -10,8 +10,8 @@ export interface DiskFile {
   /** `write`, then `datasync` of at least these bytes, as one step where the system can. */
   writeDurably(bytes: Uint8Array, offset: number): Promise<void>;
   /**
-   * Writes `length` zeros from the start, past the page cache, as are the `writeDurably` calls that then fill the file
-   * in order. For a log that is rarely read. False if the file system cannot do that; then use `write`.
+   * Fills the file with `length` zeros by direct I/O. `writeDurably` calls that then append in order bypass the page
+   * cache too, which suits a log that is rarely read. False if the file system has no direct I/O; then use `write`.
    */
   preallocateDirect?(length: number): Promise<boolean>;
   /** Makes written contents durable (fdatasync). */

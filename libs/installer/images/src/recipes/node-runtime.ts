@@ -8,12 +8,9 @@ import { directory, program, type TarEntry } from "../archive/tar.ts";
 /** `addons`: the paths of native addons, whose shared libraries are included too. */
 export function nodeRuntimeFiles(addons: readonly string[] = []): TarEntry[] {
   const ofNode = librariesOf(process.execPath);
-  const loader = (): string =>
-    must(
-      ofNode.find((path) => basename(path).startsWith("ld-")),
-      "Node.js has a dynamic loader",
-    );
-  const libraries = [...new Set([...ofNode, ...addons.flatMap((addon) => librariesOf(`/${loader()}`, addon))])].sort();
+  const loader = ofNode.find((path) => basename(path).startsWith("ld-"));
+  const ofAddons = addons.flatMap((addon) => librariesOf(`/${must(loader, "Node.js has a dynamic loader")}`, addon));
+  const libraries = [...new Set([...ofNode, ...ofAddons])].sort();
   const folders = new Set(libraries.flatMap(parents));
   return [
     ...[...folders].sort().map((path) => directory(path)),
