@@ -38,7 +38,7 @@ it("a server whose lease has expired is taken out, and the last one stays", asyn
   expect(await ports()).toEqual([6443]);
 });
 
-it("the lease is renewed while writes take longer than it lasts", async () => {
+it("the lease is renewed while writes and renewals take longer than it lasts", async () => {
   const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   const test = await createTestServer(clock, ["--secure-port=6443"]);
   const { store, world } = test.server;
@@ -48,10 +48,10 @@ it("the lease is renewed while writes take longer than it lasts", async () => {
     create: (...args) => world.scope.sleep(20_000).then(() => store.create(...args)),
     renewLease: (id) => {
       renewals++;
-      return store.renewLease(id);
+      return world.scope.sleep(20_000).then(() => store.renewLease(id));
     },
   };
   startEndpointReconciler({ ...test.server, store: slow }, world.scope);
   await clock.advance(19_000);
-  expect(renewals).toBe(9);
+  expect(renewals).toBe(10);
 });

@@ -42,25 +42,27 @@ export function startEndpointReconciler(parts: EndpointsParts, scope: Scope): En
     const renewed = lease;
     if (renewed !== undefined && !(await parts.store.renewLease(renewed)) && lease === renewed) lease = undefined;
   };
+  const startRenewal = (): void => scope.run("renewal", async () => void (await warnOnFailure(parts, renew)));
   const reconcile = async (): Promise<void> => {
     let addresses = await announced(parts);
     if (own.stopped) return;
     if (lease === undefined || !ownAddresses(parts).every((address) => addresses.includes(address))) {
       await renew(); // finds out whether the lease has expired
       lease ??= await parts.store.grantLease(leaseSeconds);
+      startRenewal(); // a slow grant has used up most of the lease
       await announce(parts, lease);
       addresses = await announced(parts);
     }
     await writeEndpoints(parts, addresses);
   };
-  // Renewals have a loop of their own, because on slow disks the writes of one reconciliation outlast the lease.
-  for (const [name, step] of Object.entries({ renew, reconcile }))
-    own.run(name, async () => {
-      while (!own.stopped) {
-        await warnOnFailure(parts, step);
-        await own.sleep(everyMs);
-      }
-    });
+  // A renewal counts from when it enters the store's log. None waits for a write or for the previous renewal, because on
+  // slow disks their responses take longer than the lease lasts.
+  own.run("renew", async () => {
+    for (; !own.stopped; await own.sleep(everyMs)) startRenewal();
+  });
+  own.run("reconcile", async () => {
+    for (; !own.stopped; await own.sleep(everyMs)) await warnOnFailure(parts, reconcile);
+  });
   return {
     withdraw: async () => {
       const { clock } = parts.world;
