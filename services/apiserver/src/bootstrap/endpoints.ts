@@ -42,7 +42,7 @@ export function startEndpointReconciler(parts: EndpointsParts, scope: Scope): En
     const renewed = lease;
     if (renewed !== undefined && !(await parts.store.renewLease(renewed)) && lease === renewed) lease = undefined;
   };
-  const startRenewal = (): void => scope.run("renewal", async () => void (await warnOnFailure(parts, renew)));
+  const startRenewal = (): void => scope.run("renewal", () => warnOnFailure(parts, renew));
   const reconcile = async (): Promise<void> => {
     let addresses = await announced(parts);
     if (own.stopped) return;
