@@ -40,7 +40,7 @@ export const groups: readonly Group[] = [
   {
     name: "commands",
     tier: "ci",
-    include: ["test/e2e/store-{backup,etcdctl,full-disk,operations}.test.ts", "test/parity/**/*.test.ts"],
+    include: ["test/e2e/store-{backup,etcdctl,full-ext4,operations}.test.ts", "test/parity/**/*.test.ts"],
     isParallel: true,
   },
   {
