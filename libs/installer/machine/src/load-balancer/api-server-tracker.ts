@@ -49,7 +49,7 @@ export class ApiServerTracker implements ApiView {
   add(server: string): boolean {
     const known = this.servers.addresses;
     if (known.includes(server) || known.length >= peersMax) return false;
-    this.servers.set([...known, server]);
+    this.servers.addUnconfirmed(server);
     return true;
   }
 

@@ -2,9 +2,9 @@
 // when the others are slow or unreachable too.
 import { EventEmitter } from "node:events";
 import type { Relayed } from "@keelson/supervisor";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { ApiServers } from "./api-servers.ts";
-import type { Health } from "./ask-api-server.ts";
+import type { AskHealth, Health } from "./ask-api-server.ts";
 
 /** The first server answers with `answers`, then with the last of them again; the others always with `others`. */
 function serversThat(answers: readonly Health[], others: Health, othersMs = 0) {
@@ -32,6 +32,14 @@ test("who is gone is left at once", async () => {
   expect([asked(), first?.healthy()]).toEqual([1, false]);
 });
 
+test("failover does not wait for a third server that hangs", async () => {
+  const answers = { "10.0.0.1": "gone", "10.0.0.2": new Promise(() => {}), "10.0.0.3": "ready" };
+  const addresses = Object.keys(answers).map((host) => `${host}:6443`);
+  const [first] = new ApiServers(async ({ host }) => answers[host], "10.0.0.9", addresses).backends();
+  first?.onRefusal?.();
+  await vi.waitFor(() => expect(first?.healthy()).toBe(false));
+});
+
 test("who lags keeps its connections until it was asked three times", async () => {
   const late = serversThat(["unwell", "unwell", "ready"], "ready");
   const lost = serversThat(["unwell"], "ready");
@@ -52,4 +60,37 @@ test.each(["gone", "unwell"] as const)("no server is marked down while no other 
   await new Promise((resolve) => setTimeout(resolve, 50));
   expect(cut).not.toHaveBeenCalled();
   expect(first?.healthy()).toBe(true);
+});
+
+/** Only 10.0.0.1 and 10.0.0.2 exist. */
+function serversOnFakeTime() {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const ask = vi.fn<AskHealth>(async ({ host }) => (["10.0.0.1", "10.0.0.2"].includes(host) ? "ready" : "gone"));
+  return { ask, servers: new ApiServers(ask, "10.0.0.9", ["10.0.0.1:6443"]) };
+}
+
+test("a remembered server is healthy only once it has passed a health check", async () => {
+  const { servers } = serversOnFakeTime();
+  const health = () => servers.backends().map(({ healthy }) => healthy());
+  servers.addUnconfirmed("10.0.0.2:6443");
+  servers.addUnconfirmed("10.0.0.3:6443");
+  expect(health()).toEqual([true, false, false]);
+  await vi.advanceTimersByTimeAsync(10);
+  expect(health()).toEqual([true, true, false]);
+});
+
+test("a server that is down is probed once a second, and no longer when it has left the list", async () => {
+  const { ask, servers } = serversOnFakeTime();
+  servers.addUnconfirmed("10.0.0.3:6443");
+  for (let refusals = 0; refusals < 5; refusals++) {
+    await vi.advanceTimersByTimeAsync(10);
+    servers.backends()[1]?.onRefusal?.();
+  }
+  ask.mockClear();
+  await vi.advanceTimersByTimeAsync(10_500);
+  expect(ask).toHaveBeenCalledTimes(10);
+  servers.set(["10.0.0.1:6443"]);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(ask).toHaveBeenCalledTimes(10);
 });

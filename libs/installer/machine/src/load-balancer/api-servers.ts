@@ -16,7 +16,7 @@ const probesMax = 3;
 const probeIntervalMs = 250;
 /** If the other servers take longer than this, all of them are slow. */
 const quickMs = 250;
-/** How often a server that is down is probed again. */
+/** How often a server that is down is probed again, while it is in the list. */
 const downProbeMs = 1_000;
 
 type KnownServer = {
@@ -25,6 +25,7 @@ type KnownServer = {
   readonly connections: Set<OpenConnection>;
   isDown: boolean;
   isProbing: boolean;
+  nextProbe?: NodeJS.Timeout;
 };
 
 type OpenConnection = { readonly cut: () => void; waitingSinceMs: number | undefined };
@@ -34,6 +35,7 @@ export class ApiServers {
   readonly #own: string;
   readonly #servers = new Map<string, KnownServer>();
   #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
 
   /**
    * `own`: the host of the local API server. It is preferred, so that losing another machine loses no local request.
@@ -51,12 +53,17 @@ export class ApiServers {
   /** `host:port` of each server. Existing connections to other servers stay open. */
   set(addresses: readonly string[]): void {
     for (const address of this.addresses) if (!addresses.includes(address)) this.#servers.delete(address);
-    for (const address of addresses) {
-      if (this.#servers.has(address)) continue;
-      const host = hostOf(address);
-      const port = Number(address.slice(address.lastIndexOf(":") + 1));
-      this.#servers.set(address, { host, port, connections: new Set(), isDown: false, isProbing: false });
-    }
+    for (const address of addresses) if (!this.#servers.has(address)) this.#servers.set(address, serverAt(address));
+  }
+
+  /**
+   * Adds a server that may no longer exist. It is down until it passes a health check, because each connection that is
+   * sent to a lost machine waits for a timeout.
+   */
+  addUnconfirmed(address: string): void {
+    const server = { ...serverAt(address), isDown: true };
+    this.#servers.set(address, server);
+    void this.#checkHealth(server);
   }
 
   backends(): readonly Backend[] {
@@ -71,6 +78,7 @@ export class ApiServers {
   }
 
   close(): void {
+    this.#isClosed = true;
     clearInterval(this.#timer);
     this.cutAll();
   }
@@ -106,9 +114,11 @@ export class ApiServers {
   }
 
   async #checkHealth(server: KnownServer): Promise<void> {
-    if (server.isProbing) return;
+    if (this.#isClosed || server.isProbing || ![...this.#servers.values()].includes(server)) return;
+    clearTimeout(server.nextProbe);
     server.isProbing = true;
-    const health = await this.#healthOf(server);
+    const isUnused = server.isDown && server.connections.size === 0;
+    const health = await (isUnused ? this.#ask(server) : this.#healthOf(server));
     server.isProbing = false;
     if (health === "ready") {
       server.isDown = false;
@@ -119,7 +129,7 @@ export class ApiServers {
       server.isDown = true;
       for (const { cut } of server.connections) cut();
     }
-    if (server.isDown) setTimeout(() => void this.#checkHealth(server), downProbeMs).unref();
+    if (server.isDown) server.nextProbe = setTimeout(() => void this.#checkHealth(server), downProbeMs).unref();
   }
 
   /**
@@ -129,19 +139,27 @@ export class ApiServers {
   async #healthOf(server: KnownServer): Promise<Health> {
     const others = [...this.#servers.values()].filter((other) => other !== server);
     for (let probes = 1; ; probes++) {
-      const asked = others.map((other) => this.#msUntilReady(other));
+      const soonest = this.#msUntilOneIsReady(others);
       const health = await this.#ask(server);
       if (health === "ready") return health;
-      const soonest = Math.min(...(await Promise.all(asked)));
-      if (soonest > (health === "gone" ? Number.MAX_VALUE : quickMs)) return "unwell";
+      if ((await soonest) > (health === "gone" ? Number.MAX_VALUE : quickMs)) return "unwell";
       if (health === "gone" || probes === probesMax) return "gone";
       await new Promise((resolve) => setTimeout(resolve, probeIntervalMs).unref());
     }
   }
 
-  /** Infinity when it is not ready. */
-  async #msUntilReady(server: KnownServer): Promise<number> {
+  /** Does not wait for the slower ones, which may depend on the same lost machine. Infinity when none is ready. */
+  #msUntilOneIsReady(servers: readonly KnownServer[]): Promise<number> {
     const askedMs = performance.now();
-    return (await this.#ask(server)) === "ready" ? performance.now() - askedMs : Number.POSITIVE_INFINITY;
+    const { promise, resolve } = Promise.withResolvers<number>();
+    const asked = servers.map(async (server) => {
+      if ((await this.#ask(server)) === "ready") resolve(performance.now() - askedMs);
+    });
+    return Promise.race([promise, Promise.all(asked).then(() => Number.POSITIVE_INFINITY)]);
   }
+}
+
+function serverAt(address: string): KnownServer {
+  const port = Number(address.slice(address.lastIndexOf(":") + 1));
+  return { host: hostOf(address), port, connections: new Set(), isDown: false, isProbing: false };
 }
