@@ -33,9 +33,14 @@ test("who is gone is left at once", async () => {
 });
 
 test("failover does not wait for a third server that hangs", async () => {
-  const answers = { "10.0.0.1": "gone", "10.0.0.2": new Promise(() => {}), "10.0.0.3": "ready" };
+  const hangs = new Promise<Health>(() => {});
+  const answers: Record<string, Health | Promise<Health>> = {
+    "10.0.0.1": "gone",
+    "10.0.0.2": hangs,
+    "10.0.0.3": "ready",
+  };
   const addresses = Object.keys(answers).map((host) => `${host}:6443`);
-  const [first] = new ApiServers(async ({ host }) => answers[host], "10.0.0.9", addresses).backends();
+  const [first] = new ApiServers(async ({ host }) => answers[host] ?? "gone", "10.0.0.9", addresses).backends();
   first?.onRefusal?.();
   await vi.waitFor(() => expect(first?.healthy()).toBe(false));
 });
@@ -93,4 +98,16 @@ test("a server that is down is probed once a second, and no longer when it has l
   servers.set(["10.0.0.1:6443"]);
   await vi.advanceTimersByTimeAsync(10_000);
   expect(ask).toHaveBeenCalledTimes(10);
+});
+
+test("checks back off while a healthy server has nothing to say, and a new request is checked as early as ever", async () => {
+  const { ask, servers } = serversOnFakeTime();
+  const sockets = { client: new EventEmitter(), upstream: new EventEmitter() };
+  servers.backends()[0]?.onConnection?.({ ...sockets, cut: () => {} } as unknown as Relayed);
+  sockets.client.emit("data");
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(ask).toHaveBeenCalledTimes(10);
+  sockets.client.emit("data");
+  await vi.advanceTimersByTimeAsync(350);
+  expect(ask).toHaveBeenCalledTimes(11);
 });

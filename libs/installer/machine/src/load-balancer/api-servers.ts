@@ -1,12 +1,15 @@
 // The API servers as backends of this machine's load balancer. Health checking is passive: a server is probed only when
 // a client has been waiting for its response. If it is down and another server is up, its connections are closed so
 // that clients fail over immediately.
+import { nextBackoffMs } from "@keelson/base";
 import type { Backend, Relayed } from "@keelson/supervisor";
 import { hostOf } from "../api/server-addresses.ts";
 import type { AskHealth, Health } from "./ask-api-server.ts";
 
 /** A response that takes longer triggers a health check. */
 const silenceMs = 300;
+/** Further checks for the same wait back off up to this, because some HTTP/2 frames get no response at all. */
+const silenceMaxMs = 5_000;
 const checkEveryMs = 50;
 /**
  * Probes before giving up on a server that accepts connections: it may be overloaded, and closing loses in-flight
@@ -28,7 +31,12 @@ type KnownServer = {
   nextProbe?: NodeJS.Timeout;
 };
 
-type OpenConnection = { readonly cut: () => void; waitingSinceMs: number | undefined };
+type OpenConnection = {
+  readonly cut: () => void;
+  /** When the next health check is due. Undefined unless the client is waiting for a response. */
+  checkAtMs: number | undefined;
+  backoffMs: number;
+};
 
 export class ApiServers {
   readonly #ask: AskHealth;
@@ -89,24 +97,25 @@ export class ApiServers {
   }
 
   #watch(server: KnownServer, { client, upstream, cut }: Relayed): void {
-    const open: OpenConnection = { cut, waitingSinceMs: undefined };
+    const open: OpenConnection = { cut, checkAtMs: undefined, backoffMs: silenceMs };
     server.connections.add(open);
     client.on("data", () => {
-      open.waitingSinceMs ??= performance.now();
+      open.checkAtMs = Math.min(open.checkAtMs ?? Number.POSITIVE_INFINITY, performance.now() + silenceMs);
+      open.backoffMs = silenceMs;
       this.#timer ??= setInterval(() => this.#checkWaiting(), checkEveryMs).unref();
     });
-    upstream.on("data", () => (open.waitingSinceMs = undefined));
+    upstream.on("data", () => (open.checkAtMs = undefined));
     client.once("close", () => server.connections.delete(open));
   }
 
   /** Runs only while a client is waiting for a response. */
   #checkWaiting(): void {
-    const since = performance.now() - silenceMs;
+    const nowMs = performance.now();
     let waiting = 0;
     for (const server of this.#servers.values()) {
-      const waits = [...server.connections].filter(({ waitingSinceMs }) => waitingSinceMs !== undefined);
-      waiting += waits.length;
-      if (waits.some(({ waitingSinceMs = since }) => waitingSinceMs < since)) void this.#checkHealth(server);
+      const checks = [...server.connections].flatMap(({ checkAtMs }) => checkAtMs ?? []);
+      waiting += checks.length;
+      if (checks.some((atMs) => atMs <= nowMs)) void this.#checkHealth(server);
     }
     if (waiting > 0) return;
     clearInterval(this.#timer);
@@ -122,9 +131,7 @@ export class ApiServers {
     server.isProbing = false;
     if (health === "ready") {
       server.isDown = false;
-      // The server is only slow: the same wait must not trigger another health check.
-      for (const open of server.connections)
-        if (open.waitingSinceMs !== undefined) open.waitingSinceMs = performance.now();
+      for (const open of server.connections) postponeCheck(open);
     } else if (health === "gone") {
       server.isDown = true;
       for (const { cut } of server.connections) cut();
@@ -162,4 +169,10 @@ export class ApiServers {
 function serverAt(address: string): KnownServer {
   const port = Number(address.slice(address.lastIndexOf(":") + 1));
   return { host: hostOf(address), port, connections: new Set(), isDown: false, isProbing: false };
+}
+
+function postponeCheck(open: OpenConnection): void {
+  if (open.checkAtMs === undefined) return;
+  open.checkAtMs = performance.now() + open.backoffMs;
+  open.backoffMs = nextBackoffMs(open.backoffMs, silenceMs, silenceMaxMs);
 }
