@@ -4,10 +4,12 @@ import type { MachinesScenario, MachinesStage } from "../contract.ts";
 
 const gap = "longest time without an acknowledged write";
 const untilAll = "until every machine is a ready node";
+/** No program is started for this long after a fault, because it would take the CPUs from the failover that is timed. */
+const failoverMs = 3_000;
 
 async function lostForGood({ cluster, fault, heal, sleep }: MachinesStage): Promise<void> {
   await fault("cp-1 burns down", () => cluster.act("lose", "cp-1"));
-  await sleep(3_000);
+  await sleep(failoverMs);
   await heal("another machine takes its name and place", () => cluster.act("join", "cp-1", "cp-2"));
 }
 
@@ -15,6 +17,7 @@ async function eachReplaced({ cluster, fault, heal, sleep, soon }: MachinesStage
   const names = ["cp-1", "cp-2", "cp-3"];
   for (const [i, name] of names.entries()) {
     await fault(`${name} burns down`, () => cluster.act("lose", name));
+    await sleep(failoverMs);
     if ((await cluster.kubectl("worker-1", "get", "nodes")) === undefined)
       await soon("kubectl answers", async () => (await cluster.kubectl("worker-1", "get", "nodes")) !== undefined);
     await heal(`another machine is ${name}`, () => cluster.act("join", name, names[(i + 1) % names.length] as string));
@@ -26,7 +29,7 @@ async function eachReplaced({ cluster, fault, heal, sleep, soon }: MachinesStage
 async function cutAndBoot({ cluster, fault, heal, sleep }: MachinesStage): Promise<void> {
   for (const name of ["cp-1", "cp-3"]) {
     await fault(`power cut of ${name}`, () => cluster.act("cut", name));
-    await sleep(3_000);
+    await sleep(failoverMs);
     await heal(`${name} boots`, () => cluster.act("boot", name));
     await sleep(10_000);
   }
