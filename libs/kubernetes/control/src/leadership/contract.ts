@@ -13,7 +13,7 @@ export type LeadershipOptions = {
   readonly leaseDurationMs: number;
   /** A holder that has not renewed for this long stops writing. Less than `leaseDurationMs`, and scales with it. */
   readonly renewDeadlineMs: number;
-  /** Interval between renewals. */
+  /** Interval between renewals. Extended when API latency is high. */
   readonly retryPeriodMs: number;
   /** Releases the Lease on shutdown, so that a standby takes over immediately. */
   readonly releaseOnCancel: boolean;

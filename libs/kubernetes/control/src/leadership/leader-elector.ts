@@ -22,6 +22,7 @@ import {
   heartbeatLeaseMs,
   effectiveLeaseMs,
   extendedLeaseMaxMs,
+  renewalPeriodMs,
   wholeSeconds,
 } from "./lease-duration.ts";
 import { withLifeline } from "./lifeline-annotation.ts";
@@ -186,7 +187,8 @@ class LeaderElector implements Leadership {
   /** Renews until somebody else holds the Lease or the scope stops. */
   async #hold(scope: Scope): Promise<void> {
     while (!scope.stopped) {
-      const dueMs = this.#renewedMs + this.#options.retryPeriodMs;
+      const tookMs = this.#world.clock.monoMs() - this.#renewedMs;
+      const dueMs = this.#renewedMs + renewalPeriodMs(this.#options, tookMs, this.#actsUntilMs - this.#renewedMs);
       await scope.sleep(Math.max(0, dueMs - this.#world.clock.monoMs()));
       while (!scope.stopped && !(await this.#stillHolds(dueMs)) && !(await this.#tryWrite(dueMs))) {
         if (this.#isDeposed()) return;

@@ -37,7 +37,7 @@ export function leaderFlags(who: string, leaseName: string) {
     "leader-elect-retry-period": {
       kind: "duration",
       default: defaultLeadershipTerms.retryPeriodMs,
-      help: "interval between renewals of the Lease",
+      help: "interval between renewals of the Lease; extended when API latency is high",
     },
     "leader-elect-resource-lock": {
       kind: "string",

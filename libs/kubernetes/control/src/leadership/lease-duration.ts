@@ -9,6 +9,8 @@ export type LeaseTerms = {
 
 /** The Lease covers the retry period plus this many times the slowest recent latency. */
 const latencyMultiple = 5;
+/** Leaves time for the renewal, a write that raced with it, and that write's second attempt. */
+const renewalLatencyMultiple = 3;
 /** Upper bound of the extended duration. */
 export const extendedLeaseMaxMs = 30_000;
 /** The duration written while heartbeats are in use, and the remaining time below which it is written again. */
@@ -41,6 +43,15 @@ export function effectiveLeaseMs({ leaseDurationMs, retryPeriodMs }: LeaseTerms,
   const neededSeconds = wholeSeconds(retryPeriodMs + latencyMultiple * latencyMs);
   if (neededSeconds <= wholeSeconds(leaseDurationMs)) return leaseDurationMs;
   return Math.max(leaseDurationMs, Math.min(extendedLeaseMaxMs, neededSeconds * 1000));
+}
+
+/**
+ * The time from the start of one renewal to the next. A renewal changes the revision that fences the holder's writes, so
+ * those in flight are repeated, and renewals without a pause would starve them. The last one took `tookMs`, and lets the
+ * holder act for `grantedMs`.
+ */
+export function renewalPeriodMs({ retryPeriodMs }: LeaseTerms, tookMs: number, grantedMs: number): number {
+  return Math.max(retryPeriodMs, Math.min(renewalLatencyMultiple * tookMs, grantedMs / 2));
 }
 
 /** Rounds up to whole seconds, the unit of leaseDurationSeconds. */

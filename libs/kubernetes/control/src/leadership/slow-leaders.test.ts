@@ -9,7 +9,11 @@ import { extendedLeaseMaxMs, effectiveLeaseMs } from "./lease-duration.ts";
 import { defaultLeadershipTerms } from "./contract.ts";
 
 type Lease = ObjectLike & {
-  readonly spec?: { readonly leaseDurationSeconds?: number; readonly holderIdentity?: string };
+  readonly spec?: {
+    readonly leaseDurationSeconds?: number;
+    readonly holderIdentity?: string;
+    readonly renewTime?: string;
+  };
 };
 
 async function leaseOf(election: Election): Promise<Lease["spec"]> {
@@ -45,6 +49,20 @@ test("a leader stays while the API server takes seconds for every answer, and th
   for (const { machine } of election.candidates) machine.answerMs = () => 5;
   await election.clock.advance(120_000);
   expect((await leaseOf(election))?.leaseDurationSeconds).toBe(4);
+  await election.stop();
+});
+
+test("when every answer is slow, renewals leave room for the writes that they fence", async () => {
+  const [election, leader] = await three();
+  for (const { machine } of election.candidates) machine.answerMs = () => 3_000;
+  await election.clock.advance(60_000);
+  const renewals = new Set<string | undefined>();
+  for (let seconds = 0; seconds < 120; seconds++) {
+    await election.clock.advance(1_000);
+    renewals.add((await leaseOf(election))?.renewTime);
+    expect(election.acting).toEqual([leader]);
+  }
+  expect(120_000 / renewals.size).toBeGreaterThan(2 * 3_000);
   await election.stop();
 });
 
