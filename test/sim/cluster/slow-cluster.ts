@@ -11,6 +11,11 @@ import { userClient, type UserParts, userProcess } from "./user.ts";
 import { configMap, deployment } from "./workloads.ts";
 
 const startedMs = 8_000;
+/**
+ * A simulated link delays some packets by twice the round trip. Until the members have measured that, they cannot tell it
+ * from a partition, so an election is allowed.
+ */
+const measuringMs = 5_000;
 const stallEveryMs = 40_000;
 const [replicasBefore, replicasAfter] = [2, 4];
 /** As kubectl, which waits for the API server's own timeout. */
@@ -67,7 +72,10 @@ export class SlowCluster {
     const { context, network } = this.#parts;
     context.story("everything becomes slow");
     this.#termBefore = this.#term();
-    if (roundTripMs !== undefined) network.weather.delayMs = roundTripMs / 2;
+    if (roundTripMs !== undefined) {
+      network.weather.delayMs = roundTripMs / 2;
+      context.scheduler.schedule(measuringMs, 5, () => (this.#termBefore = this.#term()));
+    }
     if (syncMs !== undefined) for (const { weather } of this.#members) weather.syncMs = syncMs;
     if (stallMs !== undefined) this.#stallIn(context.prng.fork("stall").float() * 10_000, stallMs);
   }

@@ -17,6 +17,6 @@ export const slownesses: readonly Slowness[] = [
   { syncMs: 1_100 },
   { syncMs: 2_000 },
   { stallMs: 10_000 },
-  { syncMs: 1_100, stallMs: 10_000 },
+  { syncMs: 1_700, stallMs: 10_000 },
   { roundTripMs: 300 },
 ];
