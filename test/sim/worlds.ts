@@ -55,6 +55,6 @@ export function describeOptions(options: object): string {
 
 function wordOf(value: unknown): string {
   if (Array.isArray(value)) return value.join("+") || "none";
-  if (typeof value === "object") return JSON.stringify(value);
-  return String(typeof value === "number" ? +value.toFixed(3) : value);
+  if (typeof value === "number") return String(+value.toFixed(3));
+  return typeof value === "string" ? value : JSON.stringify(value);
 }
