@@ -9,7 +9,7 @@
 // Every Lease write is a revision that all watchers receive. While standbys are connected to its lifeline, the holder
 // therefore writes rarely: in between it reads the Lease to confirm that it still holds it, and sends a heartbeat.
 import { apiVersionOf, formatMicroTime, objectKey } from "@keelson/api";
-import { AppError, backoffMs, type Prng } from "@keelson/base";
+import { AppError, type Prng } from "@keelson/base";
 import type { Clock, Lifelines, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome, Authority } from "../client/contract.ts";
 import { followWatch } from "../informer/watch-stream.ts";
@@ -21,8 +21,8 @@ import {
   heartbeatLeaseRemainingMs,
   heartbeatLeaseMs,
   effectiveLeaseMs,
-  extendedLeaseMaxMs,
   renewalPeriodMs,
+  requestTimeoutMs,
   wholeSeconds,
 } from "./lease-duration.ts";
 import { withLifeline } from "./lifeline-annotation.ts";
@@ -45,8 +45,6 @@ export function createLeadership(world: LeadershipWorld, options: LeadershipOpti
 const attemptPauseMaxMs = 250;
 /** Delay after a failed attempt to replace a holder whose process has exited. */
 const takeoverRetryMs = 20;
-/** Lower bound of a request's timeout. */
-const requestTimeoutMinMs = 100;
 /** After this many fast retries, the failure is not a race with the dead holder's last renewal. */
 const takeoverAttemptsMax = 50;
 
@@ -355,8 +353,7 @@ class LeaderElector implements Leadership {
   /** Request timeout, short enough to fail over to another server before the renew deadline. */
   #timeoutMs(): number {
     const leftMs = this.#actsUntilMs - this.#world.clock.monoMs();
-    const timeoutMs = Math.max(requestTimeoutMinMs, Math.floor((leftMs > 0 ? leftMs : this.#durationMs()) / 2));
-    return backoffMs(1 + this.#unanswered, timeoutMs, Math.max(timeoutMs, extendedLeaseMaxMs));
+    return requestTimeoutMs(leftMs > 0 ? leftMs : this.#durationMs(), this.#unanswered);
   }
 
   #observe(lease: Lease): void {

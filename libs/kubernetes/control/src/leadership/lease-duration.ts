@@ -1,6 +1,7 @@
 // Adapts the lease duration to API latency. It is normally short, so that a hung holder is replaced quickly, and grows
 // when responses are slow: the next holder would be just as slow, and a failover would only lose the work in progress.
 // Holder and standby apply the same rule to their own measurements.
+import { backoffMs } from "@keelson/base";
 
 export type LeaseTerms = {
   readonly leaseDurationMs: number;
@@ -16,6 +17,8 @@ export const extendedLeaseMaxMs = 30_000;
 /** The duration written while heartbeats are in use, and the remaining time below which it is written again. */
 export const heartbeatLeaseMs = 30_000;
 export const heartbeatLeaseRemainingMs = 10_000;
+/** Lower bound of a request's timeout. */
+const requestTimeoutMinMs = 100;
 /** Decay applied to the peak latency on each new sample. */
 const latencyDecay = 0.95;
 
@@ -52,6 +55,12 @@ export function effectiveLeaseMs({ leaseDurationMs, retryPeriodMs }: LeaseTerms,
  */
 export function renewalPeriodMs({ retryPeriodMs }: LeaseTerms, tookMs: number, grantedMs: number): number {
   return Math.max(retryPeriodMs, Math.min(renewalLatencyMultiple * tookMs, grantedMs / 2));
+}
+
+/** Half of the time that is left, doubled for each request that got no response. */
+export function requestTimeoutMs(leftMs: number, unanswered: number): number {
+  const timeoutMs = Math.max(requestTimeoutMinMs, Math.floor(leftMs / 2));
+  return backoffMs(1 + unanswered, timeoutMs, Math.max(timeoutMs, extendedLeaseMaxMs));
 }
 
 /** Rounds up to whole seconds, the unit of leaseDurationSeconds. */
