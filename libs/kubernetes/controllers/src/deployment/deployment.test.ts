@@ -187,6 +187,26 @@ describe("a rolling update", () => {
     ]);
     expect(sizes(made)).toEqual(expected);
   });
+
+  it("keeps the minimum available while the old set's status still counts pods that it is deleting", () => {
+    for (let wanted = 1; wanted <= 8; wanted++) {
+      for (let maxUnavailable = 0; maxUnavailable < wanted; maxUnavailable++) {
+        for (let replicas = wanted - maxUnavailable; replicas <= wanted; replicas++) {
+          const sizesWith = (ready: number) =>
+            sizes(
+              plan([
+                deployment(wanted, "b", { rolloutLimits: { maxSurge: 1, maxUnavailable }, ...annotated }),
+                replicaSet("old", "a", { replicas, ready, revision: 1, desired: wanted, age: 60 }),
+                replicaSet("new", "b", { replicas: wanted + 1 - replicas, ready: 0, revision: 2, desired: wanted }),
+              ]),
+            );
+          const stale = sizesWith(replicas + 4);
+          expect(stale["old"] ?? replicas).toBe(wanted - maxUnavailable);
+          expect(stale).toEqual(sizesWith(replicas));
+        }
+      }
+    }
+  });
 });
 
 describe("scaling in the middle of a rollout", () => {

@@ -1,6 +1,6 @@
 // Advances a rolling update: scales the current ReplicaSet up within maxSurge, and the old ones down within
 // maxUnavailable.
-import type { Action } from "@keelson/api";
+import type { Action, ReplicaSet } from "@keelson/api";
 import { isRolling, maxSurge, maxUnavailable, wantedReplicas } from "./rollout-limits.ts";
 import { availableOf, replicasOf, sum, type Family } from "./family.ts";
 import { present, scaleTo } from "./scale.ts";
@@ -27,19 +27,19 @@ export function planRolling(family: Family): readonly Action[] {
 function shrinkOld({ deployment, current, old, all }: Family): readonly Action[] {
   if (sum(old, replicasOf) === 0) return [];
   const minAvailable = wantedReplicas(deployment) - maxUnavailable(deployment);
-  const currentUnavailable = replicasOf(current) - availableOf(current);
+  const currentUnavailable = replicasOf(current) - stayingAvailable(current);
   const maxScaleDown = sum(all, replicasOf) - minAvailable - currentUnavailable;
   if (maxScaleDown <= 0) return [];
   const sizes = new Map(old.map((set) => [set, replicasOf(set)]));
   // Remove unhealthy pods first, since that does not reduce availability.
   let left = maxScaleDown;
   for (const set of old) {
-    const unhealthy = Math.max(0, replicasOf(set) - availableOf(set));
+    const unhealthy = replicasOf(set) - stayingAvailable(set);
     const cut = Math.min(left, unhealthy);
     sizes.set(set, replicasOf(set) - cut);
     left -= cut;
   }
-  let spare = sum(all, availableOf) - minAvailable;
+  let spare = sum(all, stayingAvailable) - minAvailable;
   for (const set of old) {
     if (spare <= 0) break;
     const size = sizes.get(set) ?? 0;
@@ -50,4 +50,9 @@ function shrinkOld({ deployment, current, old, all }: Family): readonly Action[]
   return present(
     old.filter((set) => sizes.get(set) !== replicasOf(set)).map((set) => scaleTo(deployment, set, sizes.get(set) ?? 0)),
   );
+}
+
+/** After a scale-down, a ReplicaSet's status counts the surplus pods until its controller has seen them terminate. */
+function stayingAvailable(set: ReplicaSet | undefined): number {
+  return Math.min(availableOf(set), replicasOf(set));
 }
