@@ -37,6 +37,8 @@ export const segmentsPerRetention = 7;
 export const segmentsPerSizeLimit = 16;
 /** A smaller segment is merged with whatever follows it, because rewriting it costs little. */
 export const smallSegmentBytes = 256 * 1024;
+/** The factor by which a merge lets any other segment grow. A larger one rewrites less, and leaves more to search. */
+export const mergeGrowthMin = 4;
 /** Segments in one merge. One block of each is in memory. */
 export const mergedSegmentsMax = 16;
 

@@ -2,7 +2,7 @@
 import type { SegmentSummary } from "./contract.ts";
 import type { Horizon } from "./file-names.ts";
 import { mergedSegmentsMax, segmentBytesMax, segmentSpanMsMax, smallSegmentBytes } from "./limits.ts";
-import { segmentsPerRetention, segmentsPerSizeLimit } from "./limits.ts";
+import { mergeGrowthMin, segmentsPerRetention, segmentsPerSizeLimit } from "./limits.ts";
 
 /** Infinity stands for no limit. */
 export interface Retention {
@@ -40,8 +40,8 @@ export function segmentSpanMs({ retentionMs }: Retention): number {
 
 /**
  * Adjacent segments to merge; empty if there are none. Of those that together fit one segment, the newest are merged
- * whenever they outweigh an older one, so a revision is rewritten a logarithmic number of times. The rest follow once
- * no further segment fits.
+ * with an older one once that makes it `mergeGrowthMin` times as large, so a revision is rewritten a logarithmic number
+ * of times. The rest follow once no further segment fits.
  */
 export function nextMerge<S extends SizedSegment>(segments: readonly S[], retention: Retention): readonly S[] {
   const groups = groupsOf(segments, retention);
@@ -80,7 +80,7 @@ function outweighed<S extends SizedSegment>(group: readonly S[]): readonly S[] {
   let newerBytes = group.reduce((sum, { bytes }) => sum + bytes, 0);
   for (const [i, { bytes }] of group.entries()) {
     newerBytes -= bytes;
-    if (bytes <= Math.max(newerBytes, smallSegmentBytes)) return group.slice(i);
+    if (bytes <= Math.max(newerBytes / (mergeGrowthMin - 1), smallSegmentBytes)) return group.slice(i);
   }
   return [];
 }

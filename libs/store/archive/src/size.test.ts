@@ -1,4 +1,5 @@
-// Proves that a small change costs a small part of its object, also when every change is sealed on its own.
+// Proves that a small change costs a small part of its object, also when every change is sealed on its own, and that
+// merges rewrite little.
 import { createPrng } from "@keelson/base";
 import { createMemoryDisk } from "@keelson/sim";
 import { expect, test } from "vitest";
@@ -18,4 +19,25 @@ test("an hourly change to 8 KB that cannot be compressed costs less than a tenth
   }
   expect(archive.bytes / hours).toBeLessThan(800);
   expect(archive.segments).toHaveLength(2);
+});
+
+test("a busy store's revisions are rewritten a few times, and lie in few segments", () => {
+  const sealedBytes = 512 * 1024;
+  const sealed = 2_000;
+  const segments = [];
+  let [rewrittenBytes, segmentsMax] = [0, 0];
+  for (let last = 1; last <= sealed; last++) {
+    const summary = { after: last - 1, last, revisions: 1, firstTimeMs: 0, lastTimeMs: 0, isThinned: false };
+    segments.push({ summary, bytes: sealedBytes });
+    const sources = nextMerge(segments, { retentionMs: Infinity, bytesMax: Infinity });
+    if (sources.length > 0) {
+      const bytes = sources.reduce((sum, source) => sum + source.bytes, 0);
+      const merged = { summary: { ...sources.at(-1).summary, after: sources[0].summary.after }, bytes };
+      segments.splice(segments.indexOf(sources[0]), sources.length, merged);
+      rewrittenBytes += bytes;
+    }
+    segmentsMax = Math.max(segmentsMax, segments.length);
+  }
+  expect(rewrittenBytes / (sealed * sealedBytes)).toBeLessThan(3.5);
+  expect(segmentsMax).toBeLessThan(24);
 });
