@@ -4,8 +4,8 @@ import { historyIndexBytesFor } from "./history.ts";
 import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";
 import { type LogStoreAccess, logStoreFlags } from "./nats/log-store.ts";
 
-/** Reads allocate so fast that a smaller young generation costs them a tenth of their rate. */
-export const apiserverNodeFlags: readonly string[] = ["--max-semi-space-size=32"];
+/** In a smaller young generation, a busy server's requests outlive two collections and end up in the old one. */
+export const apiserverNodeFlags: readonly string[] = ["--max-semi-space-size=64"];
 
 export type ApiserverOptions = {
   readonly bindAddress: string;

@@ -6,13 +6,15 @@ import { takeYoungCollections } from "./young-collection.ts";
 
 type Tuning = HeapSize | "streaming";
 
+const buffersCounted = "--external-memory-accounted-in-global-limit";
 const buffersApart = "--no-external-memory-accounted-in-global-limit";
 const flagsOf: Readonly<Record<Tuning, readonly string[]>> = {
   // Left to itself, V8 lets a busy heap grow to four times its live size.
   small: ["--heap-growing-percent=100", "--no-memory-reducer-favors-memory", buffersApart],
   streaming: ["--heap-growing-percent=250", "--no-memory-reducer-favors-memory", buffersApart],
   medium: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", buffersApart],
-  large: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", "--external-memory-accounted-in-global-limit"],
+  // Without an idle core, marking such a heap holds up requests for a second or more, so it is done less often.
+  large: ["--heap-growing-percent=100", "--memory-reducer-favors-memory", buffersCounted],
 };
 
 /** Runs for the life of the process. Call it after startup, because changing V8 flags invalidates the compile cache. */
