@@ -19,7 +19,7 @@ const help = `npm run bench -- scale [FLAGS]     (needs root, clusterloader2 and
   --nodes N               simulated nodes, which renew their Leases every 10 s (5000)
   --pods N                (150000)
   --services N            each has a Deployment; a multiple of 50 (10000)
-  --rate N                pods per second (100)
+  --rate N                pods per second (90)
   --kill-every N          seconds between kills of the store's leader (60)
   --reports DIR           for clusterloader2's log and reports (a temporary directory)
 `;
@@ -30,7 +30,7 @@ const options = {
   nodes: { type: "string", default: "5000" },
   pods: { type: "string", default: "150000" },
   services: { type: "string", default: "10000" },
-  rate: { type: "string", default: "100" },
+  rate: { type: "string", default: "90" },
   "kill-every": { type: "string", default: "60" },
   reports: { type: "string" },
   help: { type: "boolean", default: false },
