@@ -24,17 +24,20 @@ test("an hourly change to 8 KB that cannot be compressed costs less than a tenth
 test("a busy store's revisions are rewritten a few times, and lie in few segments", () => {
   const sealedBytes = 512 * 1024;
   const sealed = 2_000;
-  const segments = [];
+  const segmentOf = (after: number, last: number) => ({
+    summary: { clusterId: 1n, after, last, revisions: 1, firstTimeMs: 0, lastTimeMs: 0, isThinned: false },
+    bytes: (last - after) * sealedBytes,
+  });
+  const segments: ReturnType<typeof segmentOf>[] = [];
   let [rewrittenBytes, segmentsMax] = [0, 0];
   for (let last = 1; last <= sealed; last++) {
-    const summary = { after: last - 1, last, revisions: 1, firstTimeMs: 0, lastTimeMs: 0, isThinned: false };
-    segments.push({ summary, bytes: sealedBytes });
+    segments.push(segmentOf(last - 1, last));
     const sources = nextMerge(segments, { retentionMs: Infinity, bytesMax: Infinity });
-    if (sources.length > 0) {
-      const bytes = sources.reduce((sum, source) => sum + source.bytes, 0);
-      const merged = { summary: { ...sources.at(-1).summary, after: sources[0].summary.after }, bytes };
-      segments.splice(segments.indexOf(sources[0]), sources.length, merged);
-      rewrittenBytes += bytes;
+    const [oldest, newest] = [sources[0], sources.at(-1)];
+    if (oldest !== undefined && newest !== undefined) {
+      const merged = segmentOf(oldest.summary.after, newest.summary.last);
+      segments.splice(segments.indexOf(oldest), sources.length, merged);
+      rewrittenBytes += merged.bytes;
     }
     segmentsMax = Math.max(segmentsMax, segments.length);
   }
