@@ -5,7 +5,7 @@ import { definitionOf } from "../../../services/apiserver/src/testing/definition
 import { type Cluster, withCluster } from "../cluster.ts";
 import { namespace } from "./applications.ts";
 import { directoryOf, type Disk, type Observation, observe, volumesOf, writeVolumes } from "./observe.ts";
-import { type Command, definitionPath, type Script, scriptOf } from "./script.ts";
+import { type Command, definitionPath, isDeletion, type Script, scriptOf } from "./script.ts";
 import type { Client } from "./tools.ts";
 import { differencesOf, excuseFor, keyOf } from "./verdict.ts";
 
@@ -56,8 +56,8 @@ function compare(undone: Undone, twin: Course, count: (name: string) => void): v
   count(excused.size === 0 ? "equal" : "equal but for what the plan said");
   for (const excuse of new Set(excused.values())) count(`excused by ${excuse}`);
   const answers = undone.next.find((answer, index) => answer !== twin.next[index]);
-  if (!jsonEqual(undone.next, twin.next) && ![...excused.keys()].some((key) => key.startsWith("jobs/")))
-    throw new Error(`the next deployment differs: ${answers}`);
+  const lacksObject = [...excused].some(([key, excuse]) => key.startsWith("jobs/") || excuse === "incomplete");
+  if (!jsonEqual(undone.next, twin.next) && !lacksObject) throw new Error(`the next deployment differs: ${answers}`);
   const [difference] = differencesOf(undone.nextState, twin.nextState).filter(({ key }) => !excused.has(key));
   if (difference !== undefined)
     throw new Error(`after the next deployment, ${difference.key}: ${difference.aspect}${difference.text}`);
@@ -96,6 +96,7 @@ class Twin {
     const plan = await this.#plan(`${query}&deleteData=true`);
     if (plan.destroys.length > 0 && (await this.#plan(query)).steps.length > 0)
       throw new Error("an older client gets steps that destroy data");
+    this.#checkUnrestoredClaims(plan);
     const [conflict] = plan.conflicts;
     if (conflict !== undefined && later.length === 0)
       throw new Error(`refused: ${conflict.object} ${conflict.message}`);
@@ -103,6 +104,16 @@ class Twin {
     const claimOfVolume = await this.#undo(plan);
     if (conflict !== undefined) return this.#skip("forced");
     return { ...(await this.#finish(answers)), plan, claimOfVolume };
+  }
+
+  /** A note must not excuse a claim that the undo should have restored. */
+  #checkUnrestoredClaims({ notes }: UndoPlan): void {
+    const deletions = [...this.#script.earlier, ...this.#script.later].filter(isDeletion);
+    for (const { type, ref } of notes) {
+      if (type !== "incomplete" || ref.resource !== "persistentvolumeclaims") continue;
+      if (!deletions.some(({ isHelm, text }) => (isHelm === true ? text === ref.name : text.includes(keyOf(ref)))))
+        throw new Error(`${keyOf(ref)} is not restored, although no other command deleted it`);
+    }
   }
 
   #skip(reason: string): undefined {

@@ -73,11 +73,10 @@ export function scriptOf(seed: number): Script {
   ]);
   const extra = author.forgetting(() => author.command(target, { deletes: target.name === "batch" ? 0.75 : 0.4 }));
   // Most commands fail on a deleted object, and a deployment mostly overwrites the extra command: neither shows much.
-  const isDeletion = /^(?:delete|helm uninstall)/.test(extra.type);
-  const isAllGone = extra.type === "delete namespace" || (isDeletion && author.applications.length === 1);
+  const isAllGone = extra.type === "delete namespace" || (isDeletion(extra) && author.applications.length === 1);
   const later = times(isAllGone ? 0 : prng.pick([0, 0, 1, 2]), () => {
     const others = author.applications.filter((one) => one !== target);
-    const application = prng.pick(isDeletion && others.length > 0 ? others : author.applications);
+    const application = prng.pick(isDeletion(extra) && others.length > 0 ? others : author.applications);
     return author.command(application, { deletes: 0.1, deploys: application === target ? 0.1 : 0.4 });
   });
   return {
@@ -90,6 +89,10 @@ export function scriptOf(seed: number): Script {
     isForced: prng.chance(0.5),
     helmHasSession: prng.chance(0.5),
   };
+}
+
+export function isDeletion({ type }: Command): boolean {
+  return /^(?:delete|helm uninstall)/.test(type);
 }
 
 class Author {

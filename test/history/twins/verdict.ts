@@ -42,6 +42,14 @@ const excuses: Partial<
   "ephemeral-data": ({ ref }) => [[applicationOf(ref.name), "ephemeral"]],
   finished: ({ ref }) => [[keyOf(ref), "missing"]],
   hook: ({ ref }) => [[keyOf(ref), "missing"]],
+  incomplete: ({ ref }) =>
+    ref.resource === "persistentvolumeclaims"
+      ? [
+          [keyOf(ref), "missing"],
+          [`persistentvolumes/${ref.name}`, "released"],
+          [applicationOf(ref.name), "pods", "ephemeral"],
+        ]
+      : [],
   "left-behind": ({ ref }, claimOfVolume) =>
     ref.resource === "persistentvolumes"
       ? [[`persistentvolumes/${claimOfVolume.get(ref.name)}`, "released"]]

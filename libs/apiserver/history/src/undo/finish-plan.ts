@@ -12,7 +12,8 @@ import { type Planned, type Planner, uidIn } from "./planner.ts";
 import { rankOf } from "./restorable.ts";
 import { restoreClaims } from "./restore-claims.ts";
 import { keepStaleDependents } from "./stale-dependents.ts";
-import { hasEphemeralVolumes, replacesPods } from "./workloads.ts";
+import { noteUnrestoredClaims } from "./unrestored-claims.ts";
+import { hasEphemeralVolumes, startsPods } from "./workloads.ts";
 
 type Undo = PlanOptions & {
   readonly reason: string;
@@ -28,6 +29,7 @@ export async function finishPlan(planner: Planner, { reason, changes, start, may
   await keepStaleDependents(planner);
   noteDifferences(planner);
   await noteOrphans(planner);
+  await noteUnrestoredClaims(planner, start);
   await noteGitOps(planner, changes);
   const destroys = await lossesOf(planner, adoptions);
   const { conflicts, notes } = planner;
@@ -51,8 +53,7 @@ function noteDifferences(planner: Planner): void {
       const name = `${textAt(owner, "kind")} ${textAt(owner, "name")}`;
       if (!restored.has(uidIn(owner))) planner.note(step.ref, "no-owner", `is no longer owned by ${name}`);
     }
-    const startsPods = before === undefined || replacesPods(before, after) || replacesPods(after, before);
-    if (startsPods && hasEphemeralVolumes(after))
+    if (startsPods(before, after) && hasEphemeralVolumes(after))
       planner.note(step.ref, "ephemeral-data", "the ephemeral volumes of its new pods start empty");
     if (step.action === "create" && isResource(step.ref, "jobs.batch"))
       planner.note(step.ref, "job-resumes", describeResumption(step.progress));

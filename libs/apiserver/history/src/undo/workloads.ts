@@ -1,5 +1,5 @@
 // What a change to a workload does to its pods and claims.
-import { fieldAt, jsonEqual, type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
+import { fieldAt, jsonEqual, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
 
 /** Fields of workloads whose change can make the controller delete pods, or the Jobs that hold them. */
 const disruptiveFields = [
@@ -13,6 +13,11 @@ export function replacesPods(before: JsonObject, after: JsonObject): boolean {
   return replicasOf(after) < replicasOf(before) || replacesAllPods(before, after);
 }
 
+/** True if the workload's controller may create pods after this change. Without `before`, the workload is new. */
+export function startsPods(before: JsonObject | undefined, after: JsonObject): boolean {
+  return before === undefined || replacesPods(before, after) || replacesPods(after, before);
+}
+
 export function replacesAllPods(before: JsonObject, after: JsonObject): boolean {
   return disruptiveFields.some((name) => !jsonEqual(fieldAt(before, "spec", name), fieldAt(after, "spec", name)));
 }
@@ -22,10 +27,19 @@ export function replicasOf(workload: JsonObject): number {
 }
 
 /** Of a pod or any workload. */
-export function hasEphemeralVolumes(object: JsonObject): boolean {
-  return [[], ["spec", "template"], ["spec", "jobTemplate", "spec", "template"]].some((path) =>
-    listAt(objectAt(object, ...path), "spec", "volumes").some((volume) => fieldAt(volume, "ephemeral") !== undefined),
+function volumesOf(object: JsonObject): readonly JsonValue[] {
+  return [[], ["spec", "template"], ["spec", "jobTemplate", "spec", "template"]].flatMap((path) =>
+    listAt(objectAt(object, ...path), "spec", "volumes"),
   );
+}
+
+export function hasEphemeralVolumes(object: JsonObject): boolean {
+  return volumesOf(object).some((volume) => fieldAt(volume, "ephemeral") !== undefined);
+}
+
+/** The names of the claims that its pods need, and that no controller creates for them. */
+export function mountedClaims(object: JsonObject): ReadonlySet<string> {
+  return new Set(volumesOf(object).flatMap((volume) => textAt(volume, "persistentVolumeClaim", "claimName") || []));
 }
 
 export function deletesClaims(set: JsonObject | undefined, when: "whenScaled" | "whenDeleted"): boolean {
