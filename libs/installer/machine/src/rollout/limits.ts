@@ -10,7 +10,7 @@ export const crossSignedCasMax = 16;
 /** Of what a machine says, as the coordinator prints it. */
 export const textLengthMax = 2_000;
 
-/** An agent opens its port a moment after its machine has joined, and again for each new certificate. */
+/** An agent opens its port a moment after its machine has joined. */
 export const connectLimitMs = 2_000;
 export const callTimeoutMs = 30_000;
 /** Sending a package over a slow link, or unpacking it on a slow disk. */

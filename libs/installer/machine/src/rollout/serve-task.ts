@@ -1,4 +1,5 @@
 // The agent task that listens for the orders of a rollout, with the serving certificate that the machine has anyway.
+import { createSecureContext } from "node:tls";
 import { createNodeHttpServer } from "@keelson/adapters/http";
 import { certificatesIn, textOf } from "@keelson/pki";
 import type { HttpListener } from "@keelson/ports";
@@ -19,7 +20,7 @@ const firstCertificatePollMs = 500;
 export function serveRollouts(context: Context): RunningTask {
   const { files, settings, supervisor } = context;
   const handler = orderHandler({ files, supervisor, name: settings.name });
-  let serving: { readonly certificate: string; readonly listener: HttpListener } | undefined;
+  let serving: { readonly tls: RenewableTls; readonly listener: HttpListener } | undefined;
   const close = async (): Promise<void> => {
     const listener = serving?.listener;
     serving = undefined;
@@ -29,15 +30,41 @@ export function serveRollouts(context: Context): RunningTask {
     const pair = servingPair(context);
     if (pair === undefined) return { againMs: firstCertificatePollMs };
     pinCas(files, settings.role === "store" ? undefined : pair.certificate);
-    if (pair.certificate === serving?.certificate) return { againMs: reloadEveryMs };
-    await close();
-    const address = `${settings.address}:${machinePorts.rollout}`;
-    const tls = { ...pair, ca: trustedCas(files) };
-    serving = { ...pair, listener: await createNodeHttpServer().listen({ address, tls }, handler) };
-    if (signal.aborted) await close();
+    if (serving === undefined) {
+      const address = `${settings.address}:${machinePorts.rollout}`;
+      const tls = new RenewableTls(pair, trustedCas(files));
+      serving = { tls, listener: await createNodeHttpServer().listen({ address, tls }, handler) };
+      if (signal.aborted) await close();
+    } else if (pair.certificate !== serving.tls.certificate) serving.tls.renew(pair, trustedCas(files));
     return { againMs: reloadEveryMs };
   });
   return { warnings: task.warnings, stop: () => Promise.resolve(task.stop()).then(close) };
+}
+
+/** Lets a listener change its certificate without closing the connections of a rollout in progress. */
+class RenewableTls {
+  certificate: string;
+  key: string;
+  ca: string;
+  #reload: (() => void) | undefined;
+
+  constructor({ certificate, key }: Pair, ca: string) {
+    this.certificate = certificate;
+    this.key = key;
+    this.ca = ca;
+  }
+
+  onChange(reload: () => void): () => void {
+    this.#reload = reload;
+    return () => (this.#reload = undefined);
+  }
+
+  /** Throws, and keeps the present certificate, if the key is not that of the new one yet. */
+  renew(pair: Pair, ca: string): void {
+    createSecureContext({ cert: pair.certificate, key: pair.key });
+    Object.assign(this, pair, { ca });
+    this.#reload?.();
+  }
 }
 
 /** Undefined on a worker whose kubelet has no serving certificate yet. */
