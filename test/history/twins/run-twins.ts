@@ -108,9 +108,12 @@ class Twin {
 
   /** A note must not excuse a claim that the undo should have restored. */
   #checkUnrestoredClaims({ notes }: UndoPlan): void {
-    const deletions = [...this.#script.earlier, ...this.#script.later].filter(isDeletion);
+    const { earlier, later } = this.#script;
+    const deletions = [...earlier, ...later].filter(isDeletion);
+    const mayScaleDown = later.some(({ type, text }) => /^(?:scale|deploy)/.test(type) && /\bdb\b/.test(text));
     for (const { type, ref } of notes) {
       if (type !== "incomplete" || ref.resource !== "persistentvolumeclaims") continue;
+      if (mayScaleDown && ref.name.startsWith("data-db-")) continue;
       if (!deletions.some(({ isHelm, text }) => (isHelm === true ? text === ref.name : text.includes(keyOf(ref)))))
         throw new Error(`${keyOf(ref)} is not restored, although no other command deleted it`);
     }
@@ -142,6 +145,8 @@ class Twin {
     const pods = (await this.#cluster.api.server.history.catchUp()).forward(0);
     const runs = [...pods].filter(({ ref, type }) => type === "create" && /^batch-0-\w+$/.test(ref.name)).length;
     if (state.has("jobs/batch")) state.set("jobs/batch", { ...state.get("jobs/batch"), runs });
+    // It is chance which pods a ReplicaSet removes, so those that later commands have added must not differ.
+    await writeVolumes(this.#cluster, this.#disk, "written to");
     const next = await this.#runAll(this.#script.next);
     return { later, state, next, nextState: await observe(this.#cluster, this.#disk) };
   }

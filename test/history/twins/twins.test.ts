@@ -26,6 +26,7 @@ test.each(cases)("%s comes back as if it had never been deleted", { timeout: 120
 test.each([
   ["a claim whose earlier deletion a scale-down has completed", 495_919_473, "incomplete"],
   ["a claim that was deleted after a scale-down", 495_919_191, "incomplete"],
+  ["a claim that a scale-down deleted under the policy that is taken back", 781_362_155, "incomplete"],
   ["a claim that a StatefulSet without replicas does not own again", 495_919_450, "no-owner"],
 ])("the plan names %s", { timeout: 120_000 }, async (_, seed, note) => {
   const { violation, counts } = await runTwins(seed);

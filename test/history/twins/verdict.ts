@@ -45,7 +45,7 @@ const excuses: Partial<
   incomplete: ({ ref }) =>
     ref.resource === "persistentvolumeclaims"
       ? [
-          [keyOf(ref), "missing"],
+          [keyOf(ref), "missing", "contents"],
           [`persistentvolumes/${ref.name}`, "released"],
           [applicationOf(ref.name), "pods", "ephemeral"],
         ]

@@ -206,10 +206,14 @@ export function resourcesIn({ kinds }: Reader, namespace: string): readonly Obje
 }
 
 /** The reader's work limit bounds this, with an error: a shorter list could hide a loss. */
-export async function listAll(reader: Reader, prefix: ObjectRef): Promise<readonly Found[]> {
+export async function listAll(
+  reader: Reader,
+  prefix: ObjectRef,
+  revision = reader.revision,
+): Promise<readonly Found[]> {
   const all: Found[] = [];
   for (let after: string | undefined = ""; after !== undefined;) {
-    const page = await reader.page(keyOfRef(prefix), { after, limit: readBatch, revision: reader.revision });
+    const page = await reader.page(keyOfRef(prefix), { after, limit: readBatch, revision });
     all.push(...page.found);
     after = page.last;
   }
