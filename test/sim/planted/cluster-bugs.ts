@@ -282,7 +282,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "makes-twins",
-    seed: 7,
+    seed: 14,
     what: "a creation whose answer was lost is planned again under another name before the view shows the first",
     file: "libs/kubernetes/control/src/control-loop/execute.ts",
     find: 'reason !== "AlreadyExists") return undefined;',
