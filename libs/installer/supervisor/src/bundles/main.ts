@@ -127,5 +127,6 @@ function publish(): void {
   symlinkSync(basename(set), `${set}.link`);
   renameSync(`${set}.link`, bundles);
   const sets = globSync("programs-*", { cwd: home }).sort();
-  for (const name of sets.slice(0, -setsKept)) rmSync(join(home, name), { recursive: true });
+  // Another build may be removing the same sets.
+  for (const name of sets.slice(0, -setsKept)) rmSync(join(home, name), { recursive: true, force: true });
 }
