@@ -10,6 +10,7 @@ import { repeat } from "./apiserver/repeat.ts";
 import { type BenchServer, type ServerKind, startServer } from "./apiserver/servers.ts";
 import { lease, namespaceOf, namespaces, pod, podStatus } from "./apiserver/objects.ts";
 import { watchers } from "./apiserver/watchers.ts";
+import { median } from "./median.ts";
 
 const help = `npm run bench -- apiserver [--pods N] [--requests N] [--rounds N] [--in-flight N] [--watchers N] [--port-base N]
                                   [--only REGEX] [--kinds kubernetes,keelson] [--cpu-prof DIR]
@@ -156,7 +157,7 @@ async function compare(servers: readonly BenchServer[], numbers: Numbers, only: 
         const rate = await run(server, numbers, count, (index) => load.send(server, round * count + index, numbers));
         if (round > 0) rounds[i]?.push(rate);
       }
-    report(load.name, rounds.map(median));
+    report(load.name, rounds.map(medianRate));
   }
   if (numbers.watchers > 0 && only.test("watchers")) await watchers(servers, numbers.watchers, print);
 }
@@ -191,9 +192,8 @@ async function run(
   return { perSecond: count / seconds, perCpuSecond: count / Math.max(0.01, server.cpu() - cpu) };
 }
 
-function median(rates: readonly Rate[]): Rate {
-  const of = (key: keyof Rate): number =>
-    rates.map((rate) => rate[key]).toSorted((a, b) => a - b)[Math.floor(rates.length / 2)] ?? 0;
+function medianRate(rates: readonly Rate[]): Rate {
+  const of = (key: keyof Rate): number => median(rates.map((rate) => rate[key])) ?? 0;
   return { perSecond: of("perSecond"), perCpuSecond: of("perCpuSecond") };
 }
 

@@ -8,6 +8,7 @@ import { findProgram } from "@keelson/supervisor";
 import { keelson, temporaryDirectory } from "../e2e/local-cluster.ts";
 import { type EnvironmentOptions, startEnvironment } from "../envtest/environment.ts";
 import { memoryOf, usageOf } from "./footprint/process-usage.ts";
+import { median } from "./median.ts";
 import { measureReset, type ResetCosts } from "./test-cluster-reset.ts";
 
 const flags = {
@@ -38,7 +39,7 @@ export async function envtest(args: readonly string[]): Promise<void> {
     else subjects.push({ name: "upstream", assets: upstream, flags: ["--advertise-address=127.0.0.1"], samples: [] });
     for (let round = 0; round < parsed.values.rounds; round++)
       for (const subject of subjects) subject.samples.push(await measure(subject));
-    const rows = subjects.map(({ samples }) => columns.map((_, i) => median(samples.map((sample) => sample[i] ?? 0))));
+    const rows = subjects.map(({ samples }) => columns.map((_, i) => median(samples.map((sample) => sample[i])) ?? 0));
     printRow("", columns);
     for (const [i, { name }] of subjects.entries()) printRow(name, rows[i]?.map((value) => value.toFixed(0)) ?? []);
     const [ours = [], , theirs] = rows;
@@ -57,8 +58,8 @@ async function printResets(rounds: number): Promise<void> {
   const samples: ResetCosts[] = [];
   for (let round = 0; round < rounds; round++) samples.push(await measureReset());
   const costOf = (step: keyof ResetCosts): readonly [number, number] => [
-    median(samples.map((sample) => sample[step].ms)),
-    median(samples.map((sample) => sample[step].cpuMs)),
+    median(samples.map((sample) => sample[step].ms)) ?? 0,
+    median(samples.map((sample) => sample[step].cpuMs)) ?? 0,
   ];
   const [startMs, startCpuMs] = costOf("start");
   print("");
@@ -94,10 +95,6 @@ async function measure(subject: Subject): Promise<number[]> {
   } finally {
     await stop();
   }
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 }
 
 function printRow(name: string, cells: readonly string[]): void {

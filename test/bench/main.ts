@@ -14,6 +14,7 @@ import { overload } from "./overload.ts";
 import { plan } from "./plan.ts";
 import { proxy } from "./proxy.ts";
 import { recording } from "./recording.ts";
+import { repeatRuns } from "./repeat-runs.ts";
 import { scale } from "./scale.ts";
 import { scheduler } from "./scheduler.ts";
 import { storeSize } from "./store-size.ts";
@@ -59,11 +60,17 @@ const benches: Readonly<
   "store-size": { what: "a million keys: memory, restart, pauses, reading everything", run: storeSize },
 };
 
-const [name = "", ...args] = process.argv.slice(2);
+const runsMax = 99;
+const [name = "", ...words] = process.argv.slice(2);
+const runsFlag = words.find((word) => /^--runs(=|$)/.test(word));
+const runs = runsFlag === undefined ? 1 : Number(runsFlag.slice("--runs=".length));
+const args = words.filter((word) => word !== runsFlag);
 const bench = benches[name];
-if (bench === undefined) {
+if (bench === undefined || !Number.isInteger(runs) || runs < 1 || runs > runsMax) {
   const lines = Object.entries(benches).map(([known, { what }]) => `  ${known.padEnd(12)} ${what}`);
-  process.stderr.write(`npm run bench -- NAME, with NAME one of\n${lines.join("\n")}\n`);
+  process.stderr.write(`npm run bench -- NAME [--runs=N], with NAME one of\n${lines.join("\n")}\n`);
+  process.stderr.write(`--runs=N, up to ${runsMax}, repeats it, and ends with the median and range of each figure.\n`);
   process.exit(1);
 }
-await bench.run(args);
+if (runs === 1) await bench.run(args);
+else if (!(await repeatRuns([...process.execArgv, import.meta.filename, name, ...args], runs))) process.exitCode = 1;

@@ -1,5 +1,5 @@
 // CPU time of an operation, and the table that compares two implementations.
-import { median } from "../store/median.ts";
+import { median } from "../median.ts";
 
 const rounds = 5;
 

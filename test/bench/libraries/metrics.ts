@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { Counter, Histogram, Registry } from "prom-client";
 import { build } from "rolldown";
 import { createMetrics } from "@keelson/adapters/telemetry";
-import { median } from "../store/median.ts";
+import { median } from "../median.ts";
 import { cpuMicros, microsPerCall, printRow } from "./measure.ts";
 
 const calls = 300_000;

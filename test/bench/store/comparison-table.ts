@@ -1,5 +1,5 @@
 // A table of the medians of two kinds of servers, and their ratio.
-import { median } from "./median.ts";
+import { median } from "../median.ts";
 import type { ServerKind } from "./cluster.ts";
 
 export interface Row {

@@ -6,7 +6,7 @@ import { must } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { BenchCluster } from "./cluster.ts";
 import { callUnary, framed, openSession } from "./grpc-call.ts";
-import { median } from "./median.ts";
+import { median } from "../median.ts";
 
 const writers = 8;
 const steadyMs = 1_000;
