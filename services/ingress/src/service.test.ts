@@ -212,6 +212,16 @@ test("the address of an instance leaves the status with its EndpointSlice", asyn
   await expect.poll(status, { timeout: 10_000 }).toEqual(["192.0.2.1"]);
 });
 
+test("the address of an earlier controller is replaced", async () => {
+  const { api } = await start(["--advertise-address=127.0.0.1", "--external-ips=192.0.2.1"]);
+  const patch = { status: { loadBalancer: { ingress: [{ ip: "198.51.100.7" }] } } };
+  const options = { type: "merge", subresource: "status", fieldManager: "nginx-ingress-controller" } as const;
+  expect(await api.patch(resources.ingresses, "default/web", patch, options)).toMatchObject({ object: patch });
+  await expect
+    .poll(() => api.get(resources.ingresses, "default/web"), { timeout: 10_000 })
+    .toMatchObject({ object: { status: { loadBalancer: { ingress: [{ ip: "192.0.2.1" }] } } } });
+});
+
 test("an annotation that cannot be enforced closes the Ingress, with an Event", async () => {
   const { api, service } = await start();
   await startPod(

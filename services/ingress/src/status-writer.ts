@@ -1,5 +1,5 @@
 // Writes the load balancer addresses to the status of each Ingress. All instances derive the same addresses from the
-// published EndpointSlices, so no leader is needed. A status written by another field manager is left alone.
+// published EndpointSlices, so no leader is needed. Any other IP, such as that of an earlier controller, is removed.
 import { type Ingress, keyOf, type ObjectKey, resources } from "@keelson/api";
 import type { Scope } from "@keelson/ports";
 import { type ApiClient, type Informer, type ReconcilerWorld, runReconciler } from "@keelson/control";
@@ -40,8 +40,7 @@ async function writeAll({ served, client, ingresses, isOurs, logger }: StatusWor
     const { addresses, isComplete } = served();
     const kept = present.filter(({ ip }) => !isComplete || ip === undefined || addresses.includes(ip));
     const missing = addresses.filter((ip) => present.every((one) => one.ip !== ip));
-    if (!isOurs(ingress) || (missing.length === 0 && kept.length === present.length) || isManagedByOthers(ingress))
-      continue;
+    if (!isOurs(ingress) || (missing.length === 0 && kept.length === present.length)) continue;
     const key: ObjectKey = keyOf(ingress);
     const all = [...kept, ...missing.map((ip) => ({ ip }))];
     // Conditional on the resourceVersion, since another instance may be adding its address at the same time.
@@ -59,13 +58,4 @@ async function writeAll({ served, client, ingresses, isOurs, logger }: StatusWor
     }
   }
   return true;
-}
-
-/** True if another field manager wrote the addresses last. */
-function isManagedByOthers({ metadata }: Ingress): boolean {
-  const writers = (metadata?.managedFields ?? []).filter(({ subresource, fieldsV1 }) => {
-    const status = (fieldsV1 as Readonly<Record<string, object>> | undefined)?.["f:status"];
-    return subresource === "status" && status !== undefined && "f:loadBalancer" in status;
-  });
-  return writers.length > 0 && writers.every(({ manager }) => manager !== fieldManager);
 }

@@ -13,7 +13,10 @@ export const tests: Tests = {
   "Ingress API should support creating Ingress API operations": supportsOperations({
     at: networking,
     resource: "ingresses",
-    object: { spec: { defaultBackend: { service: { name: "web", port: { number: 80 } } } } },
+    // In the default class, the cluster's ingress controller would replace the status before it is read back.
+    object: {
+      spec: { ingressClassName: "unserved", defaultBackend: { service: { name: "web", port: { number: 80 } } } },
+    },
     status: { loadBalancer: { ingress: [{ ip: "169.1.1.1" }] } },
   }),
   "IngressClass API should support creating IngressClass API operations": supportsOperations({
