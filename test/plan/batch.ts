@@ -143,9 +143,14 @@ async function setUp(kubectl: Kubectl, informers: Informers, cases: readonly Cas
       );
   };
   await stage((object) => !isWorkload(object));
-  const isPrepared = async (): Promise<boolean> =>
-    informers.list(resources.nodes).every(({ spec }) => spec?.taints === undefined) &&
-    informers.list(resources.resourcequotas).every(({ status }) => status?.used !== undefined);
+  const isPrepared = async (): Promise<boolean> => {
+    const [unprepared] = [
+      ...informers.list(resources.nodes).filter(({ spec }) => spec?.taints !== undefined),
+      ...informers.list(resources.resourcequotas).filter(({ status }) => status?.used === undefined),
+    ];
+    if (unprepared !== undefined) throw new Error(`not prepared: ${JSON.stringify(unprepared)}`);
+    return true;
+  };
   await eventually("nodes and quotas", isPrepared, waitMsMax);
   await stage(({ kind }) => kind === "Pod");
   await stage((object) => isWorkload(object) && object.kind !== "Pod");

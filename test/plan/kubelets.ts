@@ -38,15 +38,13 @@ export function runKubelets(client: ApiClient, informers: Informers, scope: Scop
 async function keepAlive(client: ApiClient, node: Node, scope: Scope, lost: ReadonlySet<string>): Promise<void> {
   const name = keyOf(node);
   const { capacity } = node.status ?? {};
-  const status = {
-    capacity,
-    allocatable: capacity,
-    conditions: [{ type: "Ready", status: "True", reason: "KubeletReady" }],
-  };
-  await client.patch(resources.nodes, name, { status }, { type: "strategic", subresource: "status" });
   const metadata = { name, namespace: "kube-node-lease" };
   await client.create(resources.leases, { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata });
   for (; !scope.stopped && !lost.has(name); await scope.sleep(heartbeatMs)) {
+    // Repeated as by a real kubelet: nothing else makes a Node Ready again after the node controller has missed heartbeats.
+    const ready = { type: "Ready", status: "True", reason: "KubeletReady", lastHeartbeatTime: formatTime(Date.now()) };
+    const status = { capacity, allocatable: capacity, conditions: [ready] };
+    await client.patch(resources.nodes, name, { status }, { type: "strategic", subresource: "status" });
     const spec = { holderIdentity: name, leaseDurationSeconds: 40, renewTime: formatMicroTime(Date.now()) };
     await client.patch(resources.leases, keyOf({ metadata }), { spec }, { type: "merge" });
   }
