@@ -33,3 +33,9 @@ test.each([
   expect(violation).toBeUndefined();
   expect(counts.get(`excused by ${note}`)).toBe(1);
 });
+
+test("a dependent whose other owner is gone as well is kept", { timeout: 120_000 }, async () => {
+  const { violation, counts } = await runTwins(709_836_276);
+  expect(violation).toBeUndefined();
+  expect(counts.get("equal")).toBe(1);
+});

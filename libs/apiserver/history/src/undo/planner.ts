@@ -95,7 +95,7 @@ export class Planner {
   async create(ref: ObjectRef, stored: JsonObject, { isEarly, ...more }: StepOptions = {}): Promise<void> {
     if (!(await this.#hasContents(ref, [stored]))) return;
     const references = listAt(stored, ...ownersPath);
-    const owners = await this.#absentOwners(ref, references);
+    const owners = await this.absentOwners(ref, references);
     const values = withOwners(
       bodyOf(ref, stored),
       references.filter((one) => !owners.includes(one)),
@@ -130,7 +130,7 @@ export class Planner {
     // A reference to an owner that is gone would make the garbage collector delete the object.
     const present = new Set(listAt(current, ...ownersPath).map(uidIn));
     const returning = versions.flatMap((one) => listAt(one, ...ownersPath)).filter((one) => !present.has(uidIn(one)));
-    const absent = new Set((await this.#absentOwners(ref, returning)).map(uidIn));
+    const absent = new Set((await this.absentOwners(ref, returning)).map(uidIn));
     const pruned = (object: JsonObject): JsonObject =>
       withOwners(
         object,
@@ -198,7 +198,7 @@ export class Planner {
   }
 
   /** The references whose owner is gone, is going, or may not be read. */
-  async #absentOwners(ref: ObjectRef, references: readonly JsonValue[]): Promise<JsonValue[]> {
+  async absentOwners(ref: ObjectRef, references: readonly JsonValue[]): Promise<JsonValue[]> {
     const absent: JsonValue[] = [];
     for (const reference of references) {
       const owner = referredBy(this.reader, ref, reference);

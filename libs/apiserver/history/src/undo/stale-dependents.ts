@@ -1,10 +1,10 @@
 // An object can outlast its deleted owner: the garbage collector has not come to it yet, or cannot judge it because the
 // owner's definition is gone. It names the former UID, so it would be deleted after the undo. The plan first removes that
 // reference, and sets the new one at the end.
-import { isTerminating, listAt } from "@keelson/api";
-import { keyOfRef } from "../object-ref.ts";
+import { isTerminating, type JsonValue, listAt } from "@keelson/api";
+import { keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { listAll, resourcesIn } from "./aftermath.ts";
-import { type Planner, uidIn, withOwners } from "./planner.ts";
+import { type Planner, referredBy, uidIn, withOwners } from "./planner.ts";
 import { managersOf } from "./revert-object.ts";
 
 export async function keepStaleDependents(planner: Planner): Promise<void> {
@@ -18,9 +18,10 @@ export async function keepStaleDependents(planner: Planner): Promise<void> {
       const references = listAt(object, "metadata", "ownerReferences");
       const owners = references.filter((one) => formerUids.has(uidIn(one)));
       if (owners.length === 0 || isTerminating(object) || deleted.has(keyOfRef(ref))) continue;
+      const removed = new Set([...owners, ...(await goneOwners(planner, ref, references))]);
       const released = withOwners(
         object,
-        references.filter((one) => !owners.includes(one)),
+        references.filter((one) => !removed.has(one)),
       );
       const why = "its owner comes back with a new UID";
       planner.change(
@@ -30,4 +31,14 @@ export async function keepStaleDependents(planner: Planner): Promise<void> {
       );
     }
   }
+}
+
+/** If only such references remained, the garbage collector could delete the object before it gets the new one. */
+async function goneOwners(planner: Planner, ref: ObjectRef, references: readonly JsonValue[]): Promise<JsonValue[]> {
+  const gone: JsonValue[] = [];
+  for (const reference of await planner.absentOwners(ref, references)) {
+    const owner = referredBy(planner.reader, ref, reference);
+    if (owner !== undefined && (await planner.reader.mayGet(owner))) gone.push(reference);
+  }
+  return gone;
 }
