@@ -47,7 +47,8 @@ describe("a difference", () => {
       const base = randomBytes(random, 1_000 + random.below(2_000));
       const target = edited(random, base);
       const difference = differenceOf(base, target) ?? target;
-      expect(difference.length).toBeLessThan(120);
+      // Up to 57 new bytes and 22 of framing, and two stretches between edits that are too short for the hash table.
+      expect(difference.length).toBeLessThan(250);
       expect(applyDifference(base, difference).join()).toBe(target.join());
     }
   });
