@@ -27,6 +27,9 @@ test.each([
   ["a claim whose earlier deletion a scale-down has completed", 495_919_473, "incomplete"],
   ["a claim that was deleted after a scale-down", 495_919_191, "incomplete"],
   ["a claim that a scale-down deleted under the policy that is taken back", 781_362_155, "incomplete"],
+  ["a claim that later commands added and deleted under the policy that is taken back", 41_504, "incomplete"],
+  ["a claim that a scale-down kept under the policy that is taken back", 833_459_554, "left-behind"],
+  ["a claim that later commands added and left without a replica or an owner", 14_823, "no-owner"],
   ["a claim that a StatefulSet without replicas does not own again", 495_919_450, "no-owner"],
 ])("the plan names %s", { timeout: 120_000 }, async (_, seed, note) => {
   const { violation, counts } = await runTwins(seed);

@@ -53,7 +53,10 @@ const excuses: Partial<
   "left-behind": ({ ref }, claimOfVolume) =>
     ref.resource === "persistentvolumes"
       ? [[`persistentvolumes/${claimOfVolume.get(ref.name)}`, "released"]]
-      : [[keyOf(ref), "surplus"]],
+      : [
+          [keyOf(ref), "surplus", "contents"],
+          [`persistentvolumes/${ref.name}`, "released"],
+        ],
   "no-owner": ({ ref }) => [[keyOf(ref), "owners", "managers"]],
   orphans: ({ ref }) => [[applicationOf(ref.name), "pods"]],
 };

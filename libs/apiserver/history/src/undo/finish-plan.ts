@@ -29,7 +29,7 @@ export async function finishPlan(planner: Planner, { reason, changes, start, may
   await keepStaleDependents(planner);
   noteDifferences(planner);
   await noteOrphans(planner);
-  await noteUnrestoredClaims(planner, start);
+  await noteUnrestoredClaims(planner, { start, end: changes.at(-1)?.revision ?? planner.reader.revision });
   await noteGitOps(planner, changes);
   const destroys = await lossesOf(planner, adoptions);
   const { conflicts, notes } = planner;

@@ -54,10 +54,22 @@ export function hasOrdinal(set: JsonObject, ordinal: number): boolean {
   return ordinal >= firstOrdinalOf(set) && ordinal < firstOrdinalOf(set) + replicasOf(set);
 }
 
+/** The ordinals that a change to a StatefulSet takes away: those below its new range, and those above. */
+export function* removedOrdinals(before: JsonObject, after: JsonObject): Generator<number> {
+  const [first, firstKept] = [firstOrdinalOf(before), firstOrdinalOf(after)];
+  const end = first + replicasOf(before);
+  for (let ordinal = first; ordinal < Math.min(end, firstKept); ordinal++) yield ordinal;
+  for (let ordinal = Math.max(first, firstKept + replicasOf(after)); ordinal < end; ordinal++) yield ordinal;
+}
+
+/** The names of a StatefulSet's claims, without the ordinal. */
+export function claimPrefixesOf(set: JsonObject): readonly string[] {
+  const name = textAt(set, "metadata", "name");
+  return listAt(set, "spec", "volumeClaimTemplates").map((one) => `${textAt(one, "metadata", "name")}-${name}`);
+}
+
 /** The ordinal of the StatefulSet's replica that a claim of this name belongs to, if any. */
 export function ordinalOfClaim(set: JsonObject, claim: string): number | undefined {
-  const [, prefix, ordinal] = /^(.*)-(0|[1-9]\d*)$/.exec(claim) ?? [];
-  const name = textAt(set, "metadata", "name");
-  const templates = listAt(set, "spec", "volumeClaimTemplates");
-  return templates.some((one) => `${textAt(one, "metadata", "name")}-${name}` === prefix) ? Number(ordinal) : undefined;
+  const [, prefix = "", ordinal] = /^(.*)-(0|[1-9]\d*)$/.exec(claim) ?? [];
+  return claimPrefixesOf(set).includes(prefix) ? Number(ordinal) : undefined;
 }
