@@ -68,12 +68,12 @@ export class Agent implements ApiView {
       onWait: () => world.observer.onWait(),
       isStopped: () => machine.agent !== this,
     });
-    if (machine.agent !== this) return;
+    if (machine.agent !== this || this.state === "halted") return;
     this.state = ({ nothing: "halted", maintenance: "maintenance", everything: "running" } as const)[run];
     this.#followsApi = run === "everything" && settings.role !== "store";
     const { data } = machine.disk;
     if (run === "maintenance" && settings.operation?.forcesNewCluster === true && data !== undefined)
-      data.store.members = data.store.members.filter(({ id }) => id === data.memberId);
+      data.store.members = [{ id: data.memberId, name: settings.name, address: machine.address, isLearner: false }];
     if (run === "everything" && data !== undefined) world.observer.onStoreStart(this);
   }
 
@@ -111,7 +111,8 @@ export class Agent implements ApiView {
         this.machine.disk = { ...this.machine.disk, newest: effect.record };
         return;
       case "halt":
-        if (this.state === "running") this.#world.afterAtMost(stopMsMax, () => (this.state = "halted"));
+        if (this.state === "waiting") this.state = "halted";
+        else if (this.state === "running") this.#world.afterAtMost(stopMsMax, () => (this.state = "halted"));
         return;
       case "drop-api-servers":
         this.hosts = [];

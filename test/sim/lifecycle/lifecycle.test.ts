@@ -32,3 +32,10 @@ test("random commands, several at once", async () => {
   const ofFence = [...networkFaults, "two clusters in a partition", "waits for an older store", "converged"];
   expect([...wanted, ...faultKinds, ...ofFence].filter((name) => !seen.has(name))).toEqual([]);
 }, 120_000);
+
+test.each([
+  ["a joining control plane hears of a restore at the moment of its start", 629_775_848],
+  ["a new cluster is forced on a member that the old one has removed", 629_784_647],
+])("%s", async (_, seed) => {
+  expect((await runLifecycleModel(seed, generateLifecycleOptions(seed))).violation).toBeUndefined();
+});
