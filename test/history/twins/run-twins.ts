@@ -56,7 +56,9 @@ function compare(undone: Undone, twin: Course, count: (name: string) => void): v
   count(excused.size === 0 ? "equal" : "equal but for what the plan said");
   for (const excuse of new Set(excused.values())) count(`excused by ${excuse}`);
   const answers = undone.next.find((answer, index) => answer !== twin.next[index]);
-  const lacksObject = [...excused].some(([key, excuse]) => key.startsWith("jobs/") || excuse === "incomplete");
+  const lacksObject = [...excused].some(
+    ([key, excuse]) => key.startsWith("jobs/") || excuse === "incomplete" || excuse === "destroys data",
+  );
   if (!jsonEqual(undone.next, twin.next) && !lacksObject) throw new Error(`the next deployment differs: ${answers}`);
   const [difference] = differencesOf(undone.nextState, twin.nextState).filter(({ key }) => !excused.has(key));
   if (difference !== undefined)

@@ -42,3 +42,9 @@ test("a dependent whose other owner is gone as well is kept", { timeout: 120_000
   expect(violation).toBeUndefined();
   expect(counts.get("equal")).toBe(1);
 });
+
+test("the data of a deleted claim is a loss if the undo ends its last pods", { timeout: 120_000 }, async () => {
+  const { violation, counts } = await runTwins(951_220_770);
+  expect(violation).toBeUndefined();
+  expect(counts.get("needed --delete-data")).toBe(1);
+});

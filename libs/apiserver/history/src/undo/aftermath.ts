@@ -19,7 +19,15 @@ import { isInScope } from "../queries/scope.ts";
 import type { Found, Reader } from "../reader.ts";
 import { type Planned, referredBy, uidIn } from "./planner.ts";
 import { contentsOf, isReplaceable } from "./restorable.ts";
-import { deletesClaims, hasOrdinal, ordinalOfClaim, replacesAllPods, replacesPods, replicasOf } from "./workloads.ts";
+import {
+  deletesClaims,
+  hasOrdinal,
+  mountedClaims,
+  ordinalOfClaim,
+  replacesAllPods,
+  replacesPods,
+  replicasOf,
+} from "./workloads.ts";
 
 /** An object before and after the plan; `after` is undefined if the plan deletes it. */
 export type Effect = { readonly ref: ObjectRef; readonly before?: JsonObject; readonly after?: JsonObject };
@@ -114,7 +122,8 @@ export class Aftermath {
   }
 
   async #disruption(found: Found): Promise<string | undefined> {
-    if (isResource(found.ref, "persistentvolumeclaims")) return this.#claimRetention(found);
+    if (isResource(found.ref, "persistentvolumeclaims"))
+      return (await this.#claimRetention(found)) ?? this.#claimProtection(found);
     if (!isResource(found.ref, "pods")) return undefined;
     const node = this.#effects.get(keyOfRef(builtinRef("nodes", "", textAt(found.object, "spec", "nodeName"))));
     if (node !== undefined && evictsPods(node)) return `pods may have to leave ${displayName(node.ref)}`;
@@ -131,6 +140,19 @@ export class Aftermath {
       if (isReplaced) return `${displayName(ref)} may delete ${displayName(found.ref)}`;
     }
     return undefined;
+  }
+
+  /** A claim that was deleted earlier stays only for as long as a scheduled pod uses it. */
+  async #claimProtection({ ref, object }: Found): Promise<string | undefined> {
+    if (!isTerminating(object)) return undefined;
+    let cause: string | undefined;
+    for (const pod of await listAll(this.#reader, builtinRef("pods", ref.namespace, ""))) {
+      if (textAt(pod.object, "spec", "nodeName") === "" || !mountedClaims(pod.object).has(ref.name)) continue;
+      const podCause = await this.causeOf(pod);
+      if (podCause === undefined && !isTerminating(pod.object)) return undefined;
+      cause ??= podCause;
+    }
+    return cause && `only its pods delay its deletion, and ${cause}`;
   }
 
   /** The controller may not have set the owner references yet, so this follows the policy itself. */
