@@ -38,6 +38,7 @@ export class Aftermath {
   readonly #deleted: readonly Found[];
   readonly #causes = new Map<string, string | undefined>();
   readonly #objects = new Map<string, Promise<JsonObject | undefined>>();
+  readonly #pods = new Map<string, Promise<readonly Found[]>>();
 
   static async of(reader: Reader, planned: readonly Planned[]): Promise<Aftermath> {
     const effects = new Map<string, Effect>();
@@ -146,7 +147,7 @@ export class Aftermath {
   async #claimProtection({ ref, object }: Found): Promise<string | undefined> {
     if (!isTerminating(object)) return undefined;
     let cause: string | undefined;
-    for (const pod of await listAll(this.#reader, builtinRef("pods", ref.namespace, ""))) {
+    for (const pod of await this.#podsIn(ref.namespace)) {
       if (textAt(pod.object, "spec", "nodeName") === "" || !mountedClaims(pod.object).has(ref.name)) continue;
       const podCause = await this.causeOf(pod);
       if (podCause === undefined && !isTerminating(pod.object)) return undefined;
@@ -155,17 +156,20 @@ export class Aftermath {
     return cause && `only its pods delay its deletion, and ${cause}`;
   }
 
+  #podsIn(namespace: string): Promise<readonly Found[]> {
+    const pods = this.#pods.get(namespace) ?? listAll(this.#reader, builtinRef("pods", namespace, ""));
+    this.#pods.set(namespace, pods);
+    return pods;
+  }
+
   /** The controller may not have set the owner references yet, so this follows the policy itself. */
   async #claimRetention({ ref }: Found): Promise<string | undefined> {
     for (const { ref: setRef, before, after } of this.#effects.values()) {
       if (!isResource(setRef, "statefulsets.apps") || setRef.namespace !== ref.namespace) continue;
       const ordinal = ordinalOfClaim(after ?? before ?? {}, ref.name);
-      if (ordinal === undefined || after === undefined || hasOrdinal(after, ordinal)) continue;
-      if (!deletesClaims(after, "whenScaled")) continue;
-      const hasReplica =
-        (before !== undefined && hasOrdinal(before, ordinal)) ||
-        (await this.get(builtinRef("pods", ref.namespace, `${setRef.name}-${ordinal}`))) !== undefined;
-      if (hasReplica) return `${displayName(setRef)} scales down with whenScaled: Delete`;
+      if (ordinal === undefined || after === undefined || !deletesClaims(after, "whenScaled")) continue;
+      if (await isLosingReplica(this, { ref: setRef, ...(before && { before }), after }, ordinal))
+        return `${displayName(setRef)} scales down with whenScaled: Delete`;
     }
     return undefined;
   }
@@ -216,6 +220,17 @@ export class Aftermath {
     const spans = await loadSpans(reader, await visibleSpansOf(reader, rows));
     return spans.filter(({ after }) => isOwnedBy(after, uids)).map(({ ref }) => ref);
   }
+}
+
+/** True if the StatefulSet has this replica, or still its pod, and no longer wants it after the plan. */
+export async function isLosingReplica(
+  objects: Pick<Aftermath, "get">,
+  { ref, before, after }: Effect & { readonly after: JsonObject },
+  ordinal: number,
+): Promise<boolean> {
+  if (hasOrdinal(after, ordinal)) return false;
+  const pod = builtinRef("pods", ref.namespace, `${ref.name}-${ordinal}`);
+  return (before !== undefined && hasOrdinal(before, ordinal)) || (await objects.get(pod)) !== undefined;
 }
 
 /** The stored resources of a namespace, or the cluster-scoped ones, apart from those that controllers replace. */

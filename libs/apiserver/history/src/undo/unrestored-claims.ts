@@ -4,7 +4,7 @@ import { relatedObjectsMax } from "../limits.ts";
 import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";
 import type { Found, Reader } from "../reader.ts";
-import { listAll } from "./aftermath.ts";
+import { isLosingReplica, listAll } from "./aftermath.ts";
 import { deletionOf } from "./deletion.ts";
 import type { Planner } from "./planner.ts";
 import {
@@ -89,20 +89,10 @@ async function noteRetainedClaims(planner: Planner, set: PolicyChange): Promise<
   const { reader } = planner;
   for (const { ref, object, ordinal } of await claimsOf(reader, set)) {
     if (!wasScaled(set, object) || isTerminating(object) || isHandled(planner, ref)) continue;
+    // The restored policy does apply to a replica that goes after the undo.
     if (!(await isLosingReplica(reader, set, ordinal)))
       planner.note(ref, "left-behind", `keeps its data, although ${displayName(set.ref)} has been scaled down since`);
   }
-}
-
-/** The restored policy does apply to a replica that goes after the undo. */
-async function isLosingReplica(
-  reader: Reader,
-  { ref, before, after }: PolicyChange,
-  ordinal: number,
-): Promise<boolean> {
-  if (hasOrdinal(after, ordinal)) return false;
-  const pod = builtinRef("pods", ref.namespace, `${ref.name}-${ordinal}`);
-  return hasOrdinal(before, ordinal) || (await reader.get(pod)) !== undefined;
 }
 
 async function claimsOf(reader: Reader, set: Workload, revision = reader.revision): Promise<readonly Claim[]> {
