@@ -17,8 +17,8 @@ export const twinBugs: readonly PlantedBug[] = [
     seed: 533,
     finder: "twins",
     file: "libs/apiserver/history/src/undo/aftermath.ts",
-    find: "return this.#claimRetention(found);",
-    replace: "return undefined;",
+    find: "(await this.#claimRetention(found)) ?? ",
+    replace: "",
   },
   {
     name: "undo-forgets-progress",
