@@ -71,6 +71,15 @@ function job(image: string): { spec: object } {
   return { spec: { template: { spec: { containers: [{ name: "c", image }], restartPolicy: "Never" } } } };
 }
 
+/** A user who may do anything to these resources, and nothing else. */
+async function userWith(resources: readonly string[]): Promise<Who> {
+  const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
+  await create(`${rbac}/roles`, "r", { rules: [{ apiGroups: ["", "apps"], resources, verbs: ["*"] }] });
+  const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "r" };
+  await create(`${rbac}/rolebindings`, "r", { roleRef, subjects: [{ kind: "User", name: "bob" }] });
+  return { user: { commonName: "bob", organizations: [] } };
+}
+
 async function scaleUp(): Promise<number> {
   const volumeClaimTemplates = [{ metadata: { name: "data" }, spec: claimSpec }];
   const policy = { persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete" } };
@@ -105,12 +114,20 @@ describe("a plan names what it destroys", () => {
 
   it("and assumes the worst where the caller may not look", async () => {
     const revision = await scaleUp();
-    const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
-    await create(`${rbac}/roles`, "r", { rules: [{ apiGroups: ["apps"], resources: ["*"], verbs: ["*"] }] });
-    const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "r" };
-    await create(`${rbac}/rolebindings`, "r", { roleRef, subjects: [{ kind: "User", name: "bob" }] });
-    const bob = { user: { commonName: "bob", organizations: [] } };
-    expect(await destroyed(revision, bob)).toEqual(["unknown statefulset/db"]);
+    expect(await destroyed(revision, await userWith(["statefulsets"]))).toEqual(["unknown statefulset/db"]);
+  });
+
+  it("through the last pod of a Terminating claim, also if the caller may not list pods", async () => {
+    await bind("db");
+    const spec = { ...podSpec, volumes: [{ name: "data", persistentVolumeClaim: { claimName: "db" } }] };
+    const revision = await create(apps("statefulsets"), "db", workload({}, spec));
+    const metadata = await ownedBy(`${apps("statefulsets")}/db`);
+    await create(core("pods"), "db-0", { spec: { ...spec, nodeName: "n" }, metadata }, controller);
+    const user = await userWith(["statefulsets", "persistentvolumeclaims"]);
+    expect(await destroyed(revision, user)).toEqual([]);
+    await write("DELETE", `${claims}/db`);
+    expect(await destroyed(revision)).toEqual(["data persistentvolumeclaim/db"]);
+    expect(await destroyed(revision, user)).toEqual(["unknown statefulset/db"]);
   });
 
   it("through an autoscaler", async () => {

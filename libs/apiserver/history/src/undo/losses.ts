@@ -11,14 +11,22 @@ import type { Loss } from "./plan.ts";
 import type { Planner } from "./planner.ts";
 import { contentsOf, isDefaultAccount, isDerived } from "./restorable.ts";
 import { isKeptByNode, isRetained, volumeOf } from "./restore-claims.ts";
-import { deletesClaims, hasEphemeralVolumes, hasOrdinal, ordinalOfClaim, replacesPods } from "./workloads.ts";
+import {
+  deletesClaims,
+  hasEphemeralVolumes,
+  hasOrdinal,
+  mountedClaims,
+  ordinalOfClaim,
+  replacesPods,
+} from "./workloads.ts";
 
 /** Also notes the claims and volumes that the plan leaves behind. */
 export async function lossesOf(planner: Planner, adoptions: readonly Adoption[]): Promise<readonly Loss[]> {
   const aftermath = await Aftermath.of(planner.reader, planner.planned);
   const steps = new Map(planner.planned.map(({ step }) => [keyOfRef(step.ref), step]));
   const losses: Loss[] = [];
-  for (const found of await aftermath.candidates()) {
+  const candidates = await aftermath.candidates();
+  for (const found of candidates) {
     const { ref, object } = found;
     const [cause, step] = [await aftermath.causeOf(found), steps.get(keyOfRef(ref))];
     if (cause === undefined) {
@@ -39,12 +47,15 @@ export async function lossesOf(planner: Planner, adoptions: readonly Adoption[])
     const message = `is deleted too, because ${displayName(workload)} has adopted it. To keep it, delete that with --cascade=orphan instead`;
     losses.push(lossOf(found.ref, "object", message));
   }
+  const terminatingClaims = candidates
+    .filter(({ ref, object }) => isResource(ref, "persistentvolumeclaims") && isTerminating(object))
+    .map(({ ref }) => ref);
   for (const effect of aftermath.effects) {
     const step = steps.get(keyOfRef(effect.ref));
     const isRebound = step !== undefined && "claimUid" in step;
     if (!isRebound && (await isReclaimed(aftermath, effect)))
       losses.push(lossOf(effect.ref, "data", "its data is deleted, because it has no claim and is no longer retained"));
-    if (await isOutOfSight(planner, effect))
+    if (await isOutOfSight(planner, effect, terminatingClaims))
       losses.push(lossOf(effect.ref, "unknown", "data or objects that you may not list may be deleted with it"));
   }
   return losses;
@@ -108,7 +119,11 @@ async function isReclaimed(aftermath: Aftermath, { ref, before, after }: Effect)
 }
 
 /** True if the step can destroy something, and the caller may not list all that it could be. */
-async function isOutOfSight({ reader }: Planner, effect: Effect): Promise<boolean> {
+async function isOutOfSight(
+  { reader }: Planner,
+  effect: Effect,
+  terminatingClaims: readonly ObjectRef[],
+): Promise<boolean> {
   const { ref, before, after } = effect;
   const mayList = async (prefixes: readonly ObjectRef[]): Promise<boolean> =>
     (await Promise.all(prefixes.map((prefix) => reader.mayRead(prefix)))).every(Boolean);
@@ -118,11 +133,14 @@ async function isOutOfSight({ reader }: Planner, effect: Effect): Promise<boolea
   if (before === undefined) return false;
   const everyClaim = builtinRef("persistentvolumeclaims", "", "");
   if (isResource(ref, "nodes")) return evictsPods(effect) && !(await mayList([everyClaim, builtinRef("pods", "", "")]));
+  const isUsed = ({ namespace, name }: ObjectRef): boolean =>
+    namespace === ref.namespace && (mountedClaims(before).has(name) || ordinalOfClaim(before, name) !== undefined);
+  const losesDataWithPods = hasEphemeralVolumes(before) || terminatingClaims.some(isUsed);
   const isRisky =
     after === undefined
-      ? isCustom(ref) || deletesClaims(before, "whenDeleted") || hasEphemeralVolumes(before)
-      : replacesPods(before, after) && (deletesClaims(after, "whenScaled") || hasEphemeralVolumes(before));
+      ? isCustom(ref) || deletesClaims(before, "whenDeleted") || losesDataWithPods
+      : replacesPods(before, after) && (deletesClaims(after, "whenScaled") || losesDataWithPods);
   const resources = ["persistentvolumeclaims", "pods", "replicasets.apps", "jobs.batch"];
-  const needed = hasEphemeralVolumes(before) ? resources : resources.slice(0, 1);
+  const needed = losesDataWithPods ? resources : resources.slice(0, 1);
   return isRisky && !(await mayList(needed.map((resource) => builtinRef(resource, ref.namespace, ""))));
 }
