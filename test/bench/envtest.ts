@@ -16,7 +16,7 @@ const flags = {
   upstream: { kind: "string", default: undefined, help: "folder of setup-envtest; by default the programs on PATH" },
 } as const satisfies FlagSpec;
 
-const columns = ["ready ms", "CPU ms", "PSS MiB", "RSS MiB"];
+const columns = ["ready ms", "CPU ms", "anon. MiB", "PSS MiB"];
 
 type Subject = EnvironmentOptions & { readonly name: string; readonly assets: string; readonly samples: number[][] };
 
@@ -91,7 +91,7 @@ async function measure(subject: Subject): Promise<number[]> {
   try {
     const sum = (of: (pid: number) => number): number => pids.reduce((total, pid) => total + of(pid), 0);
     const cpuMs = sum((pid) => usageOf(pid).cpuSeconds * 1000);
-    return [readyMs, cpuMs, sum((pid) => memoryOf(pid).pssMb), sum((pid) => memoryOf(pid).rssMb)];
+    return [readyMs, cpuMs, sum((pid) => memoryOf(pid).anonymousMb), sum((pid) => memoryOf(pid).pssMb)];
   } finally {
     await stop();
   }

@@ -70,15 +70,15 @@ async function watchAtRest(
   const rows = [...pids].map(([name, pid]) => {
     const { cpuSeconds, wakeUps } = usageOf(pid);
     const then = before.get(name) ?? { cpuSeconds, wakeUps };
-    const { pssMb, rssMb } = memoryOf(pid);
+    const { pssMb, anonymousMb } = memoryOf(pid);
     return {
       name,
-      figures: [pssMb, rssMb, ((cpuSeconds - then.cpuSeconds) / window) * 100, (wakeUps - then.wakeUps) / window],
+      figures: [anonymousMb, pssMb, ((cpuSeconds - then.cpuSeconds) / window) * 100, (wakeUps - then.wakeUps) / window],
     };
   });
   const last = await positionOf(store);
   const total = rows.reduce((sums, { figures }) => sums.map((sum, i) => sum + (figures[i] ?? 0)), [0, 0, 0, 0]);
-  printRow(["process", "PSS MB", "RSS MB", "CPU %", "wake-ups/s"]);
+  printRow(["process", "anon. MB", "PSS MB", "CPU %", "wake-ups/s"]);
   for (const { name, figures } of [...rows, { name: "all", figures: total }])
     printRow([name, ...figures.map((figure, i) => figure.toFixed(i === 2 ? 2 : 0))]);
 

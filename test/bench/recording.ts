@@ -36,20 +36,21 @@ export async function recording(args: readonly string[]): Promise<void> {
     child.pid ?? 0,
     ...readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, "utf8").split(" ").filter(Boolean).map(Number),
   ];
-  let peak = [0];
+  let [anonymous, pss] = [0, 0];
   const sum = (figures: readonly number[]): number => figures.reduce((a, b) => a + b, 0);
   const sample = (): void => {
-    const now = pids().map((pid) => memoryOf(pid).pssMb);
-    if (sum(now) > sum(peak)) peak = now;
+    const now = pids().map(memoryOf);
+    anonymous = Math.max(anonymous, sum(now.map(({ anonymousMb }) => anonymousMb)));
+    pss = Math.max(pss, sum(now.map(({ pssMb }) => pssMb)));
   };
   const sampling = setInterval(sample, 250);
   const report = (what: string): void => {
     sample();
-    const [total, cpu] = [Math.round(sum(peak)), sum(pids().map(cpuSeconds)).toFixed(1)];
+    const cpu = sum(pids().map(cpuSeconds)).toFixed(1);
     process.stdout.write(
-      `  ${what}: at most ${total} MB (recorder and store: ${peak.map(Math.round).join(" + ")}), ${cpu} s CPU so far\n`,
+      `  ${what}: at most ${anonymous.toFixed(0)} MB anonymous and ${pss.toFixed(0)} MB PSS, ${cpu} s CPU so far\n`,
     );
-    peak = [0];
+    [anonymous, pss] = [0, 0];
   };
   try {
     process.stdout.write(`record ${pods} pods of ${JSON.stringify(podOf(0, 1)).length} bytes\n`);
