@@ -4,7 +4,7 @@ import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Change, Retention } from "@keelson/history";
-import { temporaryDirectory } from "../e2e/local-cluster.ts";
+import { eventually, temporaryDirectory } from "../e2e/local-cluster.ts";
 import { residentMb } from "../harness/process-usage.ts";
 import { type BenchServer, startServer } from "./apiserver/servers.ts";
 import { writeDataDirectory } from "./history/data-directory.ts";
@@ -17,6 +17,7 @@ const options = {
   directory: { type: "string" },
 } as const;
 const samples = 21;
+const indexLimitMs = 600_000;
 const root = "/apis/history.keelson.io/v1";
 /** The far end: the first hours are the cluster's creation. */
 const farEndMs = 12 * 3_600_000;
@@ -91,7 +92,8 @@ async function generate(
 
 async function measure(server: BenchServer): Promise<void> {
   const [started, cpu, memoryMb] = [performance.now(), server.cpu(), server.memoryMb()];
-  const { oldest } = await ask<Retention>(server, `${root}/revisions/now`);
+  // The server responds with 503 if the index takes longer than a request may wait.
+  const { oldest } = await eventually("the index", () => ask<Retention>(server, `${root}/revisions/now`), indexLimitMs);
   print(
     `first query, which waits for the index: ${secondsSince(started)} s, ${(server.cpu() - cpu).toFixed(1)} s of CPU`,
   );
