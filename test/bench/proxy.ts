@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createNodePrograms } from "@keelson/adapters";
+import { parseProcessStat } from "@keelson/base";
 import type { Forward } from "@keelson/netrules";
 import type { Programs } from "@keelson/ports";
 import { NftFilter } from "@keelson/service-kube-proxy";
@@ -50,8 +51,6 @@ async function measure(programs: Programs, services: number): Promise<void> {
 /** What happened since the last one: on the clock, and as CPU time of this process and of programs that it ran. */
 type Lap = { readonly ms: number; readonly ownMs: number; readonly programMs: number };
 
-const tickMs = 10;
-
 class Stopwatch {
   #last = now();
 
@@ -68,12 +67,8 @@ class Stopwatch {
 
 function now(): Lap {
   const { user, system } = process.cpuUsage();
-  // The kernel counts for children that have ended: fields 16 and 17 of proc(5), 14 and 15 after the program's name.
-  const fields = readFileSync("/proc/self/stat", "utf8")
-    .replace(/^.*\) /, "")
-    .split(" ");
-  const ticks = Number(fields[13]) + Number(fields[14]);
-  return { ms: performance.now(), ownMs: (user + system) / 1_000, programMs: ticks * tickMs };
+  const { childrenCpuMs } = parseProcessStat(readFileSync("/proc/self/stat", "utf8"));
+  return { ms: performance.now(), ownMs: (user + system) / 1_000, programMs: childrenCpuMs };
 }
 
 function inNamespace(namespace: string): Programs {

@@ -1,13 +1,10 @@
 // What a running process uses, from /proc.
 import { readFileSync } from "node:fs";
+import { parseProcessStat } from "@keelson/base";
 
 /** CPU seconds a process has used, user and system. */
 export function cpuSeconds(pid: number): number {
-  // Fields after the command name, which may hold spaces: utime and stime are the 14th and 15th of the whole line.
-  const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
-    .replace(/^.*\) /s, "")
-    .split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / 100;
+  return parseProcessStat(readFileSync(`/proc/${pid}/stat`, "utf8")).cpuMs / 1_000;
 }
 
 export function residentMb(pid: number): number {

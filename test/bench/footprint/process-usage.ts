@@ -1,6 +1,7 @@
 // A process's CPU time, wake-ups and memory, from /proc. PSS counts shared pages once in the sum over processes.
 // Anonymous memory leaves out mapped files, such as the program, which the kernel can drop.
 import { readdirSync, readFileSync } from "node:fs";
+import { parseProcessStat } from "@keelson/base";
 
 const ticksPerSecond = 100;
 
@@ -11,13 +12,11 @@ export type Usage = {
 };
 
 export function usageOf(pid: number): Usage {
-  // Fields after the command name, which may hold spaces: utime and stime are the 14th and 15th of the whole line.
-  const fields = fieldsOfStat(pid);
   const threads = readdirSync(`/proc/${pid}/task`).map((thread) =>
     numberIn(`/proc/${pid}/task/${thread}/status`, "voluntary_ctxt_switches"),
   );
   return {
-    cpuSeconds: (Number(fields[11]) + Number(fields[12])) / ticksPerSecond,
+    cpuSeconds: statOf(pid).cpuMs / 1_000,
     wakeUps: threads.reduce((sum, switches) => sum + switches, 0),
   };
 }
@@ -32,17 +31,15 @@ export function memoryOf(pid: number): Memory {
 
 /** Seconds after the machine's start at which the process began, to a hundredth. */
 export function startOf(pid: number): number {
-  return Number(fieldsOfStat(pid)[19]) / ticksPerSecond;
+  return statOf(pid).startTicks / ticksPerSecond;
 }
 
 export function machineUptime(): number {
   return Number(readFileSync("/proc/uptime", "utf8").split(" ")[0]);
 }
 
-function fieldsOfStat(pid: number): readonly string[] {
-  return readFileSync(`/proc/${pid}/stat`, "utf8")
-    .replace(/^.*\) /s, "")
-    .split(" ");
+function statOf(pid: number): ReturnType<typeof parseProcessStat> {
+  return parseProcessStat(readFileSync(`/proc/${pid}/stat`, "utf8"));
 }
 
 function numberIn(file: string, name: string): number {

@@ -35,6 +35,7 @@ export type { IpFamily } from "./ip.ts";
 export { formatIp, formatIpUncompressed, ipFamily, ipFromNumber, ipToNumber, parseIp, unmapIp } from "./ip.ts";
 export type { Prng } from "./prng.ts";
 export { createPrng } from "./prng.ts";
+export { parseProcessStat } from "./process-stat.ts";
 export type { Init } from "./init.ts";
 export { byteString, OrderedMap } from "./ordered-map.ts";
 export { shellWord } from "./shell.ts";

@@ -1,6 +1,7 @@
 // Finds the containers of one runtime through their shims: a shim's command line contains the runtime's socket.
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseProcessStat } from "@keelson/base";
 import { Deadline } from "@keelson/supervisor";
 import { commandOf, processesHere } from "./processes-here.ts";
 
@@ -25,7 +26,7 @@ function shimsOf(folder: string): readonly number[] {
 function childrenOf(parent: number): readonly number[] {
   return readdirSync("/proc")
     .map(Number)
-    .filter((pid) => pid > 0 && Number(/^\d+ \([^]*\) \S (\d+)/.exec(textOf(`/proc/${pid}/stat`))?.[1]) === parent);
+    .filter((pid) => pid > 0 && parseProcessStat(textOf(`/proc/${pid}/stat`)).parentPid === parent);
 }
 
 export function kill(pid: number): void {

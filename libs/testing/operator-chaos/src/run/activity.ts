@@ -1,5 +1,6 @@
 // Tells an idle process from one that is computing or waiting for a CPU, by Linux's /proc. Elsewhere all look idle.
 import { closeSync, openSync, readdirSync, readFileSync, readSync } from "node:fs";
+import { parseProcessStat } from "@keelson/base";
 import { samplesPerScan } from "../limits.ts";
 
 export type Activity = {
@@ -10,8 +11,6 @@ export type Activity = {
 };
 
 type Thread = { readonly stat: number; cpuMs: number | undefined };
-
-const clockTickMs = 10;
 
 /** Keeps the threads' files open, because finding and opening them costs several times as much as reading them. */
 export class ActivityMeter {
@@ -39,10 +38,7 @@ export class ActivityMeter {
     for (const thread of this.#threads.values()) {
       const length = unlessGone(() => readSync(thread.stat, this.#buffer, 0, this.#buffer.length, 0));
       if (length === undefined) continue;
-      const stat = this.#buffer.toString("latin1", 0, length);
-      // After the name, which can hold any character: see proc_pid_stat(5).
-      const [state, ...numbers] = stat.slice(stat.lastIndexOf(")") + 2).split(" ", 13);
-      const usedMs = (Number(numbers[10]) + Number(numbers[11])) * clockTickMs;
+      const { state, cpuMs: usedMs } = parseProcessStat(this.#buffer.toString("latin1", 0, length));
       isRunnable ||= state === "R" || state === "D";
       cpuMs += usedMs - (thread.cpuMs ?? usedMs);
       thread.cpuMs = usedMs;
