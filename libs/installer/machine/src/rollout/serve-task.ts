@@ -3,6 +3,7 @@ import { createSecureContext } from "node:tls";
 import { createNodeHttpServer } from "@keelson/adapters/http";
 import { certificatesIn, textOf } from "@keelson/pki";
 import type { HttpListener } from "@keelson/ports";
+import { LivePair } from "@keelson/process";
 import { digestsOf, findFlagFiles } from "../flag-files/find-files.ts";
 import { machinePorts } from "../listeners.ts";
 import { machinePki, trustedCas } from "../pki/shared-keys.ts";
@@ -22,7 +23,7 @@ export function serveRollouts(context: Context): RunningTask {
   const { files, settings, supervisor } = context;
   const loadedFiles = digestsOf(findFlagFiles(settings.cluster.extraArgs));
   const handler = orderHandler({ files, supervisor, name: settings.name, loadedFiles });
-  let serving: { readonly tls: RenewableTls; readonly listener: HttpListener } | undefined;
+  let serving: { readonly tls: LivePair; readonly listener: HttpListener } | undefined;
   const close = async (): Promise<void> => {
     const listener = serving?.listener;
     serving = undefined;
@@ -34,39 +35,18 @@ export function serveRollouts(context: Context): RunningTask {
     pinCas(files, settings.role === "store" ? undefined : pair.certificate);
     if (serving === undefined) {
       const address = `${settings.address}:${machinePorts.rollout}`;
-      const tls = new RenewableTls(pair, trustedCas(files));
+      const tls = new LivePair(() => ({ ...(servingPair(context) ?? pair), ca: trustedCas(files) }));
       serving = { tls, listener: await createNodeHttpServer().listen({ address, tls }, handler) };
       if (signal.aborted) await close();
-    } else if (pair.certificate !== serving.tls.certificate) serving.tls.renew(pair, trustedCas(files));
+    } else if (pair.certificate !== serving.tls.certificate) {
+      // A renewal writes the certificate and the key one after the other. In between this throws, and is tried again.
+      createSecureContext({ cert: pair.certificate, key: pair.key });
+      // New connections get the new certificate. Those of a rollout in progress stay open.
+      serving.tls.reload();
+    }
     return { againMs: reloadEveryMs };
   });
   return { warnings: task.warnings, stop: () => Promise.resolve(task.stop()).then(close) };
-}
-
-/** Lets a listener change its certificate without closing the connections of a rollout in progress. */
-class RenewableTls {
-  certificate: string;
-  key: string;
-  ca: string;
-  #reload: (() => void) | undefined;
-
-  constructor({ certificate, key }: Pair, ca: string) {
-    this.certificate = certificate;
-    this.key = key;
-    this.ca = ca;
-  }
-
-  onChange(reload: () => void): () => void {
-    this.#reload = reload;
-    return () => (this.#reload = undefined);
-  }
-
-  /** Throws, and keeps the present certificate, if the key is not that of the new one yet. */
-  renew(pair: Pair, ca: string): void {
-    createSecureContext({ cert: pair.certificate, key: pair.key });
-    Object.assign(this, pair, { ca });
-    this.#reload?.();
-  }
 }
 
 /** Undefined on a worker whose kubelet has no serving certificate yet. */
