@@ -6,8 +6,8 @@ export type { InMemoryServer, StoredChange } from "./in-memory/in-memory-server.
 export { createInMemoryServer } from "./in-memory/in-memory-server.ts";
 export { createMemoryStore } from "./in-memory/memory-store.ts";
 export { taggedRevision } from "./history/tags.ts";
-export type { RecordedWorld } from "./recorded/recorded-server.ts";
-export { createBackupServer, createRecordedServer } from "./recorded/recorded-server.ts";
+export type { RecordedWorld } from "./recorded/offline-server.ts";
+export { createBackupServer, createRecordedServer } from "./recorded/offline-server.ts";
 export type { RecordingSource } from "./recorded/recording-server.ts";
 export { createRecordingServer } from "./recorded/recording-server.ts";
 export type { Recording } from "./recorded/recorded-store.ts";

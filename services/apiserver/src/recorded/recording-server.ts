@@ -13,7 +13,7 @@ import { definitionsResource } from "../catalog/served-kinds.ts";
 import { createHandler } from "../filters/handler.ts";
 import { followHistory } from "../history/follow-history.ts";
 import type { ApiServer } from "../server.ts";
-import { assembleOffline, type RecordedWorld } from "./recorded-server.ts";
+import { assembleOffline, type RecordedWorld } from "./offline-server.ts";
 import { asRecording } from "./recording-parts.ts";
 import { serveAnnouncement } from "./serve-announcements.ts";
 import { Viewers } from "./viewers.ts";
