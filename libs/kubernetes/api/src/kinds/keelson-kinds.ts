@@ -22,4 +22,5 @@ export type KeelsonKind = {
   readonly definitions?: Readonly<Record<string, FieldTypes>>;
 };
 
+/** No release has needed such a kind yet. The list is the one place to add one; tables.test.ts tries it with an example. */
 export const keelsonKinds: readonly KeelsonKind[] = [];
