@@ -2,9 +2,10 @@
 import { type ControllerSpec, type Node, type ObjectLike, type Pod, resources, type ResourceType } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { type ApiClient, createDecisionLog, createInformers, declareInformers, runController } from "@keelson/control";
+import { createMemoryApi } from "@keelson/control/memory-api";
 import type { HttpClient } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, createVirtualClock, silentTelemetry as telemetry } from "@keelson/sim";
+import { createVirtualClock, silentTelemetry as telemetry } from "@keelson/sim";
 import { parseSchedulerConfig } from "../../services/scheduler/src/config.ts";
 import { prepareScheduler } from "../../services/scheduler/src/service.ts";
 

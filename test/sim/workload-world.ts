@@ -2,6 +2,7 @@
 // makes every pod ready one second after it appears and lets terminating pods go.
 import { formatTime, keyOf, resources, type ControllerSpec, type Deployment, type Pod } from "@keelson/api";
 import { createPrng } from "@keelson/base";
+import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
 import type { OwnedScope } from "@keelson/ports";
 import {
   createDecisionLog,
@@ -13,7 +14,7 @@ import {
   type Informers,
 } from "@keelson/control";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, createVirtualClock, type MemoryApi, silentTelemetry, type VirtualClock } from "@keelson/sim";
+import { createVirtualClock, silentTelemetry, type VirtualClock } from "@keelson/sim";
 
 export type World = {
   readonly clock: VirtualClock;

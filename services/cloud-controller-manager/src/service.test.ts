@@ -1,11 +1,12 @@
 // Runs the four controllers with the local provider in virtual time, on an API server and a host in memory.
+import { createMemoryApi } from "@keelson/control/memory-api";
 import { expect, onTestFinished, test } from "vitest";
 import { addressSourceOf, cloudNode, loadBalancerIpsOf, type Node, resources, type Service } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { createInformers } from "@keelson/control";
 import type { Programs } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { parseCloudControllerManagerConfig } from "./config.ts";
 import { runCloudController } from "./controllers/cloud-controller.ts";
 import { type LocalCloudConfig, localProvider } from "./local/provider.ts";

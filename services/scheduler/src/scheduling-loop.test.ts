@@ -2,9 +2,10 @@
 import { resources, type Node, type Pod } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { type ApiClient, createDecisionLog, createInformers } from "@keelson/control";
+import { createMemoryApi } from "@keelson/control/memory-api";
 import { createScope } from "@keelson/process";
 import { defaultProfile, SchedulingQueue } from "@keelson/scheduling";
-import { createMemoryApi, createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { ClusterFollower } from "./cluster-follower.ts";
 import { createSchedulerMetrics } from "./metrics.ts";

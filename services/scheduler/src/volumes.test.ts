@@ -11,6 +11,7 @@ import {
   type StorageClass,
 } from "@keelson/api";
 import { createPrng } from "@keelson/base";
+import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
 import { localPathProvisioner, persistentVolumeBinder } from "@keelson/controllers";
 import type { OwnedScope } from "@keelson/ports";
 import {
@@ -22,7 +23,7 @@ import {
 } from "@keelson/control";
 import { createScope } from "@keelson/process";
 import { defaultProfile, SchedulingQueue } from "@keelson/scheduling";
-import { createMemoryApi, createVirtualClock, silentTelemetry, type MemoryApi, type VirtualClock } from "@keelson/sim";
+import { createVirtualClock, silentTelemetry, type VirtualClock } from "@keelson/sim";
 import { beforeEach, expect, test } from "vitest";
 import { ClusterFollower } from "./cluster-follower.ts";
 import { createSchedulerMetrics } from "./metrics.ts";

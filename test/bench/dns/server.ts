@@ -1,9 +1,10 @@
 // The DNS service on an in-memory cluster, for its benchmark. Reports its port, and then its CPU time on request.
 import { createNodeClock, createNodeConnections, createNodeDatagrams, createNodeEntropy } from "@keelson/adapters";
 import { resources } from "@keelson/api";
+import { createMemoryApi } from "@keelson/control/memory-api";
 import { createScope } from "@keelson/process";
 import { createDnsService, parseDnsConfig } from "@keelson/service-dns";
-import { createMemoryApi, silentTelemetry } from "@keelson/sim";
+import { silentTelemetry } from "@keelson/sim";
 
 export type ServerCost = { readonly cpuMicros: number; readonly rssMb: number };
 

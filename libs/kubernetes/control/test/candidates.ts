@@ -1,8 +1,9 @@
 // Test fixture: candidates for one Lease in virtual time, sharing an in-memory API server. Each runs on its own
 // machine, which can be slow, paused or partitioned.
 import { createPrng, AppError } from "@keelson/base";
+import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
 import type { Clock, Lifelines, Logger, OnBeat, OwnedScope } from "@keelson/ports";
-import { createMemoryApi, createVirtualClock, type MemoryApi, type VirtualClock } from "@keelson/sim";
+import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import type { ApiClient } from "../src/client/contract.ts";
 import { defaultLeadershipTerms, type Leadership } from "../src/leadership/contract.ts";
 import { createLeadership } from "../src/leadership/leader-elector.ts";

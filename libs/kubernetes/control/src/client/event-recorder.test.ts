@@ -1,8 +1,9 @@
 // Tests Event aggregation, the per-object rate limit and the pacing of bursts. Virtual time, in-memory API.
 import type { EventNote } from "@keelson/api";
 import { createPrng } from "@keelson/base";
+import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, createVirtualClock, type MemoryApi, silentTelemetry, type VirtualClock } from "@keelson/sim";
+import { createVirtualClock, silentTelemetry, type VirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { createEventRecorder, type EventRecorder } from "./event-recorder.ts";
 import { eventsOfObjectEveryMs, eventWritesBurst, eventWritesPerSecond, similarEventsMax } from "./limits.ts";

@@ -2,8 +2,9 @@
 // compaction, and do the same over the event log. Virtual time, in-memory API.
 import { resources, type ConfigMap, type ResourceType } from "@keelson/api";
 import { createPrng, utf8 } from "@keelson/base";
+import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
 import type { Logger, OwnedScope } from "@keelson/ports";
-import { createMemoryApi, createVirtualClock, type MemoryApi, type VirtualClock } from "@keelson/sim";
+import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { describe, expect, it } from "vitest";
 import type { ResourceFeed } from "@keelson/feeds";
 import { createScope } from "@keelson/process";

@@ -1,9 +1,10 @@
 // Proves that the instances of a published Service remove a lost one within seconds, and do not fight over a live one.
 import { type EndpointSlice, resources } from "@keelson/api";
 import { createPrng } from "@keelson/base";
+import { createMemoryApi } from "@keelson/control/memory-api";
 import type { NetProbe } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it } from "vitest";
 import { createInformers } from "../informer/informers.ts";
 import { publish } from "./publisher.ts";

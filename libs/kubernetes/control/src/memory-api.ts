@@ -18,7 +18,6 @@ import {
 } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import type { ApiClient, ApiFailure, ApiOutcome, ApiWatch, ListOptions, WatchEvent } from "@keelson/control";
 import {
   checkPreconditions,
   decideDelete,
@@ -27,6 +26,7 @@ import {
   type Strategy,
   type VerbTarget,
 } from "@keelson/rest";
+import type { ApiClient, ApiFailure, ApiOutcome, ApiWatch, ListOptions, WatchEvent } from "./client/contract.ts";
 
 type Row = { readonly type: ResourceType; readonly object: ObjectLike };
 type Listener = {
