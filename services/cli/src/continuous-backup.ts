@@ -20,14 +20,18 @@ import {
   requireOwnLocation,
   type StoreLog,
 } from "@keelson/backup";
-import { parseDuration } from "@keelson/base";
 import { createScope, type FlagSpec, type FlagValues } from "@keelson/process";
 import type { CommandContext } from "./command.ts";
 import { usage } from "./commands/snapshot.ts";
 
 export const continuousFlags = {
   to: { kind: "string", default: undefined, help: "a directory, or s3://BUCKET/PREFIX" },
-  keep: { kind: "string", default: "30d", help: "how far back a restore can go, such as 7d or 36h" },
+  keep: {
+    kind: "duration",
+    hasDays: true,
+    default: 30 * 24 * 3_600_000,
+    help: "how far back a restore can go, such as 7d or 36h",
+  },
   "take-over": {
     kind: "bool",
     default: false,
@@ -36,20 +40,17 @@ export const continuousFlags = {
   ...backupSourceFlags,
 } as const satisfies FlagSpec;
 
-const dayMs = 24 * 3_600_000;
 const idWait = { tries: 100, everyMs: 100 };
 
 /** Throws AppError `cli.usage` or `backup.*`. */
 export function settingsOf(values: FlagValues<typeof continuousFlags>, env: CommandContext["env"]): ContinuousSettings {
   if (values.to === undefined) throw usage(["specify the location with --to"]);
-  const [, days] = /^(\d{1,5})d$/i.exec(values.keep) ?? [];
-  const keepMs = days === undefined ? (parseDuration(values.keep) ?? 0) : Number(days) * dayMs;
-  if (keepMs < keepMsMin) throw usage(["--keep must be a duration of at least 1h, such as 30d"]);
+  if (values.keep < keepMsMin) throw usage(["--keep must be a duration of at least 1h, such as 30d"]);
   const location = parseLocation(values.to, values, env);
   const passphrase = readPassphrase(values["passphrase-file"], env);
   if (passphrase === undefined)
     throw usage(["a continuous backup is always encrypted: give --passphrase-file or KEELSON_BACKUP_PASSPHRASE"]);
-  return { location, passphrase, keepMs };
+  return { location, passphrase, keepMs: values.keep };
 }
 
 /** Proves that the store can be read, and that the location works and is this store's. Resolves with warnings. */

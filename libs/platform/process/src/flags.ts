@@ -95,14 +95,16 @@ export function flagsHelp(spec: FlagSpec): string {
   return names
     .map((name) => {
       const flag = spec[name] as Flag;
-      const shown = flag.kind === "duration" ? shortDuration(flag.default) : String(flag.default ?? "");
+      const shown = flag.kind === "duration" ? shortDuration(flag.default, flag.hasDays) : String(flag.default ?? "");
       const variable = flag.env === undefined ? "" : ` [$${flag.env}]`;
       return `  ${`--${name}`.padEnd(width)} ${flag.help}${variable}${shown === "" ? "" : ` (default ${shown})`}`;
     })
     .join("\n");
 }
 
-function shortDuration(ms: number): string {
+function shortDuration(ms: number, hasDays = false): string {
+  const dayMs = 24 * 3_600_000;
+  if (hasDays && ms > dayMs && ms % dayMs === 0) return `${ms / dayMs}d`;
   const [unit, length] = (
     [
       ["h", 3_600_000],
@@ -179,7 +181,7 @@ function readValue(name: string, flag: Flag, text: string, findings: Findings): 
     case "duration": {
       const count = parseInteger(text);
       const bare = count >= 0 ? count * (flag.unit === "s" ? 1000 : 1) : undefined;
-      const inHours = flag.hasDays === true ? text.replace(/^(\d+)d/, (_, days) => `${Number(days) * 24}h`) : text;
+      const inHours = flag.hasDays === true ? text.replace(/^(\d+)d/i, (_, days) => `${Number(days) * 24}h`) : text;
       const ms = flag.unit === undefined ? parseDuration(inHours) : (bare ?? parseDuration(inHours));
       const examples = flag.hasDays === true ? "90m, 12h or 30d" : "500ms or 1m30s";
       if (ms === undefined) problems.push(`--${name} must be a duration such as ${examples}, not "${text}"`);
