@@ -3,7 +3,7 @@
 
 const { spawnSync } = require("node:child_process");
 const { existsSync } = require("node:fs");
-const { ensureNodePrograms, ensureTools, fail, onPath, say, toolsFolder } = require("./toolchain.cjs");
+const { ensureNodePrograms, ensureTools, environment, fail, onPath, say, toolsFolder } = require("./toolchain.cjs");
 
 /** Commands and their Debian packages: what `npm test` needs. */
 const quick = {
@@ -47,8 +47,10 @@ const virtualMachines = {
   wg: "wireguard-tools",
 };
 
-/** Commands that Debian does not package, and their packages in conda-forge. `weed` is S3-compatible storage. */
+/** Commands that Debian lacks or has in too old a version, and their packages in conda-forge. `weed` is S3-compatible storage. */
 const condaForge = {
+  // Debian 12 has Go 1.19, and the `go.mod` files below test/ ask for 1.26.
+  go: "go-nocgo=1.26",
   helm: "kubernetes-helm=4.2",
   "kube-apiserver": "kubernetes-server=1.34",
   kubelet: "kubernetes-node=1.34",
@@ -69,6 +71,7 @@ function ensureNightlyPrograms() {
   if (ensureTools({ pg_lsclusters: "postgresql" }).length > 0)
     say("PostgreSQL is missing; the power cut test will be skipped");
   ensureTools({ tcpdump: "tcpdump", wg: "wireguard-tools", "wireguard-go": "wireguard-go" });
+  ensureFromCondaForge("go");
   ensureCrictl();
   ensureFromCondaForge("helm");
 }
@@ -82,7 +85,7 @@ function ensureVmPrograms() {
 /** Neither Debian 12 nor conda-forge packages it. */
 function ensureCrictl() {
   if (onPath("crictl") || existsSync(`${toolsFolder}/bin/crictl`)) return;
-  const options = { stdio: ["ignore", 2, 2], env: { ...process.env, GOBIN: `${toolsFolder}/bin`, CGO_ENABLED: "0" } };
+  const options = { stdio: ["ignore", 2, 2], env: { ...environment(), GOBIN: `${toolsFolder}/bin`, CGO_ENABLED: "0" } };
   if (spawnSync("go", ["install", "sigs.k8s.io/cri-tools/cmd/crictl@v1.37.0"], options).status !== 0)
     say("crictl could not be built with Go; its test will be skipped");
 }
