@@ -1,5 +1,5 @@
 // `npm test`: runs the tests that KEELSON_TESTS selects (test/suite/selections.ts) and ends with `N passed, N failed`. With
-// arguments, only the tests that vitest finds by them run. With CI=true a skipped test fails the run unless it is listed.
+// arguments, only the tests of CI that vitest finds by them run. With CI=true a skipped test fails the run unless it is listed.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,14 +7,14 @@ import { join } from "node:path";
 import { type Selection, selections } from "./suite/selections.ts";
 import { type Report, Totals } from "./suite/totals.ts";
 
-const wanted = (process.env["KEELSON_TESTS"] || "quick").toLowerCase();
+const filters = process.argv.slice(2);
+const wanted = (process.env["KEELSON_TESTS"] || (filters.length > 0 ? "all" : "quick")).toLowerCase();
 const selection: Selection | undefined = Object.entries(selections).find(([name]) => name === wanted)?.[1];
 if (selection === undefined) {
   process.stderr.write(`KEELSON_TESTS is "${wanted}"; it must be one of ${Object.keys(selections).join(", ")}\n`);
   process.exit(1);
 }
 
-const filters = process.argv.slice(2);
 const totals = new Totals(/^(true|1)$/i.test(process.env["CI"] ?? ""));
 const scratch = mkdtempSync(join(tmpdir(), "keelson-test-"));
 for (const [i, { name, args }] of selection.passes.entries()) {

@@ -1,4 +1,4 @@
-// Proves that every seed that once found a bug runs without a violation, twice with the same trace. `npm test` also runs
+// Proves that every seed that once found a bug in the store runs without a violation, twice with the same trace. `npm test` runs
 // seeds from 1001 on (`test/run.ts`), over which every fault, operation and answer has to be produced.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { runSeed } from "./store/run-seed.ts";
 
 const found = readFileSync(join(import.meta.dirname, "seeds.txt"), "utf8")
   .split("\n")
-  .filter((line) => line !== "" && !line.startsWith("#"))
+  .filter((line) => /^\d/.test(line))
   .map((line) => Number.parseInt(line, 10));
 
 test.each([...new Set(found)])(
