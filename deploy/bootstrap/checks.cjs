@@ -5,5 +5,5 @@ module.exports = [
   ["oxfmt", "--check", "."],
   ["oxlint", "--type-aware", "--deny-warnings"],
   ...["f0", "f1", "f2", "f3", "world", "web"].map((layer) => ["tsc", "-p", `tsconfig/${layer}.json`]),
-  ["vitest", "run", "--config", "test/tidy/vitest.config.ts", "--reporter=dot"],
+  ["vitest", "run", "--config", "test/tidy/vitest.config.ts", "--no-isolate", "--reporter=dot"],
 ];

@@ -10,10 +10,10 @@ export type Selection = {
   readonly programs: readonly Step[];
 };
 
-const code: readonly Step[] = [
-  { name: "tidy", args: ["--config", "test/tidy/vitest.config.ts"] },
-  { name: "unit, property, datadriven", args: [] },
-];
+const tidy: Step = { name: "tidy", args: ["--config", "test/tidy/vitest.config.ts", "--no-isolate"] };
+
+/** These suites run whole clusters in one process, or against S3. Together they take as long as all other unit tests. */
+const simulatedClusters = ["test/sim/**", "test/history/**", "test/backup/**", "test/plan/**"];
 
 const compat: Step = { name: "compat: what earlier releases offered is there", args: ["test/compat/main.ts"] };
 
@@ -22,13 +22,17 @@ const lifecycleBugs: Step = {
   args: ["test/sim/planted/main.ts", "--world=lifecycle", "--workers=2"],
 };
 
-/** `quick` is the default, `all` is CI, and `npm run nightly` runs the other two. */
+/** `quick` is the default, and must end within five minutes on two cores. `all` is CI, and `npm run nightly` runs the other two. */
 export const selections = {
-  quick: { passes: [...code, endToEnd("quick")], programs: [compat, simulation(20)] },
-  all: { passes: [...code, endToEnd("quick", "ci")], programs: [compat, simulation(60), lifecycleBugs] },
+  quick: { passes: [tidy, unit(simulatedClusters), endToEnd("quick")], programs: [compat, simulation(20)] },
+  all: { passes: [tidy, unit([]), endToEnd("quick", "ci")], programs: [compat, simulation(60), lifecycleBugs] },
   slow: { passes: [endToEnd("slow")], programs: [] },
   nodes: { passes: [endToEnd("nodes")], programs: [] },
 } as const satisfies Readonly<Record<string, Selection>>;
+
+function unit(leftOut: readonly string[]): Step {
+  return { name: "unit, property, datadriven", args: leftOut.map((pattern) => `--exclude=${pattern}`) };
+}
 
 function endToEnd(...tiers: readonly Tier[]): Step {
   const projects = groups.filter(({ tier }) => tiers.includes(tier)).map(({ name }) => `--project=${name}`);

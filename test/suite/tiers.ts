@@ -1,5 +1,5 @@
 // Which end-to-end test files run when. Each group is a vitest project (test/e2e/vitest.config.ts) and belongs to one tier.
-// A new file that no group names runs in `clusters`. test/tidy/tiers.test.ts checks that every test file runs exactly once.
+// A new file that no group names runs in `clusters`, and so in CI. test/tidy/tiers.test.ts checks that every test file runs exactly once.
 
 /** `quick` is `npm test`. CI runs `quick` and `ci`. `npm run nightly` runs `slow` and `nodes`. */
 export type Tier = "quick" | "ci" | "slow" | "nodes";
@@ -43,15 +43,17 @@ export const groups: readonly Group[] = [
     include: ["test/e2e/store-{backup,etcdctl,full-ext4,operations}.test.ts", "test/parity/**/*.test.ts"],
     isParallel: true,
   },
+  // One cluster under kubectl, and the two test clusters.
+  { name: "smoke", tier: "quick", include: ["test/e2e/{envtest,kubectl,test-cluster}.test.ts"] },
   {
     name: "stores",
-    tier: "quick",
+    tier: "ci",
     include: ["test/e2e/etcd3.test.ts", "test/e2e/store-!(failover).test.ts"],
     isParallel: true,
   },
   {
     name: "clusters",
-    tier: "quick",
+    tier: "ci",
     include: ["test/e2e/**/*.test.ts", "test/event-log/*.test.ts", "{libs,services}/**/proof/*.test.ts"],
   },
 ];
