@@ -1,5 +1,5 @@
 // Checks that the npm scripts, `keelson` sub-commands, files and link targets in every Markdown file exist, and that every
-// package has a README.
+// package has a README that says where its tests are.
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { expect, test } from "vitest";
@@ -76,6 +76,17 @@ test("every link to a section finds its heading", () => {
 test("every package has a README", () => {
   expect(packages().length).toBeGreaterThan(15);
   expect(packages().filter((path) => !isFile(`${path}/README.md`))).toEqual([]);
+});
+
+test("every package's README has a section that says where its tests are", () => {
+  const namesTests = (path: string): boolean => {
+    const section = /^## Tests\n([^]*?)(?=^## |(?![^]))/m.exec(
+      readFileSync(join(repository, path, "README.md"), "utf8"),
+    );
+    // The test above on files and folders checks that what it names exists.
+    return /`[^`]*(?:\.test\.ts|test\/|npm run unit -- )[^`]*`/.test(section?.[1] ?? "");
+  };
+  expect(packages().filter((path) => !namesTests(path))).toEqual([]);
 });
 
 test("the README of each subsystem links to all of its packages", () => {
