@@ -1,5 +1,6 @@
-// Decides which files retention removes. Times come from the wall clocks of several machines, and a removal is for good, so
-// age alone is not enough: a location keeps as many bases as `keepMs` has days, and gives up only one more per day of uptime.
+// Decides which files retention removes. A removal is for good, and file times come from wall clocks that may be wrong, so
+// age alone is not enough. A base that looks expired is removed only if there are more bases than daily ones would
+// need to cover `keepMs`. Beyond that, one such base may go for each day that the shipper has been running.
 import { baseEveryMs } from "./limits.ts";
 import type { KnownTimeline } from "./lineage.ts";
 import type { ListedFile } from "./names.ts";
