@@ -2,7 +2,8 @@
 // deleted.
 import { utf8 } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { definitionsResource } from "./catalog/served-kinds.ts";
 import { reconcileDefinitions } from "./extensions/definitions.ts";
 import { define, definitionOf } from "./testing/definitions.ts";
 import { createTestServer, type TestServer } from "./testing/test-server.ts";
@@ -56,6 +57,29 @@ describe("a definition", () => {
       ],
     });
     expect((await test.send({ path: "/apis/example.com/v1/gadgets" })).code).toBe(404);
+  });
+
+  it("gets its names once the one that had them is gone", async () => {
+    await define(test, definitionOf("widgets", [{}]));
+    await define(test, definitionOf("gadgets", [{}], { names: { plural: "gadgets", kind: "Widget" } }));
+    await reconcileDefinitions(test.server);
+    await test.send({ method: "DELETE", path: `${definitions}/widgets.example.com` });
+    await reconcileDefinitions(test.server);
+    expect((await test.send({ path: "/apis/example.com/v1/gadgets" })).code).toBe(200);
+  });
+
+  it("is not parsed again when another one is created, even if the cache has kept only its bytes", async () => {
+    await define(test, definitionOf("widgets", [{}]));
+    await reconcileDefinitions(test.server);
+    const { objects } = test.server.cache.collection(definitionsResource);
+    const reads = Array.from(objects.range(new Uint8Array(0), undefined), ([, cached]) => {
+      cached.shrink();
+      return vi.spyOn(cached, "object", "get");
+    });
+    await define(test, definitionOf("gadgets", [{}]));
+    expect((await test.send({ path: "/apis/example.com/v1/gadgets" })).code).toBe(200);
+    expect(reads).not.toHaveLength(0);
+    for (const read of reads) expect(read).not.toHaveBeenCalled();
   });
 
   it("is in all forms of discovery", async () => {

@@ -67,12 +67,18 @@ export function servedKinds(cache: WatchCache): () => KindTable {
   };
 }
 
-const definitions = new WeakMap<KubeObject, CustomResourceDefinition | undefined>();
+type Stored = Pick<CachedObject, "object">;
+
+/**
+ * Keyed by the cache's entry, not by its parsed object, which the cache drops when others need the room. The CRDs of a
+ * few large operators exceed that room, and would all be parsed again whenever one of them changes.
+ */
+const definitions = new WeakMap<Stored, CustomResourceDefinition | undefined>();
 
 /** Undefined if the value is not a valid CRD. Anyone with store credentials can write arbitrary values. */
-export function definitionIn({ object }: Pick<CachedObject, "object">): CustomResourceDefinition | undefined {
-  if (!definitions.has(object)) definitions.set(object, readDefinition(object));
-  return definitions.get(object);
+export function definitionIn(stored: Stored): CustomResourceDefinition | undefined {
+  if (!definitions.has(stored)) definitions.set(stored, readDefinition(stored.object));
+  return definitions.get(stored);
 }
 
 function readDefinition(object: KubeObject): CustomResourceDefinition | undefined {

@@ -12,6 +12,7 @@ import {
 import { acceptNames, cleanupFinalizer, finishedCleanup } from "@keelson/crd";
 import type { Scope } from "@keelson/ports";
 import { decideDelete } from "@keelson/rest";
+import type { CachedObject } from "../cache/cached-object.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { definitionIn, definitionsResource } from "../catalog/served-kinds.ts";
 import { definitionRetryMs } from "../limits.ts";
@@ -58,7 +59,7 @@ function wakeWatches(parts: CrdControllerParts): void {
 /** Reconciles every CRD. Returns false if work remains. */
 export async function reconcileDefinitions(parts: CrdControllerParts): Promise<boolean> {
   let isDone = true;
-  for (const definition of definitionsOf(parts)) {
+  for (const definition of unsettledOf(parts)) {
     try {
       if ((definition.metadata.finalizers ?? []).includes(cleanupFinalizer) && isGoing(definition))
         isDone = (await cleanUp(parts, definition)) && isDone;
@@ -76,12 +77,36 @@ export async function reconcileDefinitions(parts: CrdControllerParts): Promise<b
   return isDone;
 }
 
-/** Oldest first, so that the older CRD wins a name conflict. */
-function definitionsOf(parts: CrdControllerParts): CustomResourceDefinition[] {
-  const { objects } = parts.cache.collection(definitionsResource);
-  return [...objects.range(new Uint8Array(0), undefined)]
-    .sort(([, a], [, b]) => a.createRevision - b.createRevision)
-    .flatMap(([, cached]) => definitionIn(cached) ?? []);
+function storedDefinitions({ cache }: CrdControllerParts): CachedObject[] {
+  const { objects } = cache.collection(definitionsResource);
+  return Array.from(objects.range(new Uint8Array(0), undefined), ([, cached]) => cached);
+}
+
+/** The CRDs that may need a write. Oldest first, so that the older CRD wins a name conflict. */
+function unsettledOf(parts: CrdControllerParts): CustomResourceDefinition[] {
+  return storedDefinitions(parts)
+    .filter((cached) => !isSettled(cached))
+    .sort((a, b) => a.createRevision - b.createRevision)
+    .flatMap((cached) => definitionIn(cached) ?? []);
+}
+
+const settled = new WeakMap<CachedObject, boolean>();
+
+/**
+ * Whether a CRD has every name that it asks for, and its status says so. No other CRD can take a name from it, so it
+ * needs no work until it is written again. Every change of a CRD starts a pass over all of them, which this keeps cheap.
+ */
+function isSettled(cached: CachedObject): boolean {
+  let known = settled.get(cached);
+  if (known === undefined) {
+    const definition = definitionIn(cached);
+    // The time is used only for a condition that changes, and then the statuses differ anyway.
+    known =
+      definition === undefined ||
+      (!isGoing(definition) && jsonEqual(acceptNames(definition, [], "").status, definition.status));
+    settled.set(cached, known);
+  }
+  return known;
 }
 
 function isGoing({ metadata }: CustomResourceDefinition): boolean {
@@ -93,7 +118,9 @@ async function accept(parts: CrdControllerParts, definition: CustomResourceDefin
   const decide = (one: CustomResourceDefinition): CustomResourceDefinition =>
     acceptNames(
       one,
-      definitionsOf(parts).filter(({ metadata }) => metadata.name !== one.metadata.name),
+      storedDefinitions(parts)
+        .flatMap((cached) => definitionIn(cached) ?? [])
+        .filter(({ metadata }) => metadata.name !== one.metadata.name),
       now,
     );
   if (jsonEqual(decide(definition).status, definition.status)) return;
