@@ -41,19 +41,29 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   // It asks the scheduler's filters, admission and the network rules why they reject something.
   "libs/history/findings": {
     layer: 2,
-    sameLayer: ["@keelson/scheduling", "@keelson/admission", "@keelson/netrules", "@keelson/rest"],
+    sameLayer: [
+      "@keelson/scheduling",
+      "@keelson/admission",
+      "@keelson/netrules",
+      "@keelson/rest",
+      "@keelson/reachability",
+    ],
   },
   // Clusters and checks for its tests.
   "libs/history/findings/testing": { layer: 6, libraries: ["vitest"] },
   "libs/platform/http2": { layer: 2 },
-  "libs/node/netrules": { layer: 2 },
+  "libs/node/reachability": { layer: 2 },
+  // Rules and records leave out the endpoints on unreachable nodes.
+  "libs/node/netrules": { layer: 2, sameLayer: ["@keelson/reachability"] },
   // Decides over users and objects as the verbs know them.
   "libs/apiserver/admission": { layer: 2, sameLayer: ["@keelson/rest"] },
   "libs/apiserver/audit": { layer: 2, sameLayer: ["@keelson/rest"] },
   "libs/apiserver/fairness": { layer: 2, sameLayer: ["@keelson/rest"] },
+  // A simulated network for its tests.
+  "libs/node/reachability/testing": { layer: 6 },
   // Random clusters, an nft interpreter and a reference model for its tests.
   "libs/node/netrules/testing": { layer: 6, libraries: ["fast-check"] },
-  "libs/node/dns": { layer: 2 },
+  "libs/node/dns": { layer: 2, sameLayer: ["@keelson/reachability"] },
   "libs/node/streams": { layer: 2 },
   // Patterns of schemas are Go's regular expressions, which run in linear time.
   "libs/apiserver/crd": { layer: 2, libraries: ["re2js"] },
