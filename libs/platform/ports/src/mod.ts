@@ -47,6 +47,7 @@ export type {
   RelayTarget,
   ServerCertificate,
 } from "./http-relay.ts";
+export type { EchoMessage, EchoSocket, IcmpEcho } from "./icmp-echo.ts";
 export type { Lifeline, Lifelines, OnBeat } from "./lifeline.ts";
 export type { Names, ServiceRecord } from "./names.ts";
 export type { NetProbe, ProbeAnswer } from "./net-probe.ts";
