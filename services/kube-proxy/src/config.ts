@@ -45,7 +45,17 @@ const spec = {
   "metrics-bind-address": {
     kind: "string",
     default: "127.0.0.1:10249",
-    help: "/metrics and /proxyMode; empty: nowhere",
+    help: "host:port that serves /metrics, /proxyMode and /reachability; empty disables it",
+  },
+  "avoid-unreachable-nodes": {
+    kind: "bool",
+    default: true,
+    help: "probe the other nodes, and send no new connections to endpoints on those that do not answer",
+  },
+  "reachability-state-file": {
+    kind: "string",
+    default: undefined,
+    help: "file that keeps the results of those probes across a restart",
   },
   cleanup: { kind: "bool", default: false, help: "remove the proxy's rules from this node and exit" },
 } as const satisfies FlagSpec;
@@ -66,6 +76,8 @@ export type ProxyConfig = {
   /** `host:port`; empty disables it. */
   readonly healthAddress: string;
   readonly metricsAddress: string;
+  readonly avoidsUnreachableNodes?: boolean;
+  readonly reachabilityStateFile?: string | undefined;
   readonly isCleanup: boolean;
 };
 
@@ -119,6 +131,8 @@ export function parseProxyConfig(
       checkPeriodMs: values["iptables-sync-period"],
       healthAddress: values["healthz-bind-address"],
       metricsAddress: values["metrics-bind-address"],
+      avoidsUnreachableNodes: values["avoid-unreachable-nodes"],
+      reachabilityStateFile: values["reachability-state-file"],
       isCleanup: values.cleanup,
     },
   };

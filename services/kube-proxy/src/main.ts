@@ -4,6 +4,8 @@ import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/ht
 import {
   createNodeConnections,
   createNodeDatagrams,
+  createNodeIcmpEcho,
+  createNodeNetProbe,
   createNodePrograms,
   createNodeSecrets,
   readTextFile,
@@ -25,6 +27,8 @@ await runMain({
       await removeAll({ programs });
       process.exit(0);
     }
+    const path = config.reachabilityStateFile;
+    const stateFile = path === undefined ? undefined : { path, disk: world.disk, readFile: readTextFile };
     return createProxyService(
       {
         ...world,
@@ -37,6 +41,7 @@ await runMain({
           config,
         ),
         hostname: hostname(),
+        probes: { icmpEcho: createNodeIcmpEcho(), netProbe: createNodeNetProbe(), stateFile },
       },
       config,
     );

@@ -45,8 +45,7 @@ export class NodeView {
   /** One address of every other node that is up: IPv4 if it has one, where the health port listens by default. */
   get peers(): readonly string[] {
     return this.#nodes.list().flatMap((node) => {
-      const isUp = node.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
-      if (!isUp || node.metadata.name === this.#name) return [];
+      if (!isReady(node) || node.metadata.name === this.#name) return [];
       const addresses = addressesOf(node);
       return addresses.find((address) => !address.includes(":")) ?? addresses.slice(0, 1);
     });
@@ -69,7 +68,12 @@ export class NodeView {
   }
 }
 
-function addressesOf(node: Node | undefined): readonly string[] {
+export function isReady(node: Node | undefined): boolean {
+  return node?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
+}
+
+/** The Node's InternalIPs. */
+export function addressesOf(node: Node | undefined): readonly string[] {
   return (node?.status?.addresses ?? []).flatMap(({ type, address }) => (type === "InternalIP" ? [address] : []));
 }
 
@@ -79,10 +83,10 @@ function isAutoscalers({ key }: { readonly key: string }): boolean {
 
 /** Drops unused fields, such as the image list, to save memory. */
 function usedFieldsOf({ metadata, spec, status }: Node): Node {
-  const conditions = status?.conditions?.filter(({ type }) => type === "Ready");
+  const conditions = status?.conditions?.filter(({ type }) => type === "Ready" || type === "NetworkUnavailable");
   return {
     metadata,
-    spec: { taints: spec?.taints },
+    spec: { taints: spec?.taints, podCIDR: spec?.podCIDR, podCIDRs: spec?.podCIDRs },
     status: { addresses: status?.addresses, conditions },
   };
 }

@@ -18,7 +18,7 @@ export const departurePath = "/departures/";
  * or to have no rules.
  */
 export async function askPeers({ http, peers, healthAddress }: PeerProxies, uid: string): Promise<boolean> {
-  const port = /:(\d+)$/.exec(healthAddress)?.[1];
+  const port = portOf(healthAddress);
   if (port === undefined) return true;
   const answers = await Promise.all(
     peers()
@@ -26,6 +26,12 @@ export async function askPeers({ http, peers, healthAddress }: PeerProxies, uid:
       .map((address) => ask(http, `http://${address.includes(":") ? `[${address}]` : address}:${port}`, uid)),
   );
   return !answers.includes(503);
+}
+
+/** The port of `host:port`; undefined for an empty address. */
+export function portOf(address: string): number | undefined {
+  const digits = /:(\d+)$/.exec(address)?.[1];
+  return digits === undefined ? undefined : Number(digits);
 }
 
 /** Undefined: no answer. */

@@ -1,7 +1,8 @@
 // Watches Services and EndpointSlices, and computes this node's forwards for the Services that changed.
-import { keyOf, objectKey, resources, type EndpointSlice, type Service } from "@keelson/api";
+import { canonicalAddress, keyOf, objectKey, resources, type EndpointSlice, type Service } from "@keelson/api";
 import { Claims, forwardsOf, type Forward, type Reserved, reservedOf, withoutReserved } from "@keelson/netrules";
 import type { Informer, Informers } from "@keelson/control";
+import { AvoidedNodes, type ReportedNode } from "@keelson/reachability";
 import type { PoolInformers } from "./announcer/pool-view.ts";
 import { NodeView } from "./node-view.ts";
 
@@ -38,6 +39,9 @@ export class ServiceView {
   readonly #claims = new Claims();
   #changed = new Set<string>();
   #zone: string | undefined;
+  #avoided = AvoidedNodes.none;
+  /** The names and addresses of those nodes. */
+  #avoidedPlaces: ReadonlySet<string> = new Set();
 
   /** `onChange` runs after each change; it should return soon. */
   constructor(informers: Informers, nodeName: string, onChange: () => void, options: ServiceViewOptions) {
@@ -46,7 +50,7 @@ export class ServiceView {
     this.#services = informers.of<Service>(resources.services, { labelSelector: ours });
     this.#slices = informers.of<EndpointSlice>(resources.endpointslices, {
       labelSelector: ours,
-      indexes: { service: serviceOf, pod: podsOf },
+      indexes: { service: serviceOf, pod: podsOf, place: placesOf },
     });
     this.#services.onChange(({ key }) => {
       this.#changed.add(key);
@@ -82,6 +86,22 @@ export class ServiceView {
     return conditions.some(({ serving }) => serving !== false) ? "closing" : "none";
   }
 
+  /** The slices with an endpoint on that node. */
+  slicesOn(nodeName: string): readonly EndpointSlice[] {
+    return this.#slices.by("place", nodeName);
+  }
+
+  /** Leaves out the endpoints on the unreachable ones of these nodes, from the next `takeChanges` on. */
+  avoid(nodes: readonly ReportedNode[]): void {
+    const unreachable = nodes.filter(({ verdict }) => verdict === "unreachable");
+    const places = new Set(unreachable.flatMap(({ name, addresses }) => [name, ...addresses.map(canonicalAddress)]));
+    const before = this.#avoidedPlaces;
+    for (const place of [...places, ...before].filter((one) => places.has(one) !== before.has(one)))
+      for (const key of this.#slices.by("place", place).flatMap(serviceOf)) this.#changed.add(key);
+    this.#avoidedPlaces = places;
+    this.#avoided = new AvoidedNodes(nodes);
+  }
+
   /** Makes the next `takeChanges` return every Service. */
   changeAll(): void {
     for (const service of this.#services.list()) this.#changed.add(keyOf(service));
@@ -94,7 +114,7 @@ export class ServiceView {
     const open = this.#changed;
     this.#changed = new Set();
     const changes = new Map<string, readonly Forward[]>();
-    const node = { name: this.#nodeName, zone: this.#zone, addresses: this.node.addresses };
+    const node = { name: this.#nodeName, zone: this.#zone, addresses: this.node.addresses, avoided: this.#avoided };
     for (const key of open) {
       const service = this.#services.get(key);
       const asked = service === undefined ? [] : forwardsOf(service, this.#slices.by("service", key), node);
@@ -134,4 +154,9 @@ function serviceOf({ metadata }: EndpointSlice): readonly string[] {
 
 function podsOf({ endpoints }: EndpointSlice): readonly string[] {
   return endpoints.flatMap(({ targetRef }) => targetRef?.uid ?? []);
+}
+
+/** The node of each endpoint or, if it names none, its address. */
+function placesOf({ endpoints }: EndpointSlice): readonly string[] {
+  return [...new Set(endpoints.map(({ addresses, nodeName }) => nodeName ?? canonicalAddress(addresses[0] ?? "")))];
 }

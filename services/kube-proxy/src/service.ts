@@ -1,5 +1,5 @@
 // The Service proxy: watches Services and their endpoints, and keeps this node's forwarding rules in sync.
-import { createPrng, productVersion, toHex } from "@keelson/base";
+import { createPrng, type Prng, productVersion, toHex } from "@keelson/base";
 import type { Clock, Entropy, HttpClient, HttpServer, OwnedScope, Programs, Telemetry } from "@keelson/ports";
 import {
   createApiClient,
@@ -8,9 +8,11 @@ import {
   createInformers,
   type ApiClient,
   type ClientConfig,
+  type EventRecorder,
   type Informers,
 } from "@keelson/control";
 import type { Service } from "@keelson/process";
+import { reportPath as reachabilityPath } from "@keelson/reachability";
 import { Announcer } from "./announcer/announcer.ts";
 import { reportPath } from "./announcer/peers.ts";
 import type { ProxyConfig } from "./config.ts";
@@ -19,8 +21,11 @@ import { ConntrackCleaner } from "./conntrack-cleaner.ts";
 import type { Forwarder } from "./forwarder.ts";
 import { HttpPorts, type Answer, type Responder } from "./http-ports.ts";
 import { healthAnswer, ServiceHealth } from "./node-health.ts";
-import { askPeers, departurePath } from "./peer-proxies.ts";
+import { askPeers, departurePath, portOf } from "./peer-proxies.ts";
 import { createProxyMetrics } from "./proxy-metrics.ts";
+import { NodeMonitor, type ProbePorts } from "./reachability/monitor.ts";
+import { ReportFeed } from "./reachability/report-feed.ts";
+import { Verdicts } from "./reachability/verdicts.ts";
 import { RuleLoop } from "./rule-loop.ts";
 import { ServiceView } from "./service-view.ts";
 
@@ -36,6 +41,8 @@ export type ProxyWorld = {
   readonly programs: Programs;
   readonly forwarder: Forwarder;
   readonly hostname: string;
+  /** Without them, no node is avoided. */
+  readonly probes?: ProbePorts;
 };
 
 /** A proxy; its rules stay when it stops. */
@@ -53,6 +60,8 @@ class Proxy implements Service {
   readonly #rules: RuleLoop;
   readonly #announcer: Announcer;
   readonly #ports: HttpPorts;
+  readonly #reachability: ReportFeed;
+  readonly #monitor: NodeMonitor | undefined;
   readonly #serviceHealth = new ServiceHealth();
 
   constructor(world: ProxyWorld, config: ProxyConfig) {
@@ -99,12 +108,15 @@ class Proxy implements Service {
       },
     });
     const events = { client: this.#client, clock, prng: chance.fork("events"), logger, scope: world.scope };
+    const recorder = createEventRecorder({ ...events, host: nodeName });
+    this.#reachability = new ReportFeed(clock, toHex(world.entropy.bytes(4)));
+    this.#monitor = this.#createMonitor({ nodeName, recorder, prng: chance.fork("probes") });
     this.#announcer = new Announcer({
       clock,
       logger,
       programs: world.programs,
       http: world.httpClient,
-      recorder: createEventRecorder({ ...events, host: nodeName }),
+      recorder,
       informers: this.#view.informers,
       nodeName,
       healthAddress: config.healthAddress,
@@ -121,6 +133,8 @@ class Proxy implements Service {
     scope.run("rules", async (own) => {
       // Keep the previous proxy's rules until the informers have synced; a partial view would drop Services.
       await this.#informers.synced();
+      if (this.#monitor === undefined) this.#reachability.publish({ nodes: [] });
+      else this.#monitor.start(own);
       own.run("announcer", (announcing) => this.#announcer.run(announcing));
       await this.#rules.run(own);
     });
@@ -139,23 +153,41 @@ class Proxy implements Service {
     ];
   }
 
+  #createMonitor(parts: { nodeName: string; recorder: EventRecorder; prng: Prng }): NodeMonitor | undefined {
+    const { clock, probes, telemetry } = this.#world;
+    if (probes === undefined || this.#config.avoidsUnreachableNodes === false) return undefined;
+    const view = this.#view;
+    const verdicts = new Verdicts({
+      ...parts,
+      clock,
+      telemetry,
+      nodes: view.node.informer,
+      feed: this.#reachability,
+      onChange: (nodes) => {
+        view.avoid(nodes);
+        this.#rules.wake();
+      },
+    });
+    const healthPort = portOf(this.#config.healthAddress);
+    return new NodeMonitor({ ...probes, ...parts, logger: telemetry.logger, view, verdicts, healthPort });
+  }
+
   #openPorts(): void {
     const { clock, forwarder, telemetry } = this.#world;
     const { healthAddress, metricsAddress } = this.#config;
     const departures = this.#departures;
-    const state: Responder = (path) =>
+    const state = (path: string): Answer =>
       healthAnswer(path, this.#rules.health, { nowMs: clock.wallMs(), isLeaving: this.#view.node.isLeaving });
     const health: Responder = async (path) => {
       if (path === reportPath) return { status: 200, body: JSON.stringify(this.#announcer.report) };
-      return path.startsWith(departurePath)
-        ? departureAnswer(await departures.fromHere(podOf(path)))
-        : await state(path);
+      return path.startsWith(departurePath) ? departureAnswer(await departures.fromHere(podOf(path))) : state(path);
     };
     // On loopback, where the kubelet asks for the whole cluster.
-    const metrics: Responder = async (path) => {
+    const metrics: Responder = async (path, query) => {
+      if (path === reachabilityPath) return await this.#reachability.answer(query);
       if (path === "/metrics") return { status: 200, body: telemetry.metrics.expose() };
       if (path.startsWith(departurePath)) return departureAnswer(await departures.fromEverywhere(podOf(path)));
-      return path === "/proxyMode" ? { status: 200, body: forwarder.mode } : await state(path);
+      return path === "/proxyMode" ? { status: 200, body: forwarder.mode } : state(path);
     };
     this.#ports.set(
       new Map([

@@ -1,13 +1,13 @@
 // What the pod network says on its Node: the condition NetworkUnavailable=False, which removes the taint that keeps pods off
 // the node, and its WireGuard key.
-import { formatTime, resources, type Node, wireGuardKeyAnnotation } from "@keelson/api";
+import { formatTime, resources, type Node, podNetworkReadyReason, wireGuardKeyAnnotation } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { publicKeyOf } from "./node.ts";
 
 const type = "NetworkUnavailable";
-const reason = "PodNetworkIsUp";
+const reason = podNetworkReadyReason;
 
 /** Writes nothing when the Node says so already. */
 export async function reportNetwork(client: ApiClient, clock: Clock, node: Node): Promise<void> {

@@ -243,6 +243,7 @@ export { acceptsOpenApiV2Protobuf, encodeOpenApiV2, openApiV2ProtobufType } from
 // tokens: bootstrap tokens and node network users
 export type { BootstrapToken } from "./tokens/bootstrap-token.ts";
 export { bootstrapTokenOf, bootstrapTokens, hasExpired, splitBootstrapToken } from "./tokens/bootstrap-token.ts";
+export { podNetworkReadyReason } from "./pod-network.ts";
 export { wireGuardKeyAnnotation } from "./wireguard.ts";
 export { nodeNetworkSigner, nodeNetworkUsers } from "./tokens/node-network-users.ts";
 

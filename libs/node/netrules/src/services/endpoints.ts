@@ -1,6 +1,7 @@
 // Selects the endpoints that get new connections: the ready ones or, if there are none, the terminating ones that are
-// still serving. Slices may give the same port name different numbers.
+// still serving. Of those, the ones on unreachable nodes are left out, unless no other remains. Slices may give the same port name different numbers.
 import { type EndpointSlice, specialRangeOf } from "@keelson/api";
+import type { AvoidedNodes } from "@keelson/reachability";
 import { readAddress, type Family } from "./addresses.ts";
 import type { Protocol } from "./protocol.ts";
 
@@ -9,13 +10,15 @@ export type ThisNode = {
   readonly name: string;
   readonly zone: string | undefined;
   readonly addresses?: readonly string[];
+  /** The nodes that it cannot reach. */
+  readonly avoided?: AvoidedNodes;
 };
 
 export type Endpoint = { readonly address: string; readonly port: number };
 
 type Candidate = Endpoint & {
   readonly isReady: boolean;
-  readonly isHere: boolean;
+  readonly nodeName: string | undefined;
   readonly zones: readonly string[];
   readonly nodes: readonly string[];
 };
@@ -33,9 +36,12 @@ export function chooseEndpoints(
   wanted: Wanted,
 ): { readonly everywhere: readonly Endpoint[]; readonly here: readonly Endpoint[]; readonly isDrainingHere?: true } {
   const candidates = [...candidatesOf(slices, wanted).values()].sort(byAddress);
-  const here = usable(candidates.filter(({ isHere }) => isHere));
+  const { node } = wanted;
+  const here = usable(candidates.filter(({ nodeName }) => nodeName === node.name));
+  // Unreachable nodes go first, so that a zone whose endpoints are all lost falls back to the other zones.
+  const reachable = node.avoided?.without(usable(candidates)) ?? usable(candidates);
   return {
-    everywhere: usable(near(candidates, wanted.node)).map(plain),
+    everywhere: near(reachable, node).map(plain),
     here: here.map(plain),
     ...(here[0]?.isReady === false && { isDrainingHere: true }),
   };
@@ -57,7 +63,7 @@ function candidatesOf(slices: readonly EndpointSlice[], wanted: Wanted): Readonl
         if (found.get(id)?.isReady === true) continue;
         const zones = hints?.forZones?.map((zone) => zone.name) ?? [];
         const nodes = hints?.forNodes?.map((node) => node.name) ?? [];
-        found.set(id, { address: address.text, port, isReady, isHere: nodeName === wanted.node.name, zones, nodes });
+        found.set(id, { address: address.text, port, isReady, nodeName, zones, nodes });
       }
     }
   }
