@@ -121,7 +121,7 @@ export function assemble(
     tokens,
     authorizer,
     conversions: new Conversions(
-      new WebhookCaller(world.httpClient, clock, new WebhookResolver(lookup, objects, entropy)),
+      new WebhookCaller(world.httpClient, clock, new WebhookResolver(lookup, objects, world)),
       () => uuid(entropy.bytes(16)),
     ),
     admission,

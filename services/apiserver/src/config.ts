@@ -1,6 +1,7 @@
 // Flags of keelson-apiserver: upstream's names where the meaning is the same, plus the event log's. flags/unsupported.ts
 // has the rest of upstream's, and unknown flags are errors.
 import { ipFamily } from "@keelson/api";
+import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import {
@@ -168,6 +169,7 @@ const spec = {
   },
   "event-log-nkey-seed-file": { kind: "string", default: undefined, help: "NKEY seed of the API server's NATS user" },
   ...logStoreFlags,
+  ...nodeProxyFlags,
   ...defaultTolerationFlags,
   "allow-privileged": { kind: "bool", default: true, help: "allow privileged containers in pods and pod templates" },
   "anonymous-auth": {
@@ -270,6 +272,7 @@ export type ApiserverConfig = {
   readonly kubeletTls: ClientTls | undefined;
   readonly defaultTolerations: DefaultTolerations;
   readonly logStore: LogStoreConfig;
+  readonly nodeProxyAddress?: string | undefined;
   readonly eventLog: {
     readonly servers: readonly string[];
     readonly caFile: string | undefined;
@@ -317,6 +320,7 @@ export function parseApiserverConfig(
     problems.push(`--service-node-port-range must be FROM-TO, not "${values["service-node-port-range"]}"`);
   const audit = auditConfigOf(values, problems);
   logStoreOf(values, problems);
+  nodeProxyAddressOf(values, problems);
   const given = { modes: values["authorization-mode"], isModeGiven: parsed.given.has("authorization-mode") };
   const auth = authConfigOf(values, given, problems);
   const findings = { problems, warnings: [...parsed.warnings] };
@@ -402,6 +406,7 @@ function configOf(
     kubeletTls: undefined,
     defaultTolerations: defaultTolerationsOf(values),
     logStore: logStoreOf(values, []),
+    nodeProxyAddress: values["node-proxy-address"],
     eventLog: {
       servers: values["event-log-servers"],
       caFile: values["event-log-ca-file"],

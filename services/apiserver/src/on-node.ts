@@ -12,6 +12,7 @@ import {
 } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { must } from "@keelson/base";
+import { followAvoidedNodes } from "@keelson/control/avoided-nodes";
 import { createNamedClient } from "@keelson/feeds";
 import { watchCertificates } from "@keelson/process";
 import { parseTokenFile } from "./auth/authenticate.ts";
@@ -72,6 +73,7 @@ export async function createNodeApiserver(
       rpcClient: createNamedClient(createGrpcClient(), { names: createNodeNames(), clock: world.clock }),
       kmsClient: external?.createExternalGrpcClient(),
       netProbe: createNodeNetProbe(),
+      avoidance: followAvoidedNodes({ ...world, http: createNodeHttpClient() }, config.nodeProxyAddress),
       httpServer: createNodeHttpServer(),
       httpClient: createNodeHttpClient(),
       eventBus: nats?.openEventBus(world, eventLog, "apiserver"),

@@ -1,5 +1,6 @@
 // The API server's injected dependencies, built by `main.ts` or by the simulator.
 import type { CertificateRequest } from "@keelson/api";
+import type { Avoidance } from "@keelson/control/avoided-nodes";
 import type { EtcdClient } from "@keelson/feeds";
 import type {
   Ciphers,
@@ -68,6 +69,8 @@ export type ApiserverWorld = {
   readonly kmsClient?: RpcClient | undefined;
   /** Detects unreachable store hosts. Without it, failover waits for a timeout. */
   readonly netProbe?: NetProbe | undefined;
+  /** The nodes that this machine cannot reach. Webhooks and aggregated APIs are called on the others. */
+  readonly avoidance?: Avoidance | undefined;
   readonly httpServer: HttpServer;
   readonly httpClient: HttpClient;
   /** Undefined: without an event log, fed by the store's watch. */

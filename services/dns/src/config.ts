@@ -2,6 +2,7 @@
 import { ipFamily } from "@keelson/api";
 import type { DatagramPeer } from "@keelson/ports";
 import { clientFlags, parseClientFlags } from "@keelson/control";
+import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
 import { serversMax } from "./limits.ts";
 import { parseServer } from "./servers.ts";
@@ -26,10 +27,12 @@ const spec = {
     default: ["/etc/resolv.conf"],
     help: "upstream servers for names outside the cluster: addresses with optional ports, a resolv.conf file, or none",
   },
+  ...nodeProxyFlags,
 } as const satisfies FlagSpec;
 
 export type DnsConfig = {
   readonly kubeconfigFile: string;
+  readonly nodeProxyAddress?: string | undefined;
   readonly listenAddress: string;
   readonly port: number;
   readonly advertiseAddress: string | undefined;
@@ -64,12 +67,14 @@ export function parseDnsConfig(argv: readonly string[], env: Readonly<Record<str
   )
     problems.push(`--cluster-domain must be a domain such as cluster.local, not "${values["cluster-domain"]}"`);
   const forward = parseForward(values.forward, problems);
+  const nodeProxyAddress = nodeProxyAddressOf(values, problems);
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
     warnings: flags.warnings,
     config: {
       kubeconfigFile,
+      nodeProxyAddress,
       listenAddress: values["listen-address"],
       port: values.port,
       advertiseAddress: values["advertise-address"],

@@ -9,6 +9,7 @@ import {
 } from "@keelson/adapters/node";
 import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
+import { followAvoidedNodes } from "@keelson/control/avoided-nodes";
 import { dnsHelp, parseDnsConfig } from "./config.ts";
 import { followServers } from "./servers.ts";
 import { createDnsService } from "./service.ts";
@@ -24,6 +25,7 @@ await runMain({
         datagrams: createNodeDatagrams(),
         connections: createNodeConnections(),
         netProbe: createNodeNetProbe(),
+        avoidance: followAvoidedNodes({ ...world, http: createNodeHttpClient() }, config.nodeProxyAddress),
         client: createApiClient({
           http: createNodeHttpClient({ http2: true }),
           clock: world.clock,

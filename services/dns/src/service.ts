@@ -24,6 +24,7 @@ import type {
   Telemetry,
 } from "@keelson/ports";
 import { type ApiClient, createInformers, type Informers, publish, type Publisher } from "@keelson/control";
+import type { Avoidance } from "@keelson/control/avoided-nodes";
 import type { Service } from "@keelson/process";
 import type { DnsConfig } from "./config.ts";
 import { drainMs, portTriesMax, streamClientsMax } from "./limits.ts";
@@ -40,6 +41,8 @@ export type DnsWorld = {
   readonly connections: Connections;
   /** With it, the endpoints of instances that no longer answer are removed. */
   readonly netProbe?: NetProbe | undefined;
+  /** The nodes that this machine cannot reach. */
+  readonly avoidance?: Avoidance;
   /** Closed with the service. */
   readonly client: ApiClient;
   /** Identifies this instance among its replicas; stable across restarts. */
@@ -77,6 +80,8 @@ class DnsServer implements DnsService {
       serverAddresses: config.clusterDns === undefined ? [] : [config.clusterDns],
     });
     followCluster(this.informers, zone);
+    const { avoidance } = world;
+    avoidance?.onChange(() => zone.avoid(avoidance.nodes));
     this.#upstream = config.forward === undefined ? undefined : new Upstream(world, world.servers);
     this.#counts = new AnswerCounts(telemetry.metrics, () => this.#upstream?.openCount ?? 0);
     this.#answerer = new Answerer({ zone, isRecursive: this.#upstream !== undefined });

@@ -1,6 +1,7 @@
 // Flags of keelson-ingress.
 import { ipFamily } from "@keelson/api";
 import { clientFlags, parseClientFlags } from "@keelson/control";
+import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
 import type { PortRange } from "./gateway/sockets.ts";
 
@@ -52,10 +53,12 @@ const spec = {
     min: 0,
     help: "maximum size of a request body; larger requests get 413",
   },
+  ...nodeProxyFlags,
 } as const satisfies FlagSpec;
 
 export type IngressConfig = {
   readonly kubeconfigFile: string;
+  readonly nodeProxyAddress?: string | undefined;
   readonly listenAddress: string;
   readonly httpPort: number;
   readonly httpsPort: number;
@@ -103,12 +106,14 @@ export function parseIngressConfig(
   const gatewayPorts = range === undefined ? undefined : portRangeOf(range);
   if (range !== undefined && gatewayPorts === undefined)
     problems.push(`--gateway-port-range must be FIRST-LAST with ports from 1 to 65535, not "${range}"`);
+  const nodeProxyAddress = nodeProxyAddressOf(values, problems);
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
     warnings: flags.warnings,
     config: {
       kubeconfigFile,
+      nodeProxyAddress,
       listenAddress,
       httpPort: values["http-port"],
       httpsPort: values["https-port"],

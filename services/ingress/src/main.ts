@@ -4,6 +4,7 @@ import { createNodeNetProbe, createNodeSecrets, runMain } from "@keelson/adapter
 import { createNodeHttpRelay } from "@keelson/adapters/relay";
 import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
+import { followAvoidedNodes } from "@keelson/control/avoided-nodes";
 import { createCa, issueCertificate, type KeyPair } from "@keelson/pki";
 import { ingressHelp, parseIngressConfig } from "./config.ts";
 import { createIngressService } from "./service.ts";
@@ -19,6 +20,7 @@ await runMain({
         ...world,
         relay: createNodeHttpRelay(),
         netProbe: createNodeNetProbe(),
+        avoidance: followAvoidedNodes({ ...world, http: createNodeHttpClient() }, config.nodeProxyAddress),
         client: createApiClient({
           http: createNodeHttpClient({ http2: true }),
           clock: world.clock,

@@ -32,6 +32,7 @@ import {
   publish,
   type Publisher,
 } from "@keelson/control";
+import type { Avoidance } from "@keelson/control/avoided-nodes";
 import type { Service } from "@keelson/process";
 import { AnnotationEvents } from "./annotation-events.ts";
 import type { IngressConfig } from "./config.ts";
@@ -53,6 +54,8 @@ export type IngressWorld = {
   readonly relay: HttpRelay;
   /** With it, the endpoints of instances that no longer answer are removed. */
   readonly netProbe?: NetProbe | undefined;
+  /** The nodes that this machine cannot reach. */
+  readonly avoidance?: Avoidance;
   /** Closed with the service. */
   readonly client: ApiClient;
   /** Identifies this instance among its replicas; stable across restarts. */
@@ -112,7 +115,7 @@ class IngressServer implements IngressService {
     this.#proxy = new RequestProxy({
       clock,
       metrics: telemetry.metrics,
-      endpoints: new Endpoints(this.#services, this.#slices, clock),
+      endpoints: new Endpoints({ services: this.#services, slices: this.#slices, clock, avoidance: world.avoidance }),
       find: (host, path) => (this.#routes ??= new RouteTable(this.#ours())).find(host, path),
       isForwardingNode: (address) =>
         [

@@ -34,6 +34,8 @@ export type ApiserverOptions = {
   readonly imageArchiveDir?: string;
   readonly eventLog: EventLogAccess | undefined;
   readonly logStore?: LogStoreAccess | undefined;
+  /** The metrics address of the proxy on the same machine, if one runs there. */
+  readonly nodeProxyAddress?: string | undefined;
 };
 
 export function apiserverSpec(instance: Instance, options: ApiserverOptions): ProcessSpec {
@@ -67,6 +69,7 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
     "requestheader-client-ca-file": frontProxyTls.caFile,
     "requestheader-allowed-names": frontProxyTls.commonName,
     "image-archive-dir": options.imageArchiveDir,
+    "node-proxy-address": options.nodeProxyAddress,
     "authorization-mode": "Node,RBAC",
     ...(options.disabled?.includes("storage") === true && { "local-path-storage-class": false }),
     ...(options.disabled?.includes("metrics") === true && { "runtime-config": "metrics.k8s.io/v1beta1=false" }),

@@ -11,6 +11,8 @@ export type DnsOptions = {
   /** The ClusterIP of its Service. */
   readonly serviceAddress: string;
   readonly domain: string;
+  /** The metrics address of the proxy on the same machine, if one runs there. */
+  readonly nodeProxyAddress?: string | undefined;
   /** Set where something else adds it to the Service. */
   readonly isUnpublished?: boolean;
 };
@@ -24,6 +26,7 @@ export function dnsSpec(instance: Instance, options: DnsOptions): ProcessSpec {
     "advertise-address": options.isUnpublished === true ? undefined : address,
     "cluster-dns": options.serviceAddress,
     "cluster-domain": options.domain,
+    "node-proxy-address": options.nodeProxyAddress,
   };
   return serviceProcess(instance, {
     service: "dns",

@@ -16,6 +16,8 @@ export type IngressOptions = {
   readonly nodeName?: string;
   /** Addresses whose ports 80 and 443 lead to it. */
   readonly externalIps: readonly string[];
+  /** The metrics address of the proxy on the same machine, if one runs there. */
+  readonly nodeProxyAddress?: string | undefined;
 };
 
 export function ingressSpec(instance: Instance, options: IngressOptions): ProcessSpec {
@@ -30,6 +32,7 @@ export function ingressSpec(instance: Instance, options: IngressOptions): Proces
     "secondary-address": options.secondaryAddress,
     "node-name": options.nodeName,
     "external-ips": options.externalIps,
+    "node-proxy-address": options.nodeProxyAddress,
   };
   const url = `http://${address}:${httpPort}`;
   return serviceProcess(instance, { service: "ingress", kind: "ingress", stage: 3, flags, address: url });

@@ -10,6 +10,8 @@ export type ProxyOptions = {
   readonly metricsAddress?: string;
   /** Ports of the machines that no Service may take over. */
   readonly reservedPorts?: readonly number[];
+  /** Where it keeps what it knows of the other nodes. */
+  readonly reachabilityStateFile?: string;
 };
 
 export function proxySpec(instance: Instance, options: ProxyOptions): ProcessSpec {
@@ -20,6 +22,7 @@ export function proxySpec(instance: Instance, options: ProxyOptions): ProcessSpe
     "metrics-bind-address": options.metricsAddress,
     "cluster-cidr": clusterCidr,
     "reserved-ports": reservedPorts?.join(","),
+    "reachability-state-file": options.reachabilityStateFile,
   };
   return serviceProcess(instance, { service: "kube-proxy", kind: "proxy", stage: 3, flags });
 }

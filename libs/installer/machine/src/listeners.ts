@@ -287,6 +287,13 @@ export function openAddress(address: string): string {
   return isLoopback(address) ? address : "0.0.0.0";
 }
 
+/** Where this machine's proxy reports the nodes that it cannot reach; undefined if none runs here. */
+export function nodeProxyAddress(settings: MachineSettings): string | undefined {
+  const { address, role, runtime } = settings;
+  if (role === "store" || runtime === "hollow" || disabledPartsOf(settings).includes("proxy")) return undefined;
+  return `${address}:${machinePorts.proxyMetrics}`;
+}
+
 export function peerUrl(address: string): string {
   return `https://${address}:${machinePorts.storePeer}`;
 }

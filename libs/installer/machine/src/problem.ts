@@ -12,6 +12,8 @@ export const checkNames = [
   "FlagFiles",
   "Quorum",
   "Rollout",
+  "NodeUnreachable",
+  "NodeProbes",
 ] as const;
 
 export type Problem = {

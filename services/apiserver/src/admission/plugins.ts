@@ -75,7 +75,7 @@ export function admissionPlugins({
 }: PluginInputs): AdmissionPlugin[] {
   const { clock, entropy, telemetry, httpClient } = world;
   const uid = (): string => uuid(entropy.bytes(16));
-  const caller = new WebhookCaller(httpClient, clock, new WebhookResolver(lookup, objects, entropy));
+  const caller = new WebhookCaller(httpClient, clock, new WebhookResolver(lookup, objects, world));
   const conversions = new Conversions(caller, uid);
   const convert: ConvertParts["convert"] = (kind, list) => conversions.prepare(kind, list);
   const webhooks: WebhookParts = {

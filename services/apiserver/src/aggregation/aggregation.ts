@@ -24,7 +24,7 @@ export type AggregationParts = {
 };
 
 export function createAggregation({ world, cache, objects, lookup, identity }: AggregationParts): Aggregation {
-  const places = new WebhookResolver(lookup, objects, world.entropy);
+  const places = new WebhookResolver(lookup, objects, world);
   return {
     apis: new RemoteApis(cache),
     servers: new RemoteServers({ http: world.httpClient, places, identity }),

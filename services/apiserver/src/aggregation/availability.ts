@@ -30,6 +30,12 @@ export type Availability = {
 export async function checkApi(parts: AvailabilityParts, api: RemoteApi): Promise<Availability> {
   const endpoints = endpointsOfApi(parts, api);
   if ("reason" in endpoints) return { isAvailable: false, ...endpoints };
+  const first = await askDiscovery(parts, api);
+  // The request may have gone to a node that has just been lost. By now that node is avoided.
+  return first.isAvailable || endpoints.length < 2 ? first : await askDiscovery(parts, api);
+}
+
+async function askDiscovery(parts: AvailabilityParts, api: RemoteApi): Promise<Availability> {
   const failed = (url: string, why: string): Availability => ({
     isAvailable: false,
     reason: "FailedDiscoveryCheck",

@@ -2,6 +2,7 @@
 // none.
 import { childAt, type KubeObject, numberAt, objectsAt, stringAt, stringsAt } from "@keelson/api";
 import type { ObjectStore } from "../storage/object-store.ts";
+import type { ApiserverWorld } from "../world.ts";
 
 export type ServiceEndpoint = {
   readonly address: string;
@@ -35,6 +36,18 @@ export function endpointsOf(
       targetName: stringAt(one, "targetRef", "name"),
     }));
   });
+}
+
+export type EndpointChooser = Pick<ApiserverWorld, "entropy" | "avoidance">;
+
+/** Picks an endpoint at random, on a reachable node if there is one. Undefined if the list is empty. */
+export function chooseEndpoint(
+  { avoidance, entropy }: EndpointChooser,
+  endpoints: readonly ServiceEndpoint[],
+): ServiceEndpoint | undefined {
+  const reachable = avoidance?.nodes.without(endpoints) ?? endpoints;
+  const [dice = 0] = entropy.bytes(1);
+  return reachable[dice % reachable.length];
 }
 
 function inSlice(slice: KubeObject, portName: string): readonly ServiceEndpoint[] {

@@ -1,11 +1,10 @@
 // Resolves a webhook to its URL or to a ready endpoint of its Service. A Service's certificate is verified against
 // <service>.<namespace>.svc, whichever address is dialed.
 import { childAt, numberAt, objectsAt, stringAt, type WebhookClientConfig } from "@keelson/api";
-import type { Entropy } from "@keelson/ports";
 import { mayProxyTo } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
-import { endpointsOf } from "./service-endpoints.ts";
+import { chooseEndpoint, type EndpointChooser, endpointsOf } from "./service-endpoints.ts";
 
 export type WebhookEndpoint =
   | {
@@ -23,12 +22,12 @@ export type WebhookEndpoint =
 export class WebhookResolver {
   readonly #lookup: Lookup;
   readonly #objects: ObjectStore;
-  readonly #entropy: Entropy;
+  readonly #chooser: EndpointChooser;
 
-  constructor(lookup: Lookup, objects: ObjectStore, entropy: Entropy) {
+  constructor(lookup: Lookup, objects: ObjectStore, chooser: EndpointChooser) {
     this.#lookup = lookup;
     this.#objects = objects;
-    this.#entropy = entropy;
+    this.#chooser = chooser;
   }
 
   async find({ url, service }: WebhookClientConfig): Promise<WebhookEndpoint> {
@@ -60,8 +59,7 @@ export class WebhookResolver {
     const endpoints = endpointsOf(this.#objects, service, stringAt(found, "name")).filter((one) =>
       mayProxyTo(one.address),
     );
-    const [dice = 0] = this.#entropy.bytes(1);
-    const chosen = endpoints[dice % endpoints.length];
+    const chosen = chooseEndpoint(this.#chooser, endpoints);
     if (chosen === undefined) return none(`no endpoints available for service ${JSON.stringify(name)}`);
     const address = chosen.address.includes(":") ? `[${chosen.address}]` : chosen.address;
     return { ...there, connectTo: `https://${address}:${chosen.port}` };

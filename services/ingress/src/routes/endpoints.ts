@@ -1,6 +1,7 @@
 // Round-robin load balancing over the endpoints of a Service port.
 import {
   type EndpointSlice,
+  joinHostPort,
   objectKey,
   type ObjectKey,
   type Service,
@@ -9,6 +10,8 @@ import {
 } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import type { Informer } from "@keelson/control";
+import type { Avoidance } from "@keelson/control/avoided-nodes";
+import { AvoidedNodes } from "@keelson/reachability";
 import { avoidMs } from "../limits.ts";
 import type { Backend } from "./route-table.ts";
 
@@ -27,18 +30,29 @@ export function isExternalAddress(address: string): boolean {
 
 type Group = { readonly addresses: readonly string[]; turn: number };
 
+export type EndpointsWorld = {
+  readonly services: Informer<Service>;
+  readonly slices: Informer<EndpointSlice>;
+  readonly clock: Clock;
+  /** Endpoints on these nodes get no requests while there are others. */
+  readonly avoidance?: Avoidance | undefined;
+};
+
 export class Endpoints {
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
   readonly #clock: Clock;
+  readonly #avoidance: Avoidance | undefined;
   readonly #groups = new Map<ObjectKey, Map<number | string, Group>>();
   /** Until when an address is avoided. */
   readonly #avoided = new Map<string, number>();
 
-  constructor(services: Informer<Service>, slices: Informer<EndpointSlice>, clock: Clock) {
+  constructor({ services, slices, clock, avoidance }: EndpointsWorld) {
     this.#services = services;
     this.#slices = slices;
     this.#clock = clock;
+    this.#avoidance = avoidance;
+    avoidance?.onChange(() => this.#groups.clear());
     services.onChange(({ key }) => this.#groups.delete(key));
     slices.onChange(({ object, previous }) => {
       for (const slice of [object, previous])
@@ -89,26 +103,29 @@ export class Endpoints {
     const wanted = this.#services.get(service)?.spec?.ports?.find((one) => one.port === port || one.name === port);
     if (wanted === undefined) return [];
     const slices = this.#slices.by(byService, service);
-    const ready = addressesOf(slices, wanted, ({ conditions }) => conditions?.ready !== false);
+    const ready = endpointsOf(slices, wanted, ({ conditions }) => conditions?.ready !== false);
     // Without ready endpoints, fall back to terminating ones that are still serving.
-    return ready.length > 0 ? ready : addressesOf(slices, wanted, ({ conditions }) => conditions?.serving === true);
+    const usable =
+      ready.length > 0 ? ready : endpointsOf(slices, wanted, ({ conditions }) => conditions?.serving === true);
+    const reachable = (this.#avoidance?.nodes ?? AvoidedNodes.none).without(usable);
+    return [...new Set(reachable.map((endpoint) => joinHostPort(endpoint.address, endpoint.port)))];
   }
 }
 
-function addressesOf(
+type Endpoint = { readonly address: string; readonly port: number; readonly nodeName: string | undefined };
+
+function endpointsOf(
   slices: readonly EndpointSlice[],
   { name = "" }: ServicePort,
   isWanted: (endpoint: EndpointSlice["endpoints"][number]) => boolean,
-): readonly string[] {
+): readonly Endpoint[] {
   // A dual-stack Service lists each pod once per family.
   const hasIpv4 = slices.some(({ addressType, endpoints }) => addressType === "IPv4" && endpoints?.some(isWanted));
-  const addresses = slices.flatMap(({ addressType, endpoints, ports = [] }) => {
+  return slices.flatMap(({ addressType, endpoints, ports = [] }) => {
     const port = ports.find((one) => (one.name ?? "") === name)?.port;
     if (port === undefined || addressType !== (hasIpv4 ? "IPv4" : "IPv6")) return [];
     return endpoints
       .filter(isWanted)
-      .flatMap(({ addresses: all }) => all.slice(0, 1))
-      .map((address) => (address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`));
+      .flatMap(({ addresses, nodeName }) => addresses.slice(0, 1).map((address) => ({ address, port, nodeName })));
   });
-  return [...new Set(addresses)];
 }

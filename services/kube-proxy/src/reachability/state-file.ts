@@ -1,5 +1,5 @@
 // Keeps the failure detector's knowledge across a restart of the proxy. The file is a cache: without it the detector
-// begins anew, and a node that is unreachable at that moment stays in use.
+// starts over, and a node that is unreachable at that moment stays in use.
 import { AppError, messageOf } from "@keelson/base";
 import type { Disk, Logger, Scope } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";

@@ -85,6 +85,7 @@ export function realNodes(
         kubeconfig: input.layout.run("proxy.kubeconfig"),
         nodeName,
         clusterCidr,
+        reachabilityStateFile: input.layout.run(`${nodeName}-reachability.json`),
       }),
       kubeletSpec(
         { ...instance(nodeName, healthPorts.kubelet), after: [containerd.name] },

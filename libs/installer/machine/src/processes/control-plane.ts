@@ -3,7 +3,7 @@ import { apiserverSpec, controllerManagerSpec, ingressSpec, schedulerSpec } from
 import { archivesDirectory } from "@keelson/components/images";
 import { frontProxyCommonName } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
-import { clientUrl, gatewayPorts, machinePorts, openAddress } from "../listeners.ts";
+import { clientUrl, gatewayPorts, machinePorts, nodeProxyAddress, openAddress } from "../listeners.ts";
 import { caFiles, machinePki } from "../pki/shared-keys.ts";
 import { isDualStack, nodeIps } from "../settings/subnets.ts";
 import { dnsServer } from "./dns.ts";
@@ -37,6 +37,7 @@ export function apiserver(input: MachineInput, storeAddresses: readonly string[]
     imageArchiveDir: archivesDirectory(input.files.layout),
     eventLog: eventLogAccess(input, "apiserver"),
     logStore: logStoreAccess(input),
+    nodeProxyAddress: nodeProxyAddress(input.settings),
   });
 }
 
@@ -79,6 +80,7 @@ export function addOns(input: MachineInput): readonly ProcessSpec[] {
       gatewayPortRange: `${gatewayPorts.port}-${gatewayPorts.lastPort}`,
       nodeName: settings.name,
       externalIps: addresses,
+      nodeProxyAddress: nodeProxyAddress(settings),
     }),
   ];
 }

@@ -1,7 +1,7 @@
 // The DNS server of a machine. Control planes always run one; a worker does while it is chosen (../dns/).
 import { dnsSpec } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
-import { machinePorts } from "../listeners.ts";
+import { machinePorts, nodeProxyAddress } from "../listeners.ts";
 import { dnsAddress, nodeIps } from "../settings/subnets.ts";
 import { instanceOf, type MachineInput } from "./home.ts";
 
@@ -17,6 +17,7 @@ export function dnsServer(input: MachineInput): ProcessSpec {
     serviceAddress: dnsAddress(cluster.serviceSubnet),
     domain: cluster.dnsDomain,
     isUnpublished: isWorker,
+    nodeProxyAddress: nodeProxyAddress(input.settings),
   });
   return isWorker ? { ...spec, isOnDemand: true, requiredFiles: [kubeconfig] } : spec;
 }

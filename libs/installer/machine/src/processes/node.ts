@@ -81,6 +81,7 @@ function proxy(input: MachineInput, kubeconfig: string): ProcessSpec {
     nodeName: name,
     clusterCidr: cluster.podSubnet,
     reservedPorts,
+    reachabilityStateFile: input.files.layout.run("reachability.json"),
   });
   // It stops last, so that its rules drop this machine's own endpoints.
   return { ...spec, stage: 0 };

@@ -7,6 +7,7 @@ import type { AgentContext, RunningTask } from "../task.ts";
 import { checkAlarms, checkSkew } from "./checks.ts";
 import { measureSkews } from "./clock-skew.ts";
 import { diskProblems, firewallProblems, setClockCommand, validityProblems } from "./host-problems.ts";
+import { reachabilityProblems } from "./reachability-problems.ts";
 import { rolloutProblems } from "./store-problems.ts";
 
 const quickEveryMs = 10_000;
@@ -20,6 +21,7 @@ export function keepChecking(context: AgentContext): RunningTask {
     repeatCheck("the clock", quickEveryMs, () => validityProblems(files, settings)),
     repeatCheck("the store's alarms", quickEveryMs, () => alarmProblems(context)),
     repeatCheck("the rollouts", quickEveryMs, () => rolloutProblems(context)),
+    repeatCheck("the other nodes", quickEveryMs, () => reachabilityProblems(settings)),
     repeatCheck("the firewall", costlyEveryMs, () => firewallProblems(settings)),
     repeatCheck("the clocks of other machines", costlyEveryMs, () => skewProblems(context)),
   ];

@@ -10,6 +10,7 @@ import type { Problem } from "../problem.ts";
 import { loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import { checkCrashLoops, isAboutValidity } from "./checks.ts";
 import { diskProblems, firewallProblems, validityProblems, withoutIgnored } from "./host-problems.ts";
+import { reachabilityProblems } from "./reachability-problems.ts";
 import { quorumProblems, rolloutProblems } from "./store-problems.ts";
 
 export type OwnStatus = {
@@ -46,22 +47,25 @@ export async function readOwnStatus(dataDir: string): Promise<OwnStatus> {
       problems: [...(settings && "check" in settings ? [settings] : []), ...ofProcesses],
     };
   }
-  const [report, ofFirewall, ofQuorum, ofRollout] = await Promise.all([
+  const [report, ofFirewall, ofQuorum, ofRollout, ofNodes] = await Promise.all([
     asked,
     firewallProblems(settings),
     quorumProblems({ files, settings }),
     rolloutProblems({ files, settings }, { isUnderWayReported: true }),
+    reachabilityProblems(settings),
   ]);
   const ofClock = validityProblems(files, settings);
   const ofAgent = report instanceof AppError ? [serviceProblem(files, report)] : (report.problems ?? []);
   const isOutdated = (problem: Problem): boolean =>
-    ["Firewall", "DiskSpace", "Rollout"].includes(problem.check) || isAboutValidity(problem);
+    ["Firewall", "DiskSpace", "Rollout", "NodeUnreachable", "NodeProbes"].includes(problem.check) ||
+    isAboutValidity(problem);
   const problems = [
     ...diskProblems(files),
     ...ofClock,
     ...ofFirewall,
     ...ofQuorum,
     ...ofRollout,
+    ...ofNodes,
     ...ofAgent.filter((one) => !isOutdated(one)),
   ];
   return { name: settings.name, report, problems: withoutIgnored(problems, settings) };

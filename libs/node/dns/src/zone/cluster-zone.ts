@@ -2,6 +2,7 @@
 // Outside the cluster domain it answers only reverse lookups of addresses that it knows.
 import { type EndpointSlice, type ObjectKey, objectKey, type Service, splitKey } from "@keelson/api";
 import { parseIp, utf8 } from "@keelson/base";
+import { AvoidedNodes } from "@keelson/reachability";
 import { addressOfReverseName } from "../addresses.ts";
 import { type DnsRecord, recordType } from "../message/record.ts";
 import { labelsOf } from "../message/byte-reader.ts";
@@ -36,6 +37,7 @@ export class ClusterZone {
   /** The Service that each slice belongs to. */
   readonly #slices = new Map<ObjectKey, ObjectKey>();
   readonly #reverse = new ReverseNames();
+  #avoided = AvoidedNodes.none;
   #version = 1;
 
   constructor({ domain, serverAddresses }: ClusterZoneOptions) {
@@ -46,6 +48,12 @@ export class ClusterZone {
 
   get version(): number {
     return this.#version;
+  }
+
+  /** Leaves the endpoints on these nodes out of the records of headless Services. */
+  avoid(nodes: AvoidedNodes): void {
+    this.#avoided = nodes;
+    this.#version++;
   }
 
   /** `service` is undefined if it was deleted. */
@@ -183,7 +191,8 @@ export class ClusterZone {
     if (namespace === undefined) return nothing;
     if (service === undefined) return this.#namespaces.has(namespace) ? nothing : absent;
     const entry = this.#services.get(objectKey(namespace, service));
-    return entry === undefined ? absent : findInService(entry, inside.slice(0, -2), type);
+    if (entry === undefined) return absent;
+    return findInService(entry, { above: inside.slice(0, -2), type, avoided: this.#avoided });
   }
 
   #findAddress(name: string, labels: readonly string[], type: number): LookupResult {

@@ -1,7 +1,8 @@
 // What DNS needs of a Service and its EndpointSlices, and the records that follow from it (Kubernetes DNS
 // specification 1.1.0, sections 2.3 to 2.5).
 import type { EndpointSlice, Service } from "@keelson/api";
-import { formatIpUncompressed, parseIp } from "@keelson/base";
+import { formatIp, formatIpUncompressed, parseIp } from "@keelson/base";
+import type { AvoidedNodes } from "@keelson/reachability";
 import { labelBytesMax, nameBytesMax } from "../limits.ts";
 import { type DnsRecord, recordType } from "../message/record.ts";
 import { absent, type LookupResult, nothing } from "./lookup-result.ts";
@@ -10,7 +11,8 @@ export type Port = { readonly name: string; readonly protocol: string; readonly 
 
 export type ServiceView =
   | { readonly kind: "cluster"; readonly addresses: readonly Uint8Array[]; readonly ports: readonly Port[] }
-  | { readonly kind: "headless" }
+  /** With `publishesAll`, clients want every member, also those that are down. */
+  | { readonly kind: "headless"; readonly publishesAll: boolean }
   /** Undefined: the name cannot be written in DNS. */
   | { readonly kind: "external"; readonly target: string | undefined };
 
@@ -19,6 +21,7 @@ export type EndpointView = {
   readonly hostname: string /** False if `hostname` is made of the address. */;
   readonly isNamed: boolean;
   readonly isReady: boolean;
+  readonly nodeName: string | undefined;
 };
 export type SliceView = { readonly endpoints: readonly EndpointView[]; readonly ports: readonly Port[] };
 
@@ -34,7 +37,7 @@ export const ttlSeconds = 5;
 export function viewOfService({ spec = {} }: Service): ServiceView {
   if (spec.type === "ExternalName") return { kind: "external", target: dnsName(spec.externalName ?? "") };
   const addresses = spec.clusterIPs ?? (spec.clusterIP === undefined ? [] : [spec.clusterIP]);
-  if (addresses[0] === "None") return { kind: "headless" };
+  if (addresses[0] === "None") return { kind: "headless", publishesAll: spec.publishNotReadyAddresses === true };
   return {
     kind: "cluster",
     addresses: addresses.flatMap((text) => parseIp(text) ?? []),
@@ -54,7 +57,7 @@ function dnsName(text: string): string | undefined {
 
 export function viewOfSlice(slice: EndpointSlice): SliceView {
   return {
-    endpoints: slice.endpoints.flatMap(({ addresses, conditions, hostname }) =>
+    endpoints: slice.endpoints.flatMap(({ addresses, conditions, hostname, nodeName }) =>
       addresses.flatMap((text) => {
         const address = parseIp(text);
         if (address === undefined) return [];
@@ -62,6 +65,7 @@ export function viewOfSlice(slice: EndpointSlice): SliceView {
         return {
           address,
           isReady,
+          nodeName,
           isNamed: hostname !== undefined,
           hostname: hostname ?? formatIpUncompressed(address).replaceAll(/[.:]/g, "-"),
         };
@@ -80,12 +84,19 @@ export function publishedEndpoints(entry: ServiceEntry, slice: SliceView): reado
   return slice.endpoints.filter(({ isReady }) => isReady);
 }
 
-/** `above`: the labels before the Service's name; empty for that name itself. */
-export function findInService(entry: ServiceEntry, above: readonly string[], type: number): LookupResult {
+export type ServiceQuery = {
+  /** The labels before the Service's name; empty for that name itself. */
+  readonly above: readonly string[];
+  readonly type: number;
+  /** Their endpoints are left out of the records of a headless Service. The names of single endpoints still resolve. */
+  readonly avoided: AvoidedNodes;
+};
+
+export function findInService(entry: ServiceEntry, { above, type, avoided }: ServiceQuery): LookupResult {
   const { service, name } = entry;
   if (service === undefined) return absent;
   if (service.kind === "external") return above.length > 0 ? absent : findExternal(name, service.target, type);
-  const targets = targetsOf(entry);
+  const targets = targetsOf(entry, avoided);
   if (targets.length === 0) return service.kind === "headless" ? absent : nothing;
   const [first = "", second] = above;
   if (above.length === 0) {
@@ -128,24 +139,34 @@ function findExternal(name: string, target: string | undefined, type: number): L
 type Target = {
   readonly address: Uint8Array;
   readonly hostname: string | undefined;
+  readonly nodeName?: string | undefined;
   readonly ports: readonly Port[];
 };
 
-function targetsOf(entry: ServiceEntry): readonly Target[] {
+function targetsOf(entry: ServiceEntry, avoided: AvoidedNodes): readonly Target[] {
   const { service } = entry;
   if (service?.kind === "cluster")
     return service.addresses.map((address) => ({ address, hostname: undefined, ports: service.ports }));
-  return endpointTargetsOf(entry);
+  const targets = endpointTargetsOf(entry);
+  return service?.kind === "headless" && service.publishesAll ? targets : reachableTargets(targets, avoided);
+}
+
+/** Each address family is filtered by itself, so that neither is left without an address. */
+function reachableTargets(targets: readonly Target[], avoided: AvoidedNodes): readonly Target[] {
+  if (avoided.isEmpty) return targets;
+  const places = targets.map((target) => ({ target, address: formatIp(target.address), nodeName: target.nodeName }));
+  const families = Map.groupBy(places, ({ target }) => target.address.length).values();
+  return [...families].flatMap((family) => avoided.without(family).map(({ target }) => target));
 }
 
 function endpointTargetsOf(entry: ServiceEntry): readonly Target[] {
   // While a pod moves from one slice to another it is in both.
   const targets = new Map<string, Target>();
   for (const slice of entry.slices.values()) {
-    for (const { address, hostname } of publishedEndpoints(entry, slice)) {
+    for (const { address, hostname, nodeName } of publishedEndpoints(entry, slice)) {
       const id = `${formatIpUncompressed(address)}/${hostname}`;
       const ports = [...(targets.get(id)?.ports ?? []), ...slice.ports];
-      targets.set(id, { address, hostname: hostname.toLowerCase(), ports });
+      targets.set(id, { address, hostname: hostname.toLowerCase(), nodeName, ports });
     }
   }
   return [...targets.values()];

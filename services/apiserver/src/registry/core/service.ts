@@ -2,15 +2,19 @@
 import { type KubeObject, numberAt, objectsAt, serviceUnavailable, stringAt } from "@keelson/api";
 import type { ProxyName } from "@keelson/rest";
 import type { ServiceAllocator } from "../../allocation/service-allocator.ts";
-import { endpointsOf, type ServiceEndpoint } from "../../egress/service-endpoints.ts";
+import {
+  chooseEndpoint,
+  type EndpointChooser,
+  endpointsOf,
+  type ServiceEndpoint,
+} from "../../egress/service-endpoints.ts";
 import type { Outcome } from "../../outcome.ts";
 import type { KindHandlers, KindHooks } from "../../rest/kind-hooks.ts";
 import { type Backend, backendAt } from "../../rest/proxy-backend.ts";
 import { proxyHandler, type ProxyParts } from "../../rest/proxy.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";
-import type { ApiserverWorld } from "../../world.ts";
 
-export type ServiceParts = { readonly objects: ObjectStore; readonly world: Pick<ApiserverWorld, "entropy"> };
+export type ServiceParts = { readonly objects: ObjectStore; readonly world: EndpointChooser };
 
 export function serviceHooks(allocator: ServiceAllocator): KindHooks {
   return {
@@ -32,10 +36,10 @@ function serviceBackend(parts: ServiceParts, service: KubeObject, { scheme, name
   const only = port === "" && ports.length === 1 ? ports[0] : undefined;
   const portName = stringAt(byNumber ?? only, "name") || (byNumber === undefined ? port : "");
   const found = endpointsOf(parts.objects, service, portName).filter((endpoint) => isOwnPod(parts, service, endpoint));
-  if (found.length === 0)
+  const chosen = chooseEndpoint(parts.world, found);
+  if (chosen === undefined)
     return { ok: false, status: serviceUnavailable(`no endpoints available for service "${name}"`) };
-  const [dice = 0] = parts.world.entropy.bytes(1);
-  return backendAt(parts.objects, scheme, found[dice % found.length] as ServiceEndpoint);
+  return backendAt(parts.objects, scheme, chosen);
 }
 
 /** Prevents server-side request forgery: a user who can write endpoints can put any address there. */
