@@ -1,6 +1,7 @@
 // Proves that every record of the Kubernetes DNS specification is served. Responses are decoded with an independent
 // implementation.
 import type { EndpointSlice, Service } from "@keelson/api";
+import { AvoidedNodes } from "@keelson/reachability";
 import packet, { type Answer as PacketAnswer, type DecodedPacket, type Packet, type RecordType } from "dns-packet";
 import { expect, test } from "vitest";
 import { Answerer } from "./answerer.ts";
@@ -183,4 +184,23 @@ test("the endpoints of a Service with a cluster IP have names, which follow the 
   expect(addressOf("web")).toEqual(["A 10.96.0.7"]);
   zone.setSlice(...slice("web", [{ address: "10.244.7.2", hostname: "web-0", ready: false }]));
   expect(addressOf("web-0.web")).toEqual([]);
+});
+
+test("a headless Service leaves out the endpoints on unreachable nodes, unless it publishes all or has no others", () => {
+  const { zone, answerer } = cluster();
+  const addresses = (name: string): readonly string[] =>
+    (ask(answerer, `${name}.default.svc.cluster.local`, "A").answers ?? [])
+      .map((one) => String((one as { data: string }).data))
+      .sort();
+  const avoid = (...own: string[]): void =>
+    zone.avoid(new AvoidedNodes([{ name: "lost", verdict: "unreachable", addresses: own, isAnnounced: true }]));
+  const all = addresses("db");
+  avoid("10.244.1.2");
+  expect(addresses("db")).toEqual(all.filter((address) => address !== "10.244.1.2"));
+  expect(addresses("db-0.db")).toEqual(["10.244.1.2"]);
+  avoid(...all);
+  expect(addresses("db")).toEqual(all);
+  avoid("10.244.1.2");
+  zone.setService(...service("db", { clusterIP: "None", publishNotReadyAddresses: true }));
+  expect(addresses("db")).toEqual(all);
 });

@@ -9,7 +9,7 @@ import { encodeProbe } from "./probe-message.ts";
 const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
 
 /** A cluster in which every node has heard from every other, at a random moment of their rounds. */
-function settled(size, seed, network = {}) {
+function settled(size: number, seed: number, network = {}) {
   const cluster = new SimulatedCluster(size, seed);
   Object.assign(cluster.network, network);
   cluster.run(2_000 + size * 25 + seed * 37);
@@ -17,41 +17,42 @@ function settled(size, seed, network = {}) {
 }
 
 /** The changes as text, each with the seconds since `sinceMs`. */
-function changesOf({ changes }, sinceMs = 0) {
+function changesOf({ changes }: SimulatedCluster, sinceMs = 0) {
   return changes
     .filter(({ atMs }) => atMs >= sinceMs)
     .map(({ atMs, by, of, verdict }) => ({ what: `${by}: ${of} ${verdict}`, seconds: (atMs - sinceMs) / 1_000 }));
 }
 
-const whatOf = (changes) => changes.map(({ what }) => what).sort();
-const latestOf = (changes) => Math.max(...changes.map(({ seconds }) => seconds));
+type Changes = ReturnType<typeof changesOf>;
+const whatOf = (changes: Changes) => changes.map(({ what }) => what).sort();
+const latestOf = (changes: Changes) => Math.max(...changes.map(({ seconds }) => seconds));
 
 describe("a lost node", () => {
   test("is found by every other node within about 2 s, and is used again about 2 s after its return", () => {
     for (const seed of seeds) {
       const cluster = settled(3, seed, { delayMsMax: 20 });
       const cutMs = cluster.nowMs;
-      cluster.nodes[2].isPowered = false;
+      cluster.node("n2").isPowered = false;
       cluster.run(10_000);
       expect(whatOf(changesOf(cluster))).toEqual(["n0: n2 unreachable", "n1: n2 unreachable"]);
       expect(latestOf(changesOf(cluster, cutMs))).toBeLessThan(2.05);
       const backMs = cluster.nowMs;
-      cluster.nodes[2].isPowered = true;
+      cluster.node("n2").isPowered = true;
       cluster.run(5_000);
       const returns = changesOf(cluster, backMs);
       expect(whatOf(returns)).toEqual(["n0: n2 reachable", "n1: n2 reachable"]);
-      for (const { seconds } of returns) expect(seconds).toSatisfy((value) => value >= 2 && value < 3);
+      for (const { seconds } of returns) expect(seconds).toSatisfy((value: number) => value >= 2 && value < 3);
     }
   });
 
   test.each([
-    ["one-way", ["n0 n1"]],
-    ["two-way", ["n0 n1", "n1 n0"]],
+    ["one-way", { n0: "n1" }],
+    ["two-way", { n0: "n1", n1: "n0" }],
   ])("behind a %s partition is avoided only by the node on the other side", (_, cuts) => {
     for (const seed of seeds) {
       const cluster = settled(4, seed, { loss: 0.02 });
       const cutMs = cluster.nowMs;
-      for (const [from, to] of cuts.map((cut) => cut.split(" "))) cluster.nodes[Number(from[1])].cutTo.add(to);
+      for (const [from, to] of Object.entries(cuts)) cluster.node(from).cutTo.add(to);
       cluster.run(60_000);
       expect(whatOf(changesOf(cluster))).toEqual(["n0: n1 unreachable", "n1: n0 unreachable"]);
       expect(latestOf(changesOf(cluster, cutMs))).toBeLessThan(2.05);
@@ -60,12 +61,12 @@ describe("a lost node", () => {
 
   test("stays avoided across a restart of the detector, and is found if it is lost during one", () => {
     const cluster = settled(3, 1);
-    const [observer, lostBefore, lostDuring] = cluster.nodes;
-    lostBefore.isPowered = false;
+    const observer = cluster.node("n0");
+    cluster.node("n1").isPowered = false;
     cluster.run(3_000);
     const restartMs = cluster.nowMs;
     cluster.restart(observer, 2_000);
-    lostDuring.isPowered = false;
+    cluster.node("n2").isPowered = false;
     cluster.run(10_000);
     expect(whatOf(changesOf(cluster, restartMs))).toEqual(["n0: n2 unreachable"]);
     expect(observer.detector.save().map(({ isUnreachable }) => isUnreachable)).toEqual([true, true]);
@@ -75,14 +76,14 @@ describe("a lost node", () => {
     for (const seed of seeds) {
       const cluster = settled(2, seed);
       for (let flap = 0; flap < 100; flap++) {
-        cluster.nodes[1].isPowered = flap % 2 === 1;
+        cluster.node("n1").isPowered = flap % 2 === 1;
         cluster.run(6_000);
       }
       const verdicts = cluster.changes.map(({ verdict }) => verdict);
       // The hold-down is 2 s, then 4 s, and then outlasts the time for which the link is up.
       expect(verdicts).toEqual(["unreachable", "reachable", "unreachable", "reachable", "unreachable"]);
       cluster.run(3_000);
-      expect(cluster.changes.at(-1).verdict).toBe("reachable");
+      expect(cluster.changes.at(-1)?.verdict).toBe("reachable");
     }
   });
 });
@@ -103,19 +104,19 @@ describe("no node is avoided", () => {
   test("for a firewall that begins to drop echo requests, and the applications behind it get no stream of connections", () => {
     for (const seed of seeds) {
       const cluster = settled(2, seed);
-      cluster.nodes[1].firewall = "icmp";
+      cluster.node("n1").firewall = "icmp";
       cluster.run(60_000);
       expect(whatOf(changesOf(cluster))).toEqual(["n0: n1 unknown"]);
       expect(cluster.counts.connects).toBe(1);
-      cluster.nodes[1].firewall = "none";
+      cluster.node("n1").firewall = "none";
       cluster.run(1_000);
-      expect(cluster.changes.at(-1).verdict).toBe("reachable");
+      expect(cluster.changes.at(-1)?.verdict).toBe("reachable");
     }
   });
 
   test("for a firewall that has always dropped every probe", () => {
     const cluster = new SimulatedCluster(2, 1);
-    cluster.nodes[1].firewall = "all";
+    cluster.node("n1").firewall = "all";
     cluster.run(60_000);
     expect(whatOf(changesOf(cluster))).toEqual(["n0: n1 unknown"]);
     expect(cluster.counts.connects).toBe(0);
@@ -123,20 +124,19 @@ describe("no node is avoided", () => {
 
   test("once it returns with a firewall", () => {
     const cluster = settled(2, 1);
-    cluster.nodes[1].isPowered = false;
+    cluster.node("n1").isPowered = false;
     cluster.run(10_000);
-    Object.assign(cluster.nodes[1], { isPowered: true, firewall: "icmp" });
+    Object.assign(cluster.node("n1"), { isPowered: true, firewall: "icmp" });
     cluster.run(3_000);
     expect(cluster.changes.map(({ verdict }) => verdict)).toEqual(["unreachable", "unknown"]);
   });
 
   test("for forged gossip, which does not delay a true verdict either", () => {
     const cluster = settled(60, 1);
-    const [observer, lost] = cluster.nodes;
     const suspects = cluster.nodes.slice(2, 34).map(({ name }) => fnv32Text(name));
-    lost.isPowered = false;
+    cluster.node("n1").isPowered = false;
     for (let round = 0; round < 12; round++) {
-      observer.requests.push(encodeProbe({ token: new Uint8Array(8), suspects, peer: "n0" }));
+      cluster.node("n0").requests.push(encodeProbe({ token: new Uint8Array(8), suspects, peer: "n0" }));
       cluster.run(400);
     }
     expect(whatOf(changesOf(cluster)).filter((what) => what.startsWith("n0:"))).toEqual(["n0: n1 unreachable"]);
@@ -145,7 +145,7 @@ describe("no node is avoided", () => {
 
 describe("a peer whose address changes", () => {
   /** Runs rounds in which only `answering` replies, and returns the verdicts that they give. */
-  function verdictsOf(detector, answering, rounds) {
+  function verdictsOf(detector: FailureDetector, answering: string, rounds: number) {
     const verdicts = [];
     for (let round = 0; round < rounds; round++) {
       const { requests, changes } = detector.round();
@@ -184,7 +184,7 @@ describe("in a large cluster", () => {
   test("gossip tells all of 300 nodes of a loss within 5 s, although each probes the lost node only every 7 s", () => {
     const cluster = settled(300, 1, { loss: 0.02 });
     const cutMs = cluster.nowMs;
-    cluster.nodes[0].isPowered = false;
+    cluster.node("n0").isPowered = false;
     cluster.run(5_000);
     const changes = changesOf(cluster);
     expect(changes).toHaveLength(299);
@@ -195,7 +195,7 @@ describe("in a large cluster", () => {
   test("a round sends 16 requests among 5,000 nodes, and at most 128 while half of them are lost", () => {
     const detector = new FailureDetector({ prng: createPrng(1), addressOf: (name) => name });
     for (let index = 0; index < 5_000; index++) detector.add(`n${index}`);
-    const run = (rounds, answers) => {
+    const run = (rounds: number, answers: (name: string) => boolean) => {
       const seen = { requestsMax: 0, connectsMax: 0, unreachable: 0 };
       for (let round = 0; round < rounds; round++) {
         const { requests, connects, changes } = detector.round();

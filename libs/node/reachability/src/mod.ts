@@ -3,4 +3,12 @@ export { FailureDetector } from "./detector.ts";
 export { connectTimeoutMs, roundMs } from "./limits.ts";
 export type { SavedPeer, Verdict } from "./peer.ts";
 export type { Report, ReportedNode } from "./report.ts";
-export { AvoidedNodes, reachableReason, readReport, reportPath, reportWaitMs, unreachableReason } from "./report.ts";
+export {
+  AvoidedNodes,
+  reachableReason,
+  readReport,
+  reportPath,
+  reportWaitMs,
+  unreachableEventRepeatMs,
+  unreachableReason,
+} from "./report.ts";

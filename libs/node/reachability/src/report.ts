@@ -10,6 +10,8 @@ export const reportWaitMs = 30_000;
 /** The reasons of the Events that a proxy records on the Node of another. */
 export const unreachableReason = "NodeUnreachable";
 export const reachableReason = "NodeReachable";
+/** The first is repeated at this interval while it holds, since Events expire. The message of both begins with "Node NAME", of the proxy. */
+export const unreachableEventRepeatMs = 5 * 60_000;
 
 /** A node whose verdict is not `reachable`. */
 export type ReportedNode = {

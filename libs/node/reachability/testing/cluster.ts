@@ -1,6 +1,6 @@
 // A cluster of failure detectors on the simulator's scheduler, over a network with loss, delay, one-way partitions and
 // firewalls. As in reality, a node's kernel answers echo requests whatever its process does.
-import { createPrng, type Prng } from "@keelson/base";
+import { createPrng, must, type Prng } from "@keelson/base";
 import { Scheduler } from "@keelson/sim";
 import { type Echo, FailureDetector } from "../src/detector.ts";
 import { connectTimeoutMs, roundMs } from "../src/limits.ts";
@@ -58,6 +58,10 @@ export class SimulatedCluster {
     return this.#scheduler.nowMs;
   }
 
+  node(name: string): SimulatedNode {
+    return must(this.#byName.get(name), "the cluster has that node");
+  }
+
   run(durationMs: number): void {
     this.#scheduler.run(this.nowMs + durationMs);
   }
@@ -93,7 +97,7 @@ export class SimulatedCluster {
   }
 
   #echo(from: SimulatedNode, echo: Echo): void {
-    const to = this.#byName.get(echo.address) as SimulatedNode;
+    const to = this.node(echo.address);
     this.#carry(from, to, () => {
       if (to.firewall !== "none") return;
       to.requests.push(echo.payload);
@@ -102,7 +106,7 @@ export class SimulatedCluster {
   }
 
   #connect(from: SimulatedNode, name: string): void {
-    const to = this.#byName.get(name) as SimulatedNode;
+    const to = this.node(name);
     const { detector } = from;
     const deadlineMs = this.nowMs + connectTimeoutMs;
     this.#carry(from, to, () => {

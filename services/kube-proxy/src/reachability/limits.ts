@@ -6,7 +6,5 @@ export const connectedEndpointsMax = 2;
 export const reportWaitersMax = 32;
 /** A verdict is announced after a random delay of up to this for each node, so the cluster writes ten Events a second. */
 export const announceDelayMsPerNode = 100;
-/** The Event of an unreachable node is repeated, since Events expire and their readers distrust old ones. */
-export const announceAgainMs = 5 * 60_000;
 /** The shortest time between two writes of the state file. */
 export const saveEveryMs = 1_000;

@@ -4,9 +4,15 @@ import type { Node } from "@keelson/api";
 import type { Prng } from "@keelson/base";
 import type { EventRecorder, Informer } from "@keelson/control";
 import type { Clock, Counter, Telemetry } from "@keelson/ports";
-import { reachableReason, type ReportedNode, unreachableReason, type Verdict } from "@keelson/reachability";
+import {
+  reachableReason,
+  type ReportedNode,
+  unreachableEventRepeatMs,
+  unreachableReason,
+  type Verdict,
+} from "@keelson/reachability";
 import { addressesOf, isReady } from "../node-view.ts";
-import { announceAgainMs, announceDelayMsPerNode } from "./limits.ts";
+import { announceDelayMsPerNode } from "./limits.ts";
 import type { ReportFeed } from "./report-feed.ts";
 
 export type VerdictsWorld = {
@@ -107,7 +113,7 @@ export class Verdicts {
     }
     if (!entry.isAnnounced) this.#hasChanged = true;
     entry.isAnnounced = true;
-    entry.announceAtMs = clock.monoMs() + announceAgainMs;
+    entry.announceAtMs = clock.monoMs() + unreachableEventRepeatMs;
     if (entry.verdict === "unreachable")
       this.#record(name, unreachableReason, `Node ${nodeName} cannot reach this node, and avoids its endpoints`);
   }

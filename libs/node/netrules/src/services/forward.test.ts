@@ -1,6 +1,8 @@
 // Proves which Services are forwarded, and to which of their endpoints.
 import type { EndpointSlice, Service } from "@keelson/api";
+import { AvoidedNodes } from "@keelson/reachability";
 import { describe, expect, it } from "vitest";
+import type { ThisNode } from "./endpoints.ts";
 import { forwardsOf, type Forward } from "./forward.ts";
 
 type EndpointSpec = Omit<EndpointSlice["endpoints"][number], "addresses">;
@@ -27,7 +29,7 @@ function only(forwards: readonly Forward[]): Forward {
   return forwards[0] as Forward;
 }
 
-function chosen(endpoints: readonly EndpointSpec[], at = node): readonly string[] {
+function chosen(endpoints: readonly EndpointSpec[], at: ThisNode = node): readonly string[] {
   return only(forwardsOf(service({}), [slice(endpoints)], at)).everywhere.map(({ address }) => address.slice(-1));
 }
 
@@ -100,5 +102,30 @@ describe("the annotation load-balancer-source-ranges", () => {
       status: { loadBalancer: { ingress: [{ ip: "203.0.113.7" }] } },
     };
     expect(only(forwardsOf(annotated, [], node)).sourceRanges.get("203.0.113.7")).toEqual(allowed);
+  });
+});
+
+describe("an endpoint on an unreachable node", () => {
+  const lost = { name: "lost", verdict: "unreachable", addresses: ["10.0.0.3"], isAnnounced: true } as const;
+  const filtered = { name: "filtered", verdict: "unknown", addresses: [], isAnnounced: true } as const;
+  const at = { ...node, avoided: new AvoidedNodes([lost, filtered]) };
+  const inZone = (name: string) => ({ hints: { forZones: [{ name }] } });
+
+  it("is left out, by its node's name or by the node's own address", () => {
+    expect(chosen([{ nodeName: "lost" }, { nodeName: "filtered" }, {}, {}], at)).toEqual(["2", "4"]);
+  });
+
+  it("stays if no other is ready", () => {
+    expect(chosen([{ nodeName: "lost" }, { nodeName: "lost" }], at)).toEqual(["1", "2"]);
+    expect(chosen([{ nodeName: "lost" }, { nodeName: "other", ...ending }], at)).toEqual(["1"]);
+  });
+
+  it("gives way to another zone", () => {
+    const endpoints = [
+      { nodeName: "lost", ...inZone("a") },
+      { nodeName: "other", ...inZone("b") },
+    ];
+    expect(chosen(endpoints)).toEqual(["1"]);
+    expect(chosen(endpoints, at)).toEqual(["2"]);
   });
 });
