@@ -64,6 +64,7 @@ export type Reason =
   // Nodes and the control plane
   | "NodeNotReady"
   | "NodeUnderPressure"
+  | "NodeUnreachable"
   | "NodeSuspected"
   | "Cordoned"
   | "KubeletStopped"

@@ -7,6 +7,7 @@ import { createdMs, timeAt } from "../cluster/times.ts";
 import { reactionGraceMs, startGraceMs } from "../limits.ts";
 import { type Context, isYoung, type Problem, type Rule } from "../rule.ts";
 import { isExpired } from "./control-plane.ts";
+import { unreachableNode } from "./node-links.ts";
 
 /** The conditions that are bad when true: the kubelet's, and those that the node problem detector adds. */
 const badCondition = /Pressure$|Unavailable$|Deadlock$|^Readonly|Problem$|Unhealthy$|^Frequent/;
@@ -43,6 +44,7 @@ export const nodeProblems: Rule = (context, node) => {
       const reason = part.endsWith("Pressure") ? "NodeUnderPressure" : "ConditionUnmet";
       return { ref, reason, part, ...words, sinceMs: timeAt(condition, "lastTransitionTime") };
     });
+  problems.push(...unreachableNode(context, node));
   if (fieldAt(object, "spec", "unschedulable") !== true) return problems;
   const field = { ref, path: "spec.unschedulable", value: "true" };
   return [...problems, { ref, reason: "Cordoned", summary: "is cordoned", severity: "intended", field }];
