@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
-import { type ApiClient, createApiClient } from "@keelson/control";
+import { type ApiClient, type ClientConfig, createApiClient } from "@keelson/control";
 import { createCa, issueCertificate } from "@keelson/pki";
 import { temporaryDirectory } from "../e2e/local-cluster.ts";
 import { endProcess } from "../harness/end-process.ts";
@@ -18,6 +18,7 @@ export type Environment = {
   readonly server: string;
   /** As an administrator. */
   readonly client: ApiClient;
+  readonly config: ClientConfig;
   /** Of etcd and kube-apiserver. */
   readonly pids: readonly number[];
   /** From the first run of a program until /healthz succeeded. */
@@ -93,7 +94,7 @@ export async function startEnvironment(assets: string, options: EnvironmentOptio
       userAgent: "suite",
     });
     const pids = children.map(({ pid = 0 }) => pid);
-    return { server, client, pids, readyMs, stop: () => (client.close(), stop()) };
+    return { server, client, config, pids, readyMs, stop: () => (client.close(), stop()) };
   } catch (error) {
     await stop();
     throw error;
