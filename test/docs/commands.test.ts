@@ -1,11 +1,12 @@
 // Static checks of the manual's shell blocks: syntax, flags and labels. Nothing is executed here. End-to-end tests execute
-// the blocks labelled `sh run` and `sh on MACHINE`; no test executes a plain `sh` block.
+// the blocks labelled `sh run` and `sh on MACHINE`; no test executes a plain `sh` block, so in the README and in Start
+// each of those must say why.
 import { spawnSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { commandsOf, shellBlocks } from "./commands.ts";
-import { repository } from "./documents.ts";
+import { blocksOf, commandsOf, type ShellBlock, shellBlocks } from "./commands.ts";
+import { pathExists, readDocuments, repository } from "./documents.ts";
 import { unknownFlags } from "./flags.ts";
 
 const blocks = shellBlocks();
@@ -43,4 +44,43 @@ test("every page with `sh on MACHINE` blocks is named by an end-to-end test that
   const pages = new Set(blocks.filter(({ machines }) => machines.length > 0).map(({ place }) => place.split(":")[0]));
   expect(pages.size).toBeGreaterThan(1);
   expect([...pages].filter((page) => !runners.some((source) => source.includes(`"${page}"`)))).toEqual([]);
+});
+
+const isFirstRead = (place: string): boolean => /^(?:README\.md|docs\/start\/)/.test(place);
+
+/** A block must be either run or marked as not run, and not both. */
+function isAccountedFor({ label, whyNotRun }: ShellBlock): boolean {
+  const isExecuted = label !== "";
+  const isMarked = whyNotRun !== undefined;
+  return isExecuted !== isMarked;
+}
+
+test("every shell block of the README and of Start is run by a test, or says why not", () => {
+  const first = blocks.filter(({ place }) => isFirstRead(place));
+  expect(first.length).toBeGreaterThan(10);
+  expect(
+    first.filter((block) => !isAccountedFor(block)).map(({ place }) => place),
+    "label it `sh run`, or put <!-- Not run by a test: REASON --> on the line before it",
+  ).toEqual([]);
+});
+
+test("that check finds a block without a reason, and a reason on a block that is run", () => {
+  const mark = "<!-- Not run by a test: it needs Docker. -->\n";
+  const openings = ["```sh run", `${mark}\`\`\`sh`, "```sh", `${mark}\n\`\`\`sh`, `${mark}\`\`\`sh run`];
+  const page = openings.map((opening) => `${opening}\nls\n\`\`\`\n`).join("\n");
+  expect(blocksOf("page.md", page).map(isAccountedFor)).toEqual([true, true, false, false, false]);
+});
+
+test("no shell block of the README or of Start escapes those checks by another name or by an indent", () => {
+  const escaping = readDocuments()
+    .map(({ path }) => path)
+    .filter(isFirstRead)
+    .filter((path) => /^(?:```(?:bash|shell|zsh)| +```sh)/m.test(readFileSync(join(repository, path), "utf8")));
+  expect(escaping).toEqual([]);
+});
+
+test("the tests that a reason names exist", () => {
+  const named = blocks.flatMap(({ whyNotRun = "" }) => whyNotRun.match(/\btest\/[\w./-]*\w/g) ?? []);
+  expect(named.length).toBeGreaterThan(3);
+  expect(named.filter((path) => !pathExists("README.md", path))).toEqual([]);
 });

@@ -13,6 +13,8 @@ export type ShellBlock = {
   readonly isLast: boolean;
   /** The machines in a label such as `sh on cp-1`. The page's own test executes the block on them. */
   readonly machines: readonly string[];
+  /** Why no test executes the block, from a comment `<!-- Not run by a test: REASON -->` on the line before it. */
+  readonly whyNotRun: string | undefined;
   readonly text: string;
 };
 
@@ -22,18 +24,25 @@ export function shellBlocks(): readonly ShellBlock[] {
   const pages = readDocuments().map(({ path }) => path);
   const manual = pages.filter((path) => path === "README.md" || path.startsWith("docs/"));
   const order = [...firstPages, ...manual.filter((path) => !firstPages.includes(path))];
-  const blocks = order.flatMap((path) => {
-    const page = readFileSync(join(repository, path), "utf8");
-    return [...page.matchAll(/^```sh([^\n]*)\n([\s\S]*?)^```/gm)].map(([, label = "", text = ""], i, all) => ({
-      place: `${path}:${page.slice(0, all[i]?.index).split("\n").length}`,
+  const blocks = order.flatMap((path) => blocksOf(path, readFileSync(join(repository, path), "utf8")));
+  return [...blocks.filter(({ isLast }) => !isLast), ...blocks.filter(({ isLast }) => isLast)];
+}
+
+/** The shell blocks of one page, in their order. */
+export function blocksOf(path: string, page: string): readonly ShellBlock[] {
+  return [...page.matchAll(/^```sh([^\n]*)\n([\s\S]*?)^```/gm)].map((match) => {
+    const [, label = "", text = ""] = match;
+    const linesBefore = page.slice(0, match.index).split("\n");
+    return {
+      place: `${path}:${linesBefore.length}`,
       label: label.trim(),
       isRun: label.startsWith(" run"),
       isLast: label === " run last",
       machines: label.startsWith(" on ") ? label.slice(" on ".length).split(" ") : [],
+      whyNotRun: /^<!-- Not run by a test: (\S.*) -->$/.exec(linesBefore.at(-2) ?? "")?.[1],
       text,
-    }));
+    };
   });
-  return [...blocks.filter(({ isLast }) => !isLast), ...blocks.filter(({ isLast }) => isLast)];
 }
 
 /** A block's commands, with continued lines joined and without comments and `npx`. */

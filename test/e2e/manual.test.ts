@@ -9,6 +9,9 @@ import { cliMain, onPath, processesOf, runCommand, temporaryDirectory } from "./
 /** Where a command of the manual starts a cluster, a small one will do. */
 const small = `--port-base=28200 --nats-servers=0 --apiservers=1 --schedulers=1 --controller-managers=1 --nodes=1`;
 
+/** The README plans a folder of manifests, which a reader would have. */
+const readersManifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {color: blue}}\n";
+
 test.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
   "the commands of the manual work (skipped without kubectl and etcdctl)",
   async () => {
@@ -23,8 +26,12 @@ export NODE_COMPILE_CACHE='${join(repository, "node_modules/.cache/node")}'
 exec '${process.execPath}' '${cliMain}' "$@"\n`,
     );
     chmodSync(join(programs, "keelson"), 0o755);
+    mkdirSync(join(home, "manifests"));
+    writeFileSync(join(home, "manifests/settings.yaml"), readersManifest);
     const script = shellBlocks()
       .filter(({ isRun }) => isRun)
+      // The README and the quick start have the same block that starts the cluster, and it can start only once.
+      .filter(({ text }, i, all) => all.findIndex((earlier) => earlier.text === text) === i)
       .map(({ place, text }) => `echo "== ${place}"\n${text}`)
       .join("\n");
     try {
