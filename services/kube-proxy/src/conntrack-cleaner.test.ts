@@ -1,4 +1,4 @@
-// Proves that a TCP connection attempt that began before its Service existed is freed, and only by a change that concerns it.
+// Proves that stale conntrack entries are deleted only after a change that concerns them, and with few runs of conntrack.
 import { forwardsOf } from "@keelson/netrules";
 import type { Programs } from "@keelson/ports";
 import { silentTelemetry } from "@keelson/sim";
@@ -35,4 +35,38 @@ test("an attempt without DNAT is deleted when its address gets endpoints", async
   expect(await verbsAfter()).toEqual([]);
   expect(await verbsAfter("10.0.0.1")).toEqual(["-L", "-D"]);
   expect(await verbsAfter("10.0.0.1", "10.0.0.2")).toEqual([]);
+});
+
+test("the flows of an endpoint that has left every Service are deleted in one run", async () => {
+  const flow = (service: string, endpoint: string): string =>
+    `udp 17 29 src=10.0.0.7 dst=${service} sport=4000 dport=53 src=${endpoint} dst=10.0.0.7 sport=53 dport=4000`;
+  const listing = ["10.96.0.1", "10.96.0.2"].flatMap((ip) => [flow(ip, "10.0.0.1"), flow(ip, "10.0.0.2")]).join("\n");
+  const deleted: string[] = [];
+  const programs: Programs = {
+    run: (_, args) => {
+      if (args[0] === "-D") deleted.push(args.slice(5).join(" "));
+      return Promise.resolve({ code: 0, stdout: listing, stderr: "" });
+    },
+  };
+  const cleaner = new ConntrackCleaner(programs, silentTelemetry.logger);
+  const change = (clusterIP: string, ...addresses: string[]): void => {
+    const ports = [{ port: 53, protocol: "UDP" }];
+    const slice = {
+      metadata: {},
+      addressType: "IPv4",
+      ports,
+      endpoints: addresses.map((one) => ({ addresses: [one] })),
+    };
+    const service = { metadata: { namespace: "a", name: "b" }, spec: { clusterIP, ports } };
+    cleaner.note(new Map([[clusterIP, forwardsOf(service, [slice], { name: "node", zone: undefined })]]));
+  };
+  for (const ip of ["10.96.0.1", "10.96.0.2"]) change(ip, "10.0.0.1", "10.0.0.2");
+  await cleaner.clean();
+  change("10.96.0.1", "10.0.0.2");
+  change("10.96.0.2", "10.0.0.3");
+  await cleaner.clean();
+  expect(deleted).toEqual([
+    "--dst-nat --reply-src 10.0.0.1",
+    "--orig-dst 10.96.0.2 --orig-port-dst=53 --reply-src 10.0.0.2 --reply-port-src=53",
+  ]);
 });

@@ -2,7 +2,7 @@
 // client's next packet then goes to a current endpoint. Established TCP connections are left alone, because an endpoint
 // may leave its Service and still serve them. Needs the `conntrack` program.
 import { AppError, messageOf } from "@keelson/base";
-import { staleFlows, type Flow, type Forward } from "@keelson/netrules";
+import { readAddress, staleFlows, type Flow, type Forward } from "@keelson/netrules";
 import type { Logger, Programs } from "@keelson/ports";
 import { flowsDeletedMax } from "./limits.ts";
 import type { ForwardChanges } from "./service-view.ts";
@@ -64,16 +64,41 @@ export class ConntrackCleaner {
     for (const family of [4, 6] as const) {
       if (![...gone, ...forwards].some((forward) => forward.family === family)) continue;
       const { stdout } = await this.#programs.run("conntrack", ["-L", ...words, "-f", `ipv${family}`]);
-      for (const flow of staleFlows(stdout, forwards, gone).slice(0, flowsDeletedMax)) await this.#forget(words, flow);
+      const filters = this.#filtersFor(staleFlows(stdout, forwards, gone), gone).slice(0, flowsDeletedMax);
+      // It exits with 1 if no entry matches.
+      for (const filter of filters)
+        await this.#programs.run("conntrack", ["-D", ...words, "-f", `ipv${family}`, ...filter]);
     }
   }
 
-  async #forget(words: readonly string[], { family, address, port, endpoint, endpointPort }: Flow): Promise<void> {
-    const [to, from] = [`--orig-port-dst=${port}`, `--reply-port-src=${endpointPort}`];
-    const flow = ["--orig-dst", address, to, "--reply-src", endpoint, from];
-    // It exits with 1 if no entry matches.
-    await this.#programs.run("conntrack", ["-D", ...words, "-f", `ipv${family}`, ...flow]);
+  /**
+   * The arguments of the runs of `conntrack -D`. Each run reads the kernel's whole table, and an endpoint has flows from
+   * every address and port of its Services. So one run deletes all flows of an endpoint that no Service has any more.
+   */
+  #filtersFor(flows: readonly Flow[], gone: readonly Forward[]): readonly (readonly string[])[] {
+    if (flows.length < 2) return flows.map(filterOf);
+    const retired = new Set(gone.flatMap(endpointAddressesOf));
+    for (const forwards of this.#forwards.values())
+      for (const address of forwards.flatMap(endpointAddressesOf)) retired.delete(address);
+    return [...Map.groupBy(flows, ({ endpoint }) => endpoint)].flatMap(([endpoint, own]) =>
+      retired.has(readAddress(endpoint)?.text ?? "") ? [["--dst-nat", "--reply-src", endpoint]] : own.map(filterOf),
+    );
   }
+}
+
+function filterOf({ address, port, endpoint, endpointPort }: Flow): readonly string[] {
+  return [
+    "--orig-dst",
+    address,
+    `--orig-port-dst=${port}`,
+    "--reply-src",
+    endpoint,
+    `--reply-port-src=${endpointPort}`,
+  ];
+}
+
+function endpointAddressesOf({ everywhere, here }: Forward): readonly string[] {
+  return [...everywhere, ...here].map(({ address }) => address);
 }
 
 function only({ before, now }: Change, protocol: Forward["protocol"]): Change {
