@@ -1,11 +1,11 @@
 // Tests scalability properties with few objects: long lists are streamed at the client's pace while others are served,
 // pagination survives a compaction, and a stalled watch slows no other.
-import { text, utf8 } from "@keelson/base";
+import { concatBytes, equalBytes, text, utf8 } from "@keelson/base";
 import type { HttpRequest, HttpResponse } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { createHandler } from "./filters/handler.ts";
-import { historyAgeMs, historyEventsMin } from "./limits.ts";
+import { historyAgeMs, historyEventsMin, keptListItemsMin } from "./limits.ts";
 import { createTestServer, type TestServer } from "./testing/test-server.ts";
 
 const count = 5_000;
@@ -20,9 +20,9 @@ beforeEach(async () => {
 });
 
 /** Puts pods directly into the cache, because the in-memory store is too slow for this many. */
-function fill(): void {
+function fill(length = count): void {
   const filler = "x".repeat(1_000);
-  const entries = Array.from({ length: count }, (_, index) => {
+  const entries = Array.from({ length }, (_, index) => {
     const name = `p${String(index).padStart(6, "0")}`;
     const metadata = { name, namespace: "default", labels: { odd: String(index % 2) }, annotations: { filler } };
     const value = utf8(JSON.stringify({ kind: "Pod", apiVersion: "v1", metadata, spec: {} }));
@@ -172,4 +172,19 @@ it("a watch whose initial events take longer than the history lasts misses nothi
   expect(slow.ended()).toBe(false);
   const events = slow.pieces.map((line) => JSON.parse(line) as { object: { metadata: { name: string } } });
   expect(events.map(({ object }) => object.metadata.name)).toEqual(names);
+});
+
+it("a long list in protobuf takes its items from what a watch has encoded", async () => {
+  test = await createTestServer({ ...clock, soon: (callback) => void setImmediate(callback) });
+  const headers = { accept: "application/vnd.kubernetes.protobuf" };
+  const list = async () => concatBytes((await test.send({ path: `${pods}?resourceVersion=0`, headers })).writes);
+  fill(keptListItemsMin);
+  const encoded = await list();
+  fill(keptListItemsMin);
+  const watch = await test.send({ path: `${pods}?watch=true&resourceVersion=0`, headers });
+  await expect.poll(() => watch.writes.length, { timeout: 30_000 }).toBe(keptListItemsMin);
+  test.server.cache
+    .collection("pods")
+    .objects.forEach((_, cached) => cached.binary("protobuf v1", () => expect.unreachable()));
+  expect(equalBytes(await list(), encoded)).toBe(true);
 });

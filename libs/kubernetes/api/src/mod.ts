@@ -158,6 +158,7 @@ export {
   hasProtobufForm,
   protobufDefinitionOf,
   protobufListFrame,
+  protobufListItemIn,
 } from "./protobuf/encode-protobuf.ts";
 export { decodeStored, type Stored } from "./decode/decode-stored.ts";
 export { allDefinitions } from "./schema/schema.ts";

@@ -22,19 +22,23 @@ export class CachedObject {
   /** The mod revision: the object's resourceVersion. */
   readonly revision: number;
   readonly createRevision: number;
+  /** Only a cause with a trace is kept. */
   readonly #cause: string | undefined;
   #parsed: ParsedObjects | undefined;
   #object: KubeObject | undefined;
   #outline: KubeObject | undefined;
   #labels: Labels | undefined;
-  #encoded: Map<string, Uint8Array> | undefined;
+  /** Nearly every object has one encoding at most, and a Map for each would double its share of the heap. */
+  #firstVariant: string | undefined;
+  #firstEncoding: Uint8Array | undefined;
+  #otherEncodings: Map<string, Uint8Array> | undefined;
 
   constructor(key: Uint8Array, value: Uint8Array, revision: number, createRevision: number, parts: CachedParts = {}) {
     this.key = key;
     this.value = value;
     this.revision = revision;
     this.createRevision = createRevision;
-    this.#cause = parts.cause;
+    this.#cause = parts.cause?.includes('"trace":') === true ? parts.cause : undefined;
     this.#parsed = parts.parsed;
     if (parts.object !== undefined) this.#hold(parts.object);
   }
@@ -98,27 +102,29 @@ export class CachedObject {
 
   /** Like `encoded`, but caches nothing. For callers that iterate over very many objects. */
   passing(variant: string, encode: (object: KubeObject) => string): Uint8Array {
-    return this.#encoded?.get(variant) ?? utf8(encode(this.transient));
+    return this.#encodingOf(variant) ?? utf8(encode(this.transient));
   }
 
   /** Like `encoded`, for a binary encoding. Does not keep the object parsed. */
   binary(variant: string, encode: (object: KubeObject) => Uint8Array): Uint8Array {
-    let bytes = this.#encoded?.get(variant);
-    if (bytes === undefined) {
-      bytes = encode(this.transient);
-      (this.#encoded ??= new Map()).set(variant, bytes);
-    }
-    return bytes;
+    // The encoders write into a slab of short-lived arrays, all of which a kept one would keep in memory.
+    return this.#encodingOf(variant) ?? this.#keepEncoding(variant, new Uint8Array(encode(this.transient)));
   }
 
   /** The result of `encode`, cached per `variant`. */
   encoded(variant: string, encode: (object: KubeObject) => string): Uint8Array {
-    this.#encoded ??= new Map();
-    let bytes = this.#encoded.get(variant);
-    if (bytes === undefined) {
-      bytes = utf8(encode(this.object));
-      this.#encoded.set(variant, bytes);
-    }
+    return this.#encodingOf(variant) ?? this.#keepEncoding(variant, utf8(encode(this.object)));
+  }
+
+  #encodingOf(variant: string): Uint8Array | undefined {
+    return variant === this.#firstVariant ? this.#firstEncoding : this.#otherEncodings?.get(variant);
+  }
+
+  #keepEncoding(variant: string, bytes: Uint8Array): Uint8Array {
+    if (this.#firstVariant === undefined) {
+      this.#firstVariant = variant;
+      this.#firstEncoding = bytes;
+    } else (this.#otherEncodings ??= new Map()).set(variant, bytes);
     return bytes;
   }
 }

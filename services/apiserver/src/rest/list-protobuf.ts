@@ -1,5 +1,11 @@
 // Lists in protobuf. Each item is encoded once and kept with its object, so a list is a concatenation of shared bytes.
-import { encodeProtobufListItem, formatApiVersion, type Kind, protobufListFrame } from "@keelson/api";
+import {
+  encodeProtobufListItem,
+  formatApiVersion,
+  type Kind,
+  protobufListFrame,
+  protobufListItemIn,
+} from "@keelson/api";
 import { concatBytes } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { CachedObject } from "../cache/cached-object.ts";
@@ -39,8 +45,18 @@ export async function* protobufListChunks(
   yield concatBytes(chunk);
 }
 
+/** Returns a function that takes an object's list item from its encoding for a watch, so that no list has to encode it. */
+export function itemKeeper(kind: Kind): (cached: CachedObject, envelope: Uint8Array) => void {
+  const variant = itemVariantOf(kind);
+  return (cached, envelope) => void cached.binary(variant, () => protobufListItemIn(envelope));
+}
+
+function itemVariantOf(kind: Kind): string {
+  return `protobuf ${variantOf(kind)}`;
+}
+
 function itemEncoder(kind: Kind): (cached: CachedObject) => Uint8Array {
-  const variant = `protobuf ${variantOf(kind)}`;
+  const variant = itemVariantOf(kind);
   const definition = kind.definition ?? "";
   return (cached) => cached.binary(variant, (object) => encodeProtobufListItem(definition, atVersion(object, kind)));
 }

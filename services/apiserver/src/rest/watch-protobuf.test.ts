@@ -1,5 +1,5 @@
 // Tests that watches and single objects in protobuf match their JSON form, and that other clients still get JSON.
-import { decodeStored } from "@keelson/api";
+import { decodeStored, encodeProtobufListItem, encodeProtobufObject, protobufListItemIn } from "@keelson/api";
 import { concatBytes, text } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import { ByteReader } from "@keelson/wire";
@@ -73,4 +73,12 @@ it.each([
 ])("is not what %s gets", async (accept) => {
   const watch = await test.send({ path: `${pods}?watch=true`, headers: { accept } });
   expect(watch.headers["content-type"]).toBe("application/json");
+});
+
+it("a list item that is taken from a watch's encoding equals one that is encoded for the list", () => {
+  for (const length of [0, 100, 20_000]) {
+    const object = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, data: { a: "ö".repeat(length) } };
+    const envelope = encodeProtobufObject("core.v1.ConfigMap", object) ?? expect.unreachable();
+    expect(protobufListItemIn(envelope)).toEqual(encodeProtobufListItem("core.v1.ConfigMap", object));
+  }
 });

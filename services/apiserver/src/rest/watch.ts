@@ -101,7 +101,7 @@ class WatchSession {
     this.#selector = selector;
     const writer =
       media === "protobuf"
-        ? createProtobufWriter(parts.watches.frames, context, kind, shape)
+        ? createProtobufWriter(parts, context, kind, shape)
         : createEventWriter(parts, context, kind, shape);
     const redact = parts.hooksOf(kind).redactionFor?.(context);
     this.#writer =

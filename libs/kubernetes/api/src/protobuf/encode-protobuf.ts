@@ -1,7 +1,7 @@
 // Encodes JSON objects as Kubernetes protobuf, the inverse of decodeProtobuf. Fields are written in number order, as Go
 // does, into one buffer. It never throws: the store may hold arbitrary values, so a list, map or message of the wrong
 // type is encoded as an empty one.
-import { concatBytes, decodeBase64, emptyBytes, parseDuration } from "@keelson/base";
+import { concatBytes, decodeBase64, emptyBytes, parseDuration, readVarint } from "@keelson/base";
 import { isJsonObject } from "../object/json.ts";
 import { parseApiVersion } from "../object/kube-object.ts";
 import { definitionOfKind } from "../schema/schema.ts";
@@ -63,6 +63,13 @@ export function encodeProtobufListItem(definition: string, item: Fields): Uint8A
   const writer = new ProtoWriter();
   writeValue(writer, listField.items, definition, item);
   return writer.finish();
+}
+
+/** The same as a view into the result of `encodeProtobufObject`: an envelope has its object in the field with that number. */
+export function protobufListItemIn(envelope: Uint8Array): Uint8Array {
+  const typeMeta = { value: 0, next: 0 };
+  readVarint(envelope, magic.length + 1, typeMeta);
+  return envelope.subarray(typeMeta.next + typeMeta.value, envelope.length - envelopeEnd.length);
 }
 
 /** The bytes before and after the items of a list in its envelope. `list` has apiVersion, kind and metadata. */
