@@ -72,6 +72,23 @@ describe("a lost node", () => {
     expect(observer.detector.save().map(({ isUnreachable }) => isUnreachable)).toEqual([true, true]);
   });
 
+  test.each([
+    ["until its endpoints serve", 10_000, 11],
+    ["for 32 s if they never accept this node's connections", 60_000, 33],
+  ])("that has rebooted stays avoided %s", (_, startMs, secondsMax) => {
+    const cluster = settled(2, 1);
+    const node = cluster.node("n1");
+    node.isPowered = false;
+    cluster.run(10_000);
+    const bootMs = cluster.nowMs;
+    Object.assign(node, { isPowered: true, isServing: false });
+    cluster.run(startMs);
+    node.isServing = true;
+    cluster.run(2_000);
+    const seconds = expect.toSatisfy((value: number) => value >= secondsMax - 1 && value < secondsMax);
+    expect(changesOf(cluster, bootMs)).toEqual([{ what: "n0: n1 reachable", seconds }]);
+  });
+
   test("whose link flaps is avoided until the link has settled", () => {
     for (const seed of seeds) {
       const cluster = settled(2, seed);
@@ -148,7 +165,8 @@ describe("a peer whose address changes", () => {
   function verdictsOf(detector: FailureDetector, answering: string, rounds: number) {
     const verdicts = [];
     for (let round = 0; round < rounds; round++) {
-      const { requests, changes } = detector.round();
+      const { requests, connects, changes } = detector.round();
+      if (answering !== "none") for (const name of connects) detector.served(name);
       verdicts.push(...changes.values());
       for (const request of requests) if (request.address === answering) detector.replied(request);
     }

@@ -23,7 +23,7 @@ export type Echo = { readonly address: string; readonly payload: Uint8Array };
 export type Round = {
   /** The echo requests to send. */
   readonly requests: readonly Echo[];
-  /** The peers to try over TCP. The driver calls `connected` for one that accepts within `connectTimeoutMs`. */
+  /** The peers to try over TCP. The driver passes what succeeds within `connectTimeoutMs` to `connected` and `served`. */
   readonly connects: readonly string[];
   /** The verdicts that have changed, by peer. */
   readonly changes: ReadonlyMap<string, Verdict>;
@@ -110,6 +110,11 @@ export class FailureDetector {
   /** Takes the news that a peer has accepted a TCP connection. */
   connected(name: string): void {
     this.#byName.get(name)?.connected();
+  }
+
+  /** Takes the news that an endpoint on a peer has accepted one, or that the peer has no endpoint to try. */
+  served(name: string): void {
+    this.#byName.get(name)?.served();
   }
 
   /** Judges the peers of the last round, and chooses those of the next. */

@@ -4,7 +4,7 @@
 //   from          to            when
 //   reachable     unreachable   it is silent for `silentRoundsMax` rounds, and has answered at this address before
 //   reachable     unknown       it is as silent, but has never answered there, or accepts a TCP connection
-//   unreachable   reachable     it has answered throughout its hold-down time
+//   unreachable   reachable     it has answered throughout its hold-down time, and an endpoint on it serves
 //   unreachable   unknown       it stays silent, but accepts a TCP connection
 //   unknown       reachable     it answers
 import { fnv32Text } from "@keelson/base";
@@ -49,6 +49,8 @@ export class Peer {
   #holdDownRounds = holdDownRoundsMin;
   /** While it is unreachable: the round since which it answers again. */
   #answeringSince: number | undefined;
+  /** Whether an endpoint has accepted a connection since then. */
+  #isServing = false;
   #returnedAt = -Infinity;
 
   constructor(name: string, saved?: SavedPeer) {
@@ -80,7 +82,7 @@ export class Peer {
 
   /**
    * Records that `count` echo requests go to `address` in this round. Returns whether TCP connections should be tried
-   * beside them, which tell a firewall that drops echo requests from a node that is gone.
+   * beside them, which tell a firewall from a node that is gone, and a healed link from a reboot.
    */
   probed(address: string, count: number): boolean {
     // Silence at the old address says nothing about the new one.
@@ -106,6 +108,11 @@ export class Peer {
     if (this.#connection === "tried") this.#connection = "accepted";
   }
 
+  /** Records that an endpoint on the peer has accepted a TCP connection, or that it has no endpoint to try. */
+  served(): void {
+    this.#isServing = this.#answeringSince !== undefined;
+  }
+
   /** Ends a round in which the peer was probed. */
   judge(round: number): void {
     if (this.#unansweredProbes === 0) this.#judgeAnswering(round);
@@ -115,15 +122,19 @@ export class Peer {
   #judgeAnswering(round: number): void {
     if (this.#verdict === "unreachable") {
       this.#answeringSince ??= round;
-      if (round - this.#answeringSince < this.#holdDownRounds) return;
+      // After a reboot the machine answers while its old pods are gone, and are listed until its kubelet reports. The
+      // wait is bounded, because a NetworkPolicy may keep this node from every endpoint.
+      const holdDownRounds = this.#isServing ? this.#holdDownRounds : holdDownRoundsMax;
+      if (round - this.#answeringSince < holdDownRounds) return;
       this.#returnedAt = round;
+      this.#endRecovery();
     }
     this.#verdict = "reachable";
   }
 
   #judgeSilent(round: number): void {
     this.#silentRounds++;
-    if (this.#silentRounds >= recoveryMissesMax) this.#answeringSince = undefined;
+    if (this.#silentRounds >= recoveryMissesMax) this.#endRecovery();
     if (this.#silentRounds < silentRoundsMax) return;
     if (this.#connection === "accepted") this.#verdict = "unknown";
     if (this.#verdict !== "reachable") return;
@@ -138,6 +149,7 @@ export class Peer {
 
   /** The connections may go to applications, so none is made that cannot change the verdict. */
   #isConnectionDue(): boolean {
+    if (this.#answeringSince !== undefined) return !this.#isServing;
     if (this.#connection === "accepted" || this.#silentRounds < silentRoundsToConnect) return false;
     if (this.#verdict === "unreachable") return this.#silentRounds % recoveryProbesPerConnect === 0;
     return this.#verdict === "reachable" && this.#hasAnsweredHere;
@@ -145,6 +157,11 @@ export class Peer {
 
   get #hasAnsweredHere(): boolean {
     return this.#answeredAt === this.#address;
+  }
+
+  #endRecovery(): void {
+    this.#answeringSince = undefined;
+    this.#isServing = false;
   }
 
   #forgetSilence(): void {

@@ -10,6 +10,8 @@ export type SimulatedNode = {
   readonly name: string;
   /** Without power, it neither probes nor answers. */
   isPowered: boolean;
+  /** Its listed endpoints accept connections. */
+  isServing: boolean;
   /** Its firewall drops echo requests, or all of the probes. Real traffic passes the first, and not the second. */
   firewall: "none" | "icmp" | "all";
   /** Its process runs no round before this time. */
@@ -43,6 +45,7 @@ export class SimulatedCluster {
     this.nodes = names.map((name) => ({
       name,
       isPowered: true,
+      isServing: true,
       firewall: "none",
       stalledUntilMs: 0,
       cutTo: new Set(),
@@ -112,7 +115,9 @@ export class SimulatedCluster {
     this.#carry(from, to, () => {
       if (to.firewall === "all") return;
       this.#carry(to, from, () => {
-        if (this.nowMs <= deadlineMs) detector.connected(name);
+        if (this.nowMs > deadlineMs) return;
+        detector.connected(name);
+        if (to.isServing) detector.served(name);
       });
     });
   }

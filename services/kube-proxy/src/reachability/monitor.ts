@@ -3,7 +3,7 @@ import { AppError, messageOf, type Prng } from "@keelson/base";
 import type { EchoSocket, IcmpEcho, Logger, NetProbe, Scope } from "@keelson/ports";
 import { connectTimeoutMs, FailureDetector, roundMs } from "@keelson/reachability";
 import type { ServiceView } from "../service-view.ts";
-import { connectAddressesOf, echoAddressOf, type NodeWithSlices } from "./probe-targets.ts";
+import { echoAddressOf, endpointAddressesOf, type NodeWithSlices } from "./probe-targets.ts";
 import { loadPeers, PeerSaver, type StateFile } from "./state-file.ts";
 import type { Verdicts } from "./verdicts.ts";
 
@@ -90,13 +90,22 @@ export class NodeMonitor {
     }
   }
 
-  /** A refused connection does not count, because a firewall that rejects all traffic refuses it too. */
+  /**
+   * Tries the peer's health port and a few of its endpoints. Those carry real traffic, so a firewall that blocks them too
+   * blocks that traffic. A refused connection does not count, because a firewall that rejects all traffic refuses it too.
+   */
   #connect(name: string, scope: Scope): void {
     const { healthPort, netProbe } = this.#world;
+    const detector = this.#detector;
     const peer = this.#peerOf(name);
-    for (const address of peer === undefined ? [] : connectAddressesOf(peer, healthPort))
+    const endpoints = peer === undefined ? [] : endpointAddressesOf(peer);
+    if (endpoints.length === 0) detector.served(name);
+    const health = healthPort === undefined ? [] : [`${this.#echoAddressOf(name)}:${healthPort}`];
+    for (const address of [...health, ...endpoints])
       scope.run("connect", async () => {
-        if ((await netProbe.probe(address, connectTimeoutMs)) === "accepted") this.#detector.connected(name);
+        if ((await netProbe.probe(address, connectTimeoutMs)) !== "accepted") return;
+        detector.connected(name);
+        if (endpoints.includes(address)) detector.served(name);
       });
   }
 

@@ -1,7 +1,7 @@
 // A node is probed on the path that its endpoints' traffic takes.
 import type { EndpointSlice, Node } from "@keelson/api";
 import { expect, test } from "vitest";
-import { connectAddressesOf, echoAddressOf } from "./probe-targets.ts";
+import { echoAddressOf, endpointAddressesOf } from "./probe-targets.ts";
 
 type Endpoint = EndpointSlice["endpoints"][number];
 
@@ -26,7 +26,7 @@ function peer(endpoints: readonly Partial<Endpoint>[], reason = "PodNetworkIsUp"
 test("a node with ready pods is probed at their gateway, and at two of them", () => {
   const three = peer([{ addresses: ["192.0.2.2"] }, {}, {}, {}]);
   expect(echoAddressOf(three)).toBe("10.244.2.1");
-  expect(connectAddressesOf(three, 10_256)).toEqual(["10.244.2.1:10256", "10.244.2.3:80", "10.244.2.4:80"]);
+  expect(endpointAddressesOf(three)).toEqual(["10.244.2.3:80", "10.244.2.4:80"]);
 });
 
 test.each([
@@ -38,5 +38,4 @@ test.each([
   ["another network plug-in", peer([{}], "FlannelIsUp")],
 ])("a node with %s may have no gateway, and is probed at its own address", (_, target) => {
   expect(echoAddressOf(target)).toBe("192.0.2.2");
-  expect(connectAddressesOf(target, 10_256)[0]).toBe("192.0.2.2:10256");
 });

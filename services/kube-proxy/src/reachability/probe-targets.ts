@@ -17,20 +17,15 @@ export function echoAddressOf(peer: NodeWithSlices): string | undefined {
   return podGatewayOf(peer) ?? addressesOf(peer.node).find((address) => ipFamily(address) === 4);
 }
 
-/**
- * `host:port` of some TCP ports that are reached by the same path as the echo address. The endpoints among them carry
- * real traffic, so a firewall that blocks them too blocks that traffic.
- */
-export function connectAddressesOf(peer: NodeWithSlices, healthPort: number | undefined): readonly string[] {
-  const echoAddress = echoAddressOf(peer);
+/** `host:port` of a few ready endpoints that are reached by the same path as the echo address. */
+export function endpointAddressesOf(peer: NodeWithSlices): readonly string[] {
   const podCidr = podGatewayOf(peer) === undefined ? undefined : keelsonPodCidrOf(peer.node);
   const endpoints = new Set<string>();
   for (const { address, port } of readyEndpointsOf(peer)) {
     if (port === undefined || (podCidr !== undefined && !coversAddress([podCidr], address, 4))) continue;
     if (endpoints.add(joinHostPort(address, port)).size >= connectedEndpointsMax) break;
   }
-  const hasHealthPort = echoAddress !== undefined && healthPort !== undefined;
-  return [...(hasHealthPort ? [joinHostPort(echoAddress, healthPort)] : []), ...endpoints];
+  return [...endpoints];
 }
 
 /** The CNI plug-in puts the second address of the pod CIDR on the node's end of each pod's link. */
