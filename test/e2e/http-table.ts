@@ -34,6 +34,15 @@ const keys: readonly HttpStep[] = [
   post("kv/range", '{"key":""}', { status: 400 }),
   post("kv/range", "", { status: 400 }),
   post("kv/range", '{"key":"Zm9v","revision":999}', { status: 400, expect: /"code":11/ }),
+  post("kv/range", '{"key":"Zm9v","limit":"9223372036854775807","max_mod_revision":1152921504606846977}', {
+    expect: /"count":"1"/,
+  }),
+  post("kv/range", '{"key":"Zm9v","revision":"9223372036854775807"}', { status: 400, expect: /"code":11/ }),
+  post("lease/grant", '{"TTL":"9223372036854775807"}', { status: 400, expect: /too large lease TTL/ }),
+  post("watch", '{"create_request":{"key":"Zm9v","watch_id":1152921504606846977}}', {
+    until: /created/,
+    expect: /"watch_id":"1152921504606846977"/,
+  }),
   post("kv/range", '{"key":"Zm9v","nope":1,"limit":null}', { status: 200 }),
   post("kv/range", '{"key":', { status: 400, differs: ownWords, expect: /"code":3/ }),
   post("kv/range", "[]", { status: 400, differs: ownWords, expect: /"code":3/ }),

@@ -3,7 +3,7 @@
 // never span two responses, and a response's header is not older than its last event.
 import type { Init } from "@keelson/base";
 import type { RpcStream } from "@keelson/ports";
-import type { etcdserverpb, mvccpb } from "@keelson/wire";
+import type { etcdserverpb, ExactInt64, mvccpb } from "@keelson/wire";
 import { printError, printMessage } from "./print.ts";
 
 type Response = etcdserverpb.WatchResponse;
@@ -13,7 +13,7 @@ export class WatchTap {
   readonly #stream: RpcStream<etcdserverpb.WatchRequest, Response>;
   readonly #note: (line: string) => void;
   readonly #received: Response[] = [];
-  readonly #watchers = new Map<number, mvccpb.Event[]>();
+  readonly #watchers = new Map<ExactInt64, mvccpb.Event[]>();
   #wake: (() => void) | undefined;
   #ended = false;
   #failure = "";
@@ -38,7 +38,7 @@ export class WatchTap {
     return this.control();
   }
 
-  async cancel(watchId: number): Promise<void> {
+  async cancel(watchId: ExactInt64): Promise<void> {
     this.send({ cancelRequest: { watchId } });
     await this.control();
   }
@@ -51,7 +51,7 @@ export class WatchTap {
   }
 
   /** Waits until watcher `id` has `count` events and writes them down. */
-  async events(id: number, count: number): Promise<void> {
+  async events(id: ExactInt64, count: number): Promise<void> {
     const deadline = Date.now() + waitLimitMs;
     while ((this.#watchers.get(id)?.length ?? 0) < count && Date.now() < deadline && !this.#ended) {
       await this.#more(deadline - Date.now());
@@ -63,7 +63,7 @@ export class WatchTap {
   }
 
   /** Waits until watcher `id` has seen `revision` and writes down its events. */
-  async eventsUpTo(id: number, revision: number): Promise<void> {
+  async eventsUpTo(id: ExactInt64, revision: number): Promise<void> {
     const deadline = Date.now() + waitLimitMs;
     const seen = (): number => this.#watchers.get(id)?.at(-1)?.kv?.modRevision ?? 0;
     while (seen() < revision && Date.now() < deadline && !this.#ended) await this.#more(deadline - Date.now());

@@ -155,6 +155,18 @@ const streams: ParityCase[] = [
     },
   },
   {
+    name: "ids beyond 2^53 stay exact",
+    run: async (session) => {
+      const tap = session.watch();
+      const ids = [2n ** 60n + 1n, 2n ** 60n + 2n, 2n ** 63n - 1n, -(2n ** 63n)];
+      for (const watchId of ids) await tap.create({ key: utf8("a"), watchId });
+      await session.put("a", "1");
+      for (const watchId of ids) await tap.events(watchId, 1);
+      for (const watchId of ids) await tap.cancel(watchId);
+      tap.close();
+    },
+  },
+  {
     name: "cancel of unknown ids is silent",
     run: async (session) => {
       const tap = session.watch();

@@ -1,7 +1,7 @@
 // The table behind the JSON form of the etcd packages: per message its fields with their proto names, and per enum its
 // names. Everything else that JSON needs (64-bit numbers as strings, bytes as base64) follows from the kinds.
 import protobuf from "protobufjs";
-import { camel, isBigint, isRepeated } from "./emit.ts";
+import { camel, isBigint, isExactInt64, isRepeated } from "./emit.ts";
 
 /** Packages that the JSON gateway speaks. */
 export const jsonPackages: readonly string[] = ["authpb", "mvccpb", "etcdserverpb", "v3lockpb", "v3electionpb"];
@@ -57,17 +57,18 @@ function emitEnum(definition: protobuf.Enum): string {
   return `  "${nameOf(definition)}": { ${values.join(", ")} },`;
 }
 
+function kindOf(field: protobuf.Field): string {
+  if (isBigint(field)) return "bigint";
+  if (isExactInt64(field)) return "exactInt64";
+  if (field.resolvedType === null) return field.type;
+  return field.resolvedType instanceof protobuf.Enum ? "enum" : "message";
+}
+
 function emitMessage(type: protobuf.Type): string {
   const fields = type.fieldsArray.map((field) => {
     field.resolve();
     const target = field.resolvedType;
-    const kind = isBigint(field)
-      ? "bigint"
-      : target === null
-        ? field.type
-        : target instanceof protobuf.Enum
-          ? "enum"
-          : "message";
+    const kind = kindOf(field);
     const of = target === null ? "" : `, of: "${nameOf(target)}"`;
     const repeated = isRepeated(field) ? ", repeated: true" : "";
     const presence = field.partOf === null ? "" : ", presence: true";

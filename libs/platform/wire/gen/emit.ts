@@ -57,7 +57,8 @@ class Emitter {
     if (body.includes("emptyBytes")) lines.push('import { emptyBytes, type Init } from "@keelson/base";');
     else if (body.includes("Init<")) lines.push('import type { Init } from "@keelson/base";');
     if (body.includes("RpcMethod<")) lines.push('import type { RpcMethod } from "@keelson/ports";');
-    if (body.includes("ByteReader")) lines.push('import { ByteReader } from "../byte-reader.ts";');
+    if (body.includes("ExactInt64")) lines.push('import { ByteReader, type ExactInt64 } from "../byte-reader.ts";');
+    else if (body.includes("ByteReader")) lines.push('import { ByteReader } from "../byte-reader.ts";');
     if (body.includes("ByteWriter")) lines.push('import { ByteWriter } from "../byte-writer.ts";');
     for (const [packageName, names] of this.#foreign) {
       lines.push(`import { ${[...names].sort().join(", ")} } from "./${this.#moduleOf(packageName)}.ts";`);
@@ -121,6 +122,7 @@ ${reads.join("\n")}
 
   #scalarType(field: AnyField): string {
     if (isBigint(field)) return "bigint";
+    if (isExactInt64(field)) return "ExactInt64";
     if (numberTypes.has(field.type)) return "number";
     if (field.type === "bool") return "boolean";
     if (field.type === "string") return "string";
@@ -207,6 +209,7 @@ ${reads.join("\n")}
     }
     if (target instanceof protobuf.Enum) return `w.int32(${value})`;
     if (isBigint(field)) return `w.bigint64(${value})`;
+    if (isExactInt64(field)) return `w.exactInt64(${value})`;
     if (field.type === "uint64") return `w.int64(${value})`;
     return `w.${field.type}(${value})`;
   }
@@ -260,6 +263,7 @@ ${reads.join("\n")}
     if (target instanceof protobuf.Type) return `${this.#nameOf(target)}.read(${reader}.nested())`;
     if (target instanceof protobuf.Enum) return `${reader}.int32()`;
     if (isBigint(field)) return field.type === "uint64" ? `${reader}.biguint64()` : `${reader}.bigint64()`;
+    if (isExactInt64(field)) return `${reader}.exactInt64()`;
     return `${reader}.${field.type}()`;
   }
 
@@ -333,6 +337,11 @@ function isPackable(field: AnyField): boolean {
 /** 64-bit fields with `jstype = JS_STRING` do not fit a double: identifiers, not counts. */
 export function isBigint(field: AnyField): boolean {
   return (field.type === "int64" || field.type === "uint64") && field.options?.["jstype"] === "JS_STRING";
+}
+
+/** A client may choose any watch id, but nearly all are small. They are in every event, where a bigint would be slow. */
+export function isExactInt64(field: AnyField): boolean {
+  return field.type === "int64" && field.name === "watch_id";
 }
 
 function hasPresence(field: AnyField): boolean {

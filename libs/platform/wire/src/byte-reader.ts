@@ -7,6 +7,9 @@ const two32 = 0x1_0000_0000;
 /** Nesting allowed in any message (protobuf's usual limit). */
 export const maxDepth = 100;
 
+/** An int64 is a number if it is a safe integer, and otherwise a bigint. Equal values are thus equal as keys of a Map. */
+export type ExactInt64 = number | bigint;
+
 /** The bytes are not a message of the expected type. */
 export class WireError extends Error {
   readonly problem: string;
@@ -69,6 +72,12 @@ export class ByteReader {
   uint64(): number {
     const low = this.#varint64() >>> 0;
     return this.#high === 0 ? low : saturate((this.#high >>> 0) * two32 + low);
+  }
+
+  exactInt64(): ExactInt64 {
+    const low = this.#varint64() >>> 0;
+    const rounded = this.#high * two32 + low;
+    return Number.isSafeInteger(rounded) ? rounded : (BigInt(this.#high) << 32n) + BigInt(low);
   }
 
   bigint64(): bigint {
@@ -147,7 +156,8 @@ export class ByteReader {
   }
 }
 
-function saturate(value: number): number {
+/** Returns the safe integer that is nearest to the value. */
+export function saturate(value: number): number {
   if (value > Number.MAX_SAFE_INTEGER) return Number.MAX_SAFE_INTEGER;
   return value < Number.MIN_SAFE_INTEGER ? Number.MIN_SAFE_INTEGER : value;
 }

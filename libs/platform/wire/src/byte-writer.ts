@@ -3,6 +3,7 @@
 // the rarer case that it needs more. Long byte strings stay out of the buffer, and are copied once, into the result.
 // Called by generated codecs only.
 import { allocateBytes, assert, emptyBytes, putShortAscii } from "@keelson/base";
+import type { ExactInt64 } from "./byte-reader.ts";
 
 const encoder = new TextEncoder();
 const two32 = 0x1_0000_0000;
@@ -68,6 +69,11 @@ export class ByteWriter {
     assert(Number.isSafeInteger(value), "a 64-bit field holds a safe integer", { value });
     const low = value >>> 0;
     this.#varint64(low, Math.floor((value - low) / two32) >>> 0);
+  }
+
+  exactInt64(value: ExactInt64): void {
+    if (typeof value === "bigint") this.bigint64(value);
+    else this.int64(value);
   }
 
   bigint64(value: bigint): void {

@@ -25,6 +25,8 @@ function scalarOf(field: JsonField, depth: number): fc.Arbitrary<unknown> {
       return fc.string({ minLength: 1 });
     case "bigint":
       return fc.bigInt({ min: 1n, max: 2n ** 63n - 1n });
+    case "exactInt64":
+      return fc.oneof(fc.integer({ min: 1 }), fc.bigInt({ min: 2n ** 53n, max: 2n ** 63n - 1n }));
     case "uint32":
     case "int32":
       return fc.integer({ min: 1 });
@@ -132,6 +134,12 @@ test("names come in both forms, numbers with and without quotes and beyond doubl
   expect(read('{"limit":null}')).toEqual({});
 });
 
+test("a limit or a revision beyond 2^53 is read as the largest safe integer, as in the binary form", () => {
+  const text = '{"limit":"9223372036854775807","revision":-9223372036854775808}';
+  const wanted = { limit: Number.MAX_SAFE_INTEGER, revision: Number.MIN_SAFE_INTEGER };
+  expect(messageFromJson("etcdserverpb.RangeRequest", text)).toEqual(wanted);
+});
+
 test("nothing but a JsonError comes of bad text", () => {
   const bad = [
     "[]",
@@ -144,7 +152,7 @@ test("nothing but a JsonError comes of bad text", () => {
     '{"limit":1e99}',
     '{"limit":99999999999999999999}',
   ];
-  for (const text of [...bad, '{"sort_order":"NOPE"}', '{"keys_only":"true"}', '{"limit":9007199254740993}'])
+  for (const text of [...bad, '{"sort_order":"NOPE"}', '{"keys_only":"true"}', '{"limit":9223372036854775808}'])
     expect(() => messageFromJson("etcdserverpb.RangeRequest", text), text).toThrow(JsonError);
   const deep = `${'{"success":[{"requestTxn":'.repeat(300)}{}${"}]}".repeat(300)}`;
   expect(() => messageFromJson("etcdserverpb.TxnRequest", deep)).toThrow(/levels/);

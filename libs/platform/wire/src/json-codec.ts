@@ -2,13 +2,13 @@
 // strings, bytes as base64, enums by name, unset fields left out; read, names may also be lowerCamelCase, numbers bare,
 // enums numbers, and unknown fields are passed over. Bounded in depth; a JsonError says what cannot be read.
 import { decodeBase64, encodeBase64 } from "@keelson/base";
-import { maxDepth } from "./byte-reader.ts";
+import { maxDepth, saturate } from "./byte-reader.ts";
 import { jsonEnums, jsonMessages } from "./gen/json-table.ts";
 
 export type JsonField = {
   readonly name: string;
   readonly property: string;
-  /** A proto type, `bigint` for 64-bit identifiers, `enum` or `message`. */
+  /** A proto type, `bigint` or `exactInt64` for 64-bit identifiers, `enum` or `message`. */
   readonly kind: string;
   /** Of an enum or a message: which. */
   readonly of?: string;
@@ -109,6 +109,7 @@ function toScalar(field: JsonField, value: unknown): unknown {
     case "bytes":
       return encodeBase64(value as Uint8Array);
     case "bigint":
+    case "exactInt64":
     case "int64":
     case "uint64":
       return String(value);
@@ -177,6 +178,13 @@ function fromScalar(field: JsonField, value: unknown, depth: number): unknown {
       return value;
     case "bigint":
       return readInteger(field, value);
+    case "exactInt64": {
+      const read = readInt64(field, value);
+      return Number.isSafeInteger(Number(read)) ? Number(read) : read;
+    }
+    case "int64":
+      // As in the binary form. Clients send the largest int64 for "no limit".
+      return saturate(Number(readInt64(field, value)));
     default:
       return readNumber(field, value);
   }
@@ -204,6 +212,12 @@ function readInteger(field: JsonField, value: unknown): bigint {
   if (!/^-?\d{1,20}$/.test(text)) throw mismatch(field, "a whole number");
   const read = BigInt(text);
   if (read < int64Min || read > uint64Max) throw mismatch(field, "a number of 64 bits");
+  return read;
+}
+
+function readInt64(field: JsonField, value: unknown): bigint {
+  const read = readInteger(field, value);
+  if (read !== BigInt.asIntN(64, read)) throw mismatch(field, "a signed number of 64 bits");
   return read;
 }
 

@@ -92,7 +92,7 @@ class Client {
     this.#handle({ createRequest: request });
   }
 
-  cancel(watchId: number): void {
+  cancel(watchId: number | bigint): void {
     this.#handle({ cancelRequest: { watchId } });
   }
 
@@ -298,6 +298,22 @@ describe("control", () => {
     ]);
     expect(client.responses[3]?.cancelReason).toBe("mvcc: duplicate watch ID provided on the WatchStream");
     expect(client.responses[4]?.cancelReason).toBe("");
+  });
+
+  it("keeps apart ids that round to the same double, in old and new events and in a cancellation", async () => {
+    const ids = [2n ** 60n + 1n, 2n ** 60n + 2n, Number.MAX_SAFE_INTEGER, 2n ** 63n - 1n, -(2n ** 63n)];
+    const client = bench.client();
+    const answered = (): readonly unknown[] => client.responses.splice(0).map(({ watchId }) => watchId);
+    bench.put("a");
+    for (const watchId of ids) client.create({ key: utf8("a"), watchId, startRevision: 1 });
+    expect(answered()).toEqual(ids);
+    await bench.settle();
+    expect(answered()).toEqual(ids);
+    client.cancel(2n ** 60n + 1n);
+    expect(answered()).toEqual(ids.slice(0, 1));
+    bench.put("a");
+    await bench.settle();
+    expect(answered()).toEqual(ids.slice(1));
   });
 
   it("refuses negative start revisions and empty ranges at creation", () => {

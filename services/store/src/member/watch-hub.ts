@@ -7,6 +7,7 @@ import { createPrng, type Prng } from "@keelson/base";
 import { type ApplyResult, encodeEvents, type StoreState } from "@keelson/etcd";
 import type { RevisionRecord } from "@keelson/mvcc";
 import type { Clock, Metrics } from "@keelson/ports";
+import type { ExactInt64 } from "@keelson/wire";
 import { Turns } from "./admission/turns.ts";
 import { CatchUpCache } from "./catch-up-cache.ts";
 import { catchUpReadBytes, watchResponseBytes } from "./limits.ts";
@@ -159,7 +160,7 @@ export class WatchHub {
    * too large for one response, they read the rest from the log.
    */
   #deliver(audience: Audience<Watcher>, { events, revisions }: Gathered): void {
-    const responses = new Map<number, Uint8Array>();
+    const responses = new Map<ExactInt64, Uint8Array>();
     const end = endOfResponse(events, revisions);
     const first = events.slice(0, end);
     const rest = revisions[end];

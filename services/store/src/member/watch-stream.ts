@@ -3,7 +3,7 @@
 // (created, canceled, progress) are sent in the order of their causes. The hub owns it.
 import { readWatchCreate, selectEvents, type WatchSelection } from "@keelson/etcd";
 import type { Timer } from "@keelson/ports";
-import { etcdserverpb } from "@keelson/wire";
+import { etcdserverpb, type ExactInt64 } from "@keelson/wire";
 import { catchUpRevisionsMax, fragmentHeadroomBytes, watchersPerStreamMax, watchResponseBytes } from "./limits.ts";
 import type { WatchHub } from "./watch-hub.ts";
 import { selectionName } from "./watch-index.ts";
@@ -27,7 +27,7 @@ const reasons = {
 
 export class Watcher {
   readonly stream: WatchStream;
-  readonly id: number;
+  readonly id: ExactInt64;
   readonly selection: WatchSelection;
   readonly selectionName: string;
   readonly fragment: boolean;
@@ -40,7 +40,7 @@ export class Watcher {
 
   constructor(
     stream: WatchStream,
-    id: number,
+    id: ExactInt64,
     options: { selection: WatchSelection; request: CreateRequest; next: number },
   ) {
     this.stream = stream;
@@ -56,7 +56,7 @@ export class Watcher {
 export class WatchStream {
   readonly #hub: WatchHub;
   readonly #sink: WatchSink;
-  readonly #watchers = new Map<number, Watcher>();
+  readonly #watchers = new Map<ExactInt64, Watcher>();
   readonly #lagging = new Set<Watcher>();
   #nextId = 0;
   #blocked = false;
@@ -105,7 +105,7 @@ export class WatchStream {
   }
 
   /** `shared` caches the encoded response by watch id, for other watchers with the same events. */
-  sendEvents(watcher: Watcher, events: readonly Uint8Array[], shared?: Map<number, Uint8Array>): void {
+  sendEvents(watcher: Watcher, events: readonly Uint8Array[], shared?: Map<ExactInt64, Uint8Array>): void {
     watcher.active = true;
     this.#hub.countEvents(events.length);
     const limit = this.#hub.options.maxRequestBytes + fragmentHeadroomBytes;
@@ -196,7 +196,7 @@ export class WatchStream {
     return this.#nextId++;
   }
 
-  #cancel(id: number): void {
+  #cancel(id: ExactInt64): void {
     const watcher = this.#watchers.get(id);
     if (watcher === undefined) return;
     this.#remove(watcher);
@@ -261,7 +261,7 @@ export class WatchStream {
       if (bytes >= watchResponseBytes) break;
     }
     if (events.length > 0) {
-      const responses = new Map<number, Uint8Array>();
+      const responses = new Map<ExactInt64, Uint8Array>();
       this.sendEvents(watcher, events, responses);
       const response = responses.get(watcher.id);
       if (response !== undefined && !watcher.fragment) {

@@ -1,7 +1,7 @@
 // Generated from proto/ (package etcdserverpb) by libs/platform/wire/gen. Do not edit; change the .proto and run `npm run gen`.
 import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
-import { ByteReader } from "../byte-reader.ts";
+import { ByteReader, type ExactInt64 } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import { Event, KeyValue } from "./mvccpb.ts";
 import { Permission, UserAddOptions } from "./authpb.ts";
@@ -1316,7 +1316,7 @@ export type WatchCreateRequest = {
   readonly progressNotify: boolean;
   readonly filters: readonly number[];
   readonly prevKv: boolean;
-  readonly watchId: number;
+  readonly watchId: ExactInt64;
   readonly fragment: boolean;
 };
 
@@ -1350,7 +1350,7 @@ export const WatchCreateRequest = {
     }
     if (m.watchId !== undefined && m.watchId !== 0) {
       w.uint32(56);
-      w.int64(m.watchId);
+      w.exactInt64(m.watchId);
     }
     if (m.fragment === true) {
       w.uint32(64);
@@ -1369,7 +1369,7 @@ export const WatchCreateRequest = {
     let progressNotify: boolean = false;
     let filters: number[] = [];
     let prevKv: boolean = false;
-    let watchId: number = 0;
+    let watchId: ExactInt64 = 0;
     let fragment: boolean = false;
     while (!r.done) {
       const key = r.tag();
@@ -1404,7 +1404,7 @@ export const WatchCreateRequest = {
           break;
         }
         case 56: {
-          watchId = r.int64();
+          watchId = r.exactInt64();
           break;
         }
         case 64: {
@@ -1424,14 +1424,14 @@ export const WatchCreateRequest = {
 
 
 export type WatchCancelRequest = {
-  readonly watchId: number;
+  readonly watchId: ExactInt64;
 };
 
 export const WatchCancelRequest = {
   write(m: Init<WatchCancelRequest>, w: ByteWriter): void {
     if (m.watchId !== undefined && m.watchId !== 0) {
       w.uint32(8);
-      w.int64(m.watchId);
+      w.exactInt64(m.watchId);
     }
   },
   encode(message: Init<WatchCancelRequest>): Uint8Array {
@@ -1440,12 +1440,12 @@ export const WatchCancelRequest = {
     return w.finish();
   },
   read(r: ByteReader): WatchCancelRequest {
-    let watchId: number = 0;
+    let watchId: ExactInt64 = 0;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
         case 8: {
-          watchId = r.int64();
+          watchId = r.exactInt64();
           break;
         }
         default:
@@ -1493,7 +1493,7 @@ export const WatchProgressRequest = {
 
 export type WatchResponse = {
   readonly header: ResponseHeader | undefined;
-  readonly watchId: number;
+  readonly watchId: ExactInt64;
   readonly created: boolean;
   readonly canceled: boolean;
   readonly compactRevision: number;
@@ -1515,7 +1515,7 @@ export const WatchResponse = {
     }
     if (m.watchId !== undefined && m.watchId !== 0) {
       w.uint32(16);
-      w.int64(m.watchId);
+      w.exactInt64(m.watchId);
     }
     if (m.created === true) {
       w.uint32(24);
@@ -1556,7 +1556,7 @@ export const WatchResponse = {
   },
   read(r: ByteReader): WatchResponse {
     let header: ResponseHeader | undefined = undefined;
-    let watchId: number = 0;
+    let watchId: ExactInt64 = 0;
     let created: boolean = false;
     let canceled: boolean = false;
     let compactRevision: number = 0;
@@ -1571,7 +1571,7 @@ export const WatchResponse = {
           break;
         }
         case 16: {
-          watchId = r.int64();
+          watchId = r.exactInt64();
           break;
         }
         case 24: {

@@ -152,18 +152,18 @@ export const jsonMessages: Readonly<Record<string, readonly JsonField[]>> = {
     { name: "progress_notify", property: "progressNotify", kind: "bool" },
     { name: "filters", property: "filters", kind: "enum", of: "etcdserverpb.WatchCreateRequest.FilterType", repeated: true },
     { name: "prev_kv", property: "prevKv", kind: "bool" },
-    { name: "watch_id", property: "watchId", kind: "int64" },
+    { name: "watch_id", property: "watchId", kind: "exactInt64" },
     { name: "fragment", property: "fragment", kind: "bool" },
   ],
   "etcdserverpb.WatchCancelRequest": [
-    { name: "watch_id", property: "watchId", kind: "int64" },
+    { name: "watch_id", property: "watchId", kind: "exactInt64" },
   ],
   "etcdserverpb.WatchProgressRequest": [
 
   ],
   "etcdserverpb.WatchResponse": [
     { name: "header", property: "header", kind: "message", of: "etcdserverpb.ResponseHeader" },
-    { name: "watch_id", property: "watchId", kind: "int64" },
+    { name: "watch_id", property: "watchId", kind: "exactInt64" },
     { name: "created", property: "created", kind: "bool" },
     { name: "canceled", property: "canceled", kind: "bool" },
     { name: "compact_revision", property: "compactRevision", kind: "int64" },
