@@ -6,6 +6,7 @@ import { createAuthority, issueCertificate } from "@keelson/pki";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { runAggregationController } from "../../services/apiserver/src/aggregation/controller.ts";
+import { define, definitionOf } from "../../services/apiserver/src/testing/definitions.ts";
 import {
   createTestServer,
   type TestAnswer,
@@ -129,6 +130,17 @@ it("has an APIService for what it serves itself, as scripts expect", async () =>
   expect((await test.send({ path: `${apiServices}/v1.apps` })).json()).toMatchObject({
     status: { conditions: [{ type: "Available", status: "True", reason: "Local" }] },
   });
+});
+
+it("registers a deleted local APIService again, of a built-in group and of a CRD's", async () => {
+  await define(test, definitionOf("shirts", [{ name: "v1" }]));
+  await clock.advance(2_000);
+  for (const name of ["v1.example.com", "v1.apps", "v1.example.com"]) {
+    const path = `${apiServices}/${name}`;
+    expect((await test.send({ method: "DELETE", path })).code).toBe(200);
+    await clock.advance(3_000);
+    expect((await test.send({ path })).json(), name).toMatchObject({ status: { conditions: [{ reason: "Local" }] } });
+  }
 });
 
 it("says what is wrong with a server that cannot be used, and serves everything else", async () => {

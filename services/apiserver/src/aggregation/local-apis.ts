@@ -22,20 +22,36 @@ export class LocalApis {
   #kinds: KindTable | undefined;
   /** When each name stopped being served. Deletion is delayed because another API server may see a new CRD sooner. */
   readonly #idleSince = new Map<string, number>();
+  /** The names that `#kinds` calls for, and those of them that had no APIService in the last round. */
+  #servedNames: readonly string[] = [];
+  #missingNames: ReadonlySet<string> = new Set();
 
   constructor(parts: LocalApisParts) {
     this.#parts = parts;
   }
 
-  /** Reconciles the APIServices with the served group versions. Cheap if nothing changed. */
+  /** Reconciles the APIServices with the served group versions, so a deleted one returns. Cheap if nothing changed. */
   async keep(): Promise<void> {
     const kinds = this.#parts.ownKinds();
-    if (kinds === this.#kinds && this.#idleSince.size === 0) return;
+    const staysMissing = this.#noteMissing();
+    if (kinds === this.#kinds && this.#idleSince.size === 0 && !staysMissing) return;
     const now = formatTime(this.#parts.world.clock.wallMs());
     const served = new Map(apiServicesOf(kinds, now).map((object) => [object.metadata.name ?? "", object]));
     await Promise.all([...served].map(([name, object]) => ensure(this.#parts, `${prefix}${name}`, object)));
     await this.#removeIdle(served);
     this.#kinds = kinds;
+    this.#servedNames = [...served.keys()];
+  }
+
+  /**
+   * Returns whether an APIService has been missing for two rounds. One round is too few: whoever deletes an APIService
+   * together with its CRD, as the reset of a test cluster does, would get it back if the CRD's deletion is seen later.
+   */
+  #noteMissing(): boolean {
+    const before = this.#missingNames;
+    const missing = this.#servedNames.filter((name) => this.#parts.objects.cached(`${prefix}${name}`) === undefined);
+    this.#missingNames = new Set(missing);
+    return missing.some((name) => before.has(name));
   }
 
   async #removeIdle(served: ReadonlyMap<string, KubeObject>): Promise<void> {
