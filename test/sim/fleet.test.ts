@@ -90,6 +90,101 @@ it("a pod whose program ends is over", async () => {
   expect([status?.phase, status?.containerStatuses?.[0]?.state?.terminated?.exitCode]).toEqual(["Failed", 3]);
 });
 
+/** The phase, the readiness, and for each container its state and restart count. */
+async function summaryOf(name: string): Promise<string> {
+  const { status = {} } = await get<Pod>(`${pods}/${name}`);
+  const ready = status.conditions?.find(({ type }) => type === "Ready");
+  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].map(
+    ({ state, restartCount }) => `${state?.waiting?.reason ?? state?.terminated?.reason ?? "running"}/${restartCount}`,
+  );
+  return [status.phase, ready?.reason ?? "ready", ...containers].join(" ");
+}
+
+/** The pod's summary after each of the pauses. */
+async function follow(name: string, seconds: readonly number[]): Promise<readonly string[]> {
+  const seen = [];
+  for (const pause of seconds) {
+    await clock.advance(pause * 1_000);
+    seen.push(await summaryOf(name));
+  }
+  return seen;
+}
+
+async function setImage(name: string, image: string): Promise<void> {
+  const headers = { "content-type": "application/strategic-merge-patch+json" };
+  const body = { spec: { containers: [{ name: "c", image }] } };
+  expect((await test.send({ method: "PATCH", path: `${pods}/${name}`, headers, body })).code).toBe(200);
+}
+
+const shell = (name: string, script: string): object => ({ name, image: "i", command: ["sh", "-c", script] });
+
+it("a container that exits is restarted at once, and then after 10 s and 20 s", async () => {
+  await run("crash", { containers: [shell("c", "sleep 2; exit 1")] });
+  expect(await follow("crash", [1, 2, 2, 8, 2, 2, 18, 2])).toEqual([
+    "Running ready running/0",
+    "Running ready running/1",
+    "Running ContainersNotReady CrashLoopBackOff/1",
+    "Running ContainersNotReady CrashLoopBackOff/1",
+    "Running ready running/2",
+    "Running ContainersNotReady CrashLoopBackOff/2",
+    "Running ContainersNotReady CrashLoopBackOff/2",
+    "Running ready running/3",
+  ]);
+});
+
+it.each([
+  ["exit=1", "Always", "Running ContainersNotReady CrashLoopBackOff/1"],
+  ["exit=0", "Always", "Running ContainersNotReady CrashLoopBackOff/1"],
+  ["exit=1", "OnFailure", "Running ContainersNotReady CrashLoopBackOff/1"],
+  ["exit=0", "OnFailure", "Succeeded PodCompleted Completed/0"],
+  ["start-error=no such file", "Always", "Running ContainersNotReady CrashLoopBackOff/1"],
+  ["start-error=no such file", "Never", "Failed PodFailed StartError/0"],
+])("the annotation %s with the restart policy %s gives: %s", async (behaviour, restartPolicy, wanted) => {
+  const metadata = { generateName: "annotated-", annotations: { "hollow.keelson.dev/all": behaviour } };
+  const spec = { nodeName: "node-7", restartPolicy, containers: [{ name: "c", image: "web" }] };
+  const created = (await test.send({ method: "POST", path: pods, body: { metadata, spec } })).json() as Pod;
+  expect(await follow(created.metadata.name ?? "", [1])).toEqual([wanted]);
+});
+
+it("a missing image keeps a pod from running until it is corrected, and stops one that ran", async () => {
+  await run("typo", { containers: [{ name: "c", image: "web:nope" }] });
+  expect(await follow("typo", [0.5, 20])).toEqual([
+    "Pending ContainersNotReady ErrImagePull/0",
+    "Pending ContainersNotReady ImagePullBackOff/0",
+  ]);
+  await setImage("typo", "web:1");
+  expect(await follow("typo", [1])).toEqual(["Running ready running/0"]);
+  await setImage("typo", "web:broken");
+  expect(await follow("typo", [20])).toEqual(["Running ContainersNotReady ImagePullBackOff/0"]);
+});
+
+it("init containers run in order, and one that fails or has no image holds back the others", async () => {
+  await run("slow", { initContainers: [shell("a", "sleep 2"), shell("b", "sleep 2")] });
+  expect(await follow("slow", [1, 2, 2])).toEqual([
+    "Pending ContainersNotReady running/0 PodInitializing/0 PodInitializing/0",
+    "Pending ContainersNotReady Completed/0 running/0 PodInitializing/0",
+    "Running ready Completed/0 Completed/0 running/0",
+  ]);
+  await run("retried", { initContainers: [shell("a", "exit 1")] });
+  await run("failed", { initContainers: [shell("a", "exit 1")], restartPolicy: "Never" });
+  await run("unpulled", { initContainers: [{ name: "a", image: "no-such" }] });
+  await clock.advance(500);
+  expect(await Promise.all(["retried", "failed", "unpulled"].map(summaryOf))).toEqual([
+    "Pending ContainersNotReady CrashLoopBackOff/1 PodInitializing/0",
+    "Failed PodFailed Error/0 PodInitializing/0",
+    "Pending ContainersNotReady ErrImagePull/0 PodInitializing/0",
+  ]);
+});
+
+it("a sidecar does not keep a pod from completing", async () => {
+  const initContainers = [{ name: "proxy", image: "proxy", restartPolicy: "Always" }];
+  await run("meshed", { restartPolicy: "Never", initContainers, containers: [shell("c", "sleep 2")] });
+  expect(await follow("meshed", [1, 2])).toEqual([
+    "Running ready running/0 running/0",
+    "Succeeded PodCompleted Completed/0 Completed/0",
+  ]);
+});
+
 it("a node that was deleted comes back, and one that was given up is ready again", async () => {
   await test.send({ method: "DELETE", path: "/api/v1/nodes/node-3" });
   const patch = { status: { conditions: [{ type: "Ready", status: "Unknown" }] } };

@@ -21,6 +21,10 @@ export const pendingLogLinesMax = 20_000;
 /** Bytes of a request on the CRI socket. */
 export const requestBytesMax = 16 * 1024 * 1024;
 
+/** In a fleet, an init container that succeeds within this time takes none, so that its pod starts with one write. */
+export const instantInitMsMax = 500;
+/** A fleet looks at a pod whose next change is further away than this after this time. */
+export const podWakeMsMax = 3_600_000;
 /** Concurrent writes per resource in a fleet. */
 export const nodeWritesMax = 16;
 /** 5,000 nodes keep renewing every 10 s while a request takes up to half a second. */

@@ -99,6 +99,7 @@ export {
   specHash,
   targetContainer,
 } from "./pod-spec.ts";
+export { restartAtMs } from "./restart-backoff.ts";
 export type { ContainerPhase, RuntimeContainer, RuntimePod, RuntimeSandbox } from "./runtime-view.ts";
 export {
   currentSandbox,

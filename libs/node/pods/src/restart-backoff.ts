@@ -4,7 +4,7 @@ import { crashBackoffResetMs } from "./limits.ts";
 import { exitMs, type PodMemory } from "./memory.ts";
 import type { RuntimePod } from "./runtime-view.ts";
 
-type Known = { readonly memory: PodMemory; readonly runtime: RuntimePod };
+type Known = { readonly memory: PodMemory; readonly runtime: Pick<RuntimePod, "containers"> };
 
 /** The exit time from which the backoff is measured; undefined if there is none. */
 export function countedEndMs({ memory, runtime }: Known, container: string): number | undefined {

@@ -1,13 +1,13 @@
-// Simulates a fleet's pods: one write makes a pod Running, another reports its completion, and deleted pods are removed
-// immediately. Level-triggered: each action follows from the pod's state in the API.
+// Simulates a fleet's pods: one write makes a pod Running, others report exits and restarts, and deleted pods are
+// removed immediately. Level-triggered: each action follows from the pod's state in the API.
 import { changed, parseTime, resources, type Change, type Pod, type PodStatus } from "@keelson/api";
 import type { EventRecorder, Informer } from "@keelson/control";
 import { isTerminalPhase, isTerminating } from "@keelson/pods";
 import type { Scope } from "@keelson/ports";
-import { podWritesMax } from "../limits.ts";
+import { podWakeMsMax, podWritesMax } from "../limits.ts";
 import { type FleetNode, hostIp } from "./fleet-nodes.ts";
 import { type KeeperWorld, refused, work } from "./keeper.ts";
-import { podEndMs, type PodRun, startPod, statusOfRun } from "./pod-run.ts";
+import { podAt, type PodRun, runsForEver, startPod, updateRun } from "./pod-run.ts";
 
 export type PodKeeperWorld = KeeperWorld & { readonly informer: Informer<Pod>; readonly events: EventRecorder };
 
@@ -17,7 +17,7 @@ export function onThisNode(nodes: ReadonlyMap<string, FleetNode>, { spec }: Pod)
 
 /** Reduces a steadily running pod to the fields needed to recognize that state and to delete it. */
 export function shortened(pod: Pod): Pod {
-  if (!isSettled(pod) || pod.spec?.restartPolicy !== "Always") return pod;
+  if (pod.spec === undefined || !isSteady(pod)) return pod;
   const { name, namespace, uid, resourceVersion, deletionTimestamp } = pod.metadata ?? {};
   const { phase, podIP, conditions = [] } = pod.status ?? {};
   return {
@@ -33,8 +33,24 @@ export function shortened(pod: Pod): Pod {
   };
 }
 
-function isSettled({ status }: Pod): boolean {
-  return status?.phase === "Running" && readiness(status) === "True" && status.podIP !== undefined;
+/** Whether the pod is ready, and stays so until it is changed or deleted. */
+function isSteady(pod: Pod): boolean {
+  const { spec, status } = pod;
+  const isReady = status?.phase === "Running" && readiness(status) === "True" && status.podIP !== undefined;
+  return isReady && spec?.restartPolicy === "Always" && runsForEver(pod);
+}
+
+/** The parts of a status whose change is worth a write. Times are left out: the API rounds them to seconds. */
+function outline(status: PodStatus | undefined): string {
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const states = containers.map(({ restartCount, state }) => [
+    restartCount,
+    state?.running !== undefined,
+    state?.waiting?.reason,
+    state?.waiting?.message,
+    state?.terminated?.exitCode,
+  ]);
+  return JSON.stringify([status?.phase, status?.podIP, readiness(status), states]);
 }
 
 function readiness(status: PodStatus | undefined): string | undefined {
@@ -66,7 +82,7 @@ export class PodKeeper {
       this.#release(node, before);
     if (change.kind === "deleted") return;
     if (change.kind === "added" && pod.status?.podIP !== undefined) node.addresses.reserve(pod.status.podIP);
-    if (isTerminating(pod) || !isSettled(pod) || pod.spec?.restartPolicy !== "Always") queue.add(change.key);
+    if (isTerminating(pod) || !isSteady(pod)) queue.add(change.key);
     // Pods that run forever need no state here: their IP is in their status.
     else this.#runs.delete(pod.metadata?.uid ?? "");
   }
@@ -86,36 +102,29 @@ export class PodKeeper {
     if (isTerminating(pod)) {
       const deleted = await client.delete(resources.pods, key, { uid: pod.metadata?.uid, gracePeriodSeconds: 0 });
       if (!deleted.ok && deleted.status.code !== 404 && deleted.status.code !== 409) throw refused(deleted.status);
-    } else if (!isTerminalPhase(pod.status?.phase)) await this.#run(key, pod, node);
+    } else if (!isTerminalPhase(pod.status?.phase) && !isSteady(pod)) await this.#run(key, pod, node);
   }
 
   async #run(key: string, pod: Pod, node: FleetNode): Promise<void> {
     const { clock, events, queue } = this.#world;
     const nowMs = clock.wallMs();
-    const known = this.#runs.get(pod.metadata?.uid ?? "");
-    const run = known ?? this.#begin(pod, node, nowMs);
+    const uid = pod.metadata?.uid ?? "";
+    const known = this.#runs.get(uid);
+    const run = known === undefined ? begin(pod, node, nowMs) : updateRun(known, pod, nowMs);
     if (run === undefined) return; // the scheduler never assigns a node more pods than it has IPs
-    const status = statusOfRun({ ...run, pod }, nowMs, hostIp);
-    const endMs = podEndMs(run);
-    if (endMs !== undefined && endMs > nowMs) queue.addAfter(key, endMs - nowMs);
-    const isNews = status.phase !== pod.status?.phase || status.podIP !== pod.status?.podIP;
-    if (isNews || readiness(status) !== readiness(pod.status)) {
-      await this.#report(key, pod, status);
-      if (known === undefined) events.record(startedNote(pod), "kubelet");
-    }
-  }
-
-  #begin(pod: Pod, node: FleetNode, nowMs: number): PodRun | undefined {
-    const ip = pod.status?.podIP ?? node.addresses.take();
-    if (ip === undefined) return undefined;
-    const run = startPod(pod, ip, parseTime(pod.status?.startTime) ?? nowMs);
-    this.#runs.set(pod.metadata?.uid ?? "", run);
-    return run;
+    this.#runs.set(uid, run);
+    const { status, changesMs } = podAt(run, nowMs, hostIp);
+    if (Number.isFinite(changesMs)) queue.addAfter(key, Math.min(changesMs - nowMs, podWakeMsMax));
+    if (outline(status) === outline(pod.status)) return;
+    await this.#report(key, pod, status);
+    if (known === undefined) events.record(firstEvent(pod, status), "kubelet");
   }
 
   async #report(key: string, pod: Pod, status: PodStatus): Promise<void> {
+    // Conditions are merged by type. Without the nulls, one that has become true would keep the reason why it was false.
+    const conditions = status.conditions?.map((condition) => ({ reason: null, message: null, ...condition }));
     // The uid is a precondition: the status must not land on a later pod of the same name.
-    const patch = { metadata: { uid: pod.metadata?.uid }, status };
+    const patch = { metadata: { uid: pod.metadata?.uid }, status: { ...status, conditions } };
     const patched = await this.#world.client.patch<Pod>(resources.pods, key, patch, {
       type: "strategic",
       subresource: "status",
@@ -124,13 +133,22 @@ export class PodKeeper {
   }
 }
 
-function startedNote({ metadata, spec }: Pod): Parameters<EventRecorder["record"]>[0] {
+function begin(pod: Pod, node: FleetNode, nowMs: number): PodRun | undefined {
+  const ip = pod.status?.podIP ?? node.addresses.take();
+  return ip === undefined ? undefined : startPod(pod, ip, parseTime(pod.status?.startTime) ?? nowMs);
+}
+
+/** The pod's only Event names an image that is missing, or else the containers that have started. */
+function firstEvent({ metadata }: Pod, status: PodStatus): Parameters<EventRecorder["record"]>[0] {
   const { name = "", namespace, uid, resourceVersion } = metadata ?? {};
-  const names = (spec?.containers ?? []).map((container) => container.name).join(", ");
-  return {
-    type: "Normal",
-    reason: "Started",
-    message: `Started container ${names}`,
-    subject: { apiVersion: "v1", kind: "Pod", name, namespace, uid, resourceVersion },
-  };
+  const subject = { apiVersion: "v1", kind: "Pod", name, namespace, uid, resourceVersion };
+  const { initContainerStatuses = [], containerStatuses = [] } = status;
+  const containers = [...initContainerStatuses, ...containerStatuses];
+  const unpulled = containers.find(({ state }) => state?.waiting?.reason === "ErrImagePull");
+  if (unpulled !== undefined) {
+    const message = `Failed to pull image "${unpulled.image}": ${unpulled.state?.waiting?.message}`;
+    return { type: "Warning", reason: "Failed", message, subject };
+  }
+  const names = containers.filter(({ containerID }) => containerID !== undefined).map((container) => container.name);
+  return { type: "Normal", reason: "Started", message: `Started container ${names.join(", ")}`, subject };
 }

@@ -1,131 +1,158 @@
-// Simulates a pod on a fleet node: its containers start immediately, and exit when their program would. Pure. The
-// status is computed by the kubelet's own code (libs/node/pods).
+// Simulates a pod on a fleet node: its init containers run in order, and then its other containers. Pure. The status is
+// computed by the kubelet's own code (libs/node/pods).
 import type { Container, Pod, PodStatus } from "@keelson/api";
 import {
   initContainers,
   isSidecar,
   mainContainers,
-  runsToCompletion,
   newMemory,
+  type PodMemory,
   podStatus,
-  restartsAfter,
   type ProbeView,
   type RuntimeContainer,
-  type RuntimePod,
+  waitsChangeMs,
 } from "@keelson/pods";
-import { programStepsPerInstantMax } from "../limits.ts";
-import { configuredBehaviour, programOf, type ContainerStart } from "../program/behaviour.ts";
-import { digestOf, normalizeImage } from "../runtime/images.ts";
+import { instantInitMsMax } from "../limits.ts";
+import { isMissingImage } from "../runtime/images.ts";
+import { containerAt, type End, endOf, passesProbes, withMissingImage } from "./container-run.ts";
 
-/** How a container ends by itself. */
-type End = { readonly afterMs: number; readonly exitCode: number };
-
+/** What decides a pod's status at any time. The maps and sets are by container name. */
 export type PodRun = {
   readonly pod: Pod;
   readonly ip: string;
   readonly startedMs: number;
-  /** By container; those that run until they are stopped are not in it. */
+  /** A container without an entry runs until it is stopped. An ordinary init container without one succeeds at once. */
   readonly ends: ReadonlyMap<string, End>;
+  /** The containers whose image cannot be pulled. */
+  readonly missingImages?: ReadonlySet<string>;
+  /** The containers that got another image: when, and their restart count from then on. */
+  readonly replaced?: ReadonlyMap<string, { readonly atMs: number; readonly attempt: number }>;
 };
 
+/** A pod's status, and when it changes next; infinite if it never does. */
+export type PodMoment = { readonly status: PodStatus; readonly changesMs: number };
+
+type Containers = {
+  readonly containers: readonly RuntimeContainer[];
+  readonly memory: PodMemory;
+  readonly changesMs: number;
+};
+
+const never = Number.POSITIVE_INFINITY;
+const atOnce: End = { afterMs: 0, exitCode: 0 };
+
+/** Finds out what each of the pod's containers will do. */
 export function startPod(pod: Pod, ip: string, nowMs: number): PodRun {
   const ends = new Map<string, End>();
-  for (const container of mainContainers(pod)) {
+  for (const container of allContainers(pod)) {
     const end = endOf(pod, container);
-    // A container that would be restarted is simulated as running continuously.
-    if (end !== undefined && !restartsAfter(pod, container, end.exitCode)) ends.set(container.name, end);
+    if (!isOrdinaryInit(pod, container)) {
+      if (end !== undefined) ends.set(container.name, end);
+    } else if (end === undefined) ends.set(container.name, { afterMs: never, exitCode: 0 });
+    else if (end.exitCode !== 0 || end.afterMs > instantInitMsMax) ends.set(container.name, end);
   }
-  return { pod, ip, startedMs: nowMs, ends };
+  const missing = allContainers(pod).filter(({ image = "" }) => isMissingImage(image));
+  return { pod, ip, startedMs: nowMs, ends, missingImages: new Set(missing.map(({ name }) => name)) };
 }
 
-/** When the last container has ended; undefined: never. */
-export function podEndMs({ pod, startedMs, ends }: PodRun): number | undefined {
-  if (ends.size < mainContainers(pod).length) return undefined;
-  return startedMs + Math.max(...[...ends.values()].map(({ afterMs }) => afterMs));
+/** Follows a change of the pod. A container whose image has changed starts over at `nowMs`. */
+export function updateRun(run: PodRun, pod: Pod, nowMs: number): PodRun {
+  const earlier = allContainers(run.pod);
+  const changed = allContainers(pod).filter(({ image }, index) => image !== earlier[index]?.image);
+  const { containers } = containersAt(run, nowMs);
+  const fresh = startPod(pod, run.ip, run.startedMs);
+  const ends = new Map(run.ends);
+  const missingImages = new Set(run.missingImages);
+  const replaced = new Map(run.replaced);
+  for (const container of changed) {
+    const { name } = container;
+    const newest = containers.find((one) => one.name === name);
+    const hasSucceeded = newest?.phase === "exited" && newest.exitCode === 0;
+    if (hasSucceeded && isOrdinaryInit(pod, container)) continue;
+    const end = fresh.ends.get(name);
+    if (end === undefined) ends.delete(name);
+    else ends.set(name, end);
+    if (fresh.missingImages?.has(name) === true) missingImages.add(name);
+    else missingImages.delete(name);
+    const attempt = newest === undefined ? (replaced.get(name)?.attempt ?? 0) : newest.attempt + 1;
+    replaced.set(name, { atMs: nowMs, attempt });
+  }
+  return { ...run, pod, ends, missingImages, replaced };
+}
+
+/** Whether the pod's containers, once they run, do so until they are stopped. */
+export function runsForEver(pod: Pod): boolean {
+  const lasting = allContainers(pod).filter((container) => !isOrdinaryInit(pod, container));
+  return lasting.every((container) => endOf(pod, container) === undefined && !isMissingImage(container.image ?? ""));
 }
 
 /** The status that its kubelet reports. */
 export function statusOfRun(run: PodRun, nowMs: number, hostIp: string): PodStatus {
+  return podAt(run, nowMs, hostIp).status;
+}
+
+/** Computes the pod's status at `nowMs`. */
+export function podAt(run: PodRun, nowMs: number, hostIp: string): PodMoment {
+  const { pod, ip, startedMs } = run;
+  const { uid = "", namespace = "", name = "" } = pod.metadata ?? {};
+  const { containers, memory, changesMs } = containersAt(run, nowMs);
+  const ips = pod.spec?.hostNetwork === true ? [] : [ip];
+  const sandboxes = [{ id: uid, attempt: 0, ready: true, createdMs: startedMs, ips }];
+  const runtime = { uid, namespace, name, sandboxes, containers };
+  const status = podStatus({ pod, runtime, memory, nowMs, runtimeName: "hollow", hostIps: [hostIp] });
+  return { status, changesMs: Math.min(changesMs, waitsChangeMs(memory, nowMs)) };
+}
+
+function containersAt(run: PodRun, nowMs: number): Containers {
   const { pod } = run;
-  const runtime = runtimeOf(run, nowMs);
-  const probes = new Map(allContainers(pod).map((one) => [idOf(pod, one), probeOf(pod, one)]));
-  const memory = { ...newMemory(run.startedMs), probes };
-  return podStatus({ pod, runtime, memory, nowMs, runtimeName: "hollow", hostIps: [hostIp] });
+  const containers: RuntimeContainer[] = [];
+  const probes = new Map<string, ProbeView>();
+  let memory = newMemory(run.startedMs);
+  let changesMs = never;
+  /** When the init containers so far let the next container start. */
+  let turnMs = run.startedMs;
+  /** Whether an init container has failed for good, and how many main containers have ended for good. */
+  let hasInitFailed = false;
+  let ended = 0;
+  for (const container of allContainers(pod)) {
+    const isInit = initContainers(pod).includes(container);
+    const isAwaited = isOrdinaryInit(pod, container);
+    const replaced = run.replaced?.get(container.name);
+    const startedMs = Math.max(turnMs, replaced?.atMs ?? 0);
+    if (run.missingImages?.has(container.name) === true) {
+      memory = withMissingImage(memory, container, startedMs);
+      if (isInit) break;
+      continue;
+    }
+    const end = run.ends.get(container.name) ?? (isAwaited ? atOnce : undefined);
+    const firstAttempt = replaced?.attempt ?? 0;
+    const moment = containerAt(pod, { container, startedMs, firstAttempt, end }, { memory, nowMs });
+    const [newest] = moment.attempts;
+    const isPassing = passesProbes(pod, container);
+    containers.push(...moment.attempts);
+    probes.set(newest.id, { started: isPassing, ready: isPassing });
+    memory = moment.memory;
+    changesMs = Math.min(changesMs, moment.changesMs);
+    const isOver = newest.phase === "exited" && moment.changesMs === never;
+    if (isOver && !isInit) ended++;
+    if (!isAwaited) continue;
+    hasInitFailed = isOver && newest.exitCode !== 0;
+    if (!isOver || hasInitFailed) break;
+    turnMs = newest.finishedMs;
+  }
+  memory = { ...memory, probes };
+  if (!hasInitFailed && ended < mainContainers(pod).length) return { containers, memory, changesMs };
+  // Only sidecars can still run. The kubelet stops them, and the pod then ends.
+  const stopped = containers.map((one): RuntimeContainer =>
+    one.phase === "running" ? { ...one, phase: "exited", finishedMs: nowMs } : one,
+  );
+  return { containers: stopped, memory, changesMs: never };
 }
 
 function allContainers(pod: Pod): readonly Container[] {
   return [...initContainers(pod), ...mainContainers(pod)];
 }
 
-function idOf({ metadata }: Pod, { name }: Container): string {
-  return `${metadata?.uid ?? ""}-${name}`;
-}
-
-function probeOf(pod: Pod, container: Container): ProbeView {
-  return { started: true, ready: (configuredBehaviour(startOf(pod, container))?.probeCode ?? 0) === 0 };
-}
-
-function runtimeOf({ pod, ip, startedMs, ends }: PodRun, nowMs: number): RuntimePod {
-  const { uid = "", namespace = "", name = "" } = pod.metadata ?? {};
-  const sandbox = {
-    id: uid,
-    attempt: 0,
-    ready: true,
-    createdMs: startedMs,
-    ips: pod.spec?.hostNetwork === true ? [] : [ip],
-  };
-  const containers = allContainers(pod).map((container): RuntimeContainer => {
-    const isDone = initContainers(pod).includes(container) && !isSidecar(container);
-    const end = isDone ? { afterMs: 0, exitCode: 0 } : ends.get(container.name);
-    const hasEnded = end !== undefined && startedMs + end.afterMs <= nowMs;
-    const image = container.image ?? "";
-    return {
-      id: idOf(pod, container),
-      sandboxId: uid,
-      name: container.name,
-      attempt: 0,
-      phase: hasEnded ? "exited" : "running",
-      createdMs: startedMs,
-      startedMs,
-      finishedMs: hasEnded ? startedMs + end.afterMs : 0,
-      exitCode: hasEnded ? end.exitCode : 0,
-      reason: "",
-      message: "",
-      image: normalizeImage(image),
-      imageId: digestOf(image),
-      specHash: "",
-    };
-  });
-  return { uid, namespace, name, sandboxes: [sandbox], containers };
-}
-
-function startOf({ metadata }: Pod, container: Container): ContainerStart {
-  return {
-    name: container.name,
-    image: container.image ?? "",
-    command: container.command ?? [],
-    args: container.args ?? [],
-    stdin: container.stdin === true,
-    annotations: metadata?.annotations ?? {},
-  };
-}
-
-/** Runs the program in virtual time to find how it exits. */
-function endOf(pod: Pod, container: Container): End | undefined {
-  const program = programOf(startOf(pod, container), {
-    files: new Map(),
-    variables: new Map(),
-    hostname: pod.metadata?.name ?? "",
-    ignoresTerm: false,
-    endsByItself: runsToCompletion(pod, container),
-    lastCode: 0,
-  });
-  let afterMs = 0;
-  for (let steps = 0; steps < programStepsPerInstantMax; steps++) {
-    const next = program.next();
-    if (next.done === true) return { afterMs, exitCode: next.value };
-    if (next.value.kind === "forever") return undefined;
-    if (next.value.kind === "sleep") afterMs += next.value.ms;
-  }
-  return undefined;
+function isOrdinaryInit(pod: Pod, container: Container): boolean {
+  return initContainers(pod).includes(container) && !isSidecar(container);
 }
