@@ -2,7 +2,7 @@
 // by the printed command, the correct operator passes every kind of fault, and no process outlives a killed search.
 import { once } from "node:events";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { ownModulesFlag } from "@keelson/supervisor";
 import { afterAll, expect, test } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
@@ -25,21 +25,39 @@ const timeout = 600_000;
 
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
-test("a bug is shrunk to one fault, which the printed command repeats", { timeout }, async () => {
-  const { code, out, err } = await withBug([...command, "--kinds=kill", "--patience=2s", "--json", ...operator]);
-  expect(code, err).toBe(1);
-  const [finding] = JSON.parse(out).findings;
-  expect(finding.faults).toMatchObject([{ fault: expect.stringMatching(/^kill:\d:create:configmaps:1$/) }]);
-  expect(finding.differences).toMatchObject([
-    { object: expect.stringMatching(/^configmaps pairs\/.*-right$/), actual: "absent" },
-  ]);
-  const history = await keelson("log", "--file", finding.files.history, "-n", "pairs");
-  expect(history.out, history.err).toMatch(/operator.*-left/);
+test(
+  "a bug is shrunk to one fault, is reported despite SIGTERM, and the printed command repeats it",
+  { timeout },
+  async () => {
+    const search = ["--kinds=kill", "--patience=2s", "--keep-going", "--seeds=10000", "--json"];
+    const child = spawnKeelson([...command, ...search, ...operator], { PLANTED_BUG: "1" });
+    let out = "";
+    let err = "";
+    child.stdout?.on("data", (chunk) => (out += chunk));
+    child.stderr?.on("data", (chunk) => {
+      err += chunk;
+      if (err.includes("report.txt") && !child.killed) child.kill("SIGTERM");
+    });
+    await once(child, "close");
+    expect(child.exitCode, err).toBe(130);
+    const {
+      findings: [finding],
+      notes,
+    } = JSON.parse(out);
+    expect(notes).toContain("The search is incomplete: it was interrupted");
+    expect(readFileSync(join(dirname(finding.files.log), "report.txt"), "utf8")).toContain("<- kill");
+    expect(finding.faults).toMatchObject([{ fault: expect.stringMatching(/^kill:\d:create:configmaps:1$/) }]);
+    expect(finding.differences).toMatchObject([
+      { object: expect.stringMatching(/^configmaps pairs\/.*-right$/), actual: "absent" },
+    ]);
+    const history = await keelson("log", "--file", finding.files.history, "-n", "pairs");
+    expect(history.out, history.err).toMatch(/operator.*-left/);
 
-  const repeated = await withBug(finding.repeat.slice(1));
-  expect(repeated.code, repeated.err).toBe(1);
-  expect(repeated.out).toMatch(/create configmaps pairs\/.*-left {2}<- kill/);
-});
+    const repeated = await withBug(finding.repeat.slice(1));
+    expect(repeated.code, repeated.err).toBe(1);
+    expect(repeated.out).toMatch(/create configmaps pairs\/.*-left {2}<- kill/);
+  },
+);
 
 test("the correct operator recovers from every fault that applies to it", { timeout }, async () => {
   const { code, out, err } = await keelson(...command, "--seeds=12", "--json", ...operator);

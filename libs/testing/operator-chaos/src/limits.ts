@@ -28,6 +28,11 @@ export const matchMs = 50;
 export const reactionMsMin = 250;
 /** After which a run of the search is suspected. Only a confirmation waits for `--patience`. */
 export const suspicionMs = 1_500;
+/** A time that the operator writes is taken for that of a retry if it is at most this far ahead, in wall time. */
+export const announcedMsMax = 600_000;
+/** One wait is prolonged for this many announced retries, each until this long after its time. */
+export const announcedRetriesMax = 2;
+export const retryGraceMs = 5_000;
 /** Some operators never stop writing. A wait for quiet then gives up, this many times its length later. */
 export const restlessFactor = 10;
 export const restlessMsMax = 10_000;

@@ -16,6 +16,8 @@ const differencesShown = 12;
 const requestsShown = 30;
 const fieldsShown = 3;
 const valueLengthShown = 200;
+const lateRetryHint =
+  "Its last request failed. If it tries again after a longer pause, repeat with a longer --patience.";
 
 export function reportJson({ findings, ...totals }: SearchResult, context: ReportContext): object {
   return {
@@ -43,7 +45,8 @@ export function reportLines(result: SearchResult, context: ReportContext): reado
   ];
 }
 
-function findingLines(finding: Finding, context: ReportContext): readonly string[] {
+/** The part of `reportLines` that describes one finding. */
+export function findingLines(finding: Finding, context: ReportContext): readonly string[] {
   const { seed, faults, step, differences, requests, files } = finding;
   const titleOf = (number: number): string => context.scenario.steps[number - 1]?.title ?? "the operator's start";
   const shown = differences
@@ -69,10 +72,15 @@ function findingLines(finding: Finding, context: ReportContext): readonly string
     ]),
     ...more(withoutRepeats(requests).length - requestsShown),
     "",
+    ...(endsWithError(requests) ? [lateRetryHint, ""] : []),
     `Repeat:  ${repeatCommand(finding, context).map(shellWord).join(" ")}`,
     `History: keelson dashboard --file ${shellWord(files.history)}`,
     `Log:     ${files.log}`,
   ];
+}
+
+function endsWithError(requests: readonly Request[]): boolean {
+  return (requests.at(-1)?.code ?? 0) >= 400;
 }
 
 /** Leaves out writes that changed nothing, and counts equal failures. */

@@ -11,7 +11,7 @@ export type OperatorTest = Omit<SearchOptions, "lastStep"> &
     readonly workers: number;
   };
 
-/** Throws AppError `chaos.*` if there can be no verdict, and the signal's error when it is aborted. */
+/** Throws AppError `chaos.*` if there can be no verdict, and the signal's error if it is aborted before any finding. */
 export async function testOperator(test: OperatorTest): Promise<SearchResult> {
   rejectOtherCluster(test.command);
   await using cleanup = new AsyncDisposableStack();

@@ -1,6 +1,6 @@
 // `keelson chaos operator`: tests an operator under faults. The work is done by @keelson/operator-chaos.
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import type * as Chaos from "@keelson/operator-chaos";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
@@ -31,7 +31,8 @@ const flags = {
   "keep-going": { kind: "bool", default: false, help: "go on after the first finding" },
   workers: { kind: "int", default: 1, min: 1, max: 32, help: "clusters and operators that run at once" },
   settle: { kind: "duration", default: 500, help: "the quiet after which an undisturbed step has ended" },
-  patience: { kind: "duration", default: 30_000, help: "the quiet that a difference must outlast" },
+  // kopf repeats a failed handler after 60 s.
+  patience: { kind: "duration", default: 90_000, help: "the quiet that a difference must outlast" },
   nodes: { kind: "int", default: 1, min: 0, max: 100, help: "simulated nodes" },
   "webhook-port": {
     kind: "int",
@@ -97,6 +98,17 @@ async function run(argv: readonly string[], context: CommandContext, signal: Abo
 
   const chaos = await import("@keelson/operator-chaos");
   const scenario = await chaos.loadScenario(values.scenario);
+  const kept = own.filter((word) => !searchFlags.test(word));
+  const commandFor = (faults: string): readonly string[] => [
+    "keelson",
+    "chaos",
+    "operator",
+    ...kept,
+    `--faults=${faults}`,
+    "--",
+    ...command,
+  ];
+  const report = { scenario, patienceMs: values.patience, commandFor };
   const directories: string[] = [];
   const result = await chaos.testOperator({
     ...choicesOf(chaos, values, scenario.steps.length),
@@ -112,24 +124,20 @@ async function run(argv: readonly string[], context: CommandContext, signal: Abo
     keepsGoing: values["keep-going"],
     directoryOf: (number) => (directories[number - 1] ??= newDirectory(values["report-dir"])),
     onProgress: (text) => context.err(`${printable(text)}\n`),
+    onFinding: (finding) => {
+      // Saved at once, because a CI job that runs out of time may be killed without warning.
+      const file = join(dirname(finding.files.log), "report.txt");
+      writeFileSync(file, `${chaos.findingLines(finding, report).map(printable).join("\n")}\n`);
+      context.err(`confirmed; the report is in ${printable(file)}\n`);
+    },
   });
-  // Saved for a difference that the last test explained.
+  // Saved for a difference that the last test explained, or that was still being tested.
   for (const unused of directories.slice(result.findings.length)) rmSync(unused, { recursive: true });
 
-  const kept = own.filter((word) => !searchFlags.test(word));
-  const commandFor = (faults: string): readonly string[] => [
-    "keelson",
-    "chaos",
-    "operator",
-    ...kept,
-    `--faults=${faults}`,
-    "--",
-    ...command,
-  ];
-  const report = { scenario, patienceMs: values.patience, commandFor };
   const output = new Output(context, { json: values.json, color: "never" });
   if (values.json) output.json(chaos.reportJson(result, report));
   else for (const line of chaos.reportLines(result, report)) output.line(line);
+  if (signal.aborted) return exitCodes.interrupted;
   if (result.findings.length > 0) return exitCodes.differs;
   return Object.keys(result.injected).length > 0 ? exitCodes.same : exitCodes.noVerdict;
 }

@@ -47,7 +47,8 @@ const namesLeftOut = new Set([
   "healthCheckNodePort",
 ]);
 
-const timestamp = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?/g;
+/** Matches each time in a text. */
+export const timestamp = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?/g;
 
 /** False for records of the past, and for what Kubernetes derives from other objects. */
 export function isCompared({ ref, object }: StoredObject): boolean {

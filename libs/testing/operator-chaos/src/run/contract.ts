@@ -30,6 +30,8 @@ export type DisturbOptions = {
   readonly reactionMs: number;
   /** The quiet after which a difference counts. */
   readonly patienceMs: number;
+  /** Whether the run also waits for a retry that the operator has announced for a later time. */
+  readonly awaitsRetries?: boolean;
   /** The run waits no longer for differences that have been reported already. */
   readonly isKnown?: (differences: readonly Difference[]) => boolean;
   readonly isIgnored: (difference: Difference) => boolean;

@@ -52,7 +52,7 @@ export class DisturbedRun {
   async #take(step: Step, number: number): Promise<Failure | undefined> {
     const run = this.#run;
     const { watches } = run.injector;
-    const { reactionMs, patienceMs, commandPatienceMs, expectations } = this.#options;
+    const { reactionMs, patienceMs, commandPatienceMs, awaitsRetries, expectations } = this.#options;
     for (const fault of this.#readFaults) if (classOf(fault) !== "stale" && fault.from === number) watches.hold(fault);
     const wasHeld = watches.holds.length > 0;
     // A step that waits for the operator cannot go on while the operator's events are held.
@@ -60,6 +60,7 @@ export class DisturbedRun {
     const onWait = (): void => this.#end(hasReacted() ? watches.holds : []);
     const progress = await run.take(step, {
       patienceMs: step.action === "run" ? commandPatienceMs : patienceMs,
+      awaitsRetries,
       onWait,
     });
     if (progress.state === "failed" && wasHeld) {
@@ -102,10 +103,10 @@ export class DisturbedRun {
 
   async #compare(step: number): Promise<Failure | undefined> {
     const run = this.#run;
-    const { expectations, reactionMs, patienceMs, isIgnored, isKnown } = this.#options;
+    const { expectations, reactionMs, patienceMs, awaitsRetries, isIgnored, isKnown } = this.#options;
     const expectation = must(expectations[step], "each step has an expectation");
     const [hasLasted, hasReacted] = [run.quietFor(matchMs), run.quietFor(reactionMs)];
-    const [isSuspect, isStuck] = [run.quietFor(suspicionMs), run.quietFor(patienceMs)];
+    const [isSuspect, isStuck] = [run.quietFor(suspicionMs), run.stuckFor(patienceMs, { awaitsRetries })];
     let compared: Snapshot | undefined;
     let differences: readonly Difference[] = [];
     await run.until(() => {

@@ -26,6 +26,7 @@ import type { Change, Mirror } from "./mirror.ts";
 import { Operator } from "./operator.ts";
 import { Pace } from "./pace.ts";
 import type { Program } from "./programs.ts";
+import { AnnouncedRetries } from "./retries.ts";
 
 export type RunWorld = {
   readonly api: ApiTransport;
@@ -43,6 +44,8 @@ export type RunWorld = {
 export type TakeOptions = {
   /** The quiet after which a step that is still waiting has failed. */
   readonly patienceMs: number;
+  /** As for `stuckFor`. */
+  readonly awaitsRetries?: boolean | undefined;
   /** Called while the step waits. */
   readonly onWait?: () => void;
 };
@@ -60,6 +63,7 @@ export class Run {
   readonly #seenUids: Set<string>;
   #snapshot: Snapshot | undefined;
   readonly #activity: ActivityMeter;
+  readonly #retries = new AnnouncedRetries();
   #caughtUpAtMs = 0;
   #relistSinceMs = 0;
 
@@ -101,12 +105,12 @@ export class Run {
   }
 
   /** Resolves when the step is done, has failed, or is still waiting after all patience. */
-  async take(step: Step, { patienceMs, onWait }: TakeOptions): Promise<Progress> {
+  async take(step: Step, { patienceMs, awaitsRetries, onWait }: TakeOptions): Promise<Progress> {
     this.changes.push([]);
     this.injector.beginStep(this.changes.length - 1);
     this.pace.disturb();
     const attempt = this.#world.steps.begin(step);
-    const isOver = this.quietFor(patienceMs);
+    const isOver = this.stuckFor(patienceMs, { awaitsRetries });
     let progress: Progress = await attempt();
     const hasEnded = async (): Promise<boolean> => {
       progress = await attempt();
@@ -128,6 +132,26 @@ export class Run {
       const isStarting = operator?.isUp === false && operator.exits.length === 0;
       if (isStarting || injector.watches.isAwaitingRelist) sinceMs = pace.elapsedMs;
       return pace.quietMs >= quietMs || pace.elapsedMs - sinceMs >= limitMs;
+    };
+  }
+
+  /** Like `quietFor`. With `awaitsRetries`, a patience that ends before an announced retry begins anew after it. */
+  stuckFor(patienceMs: number, { awaitsRetries }: Pick<TakeOptions, "awaitsRetries">): () => boolean {
+    let isQuiet = this.quietFor(patienceMs);
+    if (awaitsRetries !== true) return isQuiet;
+    const sinceMs = Date.now();
+    let wasProlonged = false;
+    return () => {
+      const hasEnded = isQuiet();
+      if (this.#retries.isPending(sinceMs, Date.now())) {
+        wasProlonged ||= hasEnded;
+        return false;
+      }
+      if (!wasProlonged) return hasEnded;
+      wasProlonged = false;
+      this.pace.disturb();
+      isQuiet = this.quietFor(patienceMs);
+      return false;
     };
   }
 
@@ -181,6 +205,8 @@ export class Run {
     for (const change of await this.#world.mirror.catchUp()) {
       this.changes.at(-1)?.push(change);
       if (change.object !== undefined) this.#seenUids.add(textAt(change.object, "metadata", "uid"));
+      if (change.object !== undefined && change.cause.actor === operatorUser)
+        this.#retries.note(change.object, Date.now());
       this.#snapshot = undefined;
       if (change.fields?.length !== 0) this.pace.change();
     }

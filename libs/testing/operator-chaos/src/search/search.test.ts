@@ -8,7 +8,12 @@ import type { Runner } from "../run/contract.ts";
 import { Search, type SearchOptions, type SearchResult } from "./search.ts";
 
 /** The data at the end of a run, which waits for `waitMs` of quiet, and the pause after which the operator wrote it. */
-type Model = (run: { readonly faults: readonly string[]; readonly number: number; readonly waitMs: number }) => {
+type Model = (run: {
+  readonly faults: readonly string[];
+  readonly number: number;
+  readonly waitMs: number;
+  readonly awaitsRetries?: boolean | undefined;
+}) => {
   readonly data: Readonly<Record<string, string>>;
   readonly pauseMs?: number;
 };
@@ -28,8 +33,9 @@ function search(model: Model, options: Partial<SearchOptions> = {}): Promise<Sea
       const profile = { writes, changed: [], listedFromCache: [] };
       return { snapshots: [stateOf({}), stateOf({}), stateOf(data)], profile, longestPauseMs: pauseMs };
     },
-    disturb: async ({ faults, expectations, patienceMs }) => {
-      const { data, pauseMs = 0 } = model({ faults: faults.map(formatFault), number: ++number, waitMs: patienceMs });
+    disturb: async ({ faults, expectations, patienceMs, awaitsRetries }) => {
+      const run = { faults: faults.map(formatFault), number: ++number, waitMs: patienceMs, awaitsRetries };
+      const { data, pauseMs = 0 } = model(run);
       const snapshot = stateOf(data);
       const differences = expectations.slice(2).flatMap((expectation) => differencesFrom(expectation, snapshot));
       const failure = differences.length === 0 ? undefined : { step: 2, differences, snapshot };
@@ -95,6 +101,36 @@ test("an operator that recovers slowly gets more time, and does not hide another
   expect(result.findings.flatMap(({ differences }) => differences.map(({ field }) => field))).toEqual(["data.y"]);
   expect(causesOf(result)).toEqual([second]);
   expect(result.notes).toEqual([expect.stringContaining("only after a pause of 10s")]);
+});
+
+test("a retry that is announced for after the patience is awaited, and later runs wait as long", async () => {
+  const result = await search(({ faults, waitMs, awaitsRetries }) => {
+    if (faults.length === 0) return { data: {} };
+    return awaitsRetries === true || waitMs >= 300_000 ? { data: {}, pauseMs: 300_000 } : { data: { failed: "yes" } };
+  });
+  expect([result.findings, result.notes]).toEqual([[], [expect.stringContaining("only after a pause of 5m")]]);
+});
+
+test.each([
+  [AbortSignal.abort(), "it was interrupted"],
+  [new AbortController().signal, "the cluster is gone"],
+])("a search that ends early keeps its findings, and says why it ended", async (signal, reason) => {
+  const reported: unknown[] = [];
+  const model: Model = ({ faults }) => {
+    if (reported.length > 0) throw new Error("the cluster is gone");
+    return { data: { x: String(faults.includes(first)) } };
+  };
+  const result = await search(model, { keepsGoing: true, signal, onFinding: (finding) => reported.push(finding) });
+  expect([causesOf(result), result.notes]).toEqual([[first], [`The search is incomplete: ${reason}`]]);
+  expect(result.findings).toEqual(reported);
+});
+
+test("a search that ends before any finding has no verdict", async () => {
+  const model: Model = ({ faults }) => {
+    if (faults.length > 0) throw new Error("the cluster is gone");
+    return { data: {} };
+  };
+  await expect(search(model, { keepsGoing: true })).rejects.toThrow("the cluster is gone");
 });
 
 test("what the operator also does without faults, after the undisturbed runs stopped looking, is not reported", async () => {

@@ -1,11 +1,12 @@
 // Runs the seeds, and decides what is reported. A difference has to pass these tests, the cheapest first:
 //
 //   1. It does not occur in further undisturbed runs.
-//   2. With the fewest faults that cause it, it occurs again, and outlasts the user's patience.
+//   2. With the fewest faults that cause it, it occurs again, and outlasts the user's patience and any retry that
+//      the operator has announced.
 //   3. It does not occur in an undisturbed run that waits as long.
 //
 // If the operator was only slow, later runs wait longer and the seed is searched again.
-import { formatDuration, must } from "@keelson/base";
+import { formatDuration, messageOf, must } from "@keelson/base";
 import { type Difference, differencesFrom, haveInCommon } from "../compare/differences.ts";
 import { learn } from "../compare/expectation.ts";
 import { classOf, type Fault, type FaultClass, formatFault, stepsOf } from "../faults/fault.ts";
@@ -37,6 +38,10 @@ export type SearchOptions = {
   /** Where the files of the nth finding go, from 1. */
   readonly directoryOf: (number: number) => string;
   readonly onProgress: (text: string) => void;
+  /** Called as soon as a finding is confirmed. */
+  readonly onFinding?: (finding: Finding) => void;
+  /** The runners throw once it is aborted. */
+  readonly signal?: AbortSignal;
 };
 
 export type Finding = {
@@ -72,28 +77,30 @@ export class Search {
   readonly #injected: Fault[] = [];
   #baseline = new Baseline(0, []);
   #suspicionMs = suspicionMs;
+  /** The user's, or more once the operator has recovered by a retry that it announced for a later time. */
+  #patienceMs: number;
   #runs = 0;
   #seeds = 0;
 
   constructor(runners: readonly [Runner, ...Runner[]], options: SearchOptions) {
     this.#runners = runners;
     this.#options = options;
+    this.#patienceMs = options.patienceMs;
   }
 
+  /** An interruption or an error is thrown only if nothing has been found yet. Otherwise it becomes a note. */
   async perform(): Promise<SearchResult> {
     const observations = await this.#learn(this.#options.settleMs);
     const plan = createPlan(
       observations.map(({ profile }) => profile),
       this.#options.classes,
     );
-    const queue = this.#jobsOf(plan);
-    while (queue.length > 0 && this.#isWanted()) {
-      for (const suspect of await this.#runUntilSuspect(queue)) {
-        const { job } = suspect;
-        if (!this.#isWanted() || (await this.#investigate(suspect)) !== "retry") continue;
-        if (job.attempt < seedAttemptsMax) queue.unshift({ ...job, attempt: job.attempt + 1 });
-        else this.#noteUnconfirmed(suspect);
-      }
+    try {
+      await this.#runJobs(this.#jobsOf(plan));
+    } catch (error) {
+      if (this.#findings.length === 0) throw error;
+      const reason = this.#options.signal?.aborted === true ? "it was interrupted" : messageOf(error);
+      this.#note("incomplete", `The search is incomplete: ${reason}`);
     }
     const injected = new Set(this.#injected.map(formatFault));
     const classes = [...Map.groupBy(this.#injected, classOf)].map(([name, faults]) => [name, faults.length] as const);
@@ -110,6 +117,17 @@ export class Search {
       },
       notes: [...this.#notes.values()],
     };
+  }
+
+  async #runJobs(queue: Job[]): Promise<void> {
+    while (queue.length > 0 && this.#isWanted()) {
+      for (const suspect of await this.#runUntilSuspect(queue)) {
+        const { job } = suspect;
+        if (!this.#isWanted() || (await this.#investigate(suspect)) !== "retry") continue;
+        if (job.attempt < seedAttemptsMax) queue.unshift({ ...job, attempt: job.attempt + 1 });
+        else this.#noteUnconfirmed(suspect);
+      }
+    }
   }
 
   #isWanted(): boolean {
@@ -199,7 +217,9 @@ export class Search {
     if (differences.length === 0) return "retry";
     const first = Math.min(...faults.map((fault) => stepsOf(fault).first));
     const requests = outcome.requests.filter(({ step }) => step >= first);
-    this.#findings.push({ seed: job.seed, faults, step: outcome.failure.step, differences, requests, files });
+    const finding = { seed: job.seed, faults, step: outcome.failure.step, differences, requests, files };
+    this.#findings.push(finding);
+    this.#options.onFinding?.(finding);
     return "done";
   }
 
@@ -220,6 +240,7 @@ export class Search {
         return outcome;
       if (outcome.failure === undefined && outcome.longestPauseMs >= this.#suspicionMs) {
         this.#suspicionMs = withMargin(outcome.longestPauseMs);
+        if (outcome.longestPauseMs >= this.#patienceMs) this.#patienceMs = this.#suspicionMs;
         const pause = formatDuration(outcome.longestPauseMs);
         this.#note(
           `slow ${pause}`,
@@ -271,14 +292,15 @@ export class Search {
     faults: readonly Fault[],
     { lastStep, isPatient = false }: { readonly lastStep: number; readonly isPatient?: boolean },
   ): Promise<Outcome> {
-    const { patienceMs, isIgnored } = this.#options;
+    const patienceMs = this.#patienceMs;
     this.#runs++;
     const outcome = await runner.disturb({
       faults,
       expectations: this.#baseline.expectations.slice(0, lastStep + 1),
       reactionMs: this.#baseline.reactionMs,
       patienceMs: isPatient ? patienceMs : Math.min(patienceMs, this.#suspicionMs),
-      isIgnored,
+      awaitsRetries: isPatient,
+      isIgnored: this.#options.isIgnored,
       isKnown: (differences) => this.#isKnown(differences),
     });
     const [exit] = outcome.exits;
