@@ -29,6 +29,17 @@ export type PinnedFile = {
   release(): Promise<void>;
 };
 
+/** These options say what `pin` does about a path that is missing, or that may not answer. */
+export type PinOptions = {
+  /** Missing directories are created with this mode; `inherit` is the mode of the root. */
+  readonly makeMode?: number | "inherit" | undefined;
+  /**
+   * The path is on a file server. No thread of this process waits for it, and after this time the call fails with
+   * `program.timeout`.
+   */
+  readonly timeoutMs?: number | undefined;
+};
+
 /** Capacity and usage of the filesystem that contains a path. */
 export type FileSpace = {
   readonly capacityBytes: number;
@@ -58,13 +69,13 @@ export interface FileTree {
   /** Atomically replaces `to`. */
   rename(from: string, to: string): Promise<void>;
   change(path: string, ownership: Ownership): Promise<void>;
-  /** Removes a file, symlink or directory recursively. Follows no symlink and does not cross into other filesystems. */
+  /** Removes a file, symlink or directory recursively. Follows no symlink, and fails with `files.busy` at a mount point. */
   remove(path: string): Promise<void>;
   /** Removes a directory without subdirectories. Virtual files in it, as in a cgroup, are removed with it. */
   removeDirectory(path: string): Promise<void>;
   /**
    * Opens the relative `path` under `root`. Symlinks are followed while they stay inside `root`; one that escapes fails
-   * with `files.outside`. With `makeMode`, missing directories are created.
+   * with `files.outside`.
    */
-  pin(root: string, path: string, options?: { readonly makeMode?: number }): Promise<PinnedFile>;
+  pin(root: string, path: string, options?: PinOptions): Promise<PinnedFile>;
 }

@@ -105,7 +105,8 @@ class Machine implements MemoryMachine {
       const base = this.#real(root);
       if (path.split("/").includes("..") || (real !== base && !real.startsWith(base === "/" ? "/" : `${base}/`)))
         throw new AppError("files.outside", `subpath "${path}" not within volume path "${root}"`);
-      if (options?.makeMode !== undefined) this.#makeAll(real, options.makeMode);
+      const makeMode = options?.makeMode === "inherit" ? this.#must(base).mode : options?.makeMode;
+      if (makeMode !== undefined) this.#makeAll(real, makeMode);
       return { path: real, facts: factsOf(this.#must(real)), release: () => Promise.resolve() };
     },
   };
@@ -122,9 +123,10 @@ class Machine implements MemoryMachine {
       } else if (command === "mount") {
         if (this.#find(target) === undefined) return fail("mount point does not exist");
         const isBind = args.includes("--bind");
+        const ownType = args.includes("-t") ? args[args.indexOf("-t") + 1] : undefined;
         const source = isBind ? this.#find(args.at(-2) ?? "") : directory(0o1777);
         if (source === undefined) return fail("special device does not exist");
-        this.#mounts = [...this.#mounts, { target, type: isBind ? "ext4" : "tmpfs", root: source }];
+        this.#mounts = [...this.#mounts, { target, type: ownType ?? "ext4", root: source }];
       } else throw new AppError("program.missing", `there is no program ${command} on this machine`);
       return { code: 0, stdout: "", stderr: "" };
     },

@@ -1,5 +1,6 @@
 // Proves on a real disk that modes are exact, that symlinks are followed only on request, and that a pinned path cannot
 // be made to escape its directory.
+import { execFileSync } from "node:child_process";
 import {
   existsSync,
   mkdirSync,
@@ -122,3 +123,34 @@ test.skipIf(!isLinux)("a tree whose paths are longer than PATH_MAX is removed", 
   await files.remove(`${root}/v`);
   expect(existsSync(`${root}/v`)).toBe(false);
 });
+
+test.skipIf(!isLinux || !isRoot)("nothing is deleted through a bind mount of the same disk", async () => {
+  for (const name of ["data", "pod/volume"]) mkdirSync(`${root}/${name}`, { recursive: true });
+  writeFileSync(`${root}/data/rows`, "1");
+  execFileSync("mount", ["--bind", `${root}/data`, `${root}/pod/volume`]);
+  try {
+    for (const path of ["pod", "pod/volume"])
+      await expect(files.remove(`${root}/${path}`)).rejects.toMatchObject({ code: "files.busy" });
+  } finally {
+    execFileSync("umount", [`${root}/pod/volume`]);
+  }
+  expect(readFileSync(`${root}/data/rows`, "utf8")).toBe("1");
+});
+
+test.skipIf(!isLinux)(
+  "a child process pins a path by the same rules, and is given up at the timeout",
+  { timeout: 60_000 },
+  async () => {
+    await files.makeDirectory(`${root}/volume`, 0o751);
+    symlinkSync(root, `${root}/volume/out`);
+    const options = { makeMode: "inherit", timeoutMs: 30_000 } as const;
+    const pinned = await files.pin(`${root}/volume`, "a/b", options);
+    expect(pinned.path).not.toContain(`/${process.pid}/`);
+    expect(pinned.facts).toMatchObject({ kind: "directory", mode: 0o751 });
+    writeFileSync(`${pinned.path}/file`, "x");
+    await pinned.release();
+    expect([existsSync(pinned.path), existsSync(`${root}/volume/a/b/file`)]).toEqual([false, true]);
+    await expect(files.pin(`${root}/volume`, "out/new", options)).rejects.toMatchObject({ code: "files.outside" });
+    await expect(files.pin(`${root}/volume`, "a", { timeoutMs: 0 })).rejects.toMatchObject({ code: "program.timeout" });
+  },
+);

@@ -8,8 +8,8 @@ import { decodeFileName, encodePath } from "./file-names.ts";
 const depthBytesMax = 2_048;
 
 /**
- * `device` is that of the directory `root`. Another one inside is a live mount, whose files must not be deleted:
- * that throws AppError `files.busy`.
+ * `device` is that of the directory `root`. Nothing is deleted through a mount: a mount point, or a directory of another
+ * device, fails with EBUSY or AppError `files.busy`.
  */
 export async function removeDirectoryTree(root: string, device: number): Promise<void> {
   const pathBytesMax = Buffer.byteLength(root) + depthBytesMax;
@@ -24,6 +24,7 @@ export async function removeDirectoryTree(root: string, device: number): Promise
   };
 
   const removeOrMoveUp = async (path: string): Promise<void> => {
+    if (await removeIfEmpty(path)) return;
     if ((await lstat(encodePath(path))).dev !== device)
       throw new AppError("files.busy", `something is mounted at ${path}`, { retryable: true });
     if (Buffer.byteLength(path) > pathBytesMax) {
@@ -36,7 +37,22 @@ export async function removeDirectoryTree(root: string, device: number): Promise
     await rmdir(encodePath(path));
   };
 
+  if (await removeIfEmpty(root)) return;
   await empty(root);
   for (let next = movedUp.pop(); next !== undefined; next = movedUp.pop()) await removeOrMoveUp(next);
   await rmdir(encodePath(root));
+}
+
+/**
+ * Fails with EBUSY at a mount point. This must come before any other call for the directory: `lstat` does not tell a bind
+ * mount from the disk around it, and waits for ever if a file server does not answer. `rmdir` does not enter the mount.
+ */
+async function removeIfEmpty(path: string): Promise<boolean> {
+  try {
+    await rmdir(encodePath(path));
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOTEMPTY") return false;
+    throw error;
+  }
 }
