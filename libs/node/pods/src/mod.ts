@@ -175,7 +175,7 @@ export { statsSummary } from "./stats/summary.ts";
 export type { ContainerUsage, NodeUsage, FilesystemUsage, Usage, UsageReport } from "./stats/usage.ts";
 export type { PressureSignal, Shortage, Thresholds } from "./pressure/thresholds.ts";
 export { defaultThresholds, parseThresholds, shortages } from "./pressure/thresholds.ts";
-export { criticalPriority, requested, rankForEviction } from "./pressure/eviction-order.ts";
+export { criticalPriority, requested, rankForEviction, rankForPidEviction } from "./pressure/eviction-order.ts";
 export type { StorageUsage } from "./pressure/storage-limits.ts";
 export { diskEmptyDirs, hasStorageLimit, storageVerdict } from "./pressure/storage-limits.ts";
 export * from "./deprecated.ts";

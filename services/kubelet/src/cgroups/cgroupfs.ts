@@ -68,8 +68,17 @@ export class Cgroupfs implements CgroupManager {
   }
 
   /** A file of the memory controller; undefined if it is missing. */
-  async readMemory(directory: string, name: string): Promise<string | undefined> {
-    const path = `${await this.#tree("memory")}${directory}/memory.${name}`;
+  readMemory(directory: string, name: string): Promise<string | undefined> {
+    return this.#read("memory", directory, name);
+  }
+
+  /** Returns the number of processes and threads in a cgroup and below it; 0 for a missing cgroup. */
+  async pidCount(directory: string): Promise<number> {
+    return Number((await this.#read("pids", directory, "current")) ?? 0);
+  }
+
+  async #read(controller: string, directory: string, name: string): Promise<string | undefined> {
+    const path = `${await this.#tree(controller)}${directory}/${controller}.${name}`;
     return (await this.#files.look(path)) === undefined ? undefined : text(await this.#files.read(path));
   }
 

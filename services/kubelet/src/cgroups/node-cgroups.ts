@@ -128,6 +128,11 @@ export class NodeCgroups implements PodCgroups {
     return { limitBytes, workingSetBytes: await this.#cgroupfs.workingSetBytes(this.#directory(["kubepods"])) };
   }
 
+  /** Returns the number of the pod's processes and threads. */
+  pidCount(pod: Pod): Promise<number> {
+    return this.#cgroupfs.pidCount(this.#directory(podCgroupPath(pod)));
+  }
+
   #updateShared(): Promise<void> {
     return this.#turns.withPermit(async () => {
       await this.#logged("create kubepods", async () => {

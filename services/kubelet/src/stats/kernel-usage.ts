@@ -15,11 +15,12 @@ export type KernelUsageOptions = {
 
 export async function kernelUsage(options: KernelUsageOptions): Promise<NodeFigures> {
   const { clock, files, nodeName, rootDir, runtime } = options;
-  const [stat, memory, images, disk] = await Promise.all([
+  const [stat, memory, images, disk, pids] = await Promise.all([
     files.read("/proc/stat"),
     files.read("/proc/meminfo"),
     runtime.imageSpace(),
     files.space(rootDir),
+    kernelPids(files),
   ]);
   const atMs = clock.wallMs();
   const { cpuNanoseconds, startedMs } = kernelTimes(text(stat));
@@ -33,9 +34,20 @@ export async function kernelUsage(options: KernelUsageOptions): Promise<NodeFigu
     rssBytes: anonymousBytes,
     availableBytes,
     startedMs,
+    pids,
     disk,
     images: { ...imageDisk, usedBytes: images.usedBytes },
   };
+}
+
+/** Each thread takes a process ID, and two settings limit them. Undefined if the kernel hides one of the files. */
+async function kernelPids(files: FileTree): Promise<NodeFigures["pids"]> {
+  const read = (path: string): Promise<string> => files.read(path).then(text, () => "");
+  const limits = await Promise.all(["pid_max", "threads-max"].map((name) => read(`/proc/sys/kernel/${name}`)));
+  const max = Math.min(...limits.map(Number));
+  // The fourth field is "runnable/all".
+  const used = Number(/ \d+\/(\d+) /.exec(await read("/proc/loadavg"))?.[1]);
+  return max > 0 && used > 0 ? { max, used } : undefined;
 }
 
 /** USER_HZ: Linux reports CPU time in hundredths of a second, whatever the kernel's tick rate. */

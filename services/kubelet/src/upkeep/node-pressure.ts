@@ -1,5 +1,5 @@
-// Node-pressure eviction. Under disk pressure unused images are removed first. Then, as under memory pressure, pods are
-// evicted one at a time until the pressure ends. Meanwhile the Node's conditions keep new pods away.
+// Node-pressure eviction. Under disk pressure unused images are removed first. Then, as for lack of memory or process
+// IDs, pods are evicted one at a time until the pressure ends. Meanwhile the Node's conditions keep new pods away.
 import { formatQuantity, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import {
@@ -8,6 +8,7 @@ import {
   requested,
   shortages,
   rankForEviction,
+  rankForPidEviction,
   type Shortage,
   type Thresholds,
   type UsageReport,
@@ -26,6 +27,8 @@ export type NodePressureOptions = {
   readonly transitionPeriodMs: number;
   readonly pods: () => readonly Pod[];
   readonly evict: (pod: Pod, verdict: Verdict) => void;
+  /** Returns the number of a pod's processes and threads. */
+  readonly pidCount: (pod: Pod) => Promise<number>;
   /** Removes images that nobody uses; true when there were any. */
   readonly freeImages: () => Promise<boolean>;
   readonly onChange: () => void;
@@ -33,13 +36,21 @@ export type NodePressureOptions = {
   readonly evictions: Counter;
 };
 
-export type Pressure = { readonly memory: boolean; readonly disk: boolean };
+/** It says which of the Node's pressure conditions hold. */
+export type Pressure = { readonly memory: boolean; readonly disk: boolean; readonly pids: boolean };
+
+/** A pod to evict, and the end of the message that it gets. */
+type Victim = { readonly pod: Pod; readonly details: string };
+
+/** With several shortages, the first of these decides which pod goes. */
+const pressures = ["memory", "pids", "disk"] as const;
+/** Eviction messages have these names for what is short. */
+const resourceNames = { memory: "memory", pids: "pids", disk: "ephemeral-storage" } as const;
 
 export class NodePressure {
   readonly #options: NodePressureOptions;
   /** Monotonic time at which each pressure was last seen. Conditions outlast their cause to prevent flapping. */
-  #memoryMs = Number.NEGATIVE_INFINITY;
-  #diskMs = Number.NEGATIVE_INFINITY;
+  readonly #seenMs = new Map<keyof Pressure, number>();
   #checkedMs = 0;
 
   constructor(options: NodePressureOptions) {
@@ -48,7 +59,9 @@ export class NodePressure {
 
   get now(): Pressure {
     const sinceMs = this.#checkedMs - this.#options.transitionPeriodMs;
-    return { memory: this.#memoryMs >= sinceMs, disk: this.#diskMs >= sinceMs };
+    const holds = (pressure: keyof Pressure): boolean =>
+      (this.#seenMs.get(pressure) ?? Number.NEGATIVE_INFINITY) >= sinceMs;
+    return { memory: holds("memory"), disk: holds("disk"), pids: holds("pids") };
   }
 
   async follow(scope: Scope): Promise<void> {
@@ -67,40 +80,65 @@ export class NodePressure {
   async #checkThresholds(report: UsageReport): Promise<void> {
     const { clock, freeImages, logger, onChange, thresholds } = this.#options;
     const before = this.now;
-    const short = shortages(report.node, thresholds);
-    const isMemory = ({ signal }: Shortage): boolean => signal === "memory.available";
-    const [memory, disk] = [short.find(isMemory), short.find((shortage) => !isMemory(shortage))];
+    const short = Map.groupBy(shortages(report.node, thresholds), pressureOf);
     this.#checkedMs = clock.monoMs();
-    if (memory !== undefined) this.#memoryMs = this.#checkedMs;
-    if (disk !== undefined) this.#diskMs = this.#checkedMs;
+    for (const pressure of short.keys()) this.#seenMs.set(pressure, this.#checkedMs);
     const { now } = this;
-    if (before.memory !== now.memory || before.disk !== now.disk) {
-      logger.log(now.memory || now.disk ? "warn" : "info", "node pressure changed", { ...now });
+    if (pressures.some((pressure) => before[pressure] !== now[pressure])) {
+      logger.log(pressures.some((pressure) => now[pressure]) ? "warn" : "info", "node pressure changed", { ...now });
       onChange();
     }
     // Re-measure before doing more, and evict at most one pod per round.
-    if (disk !== undefined && (await freeImages())) return;
-    const worst = memory ?? disk;
-    if (worst !== undefined) this.#evict(report, worst);
+    if (short.has("disk") && (await freeImages())) return;
+    const [worst] = pressures.flatMap((pressure) => short.get(pressure) ?? []);
+    if (worst !== undefined) await this.#evict(report, worst);
   }
 
-  #evict({ containers }: UsageReport, { signal, threshold, available }: Shortage): void {
-    const { evict, logger, pods } = this.#options;
-    const resource = signal === "memory.available" ? "memory" : "ephemeral-storage";
+  async #evict(report: UsageReport, shortage: Shortage): Promise<void> {
+    const { evict, evictions, logger, pods } = this.#options;
+    const { signal, threshold, available } = shortage;
+    const resource = resourceNames[pressureOf(shortage)];
     const living = pods().filter((pod) => !isTerminating(pod) && !isTerminalPhase(pod.status?.phase));
-    const [victim] = rankForEviction(living, containers, resource);
+    const victim = resource === "pids" ? await this.#victimForPids(living) : victimForBytes(living, report, resource);
     if (victim === undefined) return;
-    const uses = containers
-      .filter(({ pod }) => pod.uid === victim.metadata?.uid)
-      .map(({ name, workingSetBytes, writtenBytes }) => {
-        const used = amount(resource === "memory" ? workingSetBytes : writtenBytes);
-        return `Container ${name} was using ${used}, request is ${amount(requested(victim, resource))}, has larger consumption of ${resource}. `;
-      });
-    const message = `The node was low on resource: ${resource}. Threshold quantity: ${amount(threshold)}, available: ${amount(available)}. ${uses.join("")}`;
-    logger.log("warn", "evicting a pod", { pod: victim.metadata?.name, resource, signal });
-    this.#options.evictions.add(1, { eviction_signal: signal });
-    evict(victim, { reason: "Evicted", message, graceSeconds: 1, isDisruption: true });
+    const format = resource === "pids" ? count : amount;
+    const message = `The node was low on resource: ${resource}. Threshold quantity: ${format(threshold)}, available: ${format(available)}. ${victim.details}`;
+    logger.log("warn", "evicting a pod", { pod: victim.pod.metadata?.name, resource, signal });
+    evictions.add(1, { eviction_signal: signal });
+    evict(victim.pod, { reason: "Evicted", message, graceSeconds: 1, isDisruption: true });
   }
+
+  async #victimForPids(living: readonly Pod[]): Promise<Victim | undefined> {
+    const counts = new Map<string, number>();
+    for (const pod of living) counts.set(pod.metadata?.uid ?? "", await this.#options.pidCount(pod));
+    const [pod] = rankForPidEviction(living, counts);
+    return pod && { pod, details: "" };
+  }
+}
+
+function pressureOf({ signal }: Shortage): keyof Pressure {
+  if (signal === "memory.available") return "memory";
+  return signal === "pid.available" ? "pids" : "disk";
+}
+
+function victimForBytes(
+  living: readonly Pod[],
+  { containers }: UsageReport,
+  resource: "memory" | "ephemeral-storage",
+): Victim | undefined {
+  const [victim] = rankForEviction(living, containers, resource);
+  if (victim === undefined) return undefined;
+  const uses = containers
+    .filter(({ pod }) => pod.uid === victim.metadata?.uid)
+    .map(({ name, workingSetBytes, writtenBytes }) => {
+      const used = amount(resource === "memory" ? workingSetBytes : writtenBytes);
+      return `Container ${name} was using ${used}, request is ${amount(requested(victim, resource))}, has larger consumption of ${resource}. `;
+    });
+  return { pod: victim, details: uses.join("") };
+}
+
+function count(pids: number): string {
+  return formatQuantity({ nanos: BigInt(Math.trunc(pids)) * 1_000_000_000n, format: "DecimalSI" });
 }
 
 function amount(bytes: number): string {

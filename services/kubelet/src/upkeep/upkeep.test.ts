@@ -71,12 +71,13 @@ test("a full disk costs images first, then one pod a round, and the node says so
     transitionPeriodMs: 90_000,
     pods: () => pods.filter(({ metadata }) => !verdicts.includes(metadata?.name ?? "")),
     evict: ({ metadata }, { reason }: Verdict) => void (reason === "Evicted" && verdicts.push(metadata?.name ?? "")),
+    pidCount: () => Promise.resolve(0),
     freeImages: () => Promise.resolve(images-- > 0),
     onChange: () => void changes++,
   });
   scope.run("pressure", (own) => pressure.follow(own));
   await time.advance(60_000);
-  expect([verdicts, pressure.now]).toEqual([[], { memory: false, disk: false }]);
+  expect([verdicts, pressure.now]).toEqual([[], { memory: false, disk: false, pids: false }]);
   available = 5;
   await time.advance(10_000);
   expect([verdicts.length, pressure.now.disk]).toEqual([0, true]);
@@ -87,6 +88,46 @@ test("a full disk costs images first, then one pod a round, and the node says so
   expect([verdicts.length, pressure.now.disk]).toEqual([1, true]);
   await time.advance(40_000);
   expect([changes, pressure.now.disk]).toEqual([2, false]);
+  await scope.stop();
+});
+
+test("for lack of process IDs, pods go by priority and then by their processes, and no image does", async () => {
+  const time = clock();
+  const scope = createScope("test", { clock: time, onFailure: () => undefined });
+  const pod = (name: string, priority: number): Pod => ({
+    metadata: { name, uid: name },
+    spec: { containers: [], priority },
+  });
+  const pods = [pod("critical", 2_000_000_000), pod("important", 10), pod("small", 0), pod("large", 0)];
+  const running = new Map(Object.entries({ critical: 9_300, important: 500, small: 10, large: 100 }));
+  const messages = new Map<string, string>();
+  const { node } = reportWith(50);
+  const pids = () => ({ max: 10_000, used: running.values().reduce((sum, count) => sum + count) });
+  const parsed = parseThresholds(["pid.available<10%"]);
+  const pressure = new NodePressure({
+    evictions: { add: () => undefined },
+    meter: { measure: () => Promise.resolve({ node: { ...node, pids: pids() }, containers: [] }) },
+    clock: time,
+    logger,
+    thresholds: parsed.ok ? parsed.thresholds : {},
+    transitionPeriodMs: 30_000,
+    pods: () => pods.filter(({ metadata }) => running.has(metadata.name ?? "")),
+    evict: ({ metadata: { name = "" } }, { message }) => {
+      messages.set(name, message);
+      running.delete(name);
+    },
+    pidCount: ({ metadata }) => Promise.resolve(running.get(metadata.name ?? "") ?? 0),
+    freeImages: () => Promise.resolve(true),
+    onChange: () => undefined,
+  });
+  scope.run("pressure", (own) => pressure.follow(own));
+  await time.advance(60_000);
+  expect([...messages.keys()]).toEqual(["large", "small", "important"]);
+  expect(messages.get("large")).toBe("The node was low on resource: pids. Threshold quantity: 1k, available: 90. ");
+  expect(pressure.now).toEqual({ memory: false, disk: false, pids: true });
+  running.set("critical", 100);
+  await time.advance(50_000);
+  expect(pressure.now.pids).toBe(false);
   await scope.stop();
 });
 

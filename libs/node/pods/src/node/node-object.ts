@@ -60,7 +60,7 @@ export type NodeDescription = {
   readonly externalCloud?: { readonly nodeIps: readonly string[] } | undefined;
   readonly unschedulable: boolean;
   /** The node's pressure conditions. */
-  readonly pressure: { readonly memory: boolean; readonly disk: boolean };
+  readonly pressure: { readonly memory: boolean; readonly disk: boolean; readonly pids?: boolean };
   /** Port of the kubelet's own API, 0 for none. */
   readonly port: number;
   readonly images: readonly { readonly names: readonly string[]; readonly sizeBytes: number }[];
@@ -226,12 +226,19 @@ function conditions(
           reason: "KubeletHasNoDiskPressure",
           message: "kubelet has no disk pressure",
         },
-    {
-      type: "PIDPressure",
-      status: "False",
-      reason: "KubeletHasSufficientPID",
-      message: "kubelet has sufficient PID available",
-    },
+    pressure.pids === true
+      ? {
+          type: "PIDPressure",
+          status: "True",
+          reason: "KubeletHasInsufficientPID",
+          message: "kubelet has insufficient PID available",
+        }
+      : {
+          type: "PIDPressure",
+          status: "False",
+          reason: "KubeletHasSufficientPID",
+          message: "kubelet has sufficient PID available",
+        },
     ready,
   ].map((condition) => {
     const before = previous?.status?.conditions?.find(({ type }) => type === condition.type);

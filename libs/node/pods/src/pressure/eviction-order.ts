@@ -33,6 +33,13 @@ export function rankForEviction(
     .map(({ pod }) => pod);
 }
 
+/** Returns the pods in eviction order for lack of process IDs, which no pod can request. `pids` has their usage by UID. */
+export function rankForPidEviction(pods: readonly Pod[], pids: ReadonlyMap<string, number>): readonly Pod[] {
+  const priorityOf = (pod: Pod): number => pod.spec?.priority ?? 0;
+  const usedBy = (pod: Pod): number => pids.get(pod.metadata?.uid ?? "") ?? 0;
+  return pods.filter(isEvictable).sort((a, b) => priorityOf(a) - priorityOf(b) || usedBy(b) - usedBy(a));
+}
+
 export function requested(pod: Pod, resource: Resource): number {
   return (pod.spec?.containers ?? []).reduce((total, { resources }) => {
     const quantity = parseQuantity(String(resources?.requests?.[resource] ?? "0"));

@@ -10,6 +10,7 @@ export const pressureSignals = [
   "nodefs.inodesFree",
   "imagefs.available",
   "imagefs.inodesFree",
+  "pid.available",
 ] as const;
 export type PressureSignal = (typeof pressureSignals)[number];
 
@@ -96,7 +97,7 @@ export function shortages(node: NodeUsage, thresholds: Thresholds): readonly Sho
 }
 
 function measured(
-  { availableBytes, workingSetBytes, disk, images, podsMemory }: NodeUsage,
+  { availableBytes, workingSetBytes, disk, images, pids, podsMemory }: NodeUsage,
   signal: PressureSignal,
 ): [number, number] {
   switch (signal) {
@@ -113,5 +114,7 @@ function measured(
       return [images.availableBytes, images.capacityBytes];
     case "imagefs.inodesFree":
       return [images.inodesFree, images.inodes];
+    case "pid.available":
+      return pids === undefined ? [0, 0] : [pids.max - pids.used, pids.max];
   }
 }

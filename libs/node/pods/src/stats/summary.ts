@@ -13,6 +13,7 @@ export function statsSummary({ node, containers, volumes = [] }: UsageReport): S
       ...timed(node, { availableBytes: node.availableBytes }),
       fs: space(node.disk, node.disk.capacityBytes - node.disk.availableBytes, node.atMs),
       runtime: { imageFs: space(node.images, node.images.usedBytes, node.atMs) },
+      ...(node.pids && { rlimit: { time: formatTime(node.atMs), maxpid: node.pids.max, curproc: node.pids.used } }),
     },
     pods: [...pods].map(([uid, own]) => ({
       ...podStats(own),

@@ -34,6 +34,8 @@ export type NodeUsage = Usage & {
   readonly availableBytes: number;
   /** The memory of all pods together, where allocatable is enforced. */
   readonly podsMemory?: { readonly limitBytes: number; readonly workingSetBytes: number } | undefined;
+  /** The kernel's limit on processes and threads, and their number; undefined on a simulated node. */
+  readonly pids?: { readonly max: number; readonly used: number } | undefined;
   /** The file system of pods and logs (nodefs). */
   readonly disk: FilesystemUsage;
   /** The file system of images (imagefs), and the space that they use. */
