@@ -4,6 +4,7 @@ import type { Scenario } from "./scenario.ts";
 import { forkBomb, fullDisk, manyPods, memoryBomb } from "./scenarios/exhaustion.ts";
 import { nftablesRestart, ufw } from "./scenarios/firewalls.ts";
 import { install, reset } from "./scenarios/install.ts";
+import { nfs } from "./scenarios/nfs.ts";
 import { clockJumps, powerCut, reboot } from "./scenarios/restarts.ts";
 import { installEarlier, join, upgrade } from "./scenarios/second-machine.ts";
 import { upgradeAll } from "./scenarios/upgrade-all.ts";
@@ -19,6 +20,7 @@ export const scenarios: readonly Scenario[] = [
   nftablesRestart,
   ufw,
   fullDisk,
+  nfs,
   installEarlier,
   upgrade,
   upgradeAll,

@@ -73,6 +73,10 @@ export const objectRetryMs = 2_000;
 export const volumeRetryMs = 30_000;
 /** Polling interval for what a new pod's volumes are waiting for; nodes are not allowed to watch claims. */
 export const volumeWaitMs = 5_000;
+/** A file server that takes longer to answer counts as hung: a container does not start, and an unmount is not waited for. */
+export const fileServerTimeoutMs = 15_000;
+/** These limit one attempt to mount an NFS export, and the wait before the next. */
+export const nfsMount = { timeoutMs: 60_000, retryMinMs: 2_000, retryMaxMs: 120_000 } as const;
 /** Maximum jitter by which a token is refreshed early. */
 export const tokenJitterMs = 10_000;
 /** Bytes read from the end of a log for a termination message, allowing for each line's CRI prefix. */

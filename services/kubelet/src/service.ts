@@ -116,7 +116,12 @@ class Kubelet implements KubeletService {
         this.#manager?.runtimeChanged(uid);
       },
     });
-    this.#components = new ComponentPods({ ...this.#mirroring(), hostIps: this.#hostIps, config });
+    this.#components = new ComponentPods({
+      ...this.#mirroring(),
+      hostIps: this.#hostIps,
+      config,
+      makePodDirectory: async (uid) => await this.#parts?.volumes.makePodDirectory(uid),
+    });
     this.#reporter = new NodeReporter({
       client: this.#client,
       clock,

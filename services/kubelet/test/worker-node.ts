@@ -30,6 +30,9 @@ export class WorkerNode {
   pod: Pod;
   sandboxes: readonly RuntimeSandbox[] = [];
   containers: readonly RuntimeContainer[] = [];
+  /** It limits the pods that work at the same time. */
+  readonly work = new Semaphore(1);
+  usesFileServer = false;
   imageUser: ImageUser = { uid: undefined, username: "" };
   userNamespaceHandlers: readonly string[] = [];
   /** Returns the exit code of a probe or hook. */
@@ -157,11 +160,12 @@ export class WorkerNode {
       events: { record: nothing },
       prng: createPrng(1),
       scope,
-      work: new Semaphore(1),
+      work: this.work,
       devices: noDevices,
       claims: simulatedClaims,
       volumes: {
         prepare: () => Promise.resolve(undefined),
+        usesFileServer: () => this.usesFileServer,
         adopt: nothing,
         changed: nothing,
         retire: nothing,

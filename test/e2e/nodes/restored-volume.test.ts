@@ -1,6 +1,7 @@
 // The data of a deleted local volume comes back with `keelson undo`, on a node with real containers. No other claim gets
 // it, and it goes when the disk is short or the history has moved on.
 import { rmSync } from "node:fs";
+import { mirrorAnnotation, type Pod } from "@keelson/api";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
   cliMain,
@@ -112,6 +113,18 @@ describe.skipIf(problem !== undefined)(
       machine?.remove();
       rmSync(dataDir, { recursive: true, force: true });
     }, 120_000);
+
+    test("is at first where Velero looks for it, and every running pod has the directory that Velero expects", async () => {
+      const { items } = JSON.parse(
+        await kubectl("get", "pods", "-A", "--field-selector=status.phase=Running", "-o", "json"),
+      );
+      const uids = (items as readonly Pod[]).map(
+        ({ metadata }) => metadata.annotations?.[mirrorAnnotation] ?? metadata.uid,
+      );
+      expect(uids.length).toBeGreaterThan(1);
+      expect((await onNode("ls /var/lib/kubelet/pods")).split("\n")).toEqual(expect.arrayContaining(uids));
+      expect(await onNode(`cat /var/lib/kubelet/pods/*/volumes/*/${await volumeName()}/file`)).toBe("precious");
+    });
 
     test("comes back with its claim", async () => {
       const volume = await volumeName();

@@ -50,7 +50,7 @@ export function volumesOf(cluster: Cluster): Promise<readonly JsonObject[]> {
 }
 
 export function directoryOf(volume: JsonObject | undefined): string {
-  return textAt(volume, "spec", "hostPath", "path");
+  return textAt(volume, "spec", "local", "path");
 }
 
 /** Writes `mark` to each empty volume. The pods of a ReplicaSet write the same, since it is chance which one stays. */

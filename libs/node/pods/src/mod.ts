@@ -147,7 +147,8 @@ export {
   volumeDirectory,
 } from "./volumes/layout.ts";
 export type { MountEntry } from "./volumes/mount-table.ts";
-export { mountsUnder, parseMountTable } from "./volumes/mount-table.ts";
+export { isOnFileServer, mountsUnder, parseMountTable } from "./volumes/mount-table.ts";
+export { nfsMountArguments, type NfsSource } from "./volumes/nfs.ts";
 export { usedVolumes, volumeImageName, volumeImages } from "./volumes/used-volumes.ts";
 export { tokenIssuedMs, tokenLifetime } from "./volumes/token-lifetime.ts";
 export type {

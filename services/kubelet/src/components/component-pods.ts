@@ -19,6 +19,8 @@ export type ComponentPodsOptions = MirrorPodsOptions & {
   readonly disk: Disk;
   readonly nodeName: string;
   readonly hostIps: readonly string[];
+  /** Creates a pod's directory below the kubelet's, unless it exists. */
+  readonly makePodDirectory: (uid: string) => Promise<void>;
   /** Without a file, the pods of an earlier run are removed. */
   readonly config: Pick<KubeletConfig, "hostProcessesFile" | "showsSharedProcesses">;
 };
@@ -62,13 +64,28 @@ export class ComponentPods {
     const pods = this.#components.map(({ pod }) => pod).filter((pod) => !taken.has(keyOf(pod)));
     await syncMirrorPods({ ...this.#options, known: () => this.#shown() }, pods);
     for (const shown of this.#shown()) {
-      const process = this.#components.find(({ pod }) => mirrors(shown, pod))?.process;
-      const status = process && componentStatus(process, shown, { hostIps, nowMs: clock.wallMs() });
-      if (status === undefined || jsonEqual(status, shown.status)) continue;
+      const component = this.#components.find(({ pod }) => mirrors(shown, pod));
+      if (component === undefined) continue;
+      await this.#makeDirectory(component.pod);
+      const status = componentStatus(component.process, shown, { hostIps, nowMs: clock.wallMs() });
+      if (jsonEqual(status, shown.status)) continue;
       const patch = { metadata: { resourceVersion: shown.metadata.resourceVersion }, status };
       const written = await client.patch(resources.pods, keyOf(shown), patch, { type: "merge", subresource: "status" });
       if (!written.ok && written.status.code !== 404 && written.status.code !== 409)
         logger.log("warn", "mirror pod write was rejected", { pod: keyOf(shown), reason: written.status.message });
+    }
+  }
+
+  /** Velero's node agent exits unless every running pod of its node has a directory. A full disk must not stop the status. */
+  async #makeDirectory(pod: Pod): Promise<void> {
+    try {
+      await this.#options.makePodDirectory(pod.metadata.uid ?? "");
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      this.#options.logger.log("debug", "failed to create a pod's directory", {
+        pod: keyOf(pod),
+        reason: error.message,
+      });
     }
   }
 

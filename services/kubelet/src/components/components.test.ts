@@ -27,6 +27,7 @@ test("a node shows its own processes and the shared ones, and writes only what c
   const proxies = ["a", "b"].map((node, i) => ({ ...running, name: `proxy-${i}`, kind: "proxy", node }));
   let processes: readonly HostProcess[] = [apiserver, ...proxies];
   let known: readonly Pod[] = [];
+  const directories = new Set<string>();
   const components = new ComponentPods({
     client,
     clock,
@@ -37,6 +38,7 @@ test("a node shows its own processes and the shared ones, and writes only what c
     node: () => ({ name: "a", uid: "u" }),
     known: () => known,
     config: { hostProcessesFile: "processes.json" },
+    makePodDirectory: (uid) => Promise.resolve(void directories.add(uid)),
   });
   const settle = async (): Promise<readonly string[]> => {
     for (let pass = 0; pass < 5; pass++) {
@@ -48,6 +50,8 @@ test("a node shows its own processes and the shared ones, and writes only what c
     return known.map((pod) => `${pod.metadata.name} ${stateOf(pod)}`);
   };
   expect(await settle()).toEqual(["kube-apiserver-2-a running", "kube-proxy-a running"]);
+  // Node tools take the name of a mirror pod's directory from this annotation.
+  expect([...directories]).toEqual(known.map(({ metadata }) => metadata.annotations?.["kubernetes.io/config.mirror"]));
   expect(components.find("kube-system", "kube-apiserver-2-a")).toEqual(apiserver);
   await settle();
   expect(client.served.get("patch pods")).toBe(2);

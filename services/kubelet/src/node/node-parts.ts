@@ -283,7 +283,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
       root: config.rootDir,
       clusterDomain: config.clusterDomain,
       onUnblocked: world.volumesChanged,
-      onProblem: (pod, { message }) => note(world, { pod }, "Warning", "FailedMount", message),
+      onProblem: (pod, { message, reason = "FailedMount" }) => note(world, { pod }, "Warning", reason, message),
     }),
     prober: createNetworkProber(world),
     lastClients: createLastClients(world),

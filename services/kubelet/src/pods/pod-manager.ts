@@ -1,9 +1,10 @@
 // Manages the node's pod workers: routes API and runtime changes to each pod's worker, and starts workers to clean up
 // pods that exist only in the runtime.
-import { type Change, changed, keyOf, type Node, type Pod } from "@keelson/api";
+import { type Change, changed, keyOf, mirrorAnnotation, type Node, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import {
   activeContainers,
+  isComponentPod,
   isMirror,
   isStatic,
   isTerminalPhase,
@@ -91,7 +92,12 @@ export class PodManager {
     const { cache, executor } = this.#world;
     while (!scope.stopped) {
       const isKnown = (uid: string): boolean => this.#workers.has(uid) || cache.uids().includes(uid);
-      await executor.volumes.removeUnknown(isKnown);
+      // The mirror pods of the host's processes have a directory, but no worker.
+      const isMirrored = (uid: string): boolean =>
+        this.#informer
+          .list()
+          .some(({ metadata }) => metadata.annotations?.[mirrorAnnotation] === uid && isComponentPod({ metadata }));
+      await executor.volumes.removeUnknown((uid) => isKnown(uid) || isMirrored(uid));
       await executor.cgroups.removeUnknown(isKnown);
       await scope.sleep(orphanedDirectoriesPollMs);
     }

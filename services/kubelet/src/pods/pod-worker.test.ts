@@ -168,3 +168,13 @@ test("a container starts once the images of its volumes are there, and Strict gr
   expect(node.mountedImages).toEqual(["model:1"]);
   expect(node.configs[0]?.linux?.securityContext?.supplementalGroupsPolicy).toBe(1);
 });
+
+test.each([false, true])(
+  "only a pod that may wait for a file server (%s) works without a permit",
+  async (usesFileServer) => {
+    const node = Object.assign(nodeWith({}), { usesFileServer });
+    void node.work.withPermit(() => new Promise(() => undefined));
+    await node.start();
+    expect(node.containers).toHaveLength(usesFileServer ? 1 : 0);
+  },
+);

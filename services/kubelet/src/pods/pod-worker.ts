@@ -191,8 +191,10 @@ export class PodWorker implements ExecutorHost {
         this.#report(this.#pod);
       }
       if (plan.actions.length > 0) {
-        const { metrics, work } = this.#world.executor;
-        const executed = work.withPermit(() => this.#execute(plan.actions, scope));
+        const { metrics, volumes, work } = this.#world.executor;
+        const execute = (): Promise<void> => this.#execute(plan.actions, scope);
+        // The pods of a file server that hangs would otherwise take every permit, and stop all other pods.
+        const executed = volumes.usesFileServer(this.uid) ? execute() : work.withPermit(execute);
         await metrics.time(metrics.podWorker, executed, {
           operation_type: runtime.sandboxes.length > 0 ? "sync" : "create",
         });

@@ -9,7 +9,7 @@ import {
 import { persistentVolumeSetup, type VolumeSetup } from "@keelson/pods";
 import type { ApiClient } from "@keelson/control";
 
-type Place = VolumeSetup & { readonly kind: "path" | "csi" };
+type Place = VolumeSetup & { readonly kind: "path" | "csi" | "nfs" };
 
 export async function setupOfClaim(
   { client }: { readonly client: ApiClient },
@@ -44,6 +44,6 @@ export async function setupOfClaim(
   if (!volume.ok) return refuse(`failed to fetch PV ${volumeName} from API server: ${volume.status.message}`);
   if (volume.object.spec?.claimRef?.uid !== metadata.uid) return refuse(`PV ${volumeName} is bound to another claim`);
   const place = persistentVolumeSetup(volume.object, readOnly);
-  if (place.kind === "path" || place.kind === "csi") return place;
+  if (place.kind === "path" || place.kind === "csi" || place.kind === "nfs") return place;
   return place.kind === "refused" ? place.message : refuse("it cannot be served by this node");
 }

@@ -4,8 +4,13 @@ import type { Container, FileKeySelector, Pod } from "@keelson/api";
 import type { NodeFeatures } from "@keelson/pods";
 import type { criv1 } from "@keelson/wire";
 
-/** The message of a `FailedMount` Event, in upstream's wording. With `isPending`, a driver is at work, and there is no Event. */
-export type VolumeProblem = { readonly message: string; readonly isPending?: boolean };
+/** The message of a `FailedMount` Event, in upstream's wording. With `isPending`, a mount is under way, and there is no Event. */
+export type VolumeProblem = {
+  readonly message: string;
+  readonly isPending?: boolean;
+  /** The Event has this reason in place of `FailedMount`. */
+  readonly reason?: string;
+};
 
 export type ContainerMountsRequest = {
   readonly pod: Pod;
@@ -34,6 +39,10 @@ export interface PodVolumes {
   mounts(request: ContainerMountsRequest): Promise<ContainerMounts>;
   /** The text of a file in a volume, after `prepare`; undefined if it is missing. Throws AppError if it is unusable. */
   envFile(pod: Pod, selector: FileKeySelector): Promise<string | undefined>;
+  /** Returns whether a volume of the pod is on a file server, after `prepare`. Work on such a pod can take very long. */
+  usesFileServer(uid: string): boolean;
+  /** Creates the directory of a pod that has no worker. It stays for as long as `removeUnknown` is told that it is known. */
+  makePodDirectory(uid: string): Promise<void>;
   /** Takes over a pod started by an earlier kubelet, and keeps its volumes up to date. */
   adopt(pod: Pod): void;
   /** The pod may have other labels, annotations or resources than before. */

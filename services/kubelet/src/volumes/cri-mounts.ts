@@ -13,6 +13,7 @@ import {
 } from "@keelson/pods";
 import type { FileTree } from "@keelson/ports";
 import { criv1 } from "@keelson/wire";
+import { fileServerTimeoutMs } from "../limits.ts";
 import type { ContainerMounts, ContainerMountsRequest } from "./contract.ts";
 import { makeDirectories } from "./directories.ts";
 import type { Mounts } from "./mounts.ts";
@@ -20,8 +21,16 @@ import { type LabelledPlace, needsRelabel } from "./selinux.ts";
 
 type World = { readonly files: FileTree; readonly mounts: Mounts; readonly podPath: string };
 /** Where a volume is on this machine. */
-export type Place = LabelledPlace & { readonly isBlock?: boolean | undefined };
-type Part = { readonly container: string; readonly place: string; readonly plan: MountPlan };
+export type Place = LabelledPlace & {
+  readonly isBlock?: boolean | undefined;
+  /** It is read-only, whatever a container asks for. */
+  readonly isReadOnly?: boolean;
+  /** A file server holds it, so this process must not open it or look at it. */
+  readonly isRemote?: boolean;
+  /** The export of an `nfs` volume, as `server:/path`. */
+  readonly nfsExport?: string;
+};
+type Part = { readonly container: string; readonly place: Place; readonly plan: MountPlan };
 
 const propagations: Readonly<Record<Propagation, number>> = {
   private: criv1.MountPropagation.PROPAGATION_PRIVATE,
@@ -47,7 +56,7 @@ export async function mountsAndDevices(
     const made =
       place === undefined
         ? imageMountOf(request, plan)
-        : await mountOf(world, { container: container.name, place: place.path, plan });
+        : await mountOf(world, { container: container.name, place, plan });
     if (typeof made === "string") return refuse(made);
     const volume = pod.spec?.volumes?.find(({ name }) => name === plan.volume);
     const isRelabelled = place !== undefined && (await needsRelabel(volume, place, world.mounts));
@@ -71,13 +80,16 @@ export async function mountsAndDevices(
 /** The mount, or why there can be none. */
 async function mountOf(world: World, part: Part): Promise<Init<criv1.Mount> | string> {
   const { plan, place } = part;
-  const hostPath = plan.subPath === "" ? place : await subPath(world, part);
+  // The runtime would wait for the server without limit, and keep the container's name taken meanwhile.
+  if (place.nfsExport !== undefined && !(await world.mounts.answers(place.path)))
+    return `the NFS server of volume "${plan.volume}" does not answer: ${place.nfsExport}`;
+  const hostPath = plan.subPath === "" ? place.path : await subPath(world, part);
   if (hostPath === undefined)
     return `failed to prepare subPath for volumeMount "${plan.volume}" of container "${part.container}"`;
   return {
     containerPath: plan.containerPath,
     hostPath,
-    readonly: plan.readOnly,
+    readonly: plan.readOnly || place.isReadOnly === true,
     recursiveReadOnly: plan.recursive,
     propagation: propagations[plan.propagation],
   };
@@ -102,10 +114,10 @@ async function subPath(
 ): Promise<string | undefined> {
   const parts = subPathDirectory(podPath, plan.volume, container);
   const target = `${parts}/${plan.index}`;
-  const volume = await files.look(place, { follow: true });
+  const timeoutMs = place.isRemote === true ? fileServerTimeoutMs : undefined;
   let pinned;
   try {
-    pinned = await files.pin(place, plan.subPath, { makeMode: volume?.mode ?? 0o750 });
+    pinned = await files.pin(place.path, plan.subPath, { makeMode: "inherit", timeoutMs });
   } catch (error) {
     if (error instanceof AppError) return undefined;
     throw error;

@@ -3,6 +3,7 @@
 import type { FileKeySelector, Pod, Volume } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import {
+  isOnFileServer,
   mountProblem,
   podDirectory,
   podsDirectory,
@@ -13,6 +14,7 @@ import {
   wantedAllocation,
   type Allocatable,
   type CsiSource,
+  type NfsSource,
   type VolumeSetup,
 } from "@keelson/pods";
 import type { Clock, FileTree, Logger, Programs, Scope, Timer } from "@keelson/ports";
@@ -26,10 +28,11 @@ import { mountsAndDevices, type Place } from "./cri-mounts.ts";
 import { makeDirectories } from "./directories.ts";
 import { readEnvFile } from "./env-files.ts";
 import { checkHostPath } from "./host-path.ts";
+import { mountLocalVolume } from "./local-mount.ts";
 import { Mounts } from "./mounts.ts";
+import { NfsMounts } from "./nfs-mounts.ts";
 import type { UsedObjects } from "./objects.ts";
 import { hasRun, setUpOwn } from "./own-volumes.ts";
-import { applyFsGroup } from "./ownership.ts";
 import { PodCertificates, type PodCertificatesWorld } from "./pod-certificates.ts";
 import { PodTokens } from "./pod-tokens.ts";
 import { TrustBundles } from "./trust-bundles.ts";
@@ -50,7 +53,7 @@ export type DiskVolumesWorld = PodCertificatesWorld & {
   readonly allocatable: () => Allocatable;
   /** Called when whatever blocked a pod's volumes is resolved. */
   readonly onUnblocked: (uid: string) => void;
-  /** A running pod's volume cannot be brought up to date. */
+  /** It is told of problems that no call of `prepare` returns, as when a running pod's volume cannot be updated. */
   readonly onProblem: (pod: Pod, problem: VolumeProblem) => void;
 };
 
@@ -63,20 +66,25 @@ type Known = {
   readonly turns: Semaphore;
   /** Its containers may start, or have. */
   ready: boolean;
+  /** An earlier kubelet started it, and not all of its volumes have been set up again. */
+  isAdopting: boolean;
   refresh: Timer | undefined;
 };
 
-const pending = "its CSI driver has not published it yet";
+/** These are the problems of a volume whose own loop is at work, and reports its failures. */
+const pending = { csi: "its CSI driver has not published it yet", nfs: "its NFS export is not mounted yet" };
 
 export class DiskVolumes implements PodVolumes {
   readonly #world: DiskVolumesWorld;
   readonly #mounts: Mounts;
+  readonly #nfs: NfsMounts;
   readonly #trustBundles: TrustBundles;
   readonly #pods = new Map<string, Known>();
 
   constructor(world: DiskVolumesWorld) {
     this.#world = world;
     this.#mounts = new Mounts(world);
+    this.#nfs = new NfsMounts({ ...world, mounts: this.#mounts, onMounted: (uid) => this.#update(uid) });
     this.#trustBundles = new TrustBundles(world, (uid) => this.#update(uid));
     world.objects.onChange((uid) => this.#update(uid));
     world.csi.onPublished((uid) => this.#update(uid));
@@ -87,16 +95,30 @@ export class DiskVolumes implements PodVolumes {
     return known.turns.withPermit(async () => {
       // Volumes are kept up to date once ready, but an ephemeral container may use one that no other container does.
       const isPlaced = ({ name, image }: Volume): boolean => image !== undefined || known.places.has(name);
-      if (known.ready && usedVolumes(pod).every(isPlaced)) return undefined;
+      if (known.ready && usedVolumes(pod).every(isPlaced) && (await this.#nfs.areMounted(uidOf(pod)))) return undefined;
       const problem = await this.#setUpAll(known);
       known.ready ||= problem === undefined;
       return problem;
     });
   }
 
+  usesFileServer(uid: string): boolean {
+    return (
+      this.#pods
+        .get(uid)
+        ?.places.values()
+        .some(({ isRemote }) => isRemote === true) ?? false
+    );
+  }
+
+  async makePodDirectory(uid: string): Promise<void> {
+    await makeDirectories(this.#world.files, podDirectory(this.#world.root, uid));
+  }
+
   adopt(pod: Pod): void {
     if (this.#pods.has(uidOf(pod))) return;
     const known = this.#know(pod);
+    known.isAdopting = true;
     this.#world.scope.run("adopt volumes", async () => {
       const problem = await this.prepare(pod);
       known.ready = true;
@@ -112,6 +134,7 @@ export class DiskVolumes implements PodVolumes {
       places: new Map<string, Place>(),
       turns: new Semaphore(1),
       ready: false,
+      isAdopting: false,
       refresh: undefined,
     };
     this.#pods.set(uidOf(pod), known);
@@ -127,8 +150,12 @@ export class DiskVolumes implements PodVolumes {
     for (const volume of usedVolumes(pod)) {
       const found = await this.#setUp(known, volume, podPath);
       if (found !== undefined && (problem === undefined || problem.isPending === true))
-        problem = { ...mountProblem(volume.name, found), ...(found === pending ? { isPending: true } : {}) };
+        problem = {
+          ...mountProblem(volume.name, found),
+          ...(Object.values(pending).includes(found) ? { isPending: true } : {}),
+        };
     }
+    if (problem === undefined) known.isAdopting = false;
     this.#planRefresh(known, problem);
     return problem;
   }
@@ -205,6 +232,7 @@ export class DiskVolumes implements PodVolumes {
 
   async #forget(uid: string, remove: () => Promise<void>): Promise<void> {
     const tearDown = async (): Promise<void> => {
+      this.#nfs.forget(uid);
       // A subPath keeps its volume busy, and only the driver may unmount a CSI volume.
       await this.#clear(`${await this.#pathOf(uid)}/volume-subpaths`);
       await this.#world.csi.release(uid);
@@ -241,14 +269,17 @@ export class DiskVolumes implements PodVolumes {
           return await this.#usePath(known, volume, setup);
         case "csi":
           return await this.#useCsi(known, volume, setup.source);
+        case "nfs":
+          return await this.#useNfs(known, volume, setup.source);
         case "inline-csi":
           return await this.#useCsi(known, volume, this.#world.csi.sourceOf(pod, volume, setup.source));
         case "claim": {
           const isInUse = known.places.has(volume.name) || hasRun(pod);
-          const readOnly = volume.persistentVolumeClaim?.readOnly === true;
+          const readOnly = isReadOnlyClaim(pod, volume);
           const bound = await setupOfClaim(this.#world, pod, { ...setup, isInUse, readOnly });
           if (typeof bound === "string") return bound;
           if (bound.kind === "csi") return await this.#useCsi(known, volume, bound.source);
+          if (bound.kind === "nfs") return await this.#useNfs(known, volume, bound.source);
           return await this.#usePath(known, volume, bound);
         }
       }
@@ -258,28 +289,53 @@ export class DiskVolumes implements PodVolumes {
     }
   }
 
-  async #useCsi({ pod, places }: Known, volume: Volume, source: CsiSource): Promise<string | undefined> {
-    const path = await this.#world.csi.want(pod, volume.name, source);
-    if (path === undefined) return pending;
-    places.set(volume.name, { path, isBlock: source.isBlock });
+  async #useCsi(known: Known, volume: Volume, source: CsiSource): Promise<string | undefined> {
+    const path = await this.#world.csi.want(known.pod, volume.name, source);
+    if (path === undefined) return pending.csi;
+    const isRemote = await this.#isRemote(known, volume, path);
+    known.places.set(volume.name, { path, isBlock: source.isBlock, isRemote });
+    return undefined;
+  }
+
+  async #useNfs({ pod, places }: Known, volume: Volume, source: NfsSource): Promise<string | undefined> {
+    const target = volumeDirectory(await this.#pathOf(uidOf(pod)), "nfs", source.name);
+    if (!(await this.#nfs.want({ pod, volume: volume.name, source, target }))) return pending.nfs;
+    const place = { path: target, owned: false, isRemote: true, isReadOnly: source.readOnly, nfsExport: source.remote };
+    places.set(volume.name, place);
     return undefined;
   }
 
   async #usePath(
-    { pod, places }: Known,
+    known: Known,
     volume: Volume,
     setup: VolumeSetup & { readonly kind: "path" },
   ): Promise<string | undefined> {
-    const { files } = this.#world;
-    const problem = await checkHostPath(files, setup);
+    const { pod, places } = known;
+    const isRemote = await this.#isRemote(known, volume, setup.path);
+    // This process looks at a path with a type. On a file server it does so only once, and only after the server has answered.
+    if (isRemote && places.has(volume.name)) return undefined;
+    if (isRemote && setup.type !== "" && !(await this.#mounts.answers(setup.path)))
+      return `the file server of ${setup.path} does not answer`;
+    const problem = await checkHostPath(this.#world.files, setup);
     if (problem !== undefined) return problem;
-    const { fsGroup: gid, fsGroupChangePolicy: policy = "Always" } = pod.spec?.securityContext ?? {};
-    // Apply fsGroup only once, not while containers are using the volume.
-    const isReadOnly = volume.persistentVolumeClaim?.readOnly === true;
-    if (setup.owned && gid !== undefined && !isReadOnly && !places.has(volume.name))
-      await applyFsGroup(files, setup.path, { gid, policy });
-    places.set(volume.name, setup);
+    if (setup.localVolume !== undefined && !places.has(volume.name)) {
+      const podPath = await this.#pathOf(uidOf(pod));
+      const mayChangeOwner = !isReadOnlyClaim(pod, volume) && !known.isAdopting;
+      const use = { pod, podPath, name: setup.localVolume, path: setup.path, mayChangeOwner };
+      await mountLocalVolume({ ...this.#world, mounts: this.#mounts }, use);
+    }
+    places.set(volume.name, { ...setup, isRemote });
     return undefined;
+  }
+
+  /** Returns whether a file server holds a volume whose file system the kubelet has not chosen. */
+  async #isRemote({ places }: Known, volume: Volume, path: string): Promise<boolean> {
+    const known = places.get(volume.name)?.isRemote;
+    if (known !== undefined) return known;
+    // The mount table has the root directory without symlinks.
+    const { files, root } = this.#world;
+    const real = path.startsWith(`${root}/`) ? `${await files.resolve(root)}${path.slice(root.length)}` : path;
+    return isOnFileServer(await this.#mounts.table(), real);
   }
 
   /** Updates a pod's volumes after an object, label or token changed, or as a retry. */
@@ -318,6 +374,14 @@ export class DiskVolumes implements PodVolumes {
         leftMs() === 0 ? this.#update(uid) : this.#planRefresh(known, undefined),
       );
   }
+}
+
+/** Volumes of a pod that name the same claim share a mount, which is read-only only if all of them are. */
+function isReadOnlyClaim(pod: Pod, { persistentVolumeClaim: claim }: Volume): boolean {
+  const uses = usedVolumes(pod).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim ?? []);
+  return (
+    claim !== undefined && uses.every(({ claimName, readOnly }) => claimName !== claim.claimName || readOnly === true)
+  );
 }
 
 function uidOf(pod: Pod): string {

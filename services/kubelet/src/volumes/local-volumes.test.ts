@@ -21,6 +21,8 @@ type VolumeOptions = {
   readonly node?: string;
   readonly policy?: string;
   readonly isKept?: boolean;
+  /** Releases up to 0.5 made `hostPath` volumes. */
+  readonly type?: "local" | "hostPath";
 };
 
 /** A node with its API server and disk. The disk has 100 bytes, and each file named `data` takes 10. */
@@ -84,13 +86,13 @@ class TestNode {
   }
 
   async add(name: string, options: VolumeOptions = {}): Promise<PersistentVolume> {
-    const { path = `${directory}/${name}`, node = "n1", policy = "Delete", isKept = true } = options;
+    const { path = `${directory}/${name}`, node = "n1", policy = "Delete", isKept = true, type = "local" } = options;
     await makeDirectories(this.files, path);
     await this.files.write(`${path}/data`, utf8(name), 0o600);
     const annotations = isKept ? { [localPath.keepAnnotation]: "true" } : {};
     return this.#create({
       metadata: { name, labels: { [localPath.nodeLabel]: node }, annotations },
-      spec: { hostPath: { path }, persistentVolumeReclaimPolicy: policy },
+      spec: { [type]: { path }, persistentVolumeReclaimPolicy: policy },
     });
   }
 
@@ -189,21 +191,24 @@ test("a volume that is deleted while bound has its data until its claim is gone"
   expect(await node.stored()).toEqual([]);
 });
 
-test("a restored volume gets its data back, again and again, and a new volume at its path does not", async () => {
-  const node = await TestNode.create();
-  const volume = await node.add("a");
-  for (let round = 0; round < 2; round++) {
-    await node.remove("a");
-    expect(await node.volumeNames()).toEqual([]);
-    expect(hasKeptData(volume, await node.node())).toBe(true);
-    await node.restore({ ...volume, metadata: { ...volume.metadata, name: `stranger-${round}` } });
-    expect(await node.stored()).toEqual([".deleted/a"]);
-    await node.remove(`stranger-${round}`);
-    await node.restore(volume);
-    expect(await node.stored()).toEqual(["a"]);
-    expect(hasKeptData(volume, await node.node())).toBe(false);
-  }
-});
+test.for(["local", "hostPath"] as const)(
+  "a restored %s volume gets its data back, again and again, and a new volume at its path does not",
+  async (type) => {
+    const node = await TestNode.create();
+    const volume = await node.add("a", { type });
+    for (let round = 0; round < 2; round++) {
+      await node.remove("a");
+      expect(await node.volumeNames()).toEqual([]);
+      expect(hasKeptData(volume, await node.node())).toBe(true);
+      await node.restore({ ...volume, metadata: { ...volume.metadata, name: `stranger-${round}` } });
+      expect(await node.stored()).toEqual([".deleted/a"]);
+      await node.remove(`stranger-${round}`);
+      await node.restore(volume);
+      expect(await node.stored()).toEqual(["a"]);
+      expect(hasKeptData(volume, await node.node())).toBe(false);
+    }
+  },
+);
 
 test("kept data never replaces a directory that exists", async () => {
   const node = await TestNode.create();

@@ -131,7 +131,7 @@ export class LocalVolumes {
   /** Undefined unless it is a volume's directory on this node. Names with a leading dot never are. */
   #pathOf({ spec }: PersistentVolume): string | undefined {
     const { directory } = this.#world;
-    const path = spec?.hostPath?.path ?? "";
+    const path = (spec?.local ?? spec?.hostPath)?.path ?? "";
     return parentOf(path) === directory && !path.slice(directory.length).includes("/.") ? path : undefined;
   }
 

@@ -1,8 +1,9 @@
 // Creates the kubelet's mounts, and unmounts everything below a directory.
 import { AppError, text } from "@keelson/base";
 import { mountsUnder, parseMountTable, type MountEntry } from "@keelson/pods";
-import type { FileTree, Programs } from "@keelson/ports";
+import type { FileTree, ProgramResult, Programs } from "@keelson/ports";
 import { readSwapBytes } from "../host/host-facts.ts";
+import { fileServerTimeoutMs } from "../limits.ts";
 
 export class Mounts {
   readonly #files: FileTree;
@@ -15,6 +16,11 @@ export class Mounts {
 
   async table(): Promise<readonly MountEntry[]> {
     return parseMountTable(text(await this.#files.read("/proc/self/mountinfo")));
+  }
+
+  /** Reads the mount table, and never the path itself, which hangs if its file server does. */
+  async has(target: string): Promise<boolean> {
+    return (await this.table()).some((entry) => entry.target === target);
   }
 
   /** `sizeBytes` 0: as much as the machine allows. */
@@ -32,14 +38,27 @@ export class Mounts {
     await this.#run("mount", ["--no-canonicalize", "--bind", source, target]);
   }
 
+  /** Mounts below `source` are left out, also later ones, so that clearing `target` cannot unmount them there. */
+  async bindPrivately(source: string, target: string): Promise<void> {
+    await this.#run("mount", ["--make-private", "--bind", source, target]);
+  }
+
+  /** Returns false if the file server of the path does not answer in time. It is a child process that waits. */
+  async answers(path: string): Promise<boolean> {
+    const asking = this.#programs.run("stat", ["-f", path], { timeoutMs: fileServerTimeoutMs });
+    return (await unlessTimedOut(asking)) !== undefined;
+  }
+
   /** Unmounts everything at or below `directory`. Throws `files.busy` if something is in use. */
   async clear(directory: string): Promise<void> {
     let left = mountsUnder(await this.table(), directory);
     while (left.length > 0) {
       const problems: string[] = [];
       for (const { target } of left) {
-        const { code, stderr } = await this.#programs.run("umount", ["--no-canonicalize", target]);
-        if (code !== 0) problems.push(stderr.trim());
+        // With these flags, nothing asks a file server before the mount is detached. The kernel may wait for one after that.
+        const args = ["--no-canonicalize", "--internal-only", target];
+        const ended = await unlessTimedOut(this.#programs.run("umount", args, { timeoutMs: fileServerTimeoutMs }));
+        if (ended?.code !== 0) problems.push(ended?.stderr.trim() ?? `umount ${target} timed out`);
       }
       // One unmount can propagate to others, so re-read the mount table.
       const before = left.length;
@@ -53,5 +72,14 @@ export class Mounts {
     if (code === 0) return;
     const why = stderr.trim() === "" ? `exit code ${code}` : stderr.trim();
     throw new AppError("files.failed", `${program} ${args.join(" ")}: ${why}`, { retryable: true });
+  }
+}
+
+async function unlessTimedOut(running: Promise<ProgramResult>): Promise<ProgramResult | undefined> {
+  try {
+    return await running;
+  } catch (error) {
+    if (error instanceof AppError && error.code === "program.timeout") return undefined;
+    throw error;
   }
 }

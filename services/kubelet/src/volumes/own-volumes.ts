@@ -46,7 +46,7 @@ async function makeOwn(world: World, pod: Pod, setup: Own, directory: string): P
   const gid = pod.spec?.securityContext?.fsGroup;
   let isNew = (await files.look(directory)) === undefined;
   await makeDirectories(files, directory);
-  if (setup.memory && !(await world.mounts.table()).some(({ target }) => target === directory)) {
+  if (setup.memory && !(await world.mounts.has(directory))) {
     await world.mounts.tmpfs(directory, setup.sizeBytes);
     isNew = true;
   }

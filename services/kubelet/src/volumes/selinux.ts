@@ -2,7 +2,7 @@
 import type { Volume } from "@keelson/api";
 import type { Mounts } from "./mounts.ts";
 
-/** `owned` is set for a path of the host: true for a local PersistentVolume, false for a hostPath. */
+/** `owned` is set for a path of the host: true for a local PersistentVolume, false for a hostPath or an NFS export. */
 export type LabelledPlace = { readonly path: string; readonly owned?: boolean };
 
 /** Never a hostPath, whose files others use, nor a read-only volume, nor a CSI file system without labels, such as NFS. */

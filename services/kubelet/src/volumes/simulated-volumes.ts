@@ -34,6 +34,8 @@ export function createSimulatedVolumes(world: SimulatedVolumesWorld): PodVolumes
       );
       return Promise.resolve(keys.map((key) => `${key}=''\n`).join(""));
     },
+    usesFileServer: () => false,
+    makePodDirectory: nothing,
     adopt: () => undefined,
     changed: () => undefined,
     retire: nothing,

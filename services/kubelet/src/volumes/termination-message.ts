@@ -15,7 +15,8 @@ import { terminationLogReadBytes } from "../limits.ts";
 export async function readTerminationMessage(files: FileTree, status: criv1.ContainerStatus): Promise<string> {
   const { annotations, exitCode, logPath, message: runtimeMessage, mounts } = status;
   const path = annotations[terminationMessagePathAnnotation];
-  const hostPath = mounts.find(({ containerPath }) => containerPath === path)?.hostPath;
+  // The kubelet's own file comes after the volumes. One of those may have the same path, and be on a server that hangs.
+  const hostPath = mounts.findLast(({ containerPath }) => containerPath === path)?.hostPath;
   const file =
     hostPath === undefined ? emptyBytes : await endOf(files, hostPath, { lastBytes: terminationFileBytesMax });
   const wantsLog = logPath !== "" && fallsBackToLogs(annotations[terminationMessagePolicyAnnotation], exitCode);

@@ -32,9 +32,13 @@ export type Field = {
 
 export type Coverage = "scenario" | "own test" | NonNullable<Field["notice"]> | "left";
 
-/** Upstream leaves these to add-ons or needs a newer runtime, so it has no behaviour to record. The values are the tests that cover them. */
+/** Upstream leaves these to add-ons or needs a newer runtime or a file server, so there is no recording. The values are the tests that cover them. */
 const ownTests: Readonly<Record<string, string>> = {
   "ServiceSpec.loadBalancerIP": "test/e2e/nodes/load-balancer.test.ts",
+  "Volume.nfs": "test/vm/scenarios/nfs.ts",
+  "NFSVolumeSource.path": "test/vm/scenarios/nfs.ts",
+  "NFSVolumeSource.readOnly": "test/vm/scenarios/nfs.ts",
+  "NFSVolumeSource.server": "test/vm/scenarios/nfs.ts",
   "PodSpec.hostUsers": "services/kubelet/src/host/user-namespaces.test.ts",
   "PodSpec.resourceClaims": "test/scheduler/devices.test.ts",
   "PodResourceClaim.name": "test/scheduler/devices.test.ts",

@@ -33,7 +33,6 @@ const values: Json = {
   "Volume.gitRepo": { repository: "https://git.example/v" },
   "Volume.glusterfs": { endpoints: "gluster", path: "v" },
   "Volume.iscsi": { targetPortal: "iscsi.example", iqn: "iqn.2020-01.example.disks:v", lun: 0 },
-  "Volume.nfs": { server: "nfs.example", path: "/v" },
   "Volume.photonPersistentDisk": { pdID: "v" },
   "Volume.portworxVolume": { volumeID: "v" },
   "Volume.quobyte": { registry: "quobyte.example:7861", volume: "v" },

@@ -11,7 +11,7 @@ export async function removeContainers(files: MachineFiles): Promise<void> {
   await stopLeftRuntime(files);
   await killShims(files.runtime);
   for (const folder of [files.runtime, files.kubelet, files.layout.dataDir])
-    for (const path of mountsIn(folder)) spawnSync("umount", ["--lazy", "--no-canonicalize", path]);
+    for (const path of mountsIn(folder)) spawnSync("umount", ["--lazy", "--no-canonicalize", "--internal-only", path]);
   const [left] = mountsIn(files.kubelet);
   if (left !== undefined) throw new AppError("machine.command", `cannot unmount ${left}`);
 }

@@ -28,7 +28,6 @@ const unsupportedVolumeTypes = [
   "gitRepo",
   "glusterfs",
   "iscsi",
-  "nfs",
   "photonPersistentDisk",
   "portworxVolume",
   "quobyte",

@@ -23,7 +23,8 @@ export function hasKeptData(deleted: PersistentVolume, node: Node | undefined): 
  * that name. Its directory is never created, so a pod does not start on an empty volume if the data has gone meanwhile.
  */
 export function restoredVolume({ metadata, spec }: PersistentVolume, claimUid: string): PersistentVolume {
-  const { name, labels, annotations } = metadata;
+  const { name, labels } = metadata;
+  const { [localPath.createAnnotation]: _create, ...annotations } = metadata.annotations ?? {};
   const { resourceVersion: _version, ...claimRef } = spec?.claimRef ?? {};
   return {
     apiVersion: "v1",
@@ -33,7 +34,7 @@ export function restoredVolume({ metadata, spec }: PersistentVolume, claimUid: s
     spec: {
       ...spec,
       claimRef: { ...claimRef, uid: claimUid },
-      hostPath: { path: spec?.hostPath?.path ?? "", type: "Directory" },
+      ...(spec?.hostPath !== undefined && { hostPath: { path: spec.hostPath.path, type: "Directory" } }),
     },
   };
 }

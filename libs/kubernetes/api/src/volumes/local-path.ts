@@ -5,6 +5,10 @@ export const localPath = {
   provisioner: "keelson.dev/local-path",
   /** On a Node: the directory in which it keeps such volumes, and from which it deletes them. */
   directoryAnnotation: "keelson.dev/local-volumes",
+  /** On a Node: "local" if its kubelet creates and deletes the directories of `local` volumes. Those up to 0.5 need `hostPath`. */
+  typeAnnotation: "keelson.dev/local-volume-type",
+  /** On a `local` volume: "true" if its node is to create the directory where it is missing. */
+  createAnnotation: "keelson.dev/create-directory",
   /** On a volume: the name of its node, which selects its volumes by this label. */
   nodeLabel: "keelson.dev/node",
   /** On a volume: the node has not cleaned up its data yet. */

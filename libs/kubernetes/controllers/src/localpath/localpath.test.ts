@@ -39,7 +39,9 @@ const node = (name: string, directory?: string): Node => ({
   metadata: {
     name,
     labels: { "kubernetes.io/hostname": `host-${name}` },
-    ...(directory === undefined ? {} : { annotations: { [localPath.directoryAnnotation]: directory } }),
+    ...(directory === undefined
+      ? {}
+      : { annotations: { [localPath.directoryAnnotation]: directory, [localPath.typeAnnotation]: "local" } }),
   },
   status: { conditions: [{ type: "Ready", status: "True" }] },
 });
@@ -57,13 +59,24 @@ it("a volume is made where the claim's pod will run, in the directory that the n
   expect(written(plan("d/data", placed, late, node("n1"), node("n2", "/data/volumes")))).toMatchObject({
     metadata: { name: "pvc-C", finalizers: [localPath.finalizer], labels: { [localPath.nodeLabel]: "n2" } },
     spec: {
-      hostPath: { path: "/data/volumes/pvc-C_d_data", type: "DirectoryOrCreate" },
+      local: { path: "/data/volumes/pvc-C_d_data" },
       claimRef: { namespace: "d", name: "data", uid: "C" },
       capacity: { storage: "1Gi" },
       persistentVolumeReclaimPolicy: "Delete",
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [{ values: ["host-n2"] }] }] } },
     },
   });
+});
+
+it("the volume is of type local, which backup tools read, unless the node's kubelet is too old to create one", () => {
+  const provision = (on: Node) => written(plan("d/data", claim(asked), storageClass("Immediate"), on));
+  const current = provision(node("n1", "/data"));
+  expect(current?.metadata?.annotations?.[localPath.createAnnotation]).toBe("true");
+  expect(current).not.toHaveProperty("spec.hostPath");
+  const annotations = { [localPath.directoryAnnotation]: "/data" };
+  const earlier = provision({ ...node("n1"), metadata: { name: "n1", annotations } });
+  expect(earlier).toHaveProperty("spec.hostPath", { path: "/data/pvc-C_d_data", type: "DirectoryOrCreate" });
+  expect(earlier).not.toHaveProperty("spec.local");
 });
 
 it("a claim whose node is gone is rescheduled", () => {
@@ -124,7 +137,7 @@ it("the longest claim name still gives a valid directory name", () => {
   const name = "a".repeat(253);
   const long = claim(asked, { metadata: { ...claim(asked).metadata, name } });
   expect(written(plan(`d/${name}`, long, storageClass("Immediate"), node("n1", "/v")))).toMatchObject({
-    spec: { hostPath: { path: expect.stringMatching(/^\/v\/pvc-C_d_a{247}$/) } },
+    spec: { local: { path: expect.stringMatching(/^\/v\/pvc-C_d_a{247}$/) } },
   });
 });
 

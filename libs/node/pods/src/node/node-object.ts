@@ -99,7 +99,9 @@ export function nodeAnnotations({ localVolumes, externalCloud }: NodeDescription
   return {
     ...(providedIps === "" ? {} : { [cloudNode.providedIpAnnotation]: providedIps }),
     "volumes.kubernetes.io/controller-managed-attach-detach": "true",
-    ...(localVolumes === undefined ? {} : { [localPath.directoryAnnotation]: localVolumes }),
+    ...(localVolumes === undefined
+      ? {}
+      : { [localPath.directoryAnnotation]: localVolumes, [localPath.typeAnnotation]: "local" }),
   };
 }
 

@@ -42,7 +42,7 @@ export function containerMounts(input: MountInput): MountPlans {
     const recursive = recursiveReadOnly(mount, input.recursiveReadOnly);
     if (typeof recursive === "string")
       return { ok: false, message: `failed to resolve recursive read-only mode: ${recursive}` };
-    const { configMap, secret, downwardAPI, projected, image, persistentVolumeClaim, csi } = volume;
+    const { configMap, secret, downwardAPI, projected, image, persistentVolumeClaim, csi, nfs } = volume;
     // Volumes that the kubelet writes are read-only, since an update would overwrite a container's changes.
     const isManaged = [configMap, secret, downwardAPI, projected, image].some((source) => source !== undefined);
     mounts.push({
@@ -50,7 +50,7 @@ export function containerMounts(input: MountInput): MountPlans {
       index,
       containerPath: mount.mountPath.startsWith("/") ? mount.mountPath : `/${mount.mountPath}`,
       subPath,
-      readOnly: mount.readOnly === true || isManaged || (persistentVolumeClaim ?? csi)?.readOnly === true,
+      readOnly: mount.readOnly === true || isManaged || (persistentVolumeClaim ?? csi ?? nfs)?.readOnly === true,
       recursive,
       propagation: propagations[mount.mountPropagation ?? "None"] ?? "private",
     });

@@ -25,6 +25,18 @@ export function mountsUnder(table: readonly MountEntry[], directory: string): re
     .sort((a, b) => b.target.length - a.target.length);
 }
 
+/** Calls on these file systems wait for a server, or for a daemon that may wait for one. */
+const remoteTypes = /^(?:nfs4?|cifs|smb3|ceph|lustre|9p|fuse(?:\..+)?)$/;
+
+/** Returns whether a file server holds `path`, which must have no symlinks. */
+export function isOnFileServer(table: readonly MountEntry[], path: string): boolean {
+  const holder = table
+    .filter(({ target }) => target === "/" || `${path}/`.startsWith(`${target}/`))
+    .sort((a, b) => a.target.length - b.target.length)
+    .at(-1);
+  return remoteTypes.test(holder?.type ?? "");
+}
+
 /** Space, tab, newline and backslash are written as `\040` and so on. */
 function plain(escaped: string): string {
   return escaped.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));

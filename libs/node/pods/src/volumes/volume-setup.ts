@@ -7,12 +7,14 @@ import {
   volumeAnnotations,
   type CSIVolumeSource,
   type HostPathVolumeSource,
+  type NFSVolumeSource,
   type PersistentVolume,
   type Pod,
   type Volume,
 } from "@keelson/api";
 import { podMemoryLimitBytes, type Allocatable } from "../config/resource-value.ts";
 import { persistentCsiSource, type CsiSource } from "../csi/source.ts";
+import { nfsSource, type NfsSource } from "./nfs.ts";
 import { filesSource, type FilesSource } from "./volume-files.ts";
 
 export type VolumeSetup =
@@ -34,7 +36,10 @@ export type VolumeSetup =
       readonly mode?: number;
       /** It is a raw block volume, for `volumeDevices`. */
       readonly isBlock?: boolean;
+      /** It is the directory of the `local` PersistentVolume with this name. */
+      readonly localVolume?: string;
     }
+  | { readonly kind: "nfs"; readonly source: NfsSource }
   | { readonly kind: "claim"; readonly name: string; readonly ephemeral: boolean }
   | { readonly kind: "csi"; readonly source: CsiSource }
   | { readonly kind: "inline-csi"; readonly source: CSIVolumeSource }
@@ -68,6 +73,7 @@ export function volumeSetup(pod: Pod, volume: Volume, allocatable: Allocatable):
   if (volume.image !== undefined) return { kind: "image" };
   if (volume.csi !== undefined) return { kind: "inline-csi", source: volume.csi };
   if (hostPath !== undefined) return hostPathSetup(hostPath);
+  if (volume.nfs !== undefined) return nfsSetup(volume.nfs, { name: volume.name, readOnly: false, mountOptions: [] });
   if (persistentVolumeClaim !== undefined)
     return { kind: "claim", name: persistentVolumeClaim.claimName, ephemeral: false };
   if (ephemeral !== undefined) return { kind: "claim", name: `${pod.metadata?.name}-${volume.name}`, ephemeral: true };
@@ -92,7 +98,12 @@ export function persistentVolumeSetup(volume: PersistentVolume, readOnly = false
     const isNew = metadata?.annotations?.[volumeAnnotations.provisionedBy] === localPath.provisioner;
     return isNew && setup.kind === "path" ? { ...setup, mode: 0o777 } : setup;
   }
-  if (spec?.local !== undefined) return { kind: "path", path: spec.local.path, type: "Directory", owned: true };
+  const name = metadata?.name ?? "";
+  if (spec?.local !== undefined) {
+    const type = metadata?.annotations?.[localPath.createAnnotation] === "true" ? "DirectoryOrCreate" : "Directory";
+    return { kind: "path", path: spec.local.path, type, owned: true, mode: 0o777, localVolume: name };
+  }
+  if (spec?.nfs !== undefined) return nfsSetup(spec.nfs, { name, readOnly, mountOptions: spec.mountOptions ?? [] });
   const general = ["accessModes", "capacity", "claimRef", "mountOptions", "nodeAffinity", "persistentVolumeReclaimPolicy", "storageClassName", "volumeAttributesClassName", "volumeMode"]; // prettier-ignore
   const field = Object.keys(spec ?? {}).find((name) => !general.includes(name)) ?? "(none)";
   return {
@@ -106,6 +117,13 @@ function hostPathSetup({ path, type = "" }: HostPathVolumeSource): VolumeSetup {
   if (path.split("/").includes(".."))
     return { kind: "refused", message: `invalid HostPath \`${path}\`: must not contain '..'` };
   return { kind: "path", path, type, owned: false };
+}
+
+function nfsSetup(volume: NFSVolumeSource, use: Omit<NfsSource, "remote">): VolumeSetup {
+  // The API accepts any text as the server, and `mount.nfs` would read this one as an option.
+  if (volume.server.startsWith("-"))
+    return { kind: "refused", message: `invalid NFS server ${JSON.stringify(volume.server)}` };
+  return { kind: "nfs", source: nfsSource(volume, use) };
 }
 
 function filesDirectory({ configMap, secret, downwardAPI }: Volume): string {

@@ -28,7 +28,7 @@ describe("volumes", () => {
     expect(size("2Gi", "64Mi")).toMatchObject({ sizeBytes: 64 * 2 ** 20 });
   });
   it.each([
-    [{ nfs: { server: "s", path: "/" } }, "volume type nfs is not supported by this node"],
+    [{ nfs: { server: "-oremount", path: "/" } }, 'invalid NFS server "-oremount"'],
     [{ rbd: { image: "i", monitors: [] } }, "volume type rbd is not supported by this node"],
     [{ emptyDir: { medium: "HugePages" } }, 'emptyDir.medium "HugePages" is not supported by this node'],
     [{ hostPath: { path: "/a/../etc" } }, "invalid HostPath `/a/../etc`: must not contain '..'"],
@@ -43,9 +43,9 @@ describe("volumes", () => {
       path: "/mnt/a",
       owned: true,
     });
-    expect(volume({ ...claimed, nfs: { server: "s", path: "/" } })).toEqual({
+    expect(volume({ ...claimed, fc: { lun: 1 } })).toEqual({
       kind: "refused",
-      message: "type nfs of PersistentVolume pv is not supported by this node",
+      message: "type fc of PersistentVolume pv is not supported by this node",
     });
     expect(volume({ ...claimed, volumeMode: "Block", local: { path: "/dev/x" } })).toMatchObject({
       type: "BlockDevice",
