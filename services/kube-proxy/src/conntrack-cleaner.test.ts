@@ -37,15 +37,16 @@ test("an attempt without DNAT is deleted when its address gets endpoints", async
   expect(await verbsAfter("10.0.0.1", "10.0.0.2")).toEqual([]);
 });
 
-test("the flows of an endpoint that has left every Service are deleted in one run", async () => {
+test("the flows of an endpoint that has left every Service are deleted in one run, before the others are listed", async () => {
   const flow = (service: string, endpoint: string): string =>
     `udp 17 29 src=10.0.0.7 dst=${service} sport=4000 dport=53 src=${endpoint} dst=10.0.0.7 sport=53 dport=4000`;
-  const listing = ["10.96.0.1", "10.96.0.2"].flatMap((ip) => [flow(ip, "10.0.0.1"), flow(ip, "10.0.0.2")]).join("\n");
-  const deleted: string[] = [];
+  let flows = ["10.96.0.1", "10.96.0.2"].flatMap((ip) => [flow(ip, "10.0.0.1"), flow(ip, "10.0.0.2")]);
+  const runs: string[] = [];
   const programs: Programs = {
     run: (_, args) => {
-      if (args[0] === "-D") deleted.push(args.slice(5).join(" "));
-      return Promise.resolve({ code: 0, stdout: listing, stderr: "" });
+      runs.push([args[0], ...args.slice(5)].join(" "));
+      if (args.includes("--dst-nat")) flows = flows.filter((line) => !line.includes(`src=${args.at(-1)} `));
+      return Promise.resolve({ code: 0, stdout: flows.join("\n"), stderr: "" });
     },
   };
   const cleaner = new ConntrackCleaner(programs, silentTelemetry.logger);
@@ -62,11 +63,13 @@ test("the flows of an endpoint that has left every Service are deleted in one ru
   };
   for (const ip of ["10.96.0.1", "10.96.0.2"]) change(ip, "10.0.0.1", "10.0.0.2");
   await cleaner.clean();
+  runs.length = 0;
   change("10.96.0.1", "10.0.0.2");
   change("10.96.0.2", "10.0.0.3");
   await cleaner.clean();
-  expect(deleted).toEqual([
-    "--dst-nat --reply-src 10.0.0.1",
-    "--orig-dst 10.96.0.2 --orig-port-dst=53 --reply-src 10.0.0.2 --reply-port-src=53",
+  expect(runs).toEqual([
+    "-D --dst-nat --reply-src 10.0.0.1",
+    "-L",
+    "-D --orig-dst 10.96.0.2 --orig-port-dst=53 --reply-src 10.0.0.2 --reply-port-src=53",
   ]);
 });

@@ -4,7 +4,7 @@
 import { AppError, messageOf } from "@keelson/base";
 import { readAddress, staleFlows, type Flow, type Forward } from "@keelson/netrules";
 import type { Logger, Programs } from "@keelson/ports";
-import { flowsDeletedMax } from "./limits.ts";
+import { deletedUnlistedMax, flowsDeletedMax } from "./limits.ts";
 import type { ForwardChanges } from "./service-view.ts";
 
 type Change = { readonly before: readonly Forward[]; readonly now: readonly Forward[] };
@@ -63,26 +63,32 @@ export class ConntrackCleaner {
     const forwards = changes.flatMap(({ now }) => now);
     for (const family of [4, 6] as const) {
       if (![...gone, ...forwards].some((forward) => forward.family === family)) continue;
-      const { stdout } = await this.#programs.run("conntrack", ["-L", ...words, "-f", `ipv${family}`]);
-      const filters = this.#filtersFor(staleFlows(stdout, forwards, gone), gone).slice(0, flowsDeletedMax);
-      // It exits with 1 if no entry matches.
-      for (const filter of filters)
-        await this.#programs.run("conntrack", ["-D", ...words, "-f", `ipv${family}`, ...filter]);
+      const conntrack = (verb: string, filter: readonly string[] = []): ReturnType<Programs["run"]> =>
+        this.#programs.run("conntrack", [verb, ...words, "-f", `ipv${family}`, ...filter]);
+      // Each run reads the kernel's whole table, and an endpoint has flows from every address and port of its Services.
+      // So one run deletes all flows of a retired endpoint. It exits with 1 if no entry matches.
+      const retired = this.#retiredAmong(gone.filter((forward) => forward.family === family));
+      const forgetAllTo = (endpoint: string) => conntrack("-D", ["--dst-nat", "--reply-src", endpoint]);
+      // A UDP client gets no reply until its flow is gone, so a few endpoints do not wait for the listing.
+      if (words.includes("udp") && retired.size <= deletedUnlistedMax)
+        for (const one of retired) await forgetAllTo(one);
+      const flows = staleFlows((await conntrack("-L")).stdout, forwards, gone).slice(0, flowsDeletedMax);
+      for (const [endpoint, own] of Map.groupBy(flows, (flow) => flow.endpoint)) {
+        if (retired.has(readAddress(endpoint)?.text ?? "")) await forgetAllTo(endpoint);
+        else for (const flow of own) await conntrack("-D", filterOf(flow));
+      }
     }
   }
 
-  /**
-   * The arguments of the runs of `conntrack -D`. Each run reads the kernel's whole table, and an endpoint has flows from
-   * every address and port of its Services. So one run deletes all flows of an endpoint that no Service has any more.
-   */
-  #filtersFor(flows: readonly Flow[], gone: readonly Forward[]): readonly (readonly string[])[] {
-    if (flows.length < 2) return flows.map(filterOf);
+  /** The addresses of those endpoints that no Service has any more. */
+  #retiredAmong(gone: readonly Forward[]): ReadonlySet<string> {
     const retired = new Set(gone.flatMap(endpointAddressesOf));
-    for (const forwards of this.#forwards.values())
-      for (const address of forwards.flatMap(endpointAddressesOf)) retired.delete(address);
-    return [...Map.groupBy(flows, ({ endpoint }) => endpoint)].flatMap(([endpoint, own]) =>
-      retired.has(readAddress(endpoint)?.text ?? "") ? [["--dst-nat", "--reply-src", endpoint]] : own.map(filterOf),
-    );
+    for (const forwards of this.#forwards.values()) {
+      if (retired.size === 0) break;
+      for (const { everywhere, here } of forwards)
+        for (const endpoints of [everywhere, here]) for (const { address } of endpoints) retired.delete(address);
+    }
+    return retired;
   }
 }
 

@@ -14,6 +14,8 @@ export const fullChecksEvery = 120;
 export const clientSetsKeptMax = 200;
 /** Groups of conntrack entries deleted after one change; the others expire when their clients pause. */
 export const flowsDeletedMax = 1_000;
+/** Up to this many removed UDP endpoints have their flows deleted without a look at whether they have any. */
+export const deletedUnlistedMax = 3;
 /** Userspace mode: connections per address, session affinity entries per address, and concurrent UDP clients. */
 export const connectionsMax = 10_000;
 export const clientsMax = 65_536;
