@@ -28,6 +28,7 @@ test.each([
   [["--since", "-p"], { since: "-p", patch: false }],
   [["--", "-o", "json"], { json: false, args: ["-o", "json"] }],
   [["deployment/web -n shop"], { namespace: "shop", args: ["deployment/web"] }],
+  [["--selector=a/b -n shop"], { selector: "a/b -n shop", namespace: undefined }],
   [["--since", "2026-01-31", "20:40:05", "pods"], { since: "2026-01-31 20:40:05", args: ["pods"] }],
   [["-f"], ["unknown flag: --f"]],
   [["-n"], ["flag needs a value: --namespace"]],

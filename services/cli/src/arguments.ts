@@ -35,7 +35,7 @@ export function withLongFlags(flags: FlagSpec, words: readonly string[]): readon
 
 function longForms(flags: FlagSpec, word: string): readonly string[] {
   // An object as Keelson prints it, pasted in quotes.
-  const [, object, namespace] = /^([^\s/]+\/\S+) -n (\S+)$/.exec(word) ?? [];
+  const [, object, namespace] = /^([^\s/-][^\s/]*\/\S+) -n (\S+)$/.exec(word) ?? [];
   if (object !== undefined && Object.hasOwn(flags, "namespace")) return [object, `--namespace=${namespace}`];
   if (!/^-[a-z]/i.test(word)) return [word];
   if (Object.hasOwn(flags, word.slice(1).split("=")[0] ?? "")) return [`-${word}`];
