@@ -1,4 +1,4 @@
-// All sub-commands of `keelson`, in the order in which `keelson --help` lists them.
+// All sub-commands of `keelson`. help.ts sorts them into the sections of `keelson help --all`.
 import type { Command } from "./command.ts";
 import { backupContinuousCommand } from "./commands/backup-continuous.ts";
 import { backupExtractCommand, backupListCommand } from "./commands/backup-read.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { productVersion, stderrIsJournal } from "@keelson/adapters/node";
 import { namingSources } from "@keelson/adapters/telemetry";
-import { AppError, closest, messageOf } from "@keelson/base";
+import { AppError, messageOf } from "@keelson/base";
 import { usualDataDir } from "@keelson/supervisor";
 import { splitLeadingFlags, withOutputFormat } from "./arguments.ts";
 import type { Command, CommandContext } from "./command.ts";
@@ -71,36 +71,33 @@ async function commandOf(argv: readonly string[]): Promise<Command | undefined> 
 
 /** Handles no arguments, `help`, a command group (`store`, `store snapshot`) and unknown commands. */
 async function explain(argv: readonly string[]): Promise<number> {
-  const { commands } = await import("./catalogue.ts");
-  const words = (argv[0] === "help" ? argv.slice(1) : argv).filter((word) => !/^--?(help|h)$/.test(word));
-  if (words.length === 0) {
-    context.out(overview(commands));
+  const { allCommands, commandsUnder, listOf, overview, suggestionsFor } = await import("./help.ts");
+  const given = argv[0] === "help" ? argv.slice(1) : argv;
+  const words = given.filter((word) => !/^--?(help|h|all|a)$/.test(word));
+  if (words.length === 0 && !given.some((word) => /^--?(all|a)$/.test(word))) {
+    context.out(overview);
     return 0;
   }
-  const group = commands.filter(({ name }) => `${name} `.startsWith(`${words.join(" ")} `));
+  const { commands } = await import("./catalogue.ts");
+  if (words.length === 0) {
+    const dataDir = `A local cluster keeps its files in a data directory (${usualDataDir}, or --data-dir DIR).`;
+    context.out(`${allCommands(commands)}\nRun keelson COMMAND --help for details. ${dataDir}\n`);
+    return 0;
+  }
+  const name = words.join(" ");
+  const group = commandsUnder(name, commands);
   if (group.length === 0) {
-    const names = commands.map(({ name }) => name);
-    const meant = closest(words.slice(0, 2).join(" "), names) ?? closest(words[0] ?? "", names);
-    const hint = meant === undefined ? "" : `Did you mean ${meant}? `;
-    context.problem(`no such command: ${words.join(" ")}. ${hint}Try: keelson --help`);
+    const meant = suggestionsFor(words, commands);
+    const choices = [meant.slice(0, -1).join(", "), meant.at(-1)].filter(Boolean).join(" or ");
+    const hint = choices === "" ? "" : `Did you mean ${choices}? `;
+    context.problem(`no such command: ${printable(name)}. ${hint}Try: keelson --help`);
     return 1;
   }
-  context.out(`keelson ${words.join(" ")}:\n\n${list(group)}\n\nAdd --help to a command for details.\n`);
+  const named = group.find((command) => command.name === name);
+  const below = group.filter((command) => command !== named);
+  const list = `keelson ${name}:\n\n${listOf(below)}\n\nAdd --help to a command for details.\n`;
+  context.out([...(named === undefined ? [] : [`${named.help}\n`]), ...(below.length === 0 ? [] : [list])].join("\n"));
   return 0;
-}
-
-function list(some: readonly Command[]): string {
-  const width = Math.max(...some.map(({ name }) => name.length));
-  return some.map(({ name, summary }) => `  ${name.padEnd(width)}  ${summary}`).join("\n");
-}
-
-function overview(commands: readonly Command[]): string {
-  return `keelson: a Kubernetes control plane on a replicated, event-sourced store
-
-${list(commands)}
-
-Run keelson COMMAND --help for details. A local cluster keeps its files in a data directory (${usualDataDir}, or --data-dir DIR).
-`;
 }
 
 main(process.argv.slice(2)).then(exit, (error: unknown) => {

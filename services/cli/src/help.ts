@@ -1,0 +1,109 @@
+// What `keelson` prints when it runs no command: the overview, the list of all commands, and the suggestion for a name
+// that it does not know.
+import { closest } from "@keelson/base";
+import type { Command } from "./command.ts";
+
+/** The part of a command that its line in a list shows. */
+export type Listed = Pick<Command, "name" | "summary">;
+
+/** The text of `keelson --help`. It fits a terminal of 24 lines and 80 columns. */
+export const overview = `Diagnose and plan, on any Kubernetes cluster
+  why              say what is wrong, and which change is behind it
+  plan             show what an apply, a Helm upgrade or a drain would do
+  dashboard        open the web dashboard
+
+Read and undo changes, on Keelson or with keelson record
+  log, show        list changes and who made them; show one with its effects
+  diff, blame      compare two moments; see who set each line of an object
+  undo             take back a command, or return to an earlier time
+
+Test an operator
+  envtest          run controller-runtime's suites on Keelson
+  test-cluster     start a throwaway cluster for any test runner
+  chaos operator   test under crashes, stale reads and lost responses
+
+Run a cluster
+  up, down         start or stop a cluster on this machine
+  init, join       build a highly available cluster of several machines
+  status, upgrade  check a cluster; upgrade its machines
+  backup, restore  back up a cluster; restore it
+
+keelson COMMAND --help explains a command. keelson help --all lists them all.
+`;
+
+/** The sections of `keelson help --all`. An entry stands for the command of that name and for its sub-commands. */
+const sections: readonly (readonly [title: string, entries: readonly string[]])[] = [
+  ["Diagnose and plan, on any Kubernetes cluster", ["why", "plan", "dashboard"]],
+  ["Read and undo changes", ["log", "show", "diff", "blame", "undo", "at", "events", "logs", "replay", "fork"]],
+  ["Keep a history", ["record", "tag", "export", "forget"]],
+  ["Test an operator", ["envtest", "test-cluster", "chaos operator"]],
+  ["Run a cluster on this machine", ["up", "down", "status", "start", "stop", "kill", "pause", "resume", "node"]],
+  ["Run a cluster of several machines", ["init", "join", "leave", "reset", "upgrade", "reconfigure", "token"]],
+  ["Back up and restore", ["backup", "restore"]],
+  ["Manage images and credentials", ["image", "certs", "kubeconfig"]],
+  ["Run other tools with the cluster's credentials", ["kubectl", "etcdctl", "crictl"]],
+  ["Run the store alone, in place of etcd", ["store"]],
+];
+
+/** Words that people know from other tools, and the command that does that here. */
+const synonyms: ReadonlyMap<string, string> = new Map([
+  ["diagnose", "why"],
+  ["doctor", "why"],
+  ["history", "log"],
+  ["revert", "undo"],
+  ["rollback", "undo"],
+  ...["apply", "create", "delete", "describe", "drain", "edit", "exec", "get", "patch", "rollout", "scale"].map(
+    (verb) => [verb, `kubectl ${verb}`] as const,
+  ),
+]);
+
+/** Returns the commands that `words` name, alone or as the start of their name. */
+export function commandsUnder<Entry extends Listed>(words: string, commands: readonly Entry[]): readonly Entry[] {
+  return commands.filter(({ name }) => `${name} `.startsWith(`${words} `));
+}
+
+/** Returns the text of `keelson help --all`, in which every command has one line. */
+export function allCommands(commands: readonly Listed[]): string {
+  const groups = sections.map(([title, entries]) => ({
+    title,
+    members: entries.flatMap((entry) => commandsUnder(entry, commands).toSorted((a, b) => depthOf(a) - depthOf(b))),
+  }));
+  const grouped = new Set(groups.flatMap(({ members }) => members));
+  const others = { title: "Other", members: commands.filter((command) => !grouped.has(command)) };
+  return [...groups, others].map(({ title, members }) => `${title}\n${listOf(members, commands)}\n`).join("\n");
+}
+
+function depthOf({ name }: Listed): number {
+  return name.split(" ").length;
+}
+
+/** Returns one line for each command. The summaries are aligned as they would be for `alignedWith`. */
+export function listOf(commands: readonly Listed[], alignedWith = commands): string {
+  const width = Math.max(...alignedWith.map(({ name }) => name.length));
+  return commands.map(({ name, summary }) => `  ${name.padEnd(width)}  ${summary}`).join("\n");
+}
+
+/** Returns what the user may have meant by words that name no command. It is empty if nothing is similar. */
+export function suggestionsFor(words: readonly string[], commands: readonly Listed[]): readonly string[] {
+  const [first = ""] = words;
+  const synonym = synonyms.get(first.toLowerCase());
+  if (synonym !== undefined) return [synonym];
+  const names = commands.map(({ name }) => name.split(" "));
+  // A sub-command that was typed without its group, such as `rotate-ca`.
+  const withGroup = names.filter((name) => name.length > 1 && name.at(-1) === first);
+  if (withGroup.length > 0) return withGroup.map((name) => name.join(" "));
+
+  // Each word is corrected among those that can follow the words before it.
+  const meant: string[] = [];
+  const nextWords = (): readonly string[] =>
+    names.filter((name) => meant.every((word, i) => name[i] === word)).flatMap((name) => name[meant.length] ?? []);
+  for (const word of words) {
+    const candidates = meant.length === 0 ? [...nextWords(), "help", "version"] : nextWords();
+    const match = closest(word, candidates) ?? candidates.find((one) => word.length > 2 && one.startsWith(word));
+    if (match === undefined) break;
+    meant.push(match);
+  }
+  const isOnlyGroupRight = meant.length > 0 && meant.every((word, i) => word === words[i]);
+  if (isOnlyGroupRight) return [...new Set(nextWords())].map((word) => [...meant, word].join(" "));
+  return meant.length === 0 ? [] : [meant.join(" ")];
+}
