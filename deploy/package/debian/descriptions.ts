@@ -24,7 +24,7 @@ Maintainer: ${maintainer}
 Installed-Size: ${kibibytes}
 Depends: adduser, libc6 (>= ${libraries.glibc}), libgcc-s1, libstdc++6 (>= ${libraries.gcc})
 Recommends: ${[...node, "nats-server"].sort().join(", ")}
-Suggests: etcd-client, kubernetes-client, wireguard-tools
+Suggests: etcd-client, kubernetes-client, nfs-common, wireguard-tools
 Section: admin
 Priority: optional
 Description: Kubernetes cluster on a replicated, event-sourced store
