@@ -7,10 +7,11 @@ import { parseArgs } from "node:util";
 import { type Architecture, architectureHere } from "@keelson/images";
 import { checkout } from "../installed-files.ts";
 import { sbom } from "../sbom.ts";
+import { listChecksum } from "./checksums.ts";
 import { stagePackage } from "./stage-package.ts";
 
 const help = `Usage: npm run deb -- [flags]
-Builds a Debian package of this checkout.
+Builds a Debian package of this checkout, and lists it in SHA256SUMS beside it.
 
   --out DIR           output directory (default: the current one)
   --arch NAME         amd64 or arm64 (default: this machine's); npm downloads the binaries of the other one
@@ -47,6 +48,7 @@ function build(architecture: Architecture): void {
     const file = resolve(values.out, `keelson_${version}_${architecture}.deb`);
     process.env["SOURCE_DATE_EPOCH"] = epoch;
     run("dpkg-deb", "--root-owner-group", `-Z${values.compression}`, "--build", folder, file);
+    listChecksum(file);
     if (values.sbom) writeFileSync(file.replace(/deb$/, "cdx.json"), sbom(release));
     process.stdout.write(`${file}\n`);
   } finally {
