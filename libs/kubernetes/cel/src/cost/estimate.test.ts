@@ -63,3 +63,10 @@ it.each([
   expect(compiled.program.estimateCost(type)).toBe(estimate);
   expect(compiled.program.run({ self })).toMatchObject({ ok: true, cost });
 });
+
+it("estimates matches(text, pattern) at one as Kubernetes 1.36 does, and meters it like text.matches(pattern)", () => {
+  const compiled = new Cel({ self: type }).compile("matches(self.free, '^[0-9.]+$')", { isNew: true });
+  if (!compiled.ok) throw new Error(compiled.problem);
+  expect(compiled.program.estimateCost(type)).toBe(3);
+  expect(compiled.program.run({ self: { free: "1".repeat(999) } })).toMatchObject({ ok: true, cost: 302 });
+});

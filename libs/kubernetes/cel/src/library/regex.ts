@@ -18,7 +18,9 @@ const finding: Costs = {
 export function regex(): readonly Overload[] {
   const matches = (text: string, pattern: string): boolean => patternOf(pattern).matcher(text).find();
   return [
-    global("matches(string, string): bool", matches, matching),
+    // Kubernetes up to 1.36 estimates this form at one, and published CRDs apply it to strings of unknown length, such
+    // as a URL's path. An estimate would reject them. The meter still bounds the match itself.
+    global("matches(string, string): bool", matches, { cost: matching.cost }),
     member("matches(string, string): bool", matches, matching),
     member(
       "find(string, string): string",
