@@ -135,7 +135,7 @@ export class Run {
     };
   }
 
-  /** Like `quietFor`. With `awaitsRetries`, a patience that ends before an announced retry begins anew after it. */
+  /** Like `quietFor`. With `awaitsRetries`, a patience that ends before an announced retry begins again after it. */
   stuckFor(patienceMs: number, { awaitsRetries }: Pick<TakeOptions, "awaitsRetries">): () => boolean {
     let isQuiet = this.quietFor(patienceMs);
     if (awaitsRetries !== true) return isQuiet;
