@@ -6,3 +6,22 @@ export function causeTimeMs(cause: Uint8Array): number | undefined {
   const digits = /[{,]\s*"at"\s*:\s*(\d{1,15})\s*[,}]/.exec(text(cause))?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
+
+/** What the causes of consecutive revisions say about when one of them was made. */
+export type StatedTime = {
+  /** The time in its own cause. Some revisions have none, such as the expiry of a lease. */
+  readonly ownMs: number | undefined;
+  /** That time, or else the time of the next revision that has one: it cannot have been made later. */
+  readonly latestMs: number | undefined;
+};
+
+/** Returns one entry for each of the revisions, which must be in ascending order. */
+export function statedTimes(revisions: readonly { readonly cause: Uint8Array }[]): readonly StatedTime[] {
+  let latestMs: number | undefined;
+  const backwards = revisions.toReversed().map(({ cause }) => {
+    const ownMs = causeTimeMs(cause);
+    latestMs = ownMs ?? latestMs;
+    return { ownMs, latestMs };
+  });
+  return backwards.reverse();
+}

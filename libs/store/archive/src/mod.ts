@@ -1,7 +1,7 @@
 // The archive of a store's log: the segment format, and a directory of segments that answers for old revisions.
 export { Archive, type ArchiveOptions, type Fault } from "./archive.ts";
 export { Batch } from "./batch.ts";
-export { causeTimeMs } from "./cause-time.ts";
+export { causeTimeMs, statedTimes } from "./cause-time.ts";
 export type { ArchivedRevision, KeyRange, LogRow, RevisionRange, SegmentLabel, SegmentSummary } from "./contract.ts";
 export { erasing, type Erasure, isErasedBy } from "./erasure.ts";
 export { archiveDirectory, type Horizon } from "./file-names.ts";

@@ -32,7 +32,9 @@ export type {
   StoreWriteOptions,
 } from "./etcd-client/etcd-client.ts";
 export { createEtcdClient, prefixRange } from "./etcd-client/etcd-client.ts";
-export type { HistoryClient } from "./etcd-client/history-client.ts";
+export type { StoreHistory } from "./etcd-client/store-history.ts";
+/** @deprecated Use `StoreHistory`. `HistoryClient` of `@keelson/history` is the client of the history API. */
+export type { StoreHistory as HistoryClient } from "./etcd-client/store-history.ts";
 export type { MemberStatus } from "./etcd-client/member-status.ts";
 export type { ChannelRotation } from "./etcd-client/endpoints.ts";
 export type { StoreWatchEnd, StoreWatchHandler, StoreWatchOptions } from "./etcd-client/watch.ts";

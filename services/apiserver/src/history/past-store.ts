@@ -1,7 +1,7 @@
 // Reads the store at any revision that it or its archive keeps. Values are decrypted, and a placeholder stands for a
 // Secret or ConfigMap whose contents are lost.
 import { AppError, startsWithBytes, text, utf8 } from "@keelson/base";
-import type { EtcdClient, HistoryClient, StoreEntry, StoreRange, StoreRangeOptions } from "@keelson/feeds";
+import type { EtcdClient, StoreHistory, StoreEntry, StoreRange, StoreRangeOptions } from "@keelson/feeds";
 import { type HistorySource, placeholderOf, refOfKey, type Scanned } from "@keelson/history";
 import { mvccpb, type storepb } from "@keelson/wire";
 import { decryptEntry, decryptEvent } from "../encryption/encrypted-store.ts";
@@ -74,7 +74,7 @@ export class PastStore implements HistorySource {
   }
 }
 
-export function historyClientOf({ history }: EtcdClient): HistoryClient {
+export function historyClientOf({ history }: EtcdClient): StoreHistory {
   if (history === undefined) throw new AppError("store.no-history", "the store records no causes");
   return history;
 }

@@ -11,7 +11,7 @@ import { MetaWriter, type MetaWriterOptions } from "./meta-writer.ts";
 import { afterNamesOf, namePrefix, type TimelineId, withFile } from "./names.ts";
 import { encodePart } from "./parts.ts";
 import { type Position, resume, type Resumption } from "./resume.ts";
-import { type RevisionTime, RevisionTimes } from "./revision-times.ts";
+import { type RevisionTime, ObservedTimes } from "./observed-times.ts";
 import { Standby } from "./standby.ts";
 
 export type ShipperOptions = MetaWriterOptions & {
@@ -46,7 +46,7 @@ export class Shipper {
   readonly metas: MetaWriter;
   readonly #options: ShipperOptions;
   readonly #standby: Standby | undefined;
-  readonly #times = new RevisionTimes();
+  readonly #times = new ObservedTimes();
   #position: Position | undefined;
   #isLeader = false;
   #shippedAtMs = -Infinity;

@@ -8,7 +8,7 @@ import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
 import { autoSync } from "./auto-sync.ts";
 import { type Attempt, type ChannelRotation, Endpoints, type EndpointsOptions } from "./endpoints.ts";
-import { createHistoryClient, type HistoryClient } from "./history-client.ts";
+import { createStoreHistory, type StoreHistory } from "./store-history.ts";
 import { type MemberStatus, memberStatuses } from "./member-status.ts";
 import { runStoreWatch, type StoreWatchEnd, type StoreWatchHandler, type StoreWatchOptions } from "./watch.ts";
 
@@ -87,7 +87,7 @@ export interface EtcdClient {
    */
   progressIsTrue(): Promise<boolean>;
   /** Undefined for a store that records no causes. */
-  readonly history?: HistoryClient;
+  readonly history?: StoreHistory;
   /** The store's members and their state. Undefined for a store without members. */
   readonly members?: () => Promise<readonly MemberStatus[]>;
   /** For externally managed streams: a channel to the next member on each call. */
@@ -123,7 +123,7 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
         : write(channel, state, { key, value, expected: 0, how }),
     );
   return {
-    history: createHistoryClient(endpoints, async (key, value, cause) => (await create(key, value, { cause })).ok),
+    history: createStoreHistory(endpoints, async (key, value, cause) => (await create(key, value, { cause })).ok),
     call: (attempt) => endpoints.call(attempt),
     autoSync: (intervalMs, scope) => autoSync(endpoints, { intervalMs, logger: options.telemetry.logger }, scope),
     range,

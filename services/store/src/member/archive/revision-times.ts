@@ -1,6 +1,6 @@
 // When a revision was made. The log has no wall time, so it is what the revision's cause says, or else when this member
 // applied it. Causes are untrusted: a time is never in the future, and never before that of an earlier revision.
-import { type ArchivedRevision, causeTimeMs } from "@keelson/archive";
+import { type ArchivedRevision, statedTimes } from "@keelson/archive";
 import { Deque } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import { timeSampleMs, timeSamplesMax } from "./limits.ts";
@@ -34,14 +34,12 @@ export class RevisionTimes {
 
   /** Gives ascending revisions their times, none before `earliestMs`. Forgets those of earlier revisions. */
   stamp(revisions: readonly Omit<ArchivedRevision, "timeMs">[], earliestMs: number): ArchivedRevision[] {
-    const stated = revisions.map(({ cause }) => causeTimeMs(cause));
-    // A revision may have been applied long after it was made, but not made after the next one.
-    const bounds = [...stated];
-    for (let i = bounds.length - 2; i >= 0; i--) bounds[i] ??= bounds[i + 1];
+    const stated = statedTimes(revisions);
     const nowMs = this.#clock.wallMs();
     let timeMs = earliestMs;
     return revisions.map((one, i) => {
-      const madeMs = stated[i] ?? Math.min(this.#appliedMs(one.revision), bounds[i] ?? nowMs);
+      // A revision may have been applied long after it was made, but not made after the next one.
+      const madeMs = stated[i]?.ownMs ?? Math.min(this.#appliedMs(one.revision), stated[i]?.latestMs ?? nowMs);
       timeMs = Math.floor(Math.min(Math.max(madeMs, timeMs), nowMs));
       return { revision: one.revision, timeMs, cause: one.cause, events: one.events };
     });

@@ -1,6 +1,8 @@
 // Gives revisions a time. The store records none, so it is the time in a revision's cause, which the history commands
 // show too, or else when the shipper first saw the revision. It also notices when the wall clock jumps.
-import { causeTimeMs } from "@keelson/archive";
+// A member's archive has a simpler rule, because a member sees each revision as it applies it. A shipper may have been
+// away, and a restore to a time must know how uncertain a revision's time is.
+import { statedTimes } from "@keelson/archive";
 import type { ClockJump } from "./headers.ts";
 import { clockJumpMs, samplesMax, timeErrorMsMax } from "./limits.ts";
 
@@ -22,7 +24,7 @@ export type RevisionTime = {
   readonly madeAfterMs: number | undefined;
 };
 
-export class RevisionTimes {
+export class ObservedTimes {
   /** In ascending order. */
   #samples: readonly Sample[] = [];
   #lastLook: Look | undefined;
@@ -49,18 +51,15 @@ export class RevisionTimes {
     revisions: readonly { readonly revision: number; readonly cause: Uint8Array }[],
     nowMs: number,
   ): readonly RevisionTime[] {
-    const stated = revisions.map(({ cause }) => causeTimeMs(cause));
-    // A revision without a time, such as the expiry of a lease, is no later than the next that has one.
-    const bounds = [...stated];
-    for (let i = bounds.length - 2; i >= 0; i--) bounds[i] ??= bounds[i + 1];
+    const stated = statedTimes(revisions);
     let lastMs = this.#lastMs;
     let next = 0;
     return revisions.map(({ revision }, i) => {
       while ((this.#samples[next]?.revision ?? Infinity) < revision) next++;
       const { atMs: seenMs = nowMs, afterMs = 0 } = this.#samples[next] ?? {};
       const earliestMs = Math.floor(afterMs > 0 && lastMs > seenMs ? afterMs : Math.max(lastMs, afterMs));
-      lastMs = Math.floor(Math.min(seenMs, Math.max(lastMs, bounds[i] ?? seenMs)));
-      const isVague = stated[i] === undefined && lastMs - earliestMs > timeErrorMsMax;
+      lastMs = Math.floor(Math.min(seenMs, Math.max(lastMs, stated[i]?.latestMs ?? seenMs)));
+      const isVague = stated[i]?.ownMs === undefined && lastMs - earliestMs > timeErrorMsMax;
       return { timeMs: lastMs, madeAfterMs: isVague ? earliestMs : undefined };
     });
   }

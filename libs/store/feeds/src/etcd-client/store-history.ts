@@ -10,7 +10,7 @@ import type { StoreEntry, StoreRange, StoreRangeOptions } from "./etcd-client.ts
 export type HistoryReadOptions = { readonly archived?: boolean };
 
 /** `scan` and `revisions` throw AppError `store.no-history` if the store does not serve them. */
-export interface HistoryClient {
+export interface StoreHistory {
   /** The next revisions after `after`, without values. A store of an earlier release ignores `until`. */
   scan(after: number, options?: HistoryReadOptions & { readonly until?: number }): Promise<storepb.ScanResponse>;
   /** Those of the revisions that are still kept, in the given order. Values are as stored, and may be encrypted. */
@@ -32,7 +32,7 @@ export interface HistoryClient {
 const revisionsPerRequest = 64;
 const bytesPerResponse = 2 * 1024 * 1024;
 
-export function createHistoryClient(endpoints: Endpoints, createPlain: HistoryClient["createPlain"]): HistoryClient {
+export function createStoreHistory(endpoints: Endpoints, createPlain: StoreHistory["createPlain"]): StoreHistory {
   return {
     createPlain,
     scan: (after, { archived = false, until = 0 } = {}) =>
