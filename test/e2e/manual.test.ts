@@ -10,7 +10,7 @@ import { cliMain, onPath, processesOf, runCommand, temporaryDirectory } from "./
 const small = `--port-base=28200 --nats-servers=0 --apiservers=1 --schedulers=1 --controller-managers=1 --nodes=1`;
 
 /** The README plans a folder of manifests, which a reader would have. */
-const readersManifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {color: blue}}\n";
+const readersManifest = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {color: blue}\n";
 
 test.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
   "the commands of the manual work (skipped without kubectl and etcdctl)",
