@@ -10,7 +10,8 @@ const stories = [...storageStories, ...trafficStories, ...workloadStories];
 
 test.each(stories)("$summary", async ({ cluster: objects, change, grade, objects: named }) => {
   const cluster = await startMemoryCluster([node("a", "east"), node("b", "west"), storageClass("disk"), ...objects]);
-  const report = await planChange(changeOf(change, objects), { send: cluster.send, clock: cluster.clock, runs: 1 });
+  // Many of these came with a new version of a chart, of which a plan assumes the most. No story may hide behind that.
+  const report = await planChange(changeOf({ ...change, isVersionOnly: true }, objects), { send: cluster.send, clock: cluster.clock, runs: 1 });
   const worst = report.consequences
     .filter((one) => one.grade === report.grade)
     .map(({ object, message }) => ({ name: `${object?.kind.toLowerCase()}/${object?.name}`, message }));

@@ -19,7 +19,15 @@ export { inventoryIn } from "./cluster/inventory.ts";
 export type { Connection } from "./cluster/network-policies.ts";
 export { denyingPolicies, dnsServer } from "./cluster/network-policies.ts";
 export { builtinRef, isResource } from "./cluster/object-ref.ts";
-export { containerIn, containersOf, containerStatusesOf, hasTargetPort, isFinished } from "./cluster/pods.ts";
+export {
+  containerIn,
+  containersOf,
+  containerStatusesOf,
+  declaredPortsOf,
+  declaredTargetOf,
+  hasTargetPort,
+  isFinished,
+} from "./cluster/pods.ts";
 export { binds, rulesOfRole } from "./cluster/rbac.ts";
 export type { Need, Reference } from "./cluster/references.ts";
 export { accountOf, admissionNeedsOf, referencesOf, satisfies, startNeedsOf } from "./cluster/references.ts";

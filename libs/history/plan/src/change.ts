@@ -55,6 +55,8 @@ export type HelmOperation = {
   readonly method: "patch" | "replace" | "apply" | "forced-apply";
   /** A rollback of Helm 3 fails at an object that exists and is not in `previous`, such as one that an upgrade has kept. */
   readonly rejectsLeftovers?: boolean | undefined;
+  /** True for an upgrade to another version of the same chart, with the same values. */
+  readonly isVersionOnly?: boolean | undefined;
   readonly createsNamespace?: boolean | undefined;
   readonly propagation?: "Background" | "Foreground" | "Orphan" | undefined;
 };

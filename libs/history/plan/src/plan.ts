@@ -8,7 +8,7 @@ import { withoutSecretValues } from "./cluster/secret-values.ts";
 import { combined, findingsOf } from "./findings/findings.ts";
 import { workloadsOf } from "./findings/workloads.ts";
 import { isHarm, worstGrade } from "./grades.ts";
-import { combinedConsequences, consequencesOf } from "./grading/consequences.ts";
+import { assumptionsOf, combinedConsequences, consequencesOf } from "./grading/consequences.ts";
 import { graderOf } from "./grading/grade.ts";
 import { rules } from "./grading/rules.ts";
 import { objectsMax, repeatedWorkMax, runsDefault } from "./limits.ts";
@@ -73,5 +73,9 @@ async function runOnce(scenario: Scenario, index: number): Promise<Run> {
   const workloads = workloadsOf(simulation);
   const findings = findingsOf(simulation, workloads);
   const graded = graderOf(simulation, findings, workloads)(rules);
-  return { findings, consequences: consequencesOf(simulation, graded), work: simulation.work };
+  return {
+    findings: { ...findings, notSimulated: [...findings.notSimulated, ...assumptionsOf(graded)] },
+    consequences: consequencesOf(simulation, graded),
+    work: simulation.work,
+  };
 }

@@ -2,7 +2,7 @@
 import type { Grade } from "./grades.ts";
 
 export type { Gate, Grade } from "./grades.ts";
-export { exitCodeOf, gateDefault, grades, gradeTitles, isHarm } from "./grades.ts";
+export { exitCodeOf, gateDefault, grades, isHarm } from "./grades.ts";
 export { runsMax } from "./limits.ts";
 
 /** `resource` is the plural with its group, such as `deployments.apps`. `namespace` is empty for a cluster-scoped object. */
@@ -73,6 +73,7 @@ export type VolumeLoss = Finding & {
 
 export type Caveat = {
   readonly topic:
+    | "assumption"
     | "autoscaler"
     | "containers"
     | "control-plane"

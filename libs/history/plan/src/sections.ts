@@ -1,7 +1,7 @@
 // A report in words, the worst first. The terminal and the dashboard show the same verdict and sections.
 import { type Grade, gradeTitles, isHarm, worstGrade } from "./grades.ts";
 import { verdictCharsMax } from "./limits.ts";
-import type { ChangedField, Consequence, ObjectRef, Report } from "./report.ts";
+import type { Caveat, ChangedField, Consequence, ObjectRef, Report } from "./report.ts";
 import { counted, nameOf, podText, volumeText } from "./wording.ts";
 
 export { nameOf } from "./wording.ts";
@@ -50,8 +50,13 @@ export function verdictText({ grade, consequences, notSimulated }: Report): stri
   const [first, ...others] = consequences.filter((one) => one.grade === grade);
   if (first === undefined) return "Nothing changes.";
   if (grade === "harmless") {
-    const startsContainers = notSimulated.some(({ topic }) => topic === "containers");
-    return `Harmless${startsContainers ? ", if the new containers work" : ""}: every difference is of a kind that is known to do no harm.`;
+    const has = (wanted: Caveat["topic"]): boolean => notSimulated.some(({ topic }) => topic === wanted);
+    const conditions = [
+      ...(has("containers") ? ["the new containers work"] : []),
+      ...(has("assumption") ? ["the assumptions below hold"] : []),
+    ];
+    const proviso = conditions.length === 0 ? "" : `, if ${conditions.join(" and ")}`;
+    return `Harmless${proviso}: every difference is of a kind that is known to do no harm.`;
   }
   const more = others.length === 0 ? "" : ` (and ${counted(others.length, "other")})`;
   return `${titleOf(first)}: ${shortened(first.object ? `${nameOf(first.object)} ${first.message}` : first.message)}${more}.`;

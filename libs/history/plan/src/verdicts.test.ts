@@ -2,6 +2,7 @@
 import type { JsonObject } from "@keelson/api";
 import { concatBytes, text, utf8 } from "@keelson/base";
 import { describe, expect, test } from "vitest";
+import { asHooks } from "../testing/applications.ts";
 import * as make from "../testing/mod.ts";
 import { deployment, type Edit, type Manifest, manifest, patched, service } from "../testing/mod.ts";
 import type { Change } from "./change.ts";
@@ -170,13 +171,7 @@ describe("in a shop", async () => {
     const known = [0, expect.stringMatching(/^Not known: secret\/generated .* assumed to be created by job\/setup/)];
     expect(outcomeOf(await plan({ apply: [...creating("secrets"), ...server, ...setup] }))).toEqual(known);
     expect((await plan({ apply: [...creating("pods"), ...server, ...setup] })).grade).toBe("degraded");
-    const annotations = { "helm.sh/hook": "pre-upgrade", "helm.sh/hook-delete-policy": "hook-succeeded" };
-    const hooks = [...creating("secrets"), ...setup].map((one) =>
-      patched(one, {
-        metadata: { annotations: { ...annotations, "helm.sh/hook-weight": one.kind === "Job" ? "1" : "0" } },
-      }),
-    );
-    const hooked = await plan({ ...make.changeOf({ apply: server }, []), hooks } as Change);
+    const hooked = await plan({ apply: server, hooks: asHooks([...creating("secrets"), ...setup]) });
     expect([...outcomeOf(hooked), hooked.pods.map(({ object }) => object.name)]).toEqual([...known, ["server"]]);
   });
 });

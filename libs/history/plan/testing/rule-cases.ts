@@ -1,12 +1,12 @@
-// One cluster, and changes to it that between them need every rule.
+// One cluster, and changes to it that need most rules. `application-cases.ts` has those for the others.
 import type { JsonObject } from "@keelson/api";
 import type { Grade } from "../src/grades.ts";
 import type { Edit } from "./edits.ts";
 import * as make from "./manifests.ts";
 import { deployment, type Manifest, manifest, patched, service } from "./manifests.ts";
 
-/** A change, the grade of its plan, and rules that must each claim one of its differences. */
-export type RuleCase = readonly [title: string, grade: Grade, rules: string, edit: Edit];
+/** A change, the grade of its plan, and rules that must each claim one of its differences. The cluster is `ruleCluster` by default. */
+export type RuleCase = readonly [title: string, grade: Grade, rules: string, edit: Edit, cluster?: readonly Manifest[]];
 
 const withSpec = (object: Manifest, spec: JsonObject) => patched(object, { spec });
 const withPod = (object: Manifest, spec: JsonObject) => withSpec(object, { template: { spec } });

@@ -42,6 +42,8 @@ export type Scenario = {
   readonly writes: readonly Write[];
   readonly drain: Drain | undefined;
   readonly lostNodes: ReadonlySet<string>;
+  /** True if all that the user changes is the version of a chart, so that every difference is its author's. */
+  readonly isChartVersionOnly: boolean;
   /** What reading the change has left open. */
   readonly caveats: readonly Caveat[];
 };
@@ -68,6 +70,7 @@ export async function readScenario(access: ClusterAccess, change: Change): Promi
     writes,
     drain: drained.length > 0 ? await tryDrain(send, snapshot, drained) : undefined,
     lostNodes: new Set(change.kind === "lose" ? selectNodes(snapshot, change.selector) : []),
+    isChartVersionOnly: change.kind === "helm" && change.isVersionOnly === true,
     caveats: [...caveats, ...(change.kind === "apply" ? unseenRemovals(change, writes, snapshot) : [])],
   };
 }

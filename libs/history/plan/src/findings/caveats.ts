@@ -144,15 +144,6 @@ function operators({ simulation, touched, appeared }: Facts): readonly Caveat[] 
     ),
     ...about(owned.map(nameOf), "operator", "These belong to an operator, which may change them again"),
     ...notKnown(about(finalizers, "operator", "The deletion waits for finalizers whose controllers did not run")),
-    ...notKnown(
-      simulation.generated.flatMap(({ object, by }) =>
-        when(
-          true,
-          "operator",
-          `${nameOf(object)} does not exist, and pods or routes need it. It is assumed to be created by ${nameOf(by)}, whose program did not run.`,
-        ),
-      ),
-    ),
     ...about(
       provisioners.filter((name) => name !== localPath.provisioner),
       "provisioner",

@@ -1,11 +1,12 @@
 // Turns graded differences into the consequences of a report: one for each object and problem, the worst first.
 import { formatPath } from "@keelson/history";
+import { about } from "../findings/caveat-phrases.ts";
 import { changedField } from "../findings/fields.ts";
 import { compareGrades, isHarm } from "../grades.ts";
 import { idOf } from "../names.ts";
 import type { Caveat, Consequence } from "../report.ts";
 import type { Simulation } from "../simulation/simulate.ts";
-import { listed } from "../wording.ts";
+import { listed, nameOf } from "../wording.ts";
 import type { Graded } from "./grade.ts";
 import { reportRef } from "./new-findings.ts";
 import type { Difference } from "./rule.ts";
@@ -46,6 +47,14 @@ export function consequencesOf(simulation: Simulation, graded: readonly Graded[]
       return { object: difference.ref, grade, reason, message: text, fields: edits.map(changedField), runs: 1 };
     }),
   );
+}
+
+/** Returns a caveat for each assumption on which a harmless grade rests. */
+export function assumptionsOf(graded: readonly Graded[]): readonly Caveat[] {
+  return [...Map.groupBy(graded, ({ assumption }) => assumption)].flatMap(([assumption, same]) => {
+    const names = same.map(({ difference }) => nameOf(difference.ref));
+    return assumption === undefined ? [] : about(names, "assumption", assumption);
+  });
 }
 
 /** Returns what any of the simulations found, and the caveats that are not known. Within a grade, what is certain comes first. */

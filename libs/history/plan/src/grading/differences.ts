@@ -31,6 +31,7 @@ export function differencesOf(
     ...newFindings(simulation, workloads),
     ...findings.pending.map((pending): Difference => ({ type: "pending", ref: pending.object, pending })),
     ...findings.outages.map((outage): Difference => ({ type: "gap", ref: outage.object, outage })),
+    ...simulation.generated.map(({ object, ...origin }): Difference => ({ type: "generated", ref: object, ...origin })),
     ...pods,
     ...nodeDifferences(simulation),
     ...objects,

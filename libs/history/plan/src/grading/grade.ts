@@ -17,6 +17,7 @@ export type Graded = {
   readonly grade: Grade;
   readonly reason: string;
   readonly message: string;
+  readonly assumption?: string | undefined;
 };
 
 /** Returns a function that grades every difference of a simulation by the rules that it is given. */
@@ -41,7 +42,7 @@ export function graderOf(
       const message = (rule as RuleOf<Difference["type"]>).claim(difference, context);
       if (message === false) continue;
       if (blindSpots.size === 0 || rule.grade === "unknown")
-        return { difference, grade: rule.grade, reason: rule.name, message };
+        return { difference, grade: rule.grade, reason: rule.name, message, assumption: rule.assumption };
       const unseen = `${describe(difference)}, and what follows depends on ${listed(blindSpots)}, which you may not list`;
       return { difference, grade: "unknown", reason: "unlisted", message: unseen };
     }
@@ -65,6 +66,8 @@ function describe(difference: Difference): string {
     case "created":
     case "deleted":
       return `is ${difference.type}`;
+    case "generated":
+      return "is needed, and does not exist";
     case "field":
       return "is updated";
     case "finding":

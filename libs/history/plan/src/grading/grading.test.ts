@@ -1,6 +1,7 @@
 // Proves that every rule has a case, and that a plan fails safe: without any one rule, what it claimed is not known.
 import { expect, test } from "vitest";
 import { changeOf, startMemoryCluster } from "../../testing/mod.ts";
+import { applicationCases } from "../../testing/application-cases.ts";
 import { ruleCases, ruleCluster } from "../../testing/rule-cases.ts";
 import { findingsOf } from "../findings/findings.ts";
 import { workloadsOf } from "../findings/workloads.ts";
@@ -11,33 +12,32 @@ import { nameOf } from "../wording.ts";
 import { type Graded, graderOf } from "./grade.ts";
 import { rules } from "./rules.ts";
 
-const cluster = await startMemoryCluster(ruleCluster);
+const common = await startMemoryCluster(ruleCluster);
+const cases = [...ruleCases, ...applicationCases];
 
 const lineOf = ({ difference, grade, reason, message }: Graded): string =>
   `${grade} ${reason}: ${nameOf(difference.ref)} ${message}`;
 
 test("every rule has a name of its own, and a case", () => {
-  const named = new Set(ruleCases.flatMap(([, , names]) => names.split(" ")));
+  const named = new Set(cases.flatMap(([, , names]) => names.split(" ")));
   expect(rules.map(({ name }) => name).sort()).toEqual([...named].sort());
 });
 
-test.each(ruleCases)(
-  "%s is graded %s, and not known without any one of its rules",
-  async (_title, grade, names, edit) => {
-    const scenario = await scenarioOf(changeOf(edit, ruleCluster), { send: cluster.send, clock: cluster.clock });
-    const simulation = await simulate(scenario, "rules");
-    const workloads = workloadsOf(simulation);
-    const gradeBy = graderOf(simulation, findingsOf(simulation, workloads), workloads);
-    const graded = gradeBy(rules);
-    const used = new Set(graded.map(({ reason }) => reason));
-    const unused = names.split(" ").filter((name) => !used.has(name));
-    const lines = graded.filter((one) => one.grade !== "harmless").map(lineOf);
-    expect({ grade: worstGrade(graded), unused }, lines.join("\n")).toEqual({ grade, unused: [] });
-    for (const removed of used) {
-      const without = gradeBy(rules.filter(({ name }) => name !== removed));
-      const orphans = without.filter((_, at) => graded[at]?.reason === removed);
-      expect(orphans.filter((one) => one.grade !== "unknown").map(lineOf), `without ${removed}`).toEqual([]);
-    }
-    expect(new Set(gradeBy([]).map((one) => one.grade))).toEqual(new Set(["unknown"]));
-  },
-);
+test.for(cases)("%s is graded %s, and not known without any one of its rules", async ([, grade, names, edit, own]) => {
+  const { send, clock } = own === undefined ? common : await startMemoryCluster(own);
+  const scenario = await scenarioOf(changeOf(edit, own ?? ruleCluster), { send, clock });
+  const simulation = await simulate(scenario, "rules");
+  const workloads = workloadsOf(simulation);
+  const gradeBy = graderOf(simulation, findingsOf(simulation, workloads), workloads);
+  const graded = gradeBy(rules);
+  const used = new Set(graded.map(({ reason }) => reason));
+  const unused = names.split(" ").filter((name) => !used.has(name));
+  const lines = graded.filter((one) => one.grade !== "harmless").map(lineOf);
+  expect({ grade: worstGrade(graded), unused }, lines.join("\n")).toEqual({ grade, unused: [] });
+  for (const removed of used) {
+    const without = gradeBy(rules.filter(({ name }) => name !== removed));
+    const orphans = without.filter((_, at) => graded[at]?.reason === removed);
+    expect(orphans.filter((one) => one.grade !== "unknown").map(lineOf), `without ${removed}`).toEqual([]);
+  }
+  expect(new Set(gradeBy([]).map((one) => one.grade))).toEqual(new Set(["unknown"]));
+});

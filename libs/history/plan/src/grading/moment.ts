@@ -32,6 +32,7 @@ export class Moment {
   readonly #blindSpots: Set<string>;
   readonly #lists = new Map<string, ReadonlyMap<string, readonly KubeObject[]>>();
   readonly #samples = new Map<string, readonly Pod[]>();
+  readonly #values = new Map<string, { readonly value: unknown; readonly blindSpots: readonly string[] }>();
 
   /** The ids of resources that were read although they are not wholly known are added to `blindSpots`. */
   constructor(state: State, snapshot: Snapshot, blindSpots: Set<string>) {
@@ -76,6 +77,20 @@ export class Moment {
       this.list(resource, namespace).map((workload) => templateOf(this.#typeOf(resource), workload)),
     );
     return [...this.pods(namespace), ...templates];
+  }
+
+  /** Computes a value once for each key. The blind spots of that computation count for every rule that asks for the value. */
+  once<T>(key: string, compute: () => T): T {
+    let known = this.#values.get(key);
+    if (known === undefined) {
+      const earlier = [...this.#blindSpots];
+      this.#blindSpots.clear();
+      known = { value: compute(), blindSpots: [...this.#blindSpots] };
+      this.#values.set(key, known);
+      for (const resource of earlier) this.#blindSpots.add(resource);
+    }
+    for (const resource of known.blindSpots) this.#blindSpots.add(resource);
+    return known.value as T;
   }
 
   /** Returns the types of all resources that the copy holds. */

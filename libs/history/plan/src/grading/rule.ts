@@ -8,6 +8,7 @@ import type { Path } from "@keelson/history";
 import type { Workload } from "../findings/workloads.ts";
 import type { Grade } from "../grades.ts";
 import type { Blockage, ObjectRef, Outage, PendingPods, PodChange, Rejection, VolumeLoss } from "../report.ts";
+import type { Generated } from "../simulation/generated-objects.ts";
 import type { Simulation } from "../simulation/simulate.ts";
 import type { Moment } from "./moment.ts";
 
@@ -47,6 +48,8 @@ type Contents = {
   readonly finding: NewFinding;
   /** The model cannot judge something that it could before, or that is new. No rule claims that. */
   readonly doubt: { readonly text: string };
+  /** A Secret or ConfigMap is needed and missing, and the simulation has assumed that a part of the change creates it. */
+  readonly generated: Omit<Generated, "object">;
   readonly pods: { readonly change: PodChange; readonly workload: Workload };
   readonly rejected: { readonly rejection: Rejection };
   readonly blocked: { readonly blockage: Blockage };
@@ -80,6 +83,8 @@ export type RuleOf<Type extends keyof Contents> = {
   readonly kinds?: readonly string[];
   /** The rule is only asked about fields whose pattern matches. */
   readonly pattern?: RegExp;
+  /** What a harmless rule takes on trust. The report says so, before the names of the objects that the rule has claimed. */
+  readonly assumption?: string;
   /** Returns the message, which goes on from the object's name, or false if the difference is not of the rule's class. */
   readonly claim: (difference: Difference<Type>, context: Context) => string | false;
 };

@@ -3,11 +3,13 @@
 import { compareGrades } from "../grades.ts";
 import type { Rule } from "./rule.ts";
 import { accessRules } from "./rules/access.ts";
+import { chartVersionRules } from "./rules/chart-versions.ts";
 import { classRules } from "./rules/classes.ts";
 import { configurationRules } from "./rules/configuration.ts";
 import { containerRules } from "./rules/containers.ts";
 import { extensionRules } from "./rules/extensions.ts";
 import { findingRules } from "./rules/findings.ts";
+import { installationRules } from "./rules/installations.ts";
 import { lifecycleRules } from "./rules/lifecycle.ts";
 import { metadataRules } from "./rules/metadata.ts";
 import { podRules } from "./rules/pods.ts";
@@ -32,6 +34,8 @@ const all = [
   accessRules,
   classRules,
   extensionRules,
+  installationRules,
+  chartVersionRules,
 ].flat();
 
 /** The rules by which a plan is graded. */

@@ -1,6 +1,24 @@
 // Who uses an object: the pods that name it, and the pods whose rights let them reach it through the API.
-import { type JsonObject, type KubeObject, objectsAt, type Pod, resourceId, stringAt } from "@keelson/api";
-import { accountOf, admissionNeedsOf, referencesOf, rulesOfRole } from "@keelson/findings";
+import {
+  hasLabels,
+  type JsonObject,
+  type KubeObject,
+  objectsAt,
+  type Pod,
+  resourceId,
+  type ResourceType,
+  type Service,
+  stringAt,
+  stringsAt,
+} from "@keelson/api";
+import {
+  accountOf,
+  admissionNeedsOf,
+  containersOf,
+  referencesOf,
+  type ResourceRef,
+  rulesOfRole,
+} from "@keelson/findings";
 import { type Binding, type PolicyRule, type RbacSource, ruleAllows, rulesFor, type Subject } from "@keelson/rest";
 import { isBuiltIn } from "../cluster/snapshot.ts";
 import type { ObjectRef } from "../report.ts";
@@ -23,6 +41,32 @@ export function names(pod: Pod, { resource, name }: ObjectRef): boolean {
 /** Returns whether a pod or a workload's template names the object. */
 export function isUsed(moment: Moment, ref: ObjectRef): boolean {
   return moment.podsAndTemplates(ref.namespace).some((pod) => names(pod, ref));
+}
+
+/** Returns the words in the commands, arguments and variables of a pod. A word is what could be the name of an object or a host. */
+export function wordsInSettings(pod: Pod): readonly string[] {
+  return containersOf(pod as JsonObject)
+    .flatMap((container) => [
+      ...stringsAt(container, "command"),
+      ...stringsAt(container, "args"),
+      ...objectsAt(container, "env").map((variable) => stringAt(variable, "value")),
+    ])
+    .flatMap((setting) => setting.split(/[^\w.-]+/));
+}
+
+/** Returns the Services that select a pod or template. */
+export function servicesOf(moment: Moment, pod: Pod): readonly Service[] {
+  return moment.list<Service>("services", pod.metadata.namespace).filter((service) => selectsPod(service, pod));
+}
+
+/** Returns the running pods that a Service selects, with one for each template. */
+export function podsBehind(moment: Moment, service: Service): readonly Pod[] {
+  return moment.pods(service.metadata.namespace).filter((pod) => selectsPod(service, pod));
+}
+
+function selectsPod({ spec }: Service, pod: Pod): boolean {
+  const selector = spec?.selector ?? {};
+  return Object.keys(selector).length > 0 && hasLabels(pod.metadata.labels, selector);
 }
 
 /** Returns the rules that RBAC grants to a pod's account in a namespace, without those that every account has. */
@@ -66,6 +110,23 @@ export function allows(
   const { group, name = "" } = request;
   const attributes = { isResource: true, group, version: "", resource, subresource, namespace: "", name, path: "" };
   return request.verbs.some((verb) => rules.some((rule) => ruleAllows(rule, { ...attributes, verb })));
+}
+
+/** The controller of a resource is given the right to write its status by name. Whoever has it by a wildcard may be anything. */
+export function controls(rights: readonly PolicyRule[], { group, resource }: ResourceRef): boolean {
+  const named = rights.filter(({ apiGroups = [] }) => apiGroups.includes(group));
+  return allows(named, { verbs: ["update", "patch"], group, resource: `${resource}/status` });
+}
+
+/** Returns the resources whose objects tell a program with these rights what to do: Ingresses, and custom resources. */
+export function instructingTypes(moment: Moment, rights: readonly PolicyRule[]): readonly ResourceType[] {
+  return moment
+    .types()
+    .filter((type) =>
+      isBuiltIn(type)
+        ? type.kind === "Ingress" && controls(rights, type)
+        : controls(rights, type) || allows(rights, { ...type, verbs: ["watch"] }),
+    );
 }
 
 /** Returns the name of a bound claim that one of the pods mounted, and that stays while nothing uses it any more. */

@@ -18,13 +18,20 @@ import type { Write } from "../cluster/dry-runs.ts";
 import type { Scenario } from "../cluster/scenario.ts";
 import { isBuiltIn, isListed } from "../cluster/snapshot.ts";
 import { type Moment, templateOf } from "../grading/moment.ts";
-import { allows, rightsOf } from "../grading/users.ts";
+import { allows, rightsOf, wordsInSettings } from "../grading/users.ts";
 import { refOf } from "../names.ts";
 import type { ObjectRef } from "../report.ts";
 import type { Copy } from "./copy.ts";
 
 /** An object that is assumed to appear, and the part of the change that may create it. */
-export type Generated = { readonly object: ObjectRef; readonly by: ObjectRef };
+export type Generated = {
+  readonly object: ObjectRef;
+  readonly by: ObjectRef;
+  /** True if that is a hook which names the object, and which must succeed before any user of the object is written. */
+  readonly isAwaited: boolean;
+  /** The workloads and Ingresses of the change that need the object. */
+  readonly users: readonly ObjectRef[];
+};
 
 type Made = Write & { readonly wanted: KubeObject };
 
@@ -42,15 +49,24 @@ export async function assumeGenerated({ client }: Copy, scenario: Scenario): Pro
   const generated: Generated[] = [];
   for (const needs of Map.groupBy(missing, ({ ref }) => `${ref.resource}/${ref.namespace}/${ref.name}`).values()) {
     const [{ ref }] = needs as [Need & { user: Made }];
-    const maker = made.find((one) => mayCreate(one, ref, { objects, isUser: needs.some(({ user }) => user === one) }));
+    const users = [...new Set(needs.map(({ user }) => user))];
+    const makers = made.filter((one) => mayCreate(one, ref, { objects, isUser: users.includes(one) }));
+    const isFirst = (one: Made): boolean => users.every((user) => made.indexOf(one) < made.indexOf(user));
+    const hook = makers.find((one) => one.isHook === true && isFirst(one) && isToldName(one, ref, objects));
+    const maker = hook ?? makers[0];
     if (maker === undefined) continue;
     const type = ref.resource === "secrets" ? resources.secrets : resources.configmaps;
     const metadata = { namespace: ref.namespace, name: ref.name };
     const data = Object.fromEntries(needs.flatMap(({ key }) => (key === "" ? [] : [[key, ""]])));
     const { ok } = await client.create(type, { apiVersion: "v1", kind: type.kind, metadata, data } as never);
-    if (ok) generated.push({ object: refOf(type, { metadata }), by: refOf(maker.type, { metadata: maker }) });
+    const origin = { by: refOfWrite(maker), isAwaited: hook !== undefined, users: users.map(refOfWrite) };
+    if (ok) generated.push({ object: refOf(type, { metadata }), ...origin });
   }
   return generated;
+}
+
+function refOfWrite(write: Write): ObjectRef {
+  return refOf(write.type, { metadata: write });
 }
 
 function needsOf({ type, wanted, namespace }: Made): readonly Need[] {
@@ -75,6 +91,16 @@ function mayCreate(write: Made, ref: Need["ref"], { objects, isUser }: { objects
   // A pod that waits for the object cannot create it, unless it does so in an init container.
   const runsFirst = isUser ? listAt(pod, "spec", "initContainers").length > 0 : live === undefined;
   return runsFirst && allows(rightsOf(objects, pod, ref.namespace), { ...ref, name: "", verbs: ["create"] });
+}
+
+/** The right to create Secrets does not say which. A program that makes this one has its name in a setting or in its role. */
+function isToldName({ type, wanted }: Made, ref: Need["ref"], objects: Objects): boolean {
+  if (templatePathOf(type) === undefined) return false;
+  const pod = templateOf(type, wanted);
+  return (
+    wordsInSettings(pod).includes(ref.name) ||
+    rightsOf(objects, pod, ref.namespace).some(({ resourceNames = [] }) => resourceNames.includes(ref.name))
+  );
 }
 
 function hasText(value: JsonValue | undefined, text: string): boolean {

@@ -1,7 +1,7 @@
 // Runs the user's helm against the read-only view of the cluster, and reads the releases that it has stored.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type JsonValue, listAt, numberAt, parseJson, textAt } from "@keelson/api";
+import { type JsonObject, type JsonValue, listAt, numberAt, objectAt, parseJson, textAt } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import type { ManifestObject } from "@keelson/control/manifests";
 import type { Send } from "@keelson/plan";
@@ -11,8 +11,8 @@ import { type Environment, type Outcome, runProgram, temporaryFolder } from "../
 import { formatFlag, type HelmCommand } from "./arguments.ts";
 import { type ClusterView, type Rewrite, serveClusterView } from "./cluster-view.ts";
 
-/** One entry of a release's history. */
-export type Revision = { readonly revision: number; readonly status: string };
+/** One entry of a release's history. `chart` is the chart's name and version, joined by a hyphen. */
+export type Revision = { readonly revision: number; readonly status: string; readonly chart: string };
 
 /** What a Helm needs: the plan's connection, the user's environment, and the namespace of the release. */
 export type HelmOptions = { readonly send: Send; readonly env: Environment; readonly namespace: string };
@@ -86,6 +86,7 @@ export class Helm {
     const entries = listAt(jsonOf(outcome.output)).map((one) => ({
       revision: numberAt(one, "revision") ?? 0,
       status: textAt(one, "status"),
+      chart: textAt(one, "chart"),
     }));
     return entries.toSorted((a, b) => a.revision - b.revision);
   }
@@ -93,6 +94,13 @@ export class Helm {
   /** Returns the stored manifest or hooks of a revision. */
   async stored(part: "manifest" | "hooks", release: string, revision: number): Promise<readonly ManifestObject[]> {
     return objectsOf(await this.output(["get", part, `--revision=${revision}`, "--", release]));
+  }
+
+  /** Returns the values that the user gave to a revision. They may be secret. */
+  async values(release: string, revision: number): Promise<JsonObject> {
+    return objectAt(
+      jsonOf(await this.output(["get", "values", `--revision=${revision}`, "--output=json", "--", release])),
+    );
   }
 
   /** Returns whether a revision was written by server-side apply, which only Helm 4 knows of. */

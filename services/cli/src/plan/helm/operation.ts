@@ -1,7 +1,7 @@
 // Turns a command of helm into the operation that a plan simulates: it asks the user's helm for the release as it is, and for
 // the one that the command would make. `@keelson/plan` knows which writes Helm makes of the two.
 import { createNodeClock } from "@keelson/adapters/node";
-import { formatApiVersion, textAt } from "@keelson/api";
+import { formatApiVersion, jsonEqual, textAt } from "@keelson/api";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { discoverResources, readResponse } from "@keelson/control";
 import { clientOver, definedResource, type HelmOperation } from "@keelson/plan";
@@ -44,7 +44,7 @@ async function install(session: Session): Promise<Part> {
     ? { definitions: [], caveats: [] }
     : await readDefinitions(session);
   const discovery = withNewKinds(definitions.flatMap(definedResource));
-  const { isServerSide, ...rendered } = await render(helm, command, { previous: [], discovery });
+  const { isServerSide, source: _source, ...rendered } = await render(helm, command, { previous: [], discovery });
   // A dry run does not check the name.
   const last = command.action === "install" ? (await helm.history(rendered.release)).at(-1) : undefined;
   if (last !== undefined && !(isOn(command, "replace") && ["uninstalled", "failed"].includes(last.status)))
@@ -70,8 +70,15 @@ async function upgrade(session: Session): Promise<Part> {
   // After an upgrade that failed, Helm starts from the last revision that did not.
   const current = history.findLast(({ status }) => status === "deployed") ?? last;
   const previous = await helm.stored("manifest", release, current.revision);
-  const { isServerSide, ...rendered } = await render(helm, command, { previous, discovery: () => undefined });
-  return { ...rendered, action: "upgrade", previous, method: await updateMethodOf(session, { current, isServerSide }) };
+  const { isServerSide, source, ...rendered } = await render(helm, command, { previous, discovery: () => undefined });
+  const isOtherVersion =
+    current.chart.startsWith(`${source.name}-`) && current.chart !== `${source.name}-${source.version}`;
+  const isVersionOnly =
+    isOtherVersion &&
+    flagValue(command, "post-renderer") === undefined &&
+    jsonEqual(source.values, await helm.values(release, current.revision));
+  const method = await updateMethodOf(session, { current, isServerSide });
+  return { ...rendered, action: "upgrade", previous, method, isVersionOnly };
 }
 
 async function rollback(session: Session): Promise<Part> {

@@ -1,5 +1,5 @@
 // Renders a chart with helm's own dry run of the user's command, and finds the values that it generates again each time.
-import { type JsonObject, objectsAt, textAt } from "@keelson/api";
+import { type JsonObject, objectAt, objectsAt, textAt } from "@keelson/api";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { changedPaths, formatPath } from "@keelson/history";
 import type { Caveat } from "@keelson/plan/report";
@@ -15,6 +15,8 @@ export type Rendered = {
   readonly objects: readonly ManifestObject[];
   readonly hooks: readonly ManifestObject[];
   readonly isServerSide: boolean;
+  /** What it is made from: the chart, and the values that the user gives it, which may be secret. */
+  readonly source: { readonly name: string; readonly version: string; readonly values: JsonObject };
 };
 
 /** `previous` is the manifest that the command replaces. `discovery` adds the kinds that it defines first. */
@@ -68,6 +70,11 @@ async function renderedOf(output: string): Promise<Rendered> {
     objects: await objectsOf(textAt(release, "manifest")),
     hooks: await objectsOf(hooks.join("\n---\n")),
     isServerSide: textAt(release, "apply_method") === "ssa",
+    source: {
+      name: textAt(release, "chart", "metadata", "name"),
+      version: textAt(release, "chart", "metadata", "version"),
+      values: objectAt(release, "config"),
+    },
   };
 }
 

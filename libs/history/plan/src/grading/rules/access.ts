@@ -4,7 +4,8 @@ import { accountOf, rulesOfRole } from "@keelson/findings";
 import { type Binding, firstUncovered, type PolicyRule, type Subject } from "@keelson/rest";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
-import { allows, bindingOf, rightsOf } from "../users.ts";
+import { allows, bindingOf, controls, instructingTypes, rightsOf } from "../users.ts";
+import { isNodeAgent } from "./workloads.ts";
 
 const rbac = "rbac.authorization.k8s.io";
 const kinds = ["Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding"];
@@ -120,6 +121,48 @@ function takesNothing(difference: Edit, context: Context): boolean {
   return losses(difference, context).length === 0 && opening(difference, context) === false;
 }
 
+/**
+ * Returns whether rights are taken only from operators that have nothing to work on, and whose programs the chart replaces. With an
+ * object to work on, even the new version may need a right that its chart no longer gives by default.
+ */
+function takesFromIdleOperators(difference: Edit, context: Context): boolean {
+  const { before, after, simulation } = context;
+  if (!simulation.scenario.isChartVersionOnly) return false;
+  const isIdle = ({ subject }: Grant): boolean => {
+    const { kind, namespace = "", name } = subject;
+    const podsIn = (moment: Moment): readonly Pod[] =>
+      moment.podsAndTemplates(namespace).filter((pod) => accountOf(pod as JsonObject).name === name);
+    const [pod] = kind === "ServiceAccount" ? podsIn(before) : [];
+    if (pod === undefined) return false;
+    const rights = rightsOf(before, pod, namespace);
+    const types = instructingTypes(before, rights);
+    const imagesOf = ({ spec }: Pod): string => (spec?.containers ?? []).map(({ image }) => image).join();
+    const oldImages = new Set(podsIn(before).map(imagesOf));
+    return (
+      types.some((type) => controls(rights, type)) &&
+      types.every((type) => after.list(resourceId(type)).length === 0) &&
+      podsIn(after).every((one) => !oldImages.has(imagesOf(one)) && !isNodeAgent(one))
+    );
+  };
+  const lost = losses(difference, context);
+  const role = difference.type === "field" ? difference.before : difference.object;
+  return (
+    lost.length > 0 &&
+    lost.every(isIdle) &&
+    !reachesByAggregation(role, context) &&
+    disabledProgram(difference, context) === false &&
+    opening(difference, context) === false
+  );
+}
+
+const outgrown = {
+  grade: "harmless",
+  kinds,
+  assumption: "The chart's new version is assumed not to need the rights that these gave to its idle operator",
+  claim: (one: Edit, context: Context) =>
+    takesFromIdleOperators(one, context) && "takes rights from an operator that has no objects, and gets a new version",
+} as const;
+
 function lossText(difference: Edit, context: Context): string | false {
   const [grant] = losses(difference, context);
   return grant !== undefined && `takes rights from ${grant.subject.kind} ${grant.subject.name}, which may need them`;
@@ -155,6 +198,8 @@ export const accessRules: readonly Rule[] = [
     pattern,
     claim: (one, context) => takesNothing(one, context) && "takes no right from anybody",
   },
+  { name: "binding-outgrown", type: "deleted", ...outgrown },
+  { name: "rights-outgrown", type: "field", pattern, ...outgrown },
   { name: "binding-may-be-missed", grade: "unknown", type: "deleted", kinds, claim: lossText },
   { name: "rights-may-be-missed", grade: "unknown", type: "field", kinds, pattern, claim: lossText },
 ];

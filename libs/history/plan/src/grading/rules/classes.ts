@@ -2,7 +2,7 @@
 import { fieldAt, type KubeObject, stringAt } from "@keelson/api";
 import type { ObjectRef } from "../../report.ts";
 import type { Moment } from "../moment.ts";
-import type { Rule } from "../rule.ts";
+import type { Context, Difference, Rule } from "../rule.ts";
 import { isUsed } from "../users.ts";
 
 const kinds = ["PriorityClass", "RuntimeClass", "StorageClass", "IngressClass", "CSIDriver"];
@@ -13,6 +13,17 @@ function isDefault(object: KubeObject): boolean {
     fieldAt(object, "globalDefault") === true ||
     annotations.some(([key, value]) => key.endsWith("/is-default-class") && value === "true")
   );
+}
+
+/** A claim or an Ingress without a class gets nothing while there is no default. A pod runs all the same, and would get another priority. */
+function fillsGap({ ref, object }: Difference<"created">, { before }: Context): boolean {
+  if (ref.kind !== "StorageClass" && ref.kind !== "IngressClass") return false;
+  return !before.list(ref.resource).some(isDefault) && !hasUsers(before, ref, object);
+}
+
+/** Without any Ingress, nothing relies on the default class. Claims without a class also come from the templates of workloads. */
+function isIdleDefault({ ref }: Difference<"deleted">, { after }: Context): boolean {
+  return ref.kind === "IngressClass" && after.list("ingresses.networking.k8s.io").length === 0;
 }
 
 function hasUsers(moment: Moment, ref: ObjectRef, object: KubeObject): boolean {
@@ -42,6 +53,14 @@ export const classRules: readonly Rule[] = [
     claim: ({ object }) => !isDefault(object) && "is created",
   },
   {
+    name: "first-default-class-created",
+    grade: "harmless",
+    type: "created",
+    kinds,
+    claim: (one, context) =>
+      isDefault(one.object) && fillsGap(one, context) && "is the first default, and no object is without a class",
+  },
+  {
     name: "default-class-created",
     grade: "unknown",
     type: "created",
@@ -53,7 +72,9 @@ export const classRules: readonly Rule[] = [
     grade: "harmless",
     type: "deleted",
     kinds,
-    claim: ({ ref, object }, { after }) =>
-      !isDefault(object) && !hasUsers(after, ref, object) && "is deleted, and nothing names it",
+    claim: (one, context) =>
+      (!isDefault(one.object) || isIdleDefault(one, context)) &&
+      !hasUsers(context.after, one.ref, one.object) &&
+      "is deleted, and nothing names it",
   },
 ];

@@ -13,7 +13,7 @@ import {
 import { containersOf } from "@keelson/findings";
 import { valueAt } from "@keelson/history";
 import { templateOf } from "../moment.ts";
-import type { Difference, Rule } from "../rule.ts";
+import type { Difference, FieldEdit, Rule } from "../rule.ts";
 import { isNodeAgent, isRolledOut, workloadKinds as kinds } from "./workloads.ts";
 
 function inContainer(fields: string): RegExp {
@@ -28,7 +28,12 @@ export function splitImage(image: string): { readonly repository: string; readon
 }
 
 /** Returns why a new image is more than a new version of the same program, on which nothing else depends. */
-function imageRisk({ resourceType, after, from, to }: Difference<"field">): string | undefined {
+export function imageRisk({
+  resourceType,
+  after,
+  from,
+  to,
+}: Pick<FieldEdit, "resourceType" | "after" | "from" | "to">): string | undefined {
   const [old, now] = [splitImage(textAt(from)), splitImage(textAt(to))];
   const pod = templateOf(resourceType, after);
   if (old.repository !== now.repository)
@@ -63,7 +68,8 @@ function probesOf({ before, after, path }: Difference<"field">): readonly (JsonV
   return [before, after].map((workload) => valueAt(workload as JsonObject, probePath));
 }
 
-const settings = inContainer(String.raw`(?:args|command|env|envFrom)\b`);
+/** This matches the fields with which a container tells its program what to do. */
+export const settingFields = inContainer(String.raw`(?:args|command|env|envFrom)\b`);
 
 /** The rules about the containers of a pod template. */
 export const containerRules: readonly Rule[] = [
@@ -96,7 +102,7 @@ export const containerRules: readonly Rule[] = [
     grade: "harmless",
     type: "field",
     kinds,
-    pattern: settings,
+    pattern: settingFields,
     claim: (one) => onlyFollowsImage(one) && "names another version of an image in a setting",
   },
   {
@@ -104,7 +110,7 @@ export const containerRules: readonly Rule[] = [
     grade: "unknown",
     type: "field",
     kinds,
-    pattern: settings,
+    pattern: settingFields,
     claim: () => "starts its program with other settings, and no program runs in a simulation",
   },
   {

@@ -34,7 +34,7 @@ function covers(rule: JsonObject, { group, resource }: ResourceType): boolean {
 }
 
 /** Returns whether any object exists of the resources that the webhooks are asked about. */
-function guardsObjects(configuration: KubeObject, moment: Moment): boolean {
+export function guardsObjects(configuration: KubeObject, moment: Moment): boolean {
   const rules = objectsAt(configuration, "webhooks").flatMap((webhook) => objectsAt(webhook, "rules"));
   return moment
     .types()

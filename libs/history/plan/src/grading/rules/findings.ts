@@ -68,7 +68,7 @@ function stopsWorking({ ref, finding, chain }: Difference<"finding">, { before, 
 }
 
 /** An operator may add the pods of a new Service, and until then nothing that worked has stopped. */
-function isNewEmptyService({ ref, finding }: Difference<"finding">, { before }: Context): boolean {
+export function isNewEmptyService({ ref, finding }: Difference<"finding">, { before }: Context): boolean {
   return finding.reason === "SelectsNoPod" && before.get(ref.resource, ref.namespace, ref.name) === undefined;
 }
 

@@ -1,12 +1,11 @@
 // Grades the creation and deletion of workloads. The model finds those who name what goes away. These rules are about the others: the
 // Services that select a new workload by accident, and all that depends on an old one without saying so.
-import { controllerOf, hasLabels, type Pod, resourceId, type ResourceType, type Service } from "@keelson/api";
+import { controllerOf, hasLabels, type Pod, resourceId, type ResourceType } from "@keelson/api";
 import { isActive, isReady } from "@keelson/controllers";
-import type { PolicyRule } from "@keelson/rest";
 import { isBuiltIn } from "../../cluster/snapshot.ts";
-import { type Moment, templateOf } from "../moment.ts";
+import { templateOf } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
-import { abandonedClaim, allows, rightsOf } from "../users.ts";
+import { abandonedClaim, controls, instructingTypes, rightsOf, servicesOf } from "../users.ts";
 import { splitImage } from "./containers.ts";
 import { servesApiServer } from "./services.ts";
 import { isNodeAgent, workloadKinds as kinds } from "./workloads.ts";
@@ -22,13 +21,6 @@ function runsSameProgram(a: Pod, b: Pod): boolean {
     spec?.containers.map(({ image = "" }) => splitImage(image).repository),
   );
   return ours.some((repository) => theirs.includes(repository));
-}
-
-function servicesOf(moment: Moment, pod: Pod): readonly Service[] {
-  return moment.list<Service>("services", pod.metadata.namespace).filter(({ spec }) => {
-    const selector = spec?.selector ?? {};
-    return Object.keys(selector).length > 0 && hasLabels(pod.metadata.labels, selector);
-  });
 }
 
 /** Returns an older Service that selects the new pods as well as others. A canary does that on purpose, with the same program. */
@@ -69,12 +61,6 @@ function claimLeftBySuccessor(deletion: Deletion, context: Context): string | un
   return claim !== undefined && hasSuccessor(deletion, context) ? claim : undefined;
 }
 
-/** The controller of a resource is given the right to write its status by name. Whoever has it by a wildcard may be anything. */
-function controls(rights: readonly PolicyRule[], { group, resource }: ResourceType): boolean {
-  const named = rights.filter(({ apiGroups = [] }) => apiGroups.includes(group));
-  return allows(named, { verbs: ["update", "patch"], group, resource: `${resource}/status` });
-}
-
 /** Returns a resource whose objects stay, while their only controller goes. */
 function resourceLeftBehind(deletion: Deletion, context: Context): string | undefined {
   if (!wasRunning(deletion, context)) return undefined;
@@ -100,15 +86,9 @@ function whyMissed(deletion: Deletion, context: Context): string | undefined {
   const claim = claimLeftBySuccessor(deletion, context);
   if (claim !== undefined) return `leaves its data in persistentvolumeclaim/${claim}`;
   if (hasSuccessor(deletion, context)) return undefined;
-  const rights = rightsOf(before, pod, namespace);
-  const watched = after
-    .types()
-    .filter((type) =>
-      isBuiltIn(type)
-        ? type.kind === "Ingress" && controls(rights, type)
-        : controls(rights, type) || allows(rights, { ...type, verbs: ["watch"] }),
-    )
-    .find((type) => after.list(resourceId(type)).length > 0);
+  const watched = instructingTypes(after, rightsOf(before, pod, namespace)).find(
+    (type) => after.list(resourceId(type)).length > 0,
+  );
   if (watched !== undefined) return `may act on the ${resourceId(watched)} that remain`;
   const isForApiServer = servicesOf(before, pod).some(({ metadata }) =>
     servesApiServer(before, { namespace, name: metadata.name ?? "" }),

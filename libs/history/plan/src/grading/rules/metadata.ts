@@ -40,19 +40,17 @@ function selectsBy(value: JsonValue | undefined, key: string): boolean {
   return Object.values(value).some((inner) => selectsBy(inner, key));
 }
 
-const selectedKeys = new WeakMap<Moment, Map<string, boolean>>();
-
 /** Pods are selected within their namespace, and by objects outside of any. The policies of other namespaces can select them too. */
 function isSelectedBy(moment: Moment, namespace: string, key: string): boolean {
-  const known = selectedKeys.get(moment) ?? new Map<string, boolean>();
-  selectedKeys.set(moment, known);
-  const objects: readonly KubeObject[] = [
-    ...selecting.flatMap((resource) => moment.list(resource, resource.startsWith("networkpolicies") ? "" : namespace)),
-    ...moment.pods(namespace),
-  ];
-  const isSelected = known.get(`${namespace} ${key}`) ?? objects.some((one) => selectsBy(one as JsonValue, key));
-  known.set(`${namespace} ${key}`, isSelected);
-  return isSelected;
+  return moment.once(`selected by ${namespace} ${key}`, () => {
+    const objects: readonly KubeObject[] = [
+      ...selecting.flatMap((resource) =>
+        moment.list(resource, resource.startsWith("networkpolicies") ? "" : namespace),
+      ),
+      ...moment.pods(namespace),
+    ];
+    return objects.some((one) => selectsBy(one as JsonValue, key));
+  });
 }
 
 /** A key without a prefix is private to the user, says Kubernetes. The selectors of custom resources are not seen, though. */

@@ -25,7 +25,8 @@ function selects(object: KubeObject, pod: Pod): boolean {
   return labelsMatch(selector as LabelSelector | undefined, pod.metadata.labels ?? {});
 }
 
-function selectedPods(moment: Moment, object: KubeObject): readonly Pod[] {
+/** Returns the pods and templates that a NetworkPolicy or a budget selects. */
+export function selectedPods(moment: Moment, object: KubeObject): readonly Pod[] {
   return moment.podsAndTemplates(object.metadata.namespace).filter((pod) => selects(object, pod));
 }
 

@@ -4,16 +4,30 @@ import {
   childAt,
   type EndpointSlice,
   jsonEqual,
+  type JsonObject,
   type KubeObject,
   listAt,
+  numberAt,
   objectsAt,
+  type Pod,
+  resourceId,
+  resources,
   type Service,
   stringAt,
 } from "@keelson/api";
+import { declaredTargetOf, referencesOf } from "@keelson/findings";
 import type { ObjectRef } from "../../report.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
-import { hasCustomResources, isSystemNamespace } from "../users.ts";
+import {
+  controls,
+  hasCustomResources,
+  instructingTypes,
+  isSystemNamespace,
+  podsBehind,
+  rightsOf,
+  wordsInSettings,
+} from "../users.ts";
 
 const kinds = ["Service"];
 
@@ -26,7 +40,8 @@ export function readyEndpoints(moment: Moment, { namespace, name }: Pick<ObjectR
     .filter(({ conditions }) => conditions?.ready !== false);
 }
 
-function isExposed(service: KubeObject): boolean {
+/** Returns whether clients outside the cluster can reach a Service. */
+export function isExposed(service: KubeObject): boolean {
   return (
     /^(?:LoadBalancer|NodePort)$/.test(stringAt(service, "spec", "type")) ||
     listAt(service, "spec", "externalIPs").length > 0
@@ -59,11 +74,52 @@ export function servesApiServer(moment: Moment, { namespace, name }: Pick<Object
   );
 }
 
-function onlyRenamesPorts({ before, after }: Difference<"field">): boolean {
+function hasSamePorts({ before, after }: Difference<"field">, ...ignored: readonly string[]): boolean {
+  const blanks = Object.fromEntries(ignored.map((field) => [field, ""]));
   const [old, now] = [before, after].map((service) =>
-    objectsAt(service, "spec", "ports").map((port) => ({ ...port, name: "" })),
+    objectsAt(service, "spec", "ports").map((port) => ({ ...port, ...blanks })),
   );
   return jsonEqual(old, now);
+}
+
+/** A target may be written as a name or as a number. During a rollout, either must lead to the same port of old and new pods. */
+function hasSameTargets(edit: Difference<"field">, { before, after }: Context): boolean {
+  if (hasSamePorts(edit, "name")) return true;
+  const pods = [...podsBehind(before, edit.before as Service), ...podsBehind(after, edit.after as Service)];
+  const targetsIn = (pod: Pod, service: KubeObject): readonly (number | undefined)[] =>
+    objectsAt(service, "spec", "ports").map(
+      (port) => numberAt(port, "targetPort") ?? numberAt(declaredTargetOf(pod as JsonObject, port), "containerPort"),
+    );
+  const isSameIn = (pod: Pod): boolean => {
+    const [old, now] = [targetsIn(pod, edit.before), targetsIn(pod, edit.after)];
+    return old.every((target, at) => target !== undefined && target === now[at]);
+  };
+  return hasSamePorts(edit, "name", "targetPort") && pods.length > 0 && pods.every(isSameIn);
+}
+
+/**
+ * An ingress controller answers on the ports of HTTP with what routes tell it. If there is no route, and it has no file or setting
+ * that could be one, then its address serves nothing, and may go with its pods.
+ */
+function isIdleProxy({ object }: Difference<"deleted">, { before, after }: Context): boolean {
+  const service = object as Service;
+  if (!objectsAt(object, "spec", "ports").every(({ port }) => port === 80 || port === 443)) return false;
+  const isIdle = (pod: Pod): boolean => {
+    const rights = rightsOf(before, pod, service.metadata.namespace ?? "");
+    const hasRoutes = instructingTypes(before, rights).some((type) => before.list(resourceId(type)).length > 0);
+    return controls(rights, resources.ingresses) && !hasRoutes && !mayHaveOwnRoutes(pod, after);
+  };
+  const pods = podsBehind(before, service);
+  return pods.length > 0 && podsBehind(after, service).length === 0 && pods.every(isIdle);
+}
+
+/** Routes can also come from a mounted file, or from a setting that names a Service as the default backend. */
+function mayHaveOwnRoutes(pod: Pod, moment: Moment): boolean {
+  const hasFiles =
+    pod.spec?.volumes?.some(({ hostPath }) => hostPath !== undefined) === true ||
+    referencesOf(pod as JsonObject).some(({ ref }) => ref.resource !== "secrets" && ref.name !== "kube-root-ca.crt");
+  const named = new Set(wordsInSettings(pod).map((word) => word.split(".")[0]));
+  return hasFiles || moment.list("services").some(({ metadata }) => named.has(metadata.name));
 }
 
 /** A port's name counts in the DNS records of a headless Service, in an Ingress, and for the operators of monitors and meshes. */
@@ -110,9 +166,19 @@ export const serviceRules: readonly Rule[] = [
     grade: "outage",
     type: "deleted",
     kinds,
-    claim: ({ ref, object }, context) =>
-      servesOutside(object, ref, context) &&
-      `is a ${stringAt(object, "spec", "type")} with ready endpoints, and its clients outside the cluster lose it`,
+    claim: (one, context) =>
+      servesOutside(one.object, one.ref, context) &&
+      !isIdleProxy(one, context) &&
+      `is a ${stringAt(one.object, "spec", "type")} with ready endpoints, and its clients outside the cluster lose it`,
+  },
+  {
+    name: "idle-proxy-deleted",
+    grade: "harmless",
+    type: "deleted",
+    kinds,
+    assumption: "These lead to an ingress controller, which is assumed to serve nothing, because no route exists",
+    claim: (one, context) =>
+      isExposed(one.object) && isIdleProxy(one, context) && "is deleted with an ingress controller that has no route",
   },
   {
     name: "dns-service-deleted",
@@ -152,7 +218,8 @@ export const serviceRules: readonly Rule[] = [
     type: "field",
     kinds,
     pattern: /^spec\.ports\[\]$/,
-    claim: (one) => one.from === undefined && !closesWayIn(one) && !onlyRenamesPorts(one) && "has another port",
+    claim: (one) =>
+      one.from === undefined && !closesWayIn(one) && !hasSamePorts(one, "name", "targetPort") && "has another port",
   },
   {
     name: "port-renamed",
@@ -160,7 +227,9 @@ export const serviceRules: readonly Rule[] = [
     type: "field",
     kinds,
     pattern: /^spec\.ports\b/,
-    claim: (one, { after }) =>
-      onlyRenamesPorts(one) && !mayUsePortNames(after, one.after) && "renames a port, which nothing calls by name",
+    claim: (one, context) =>
+      hasSameTargets(one, context) &&
+      (hasSamePorts(one, "targetPort") || !mayUsePortNames(context.after, one.after)) &&
+      "keeps the numbers and targets of its ports, and any name by which they are called",
   },
 ];
