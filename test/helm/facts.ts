@@ -72,7 +72,26 @@ function contentOf(object: KubeObject): string {
   return formatApiJson([rest, metadata.labels, annotations]);
 }
 
-/** Returns the same lines from a plan. */
+/**
+ * Returns the harm that an operation was seen to do. `interrupted` has the Services that lost their last endpoint. One that the
+ * operation itself removes does not count.
+ */
+export function harmsOf(before: State, after: State, interrupted: readonly string[]): readonly string[] {
+  const isGone = (key: string): boolean => after.get(key)?.metadata.deletionTimestamp !== undefined || !after.has(key);
+  const keysOf = (state: State, kind: string): readonly string[] =>
+    [...state.keys()].filter((key) => key.startsWith(`${kind} `));
+  const hasLostClass = (key: string): boolean => {
+    const classKey = `IngressClass /${textAt(after.get(key) as JsonObject, "spec", "ingressClassName")}`;
+    return before.has(classKey) && isGone(classKey);
+  };
+  return [
+    ...interrupted.flatMap((name) => (isGone(`Service ${name}`) ? [] : `Service ${name} had no ready endpoint`)),
+    ...keysOf(before, "PersistentVolumeClaim").flatMap((key) => (isGone(key) ? `${key} is deleted` : [])),
+    ...keysOf(after, "Ingress").flatMap((key) => (hasLostClass(key) ? `${key} has lost its class` : [])),
+  ];
+}
+
+/** Returns the same lines as `differences`, from a plan. */
 export function predicted({ objects, pods }: Report): readonly string[] {
   const keyOf = ({ object }: { readonly object: Report["objects"][number]["object"] }): string =>
     `${object.kind} ${object.namespace}/${object.name}`;

@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { isHarm, type Report } from "@keelson/plan/report";
 import { nameOf, verdictText } from "@keelson/plan/sections";
-import { differences, observe, predicted } from "./facts.ts";
+import { differences, harmsOf, observe, predicted } from "./facts.ts";
 import { type Upstream, withUpstream } from "./upstream.ts";
 
 const { values, positionals } = parseArgs({
@@ -22,7 +22,7 @@ const { values, positionals } = parseArgs({
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const keelson = join(import.meta.dirname, "../../services/cli/src/main.ts");
 
-/** Resolves with whether the plan named exactly what then happened. */
+/** Resolves with whether the plan named exactly what then happened, and failed the default gate only if harm was seen. */
 async function judge(
   upstream: Upstream,
   words: readonly string[],
@@ -32,9 +32,12 @@ async function judge(
   const before = await observe(upstream.client);
   const plan = await upstream.run(process.execPath, [keelson, "plan", "helm", ...words, "--json"]);
   const touched = differences(before, await observe(upstream.client));
+  upstream.takeInterrupted();
   const real = await upstream.run("helm", [...words, "--timeout=60s"]);
   await upstream.rest();
-  const happened = differences(before, await observe(upstream.client));
+  const after = await observe(upstream.client);
+  const happened = differences(before, after);
+  const harms = harmsOf(before, after, upstream.takeInterrupted());
   await afterwards?.();
   if (plan.output === "") {
     print(`MISS  ${title}: ${plan.errors.trim()}`);
@@ -46,6 +49,8 @@ async function judge(
     "changed by the plan": touched,
     "not predicted": happened.filter((fact) => !expected.includes(fact)),
     "did not happen": expected.filter((fact) => !happened.includes(fact)),
+    "harm that was not predicted": isHarm(report.grade) ? [] : harms,
+    "harm that was not seen": isHarm(report.grade) && real.code === 0 && harms.length === 0 ? [report.grade] : [],
     "helm's outcome":
       (real.code === 0) === (report.rejected.length === 0) ? [] : [real.errors.trim() || "it succeeded"],
   };
@@ -55,6 +60,7 @@ async function judge(
   );
   for (const [label, lines] of Object.entries(problems))
     if (lines.length > 0) print(`    ${label}: ${lines.join("; ")}`);
+  if (harms.length > 0) print(`    seen: ${harms.join("; ")}`);
   for (const { grade, object, reason, message } of report.consequences)
     if (isHarm(grade) || (values.verbose && grade === "unknown"))
       print(`    ${grade} (${reason}): ${object ? nameOf(object) : ""} ${message}`);

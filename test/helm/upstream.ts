@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock } from "@keelson/adapters/node";
-import { type KubeObject, resources, type ResourceType } from "@keelson/api";
+import { changed, type EndpointSlice, type KubeObject, resources, type ResourceType } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { type ApiClient, createInformers, createPatientClient, type Informers, loadKubeconfig } from "@keelson/control";
 import { manifest, node, patched } from "@keelson/plan/testing";
@@ -21,6 +21,8 @@ export type Upstream = {
   readonly client: ApiClient;
   readonly run: (program: string, args: readonly string[]) => Promise<{ code: number; output: string; errors: string }>;
   readonly rest: () => Promise<void>;
+  /** Returns the Services, as `NAMESPACE/NAME`, that have lost their last ready endpoint since the last call. */
+  readonly takeInterrupted: () => readonly string[];
 };
 
 const quietMs = 5_000;
@@ -42,6 +44,7 @@ export async function withUpstream<Result>(use: (upstream: Upstream) => Promise<
     runKubelets(client, informers, scope, new Set());
     finishJobs(client, informers, scope);
     provisionDisks(client, informers, scope);
+    const takeInterrupted = followInterruptions(informers);
     let activeMs = 0;
     informers.of(resources.pods).onChange(() => (activeMs = Date.now()));
     informers.start(scope);
@@ -76,12 +79,33 @@ export async function withUpstream<Result>(use: (upstream: Upstream) => Promise<
           resolve({ code: Number(error?.code ?? 0), output, errors }),
         );
       });
-    return await use({ client, run, rest });
+    return await use({ client, run, rest, takeInterrupted });
   } finally {
     await scope.stop();
     client.close();
     await plane.stop();
   }
+}
+
+function followInterruptions(informers: Informers): Upstream["takeInterrupted"] {
+  const served = new Set<string>();
+  const interrupted = new Set<string>();
+  const serviceOf = ({ metadata }: EndpointSlice): string =>
+    `${metadata.namespace}/${metadata.labels?.["kubernetes.io/service-name"]}`;
+  const slices = informers.of(resources.endpointslices);
+  slices.onChange((change) => {
+    const service = serviceOf(changed(change));
+    const isServed = slices
+      .list()
+      .some((slice) => serviceOf(slice) === service && slice.endpoints?.some(({ conditions }) => conditions?.ready));
+    if (isServed) served.add(service);
+    else if (served.delete(service)) interrupted.add(service);
+  });
+  return () => {
+    const services = [...interrupted];
+    interrupted.clear();
+    return services;
+  };
 }
 
 function finishJobs(client: ApiClient, informers: Informers, scope: Scope): void {
