@@ -8,7 +8,7 @@ import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock } from "@keelson/adapters/node";
-import { resources, type ResourceType } from "@keelson/api";
+import { conditionOf, resources, type ResourceType, stringAt } from "@keelson/api";
 import { createPrng, must } from "@keelson/base";
 import { ApiTransport, createInformers, createPatientClient, type Informers, loadKubeconfig } from "@keelson/control";
 import { type Change, planChange, type Send } from "@keelson/plan";
@@ -35,11 +35,18 @@ export type Result = Comparison & {
 /** Longer than the scheduler's backoff and a Job's first one. */
 const quietMs = 25_000;
 const waitMsMax = 600_000;
+/** A controller's delays double, so one that has failed for a minute tries again within this time. */
+const backoffMsMax = 180_000;
 
 /** Upstream's timings are shortened, which changes how long things take but not what happens. */
 const shortened = {
   apiserver: { "default-unreachable-toleration-seconds": 5, "default-not-ready-toleration-seconds": 5 },
-  controllerManager: { "node-monitor-grace-period": "40s", "node-eviction-rate": 100, "leader-elect": "false" },
+  controllerManager: {
+    "node-monitor-grace-period": "40s",
+    "node-eviction-rate": 100,
+    "resource-quota-sync-period": "5s",
+    "leader-elect": "false",
+  },
 };
 
 /** `runs` is as `--runs` of `keelson plan`. */
@@ -82,6 +89,7 @@ export async function runBatch(
       informers.get(resources.nodes, name)?.spec?.taints?.some(({ effect }) => effect === "NoExecute") === true;
     await eventually("the taints of the lost nodes", async () => [...lost].every(isTainted), waitMsMax);
     await rest();
+    if (await outwaitQuotas(informers, cases)) await rest();
     const findingsAfter = await findingsIn(client, clock);
     return observed.map(({ one, report, factsAfter }, at) => ({
       one,
@@ -186,6 +194,22 @@ function changeOf({ name: namespace, action, isServerSide }: Case): Change {
 async function perform(kubectl: Kubectl, { name, action, isServerSide }: Case): Promise<string> {
   if (action.verb === "apply") return kubectl(applyWords(isServerSide), action.objects);
   return action.verb === "delete" ? kubectl(["delete", action.resource, action.name, "-n", name, "--wait=false"]) : "";
+}
+
+/**
+ * A pod on a lost node never goes, but stops counting towards its quota a minute after its eviction. The controller whose pod that quota
+ * rejected tries again only after its backoff, and nothing moves until then. Resolves with whether there was anything to wait for.
+ */
+async function outwaitQuotas(informers: Informers, cases: readonly Case[]): Promise<boolean> {
+  const namespaces = cases.flatMap(({ name, action }) => (action.verb === "lose" ? name : []));
+  const isRejected = (): boolean =>
+    namespaces
+      .flatMap((namespace) => informers.list(resources.replicasets, namespace))
+      .some((set) => stringAt(conditionOf(set, "ReplicaFailure"), "message").includes("exceeded quota"));
+  const wasRejected = isRejected();
+  const endMs = Date.now() + backoffMsMax;
+  while (isRejected() && Date.now() < endMs) await sleep(1_000);
+  return wasRejected;
 }
 
 /** The result resolves when nothing has been created, deleted, placed or started for a while. */
