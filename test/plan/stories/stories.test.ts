@@ -11,7 +11,11 @@ const stories = [...storageStories, ...trafficStories, ...workloadStories];
 test.each(stories)("$summary", async ({ cluster: objects, change, grade, objects: named }) => {
   const cluster = await startMemoryCluster([node("a", "east"), node("b", "west"), storageClass("disk"), ...objects]);
   // Many of these came with a new version of a chart, of which a plan assumes the most. No story may hide behind that.
-  const report = await planChange(changeOf({ ...change, isVersionOnly: true }, objects), { send: cluster.send, clock: cluster.clock, runs: 1 });
+  const report = await planChange(changeOf({ ...change, isVersionOnly: true }, objects), {
+    send: cluster.send,
+    clock: cluster.clock,
+    runs: 1,
+  });
   const worst = report.consequences
     .filter((one) => one.grade === report.grade)
     .map(({ object, message }) => ({ name: `${object?.kind.toLowerCase()}/${object?.name}`, message }));

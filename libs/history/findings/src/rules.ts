@@ -85,6 +85,7 @@ export function isJudgedByConditions(resource: ResourceRef): boolean {
 
 /** The check for a resource. One that has none of its own is judged by its conditions. */
 export function checkOf(resource: ResourceRef): Check {
-  if (["secrets", "configmaps"].includes(resourceName(resource))) return ofKeys;
-  return checks.get(resourceName(resource)) ?? (isCustom(resource) ? custom : builtin);
+  const name = resourceName(resource);
+  if (name === "secrets" || name === "configmaps") return ofKeys;
+  return checks.get(name) ?? (isCustom(resource) ? custom : builtin);
 }

@@ -35,8 +35,9 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
   const thinned = new Set<number>();
   const log: { readonly revision: number; readonly event: mvccpb.Event; readonly cause: unknown }[] = [];
   const versions = new Map<string, Version[]>();
-  /** Every key that was ever written, in order. */
+  /** Every key that was ever written is in one of these. Only a read of a range puts them in order, and many users make none. */
   const keys: Uint8Array[] = [];
+  const unorderedKeys: Uint8Array[] = [];
   const causes: unknown[] = [];
   const waiting = new Set<() => void>();
 
@@ -57,7 +58,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
       createRevision: before?.createRevision ?? revision,
       version: (before?.version ?? 0) + 1,
     };
-    if (earlier.length === 0) keys.splice(firstFrom(keys, key), 0, key);
+    if (earlier.length === 0) unorderedKeys.push(key);
     earlier.push({ revision, entry: value === undefined ? undefined : entry });
     versions.set(name, earlier);
     const kv = { ...entry, lease: 0n };
@@ -76,6 +77,11 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     return revision;
   };
 
+  const keysBetween = (from: Uint8Array, end: Uint8Array): readonly Uint8Array[] => {
+    for (const key of unorderedKeys.splice(0)) keys.splice(firstFrom(keys, key), 0, key);
+    return keys.slice(firstFrom(keys, from), end[0] === 0 ? undefined : firstFrom(keys, end));
+  };
+
   const rangeSince = async (
     oldest: number,
     from: Uint8Array,
@@ -85,8 +91,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     const at = options.revision === undefined || options.revision === 0 ? revision : options.revision;
     if (at < oldest) throw new AppError("store.compacted", "compacted");
     if (at > revision) throw new AppError("store.future", "future");
-    const inside =
-      end.length === 0 ? [from] : keys.slice(firstFrom(keys, from), end[0] === 0 ? undefined : firstFrom(keys, end));
+    const inside = end.length === 0 ? [from] : keysBetween(from, end);
     const entries = inside.flatMap((key) => keptAt(key, at) ?? []);
     const limit = options.limit ?? 0;
     return {

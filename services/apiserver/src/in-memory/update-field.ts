@@ -27,11 +27,29 @@ export async function updateField(objects: ObjectStore, update: FieldUpdate): Pr
 
 function updated(old: KubeObject, { kind, field, wanted }: FieldUpdate): KubeObject | undefined {
   if (kind.definition === undefined || !jsonEqual(withField(wanted, field, old[field]), old)) return undefined;
-  const conformed = conform({ [field]: wanted[field] }, kind.definition);
-  if (!conformed.ok) return undefined;
-  const next = withField(old, field, conformed.value[field]);
+  const conformed = conformedField(old, { field, wanted, definition: kind.definition });
+  if (conformed === undefined) return undefined;
+  const next = withField(old, field, conformed.value);
   if (field === "status") return strategyOf(kind).prepareForUpdate(next, old, "status");
   const { namespace = "", name = "" } = old.metadata;
   const finished = finishUpdate(next, old, { kind, namespace, name, subresource: "" }, strategyOf(kind));
   return finished.ok ? finished.object : undefined;
+}
+
+/** Returns the field as it is stored. Most items of a list stay as they were, and are taken over instead of being copied. */
+function conformedField(
+  old: KubeObject,
+  { field, wanted, definition }: Omit<FieldUpdate, "kind"> & { readonly definition: string },
+): { readonly value: unknown } | undefined {
+  const value = wanted[field];
+  const stored = old[field];
+  if (!Array.isArray(value) || !Array.isArray(stored) || value.length === 0) {
+    const whole = conform({ [field]: value }, definition);
+    return whole.ok ? { value: whole.value[field] } : undefined;
+  }
+  const isKept = value.map((item, at) => jsonEqual(item, stored[at]));
+  const changed = conform({ [field]: value.filter((_, at) => !isKept[at]) }, definition);
+  if (!changed.ok) return undefined;
+  const items = (changed.value[field] ?? []) as unknown[];
+  return { value: isKept.map((kept, at): unknown => (kept ? stored[at] : items.shift())) };
 }

@@ -8,6 +8,7 @@ import type { Command } from "../command.ts";
 import { historyCommand } from "../history/history-command.ts";
 import { planFlags, type PlanRun, usage } from "../plan/flags.ts";
 import { isHelmCommand, splitHelmCommand } from "../plan/helm/arguments.ts";
+import { optimizeLater } from "../plan/optimize-later.ts";
 
 const description = `Copies the cluster's objects into memory, makes the change there, and runs the controllers and the scheduler on the copy.
 The cluster gets only reads and dry runs. SELECTOR is a node's name, a zone's name or a label selector of nodes.
@@ -63,6 +64,7 @@ function commandFor(readChange: ReadChange): Command {
       const { change, caveats } = await readChange(run, send);
       // This loads a whole control plane.
       const { planChange } = await import("@keelson/plan");
+      optimizeLater();
       const report = await planChange(change, {
         send,
         caveats,

@@ -26,6 +26,7 @@ export class Cluster {
   readonly #collections = new Map<string, Collection>();
   readonly #reads: ReadonlySet<string>;
   readonly #unreadable: ReadonlyMap<string, Unreadable>;
+  readonly #failedResources: ReadonlySet<string>;
   readonly #logs: ReadonlyMap<string, readonly Log[]>;
   readonly #cache = new Map<unknown, Map<string, unknown>>();
 
@@ -34,19 +35,24 @@ export class Cluster {
     this.nowMs = input.nowMs;
     this.#reads = new Set(input.reads === "everything" ? [] : input.reads.map(readKey));
     this.#unreadable = new Map((input.unreadable ?? []).map((one) => [readKey(one.read), one]));
+    this.#failedResources = new Set(input.unreadable?.map(({ read }) => resourceName(read)));
     this.#logs = Map.groupBy(input.logs ?? [], ({ namespace, pod }) => `${namespace}/${pod}`);
     for (const found of input.objects) this.#add(found);
   }
 
   #add(found: Found): void {
     const { namespace, name } = found.ref;
-    const collection: Collection = this.#collections.get(resourceName(found.ref)) ?? {
-      all: [],
-      byNamespace: new Map(),
-    };
-    this.#collections.set(resourceName(found.ref), collection);
-    const named = collection.byNamespace.get(namespace) ?? new Map<string, Found>();
-    collection.byNamespace.set(namespace, named);
+    const resource = resourceName(found.ref);
+    let collection = this.#collections.get(resource);
+    if (collection === undefined) {
+      collection = { all: [], byNamespace: new Map() };
+      this.#collections.set(resource, collection);
+    }
+    let named = collection.byNamespace.get(namespace);
+    if (named === undefined) {
+      named = new Map();
+      collection.byNamespace.set(namespace, named);
+    }
     if (named.has(name)) return;
     named.set(name, found);
     collection.all.push(found);
@@ -91,15 +97,17 @@ export class Cluster {
 
   /** Whether `list` returns all that exist. A rule that concludes something from an absence must ask this. */
   isListed(resource: string, namespace: string, namePrefix = ""): boolean {
+    if (this.#isWhole(resource)) return true;
     const ref = builtinRef(resource, namespace, "");
     return this.covers(namePrefix === "" ? ref : { ...ref, namePrefix });
   }
 
   /** Whether the input has the answer to a read. If not, the read is remembered as missed or refused. */
   covers(read: Read): boolean {
+    const resource = resourceName(read);
+    if (this.#isWhole(resource)) return true;
     // Names also come from logs and from custom resources. No object has one that would change the path of a request.
     if ([read.namespace, read.name].some((name) => pathSegmentProblems(name).length > 0)) return true;
-    const resource = resourceName(read);
     const keys = [readKey(read), `${resource}/${read.namespace}//`, `${resource}///`];
     if (keys.some((key) => this.#reads.has(key))) return true;
     const isEverything = this.#input.reads === "everything";
@@ -110,6 +118,11 @@ export class Cluster {
     else if (isEverything) return true;
     else this.missed.set(readKey(read), read);
     return false;
+  }
+
+  /** Whether every read of a resource has its answer, which spares the rules' most frequent question any further work. */
+  #isWhole(resource: string): boolean {
+    return this.#input.reads === "everything" && !this.#failedResources.has(resource);
   }
 
   /** Whether the read of exactly this object failed, so that what is at hand may be only its metadata. */
@@ -126,7 +139,7 @@ export class Cluster {
 
   /** The logs of a pod that were given. */
   logsOf({ namespace, name }: ObjectRef): readonly Log[] {
-    return this.#logs.get(`${namespace}/${name}`) ?? [];
+    return this.#logs.size === 0 ? [] : (this.#logs.get(`${namespace}/${name}`) ?? []);
   }
 
   /** The served kinds. */
@@ -147,13 +160,15 @@ export class Cluster {
   }
 
   /** The object that controls this one. */
-  controllerOf({ ref, object }: Found): Found | undefined {
+  controllerOf({ ref: { namespace }, object }: Found): Found | undefined {
     const owner = controllerReference(object);
     if (owner === undefined) return undefined;
-    const group = parseApiVersion(textAt(owner, "apiVersion"))?.group ?? "";
-    const { namespace } = ref;
-    const ownerRef = this.refOfKind({ group, kind: textAt(owner, "kind"), namespace, name: textAt(owner, "name") });
-    return ownerRef && this.get(ownerRef);
+    // The pods of a workload mostly share one reference, as an object.
+    return this.once(owner, namespace, () => {
+      const group = parseApiVersion(textAt(owner, "apiVersion"))?.group ?? "";
+      const ownerRef = this.refOfKind({ group, kind: textAt(owner, "kind"), namespace, name: textAt(owner, "name") });
+      return ownerRef && this.get(ownerRef);
+    });
   }
 
   /** The topmost built-in workload that controls the object, or the object itself. */
@@ -169,10 +184,16 @@ export class Cluster {
 
   /** Computes a value once in a run. `topic` is usually the calling function, and keeps callers' keys apart. */
   once<T>(topic: unknown, key: string, compute: () => T): T {
-    const values = this.#cache.get(topic) ?? new Map<string, unknown>();
-    this.#cache.set(topic, values);
-    if (!values.has(key)) values.set(key, compute());
-    return values.get(key) as T;
+    let values = this.#cache.get(topic);
+    if (values === undefined) {
+      values = new Map();
+      this.#cache.set(topic, values);
+    }
+    const known = values.get(key);
+    if (known !== undefined || values.has(key)) return known as T;
+    const value = compute();
+    values.set(key, value);
+    return value;
   }
 }
 

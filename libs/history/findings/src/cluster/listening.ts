@@ -56,8 +56,10 @@ export function loopbackOf(cluster: Cluster, pod: Found, port: number): Loopback
     const isLocal = own.every(({ host }) => /^(?:127\.|\[::1\])/.test(host));
     return isLocal ? { host: first.host, evidence: { source: "log", ref: pod.ref, text: first.text } } : undefined;
   }
+  const settings = settingsOf(cluster, pod).filter(({ field }) => field.value.includes(`:${port}`));
+  if (settings.length === 0) return undefined;
   const binding = new RegExp(String.raw`(?:bind|listen)[\w.-]{0,30}[= ](127\.0\.0\.1|localhost):${port}(?![\d,])`, "i");
-  for (const { name, field } of settingsOf(cluster, pod)) {
+  for (const { name, field } of settings) {
     const [text, host] = binding.exec(`${name}=${field.value}`) ?? [];
     const isOnlyOne = field.value.split(`:${port}`).length === 2;
     if (text !== undefined && host !== undefined && isOnlyOne)

@@ -29,8 +29,10 @@ export function podsWithLabels(cluster: Cluster, namespace: string, labels: Labe
 /** Indexes pods or workloads by their pods' labels. The search finds nothing for an empty set of labels. */
 function labelSearch(objects: readonly Found[]): (labels: Labels) => readonly Found[] {
   const byLabel = new Map<string, Found[]>();
-  for (const found of objects)
-    for (const [key, value] of Object.entries(labelsOf(templateOf(found)))) addTo(byLabel, `${key}=${value}`, found);
+  for (const found of objects) {
+    const labels = labelsOf(templateOf(found));
+    for (const key in labels) addTo(byLabel, `${key}=${labels[key]}`, found);
+  }
   return (labels) => {
     const lists = Object.entries(labels).map(([key, value]) => byLabel.get(`${key}=${value}`) ?? []);
     const [shortest = []] = lists.sort((a, b) => a.length - b.length);

@@ -40,7 +40,9 @@ export function settingsOf(cluster: Cluster, user: Found): readonly Setting[] {
           const name = textAt(one, "name");
           return setting(name, `env[${name}]`, textAt(one, "value"));
         }),
-        ...["command", "args"].map((list) => setting("", list, stringsAt(container, list).join(" "))),
+        ...["command", "args"]
+          .filter((list) => list in container)
+          .map((list) => setting("", list, stringsAt(container, list).join(" "))),
       ];
     });
     return [...own, ...configMapSettings(cluster, pod)].filter(({ field }) => field.value !== "");

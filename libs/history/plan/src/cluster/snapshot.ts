@@ -175,9 +175,11 @@ class Reader {
         objects.set(keyOf(item), previous);
       }
     };
+    // The managed fields of a Secret name its keys.
+    const withoutOwners = resourceId(type) !== "secrets";
     const client = isMetadataOnly ? this.#metadata : this.#whole;
     for (const namespace of (type.namespaced ? namespaces : undefined) ?? [undefined]) {
-      const outcome = await listResource(client, type, { clock, namespace, onPage });
+      const outcome = await listResource(client, type, { clock, namespace, onPage, withoutOwners });
       if (outcome.ok) continue;
       objects.clear();
       return void this.unlisted.set(resourceId(type), outcome.status);

@@ -53,7 +53,7 @@ export function caveats(evidence: Evidence): readonly Caveat[] {
     ...evidence,
     newPods: without(later, earlier),
     oldPods: without(earlier, later),
-    appeared: [...appearances(evidence.simulation)],
+    appeared: appearances(evidence.simulation),
   };
   return [limits, unlisted, unaskedWrites, operators, pods, autoscaling, nodes, laterEffects].flatMap((find) =>
     find(facts),

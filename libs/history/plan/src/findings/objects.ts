@@ -24,7 +24,7 @@ export function objectChanges(simulation: Simulation): readonly ObjectChange[] {
     return [{ object: refOf(write.type, { metadata: write }), action, isDirect: true, fields, runs: 1 }];
   });
   const named = new Set(made.map((write) => idOf(refOf(write.type, { metadata: write }))));
-  const indirect = [...appearances(simulation)]
+  const indirect = appearances(simulation)
     .filter(({ type, object }) => !isBookkeeping(type, object))
     .map(({ type, object, action }) => ({ object: refOf(type, object), action, isDirect: false, fields: [], runs: 1 }));
   return [...direct, ...indirect.filter(({ object }) => !named.has(idOf(object)))];
@@ -36,8 +36,16 @@ export type Appearance = {
   readonly action: "created" | "deleted";
 };
 
+const knownAppearances = new WeakMap<Simulation, readonly Appearance[]>();
+
 /** An object that is terminating counts as deleted, and is given in its last state. */
-export function* appearances({ scenario, before, after, generated, addedNodes }: Simulation): Generator<Appearance> {
+export function appearances(simulation: Simulation): readonly Appearance[] {
+  const found = knownAppearances.get(simulation) ?? [...findAppearances(simulation)];
+  knownAppearances.set(simulation, found);
+  return found;
+}
+
+function* findAppearances({ scenario, before, after, generated, addedNodes }: Simulation): Generator<Appearance> {
   // These are only assumed to appear, as a caveat says.
   const assumed = new Set([
     ...generated.map(({ object }) => `${object.kind} ${objectKey(object.namespace, object.name)}`),
@@ -48,7 +56,7 @@ export function* appearances({ scenario, before, after, generated, addedNodes }:
     const [earlier, later] = [before.state.of(kind), after.state.of(kind)];
     for (const [key, object] of earlier) {
       const now = later.get(key);
-      if (!isTerminating(object) && (now === undefined || isTerminating(now)))
+      if (now !== object && !isTerminating(object) && (now === undefined || isTerminating(now)))
         yield { type, object: now ?? object, action: "deleted" };
     }
     for (const [key, object] of later)

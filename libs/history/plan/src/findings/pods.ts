@@ -7,6 +7,8 @@ import type { Workload } from "./workloads.ts";
 
 /** Undefined if the pods stay as they are. */
 export function podChange({ object, ...pods }: Pick<Workload, "object" | "before" | "after">): PodChange | undefined {
+  if (pods.before.length === pods.after.length && pods.before.every((pod, at) => pod === pods.after[at]))
+    return undefined;
   const before = new Map(pods.before.filter(isActive).map((pod) => [pod.metadata.uid, pod]));
   const after = pods.after.filter(isActive);
   const kept = after.filter((pod) => hasSameImages(before.get(pod.metadata.uid), pod)).length;

@@ -56,7 +56,7 @@ function objectDifferences(simulation: Simulation): readonly Difference[] {
     const stored = simulation.before.state.of(resourceType).get(objectKey(write.namespace, write.name));
     return [{ type: "deleted", ref, resourceType, object: stored ?? object, isDirect: true }];
   });
-  const indirect = [...appearances(simulation)]
+  const indirect = appearances(simulation)
     .filter(({ type, object }) => !isBookkeeping(type, object) && !named.has(idOf(refOf(type, object))))
     .map(({ type: resourceType, object, action }): Difference => {
       return { type: action, ref: refOf(resourceType, object), resourceType, object, isDirect: false };

@@ -1,7 +1,7 @@
 // A copy of a cluster in memory: the production API server with the snapshot's objects, on a virtual clock. It has no
 // network, so nothing in it can reach the real cluster.
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { type KubeObject, resourceId, resources, stringAt, stringsAt } from "@keelson/api";
+import { type KubeObject, type Pod, resourceId, resources, stringAt, stringsAt } from "@keelson/api";
 import { AppError, createPrng, messageOf, type Prng } from "@keelson/base";
 import { type ApiClient, createInformers, type Informers } from "@keelson/control";
 import type { OwnedScope } from "@keelson/ports";
@@ -77,7 +77,7 @@ export class Copy {
       const kind = this.server.kinds().preferred(type.group, type.resource);
       if (kind === undefined) continue;
       for (const object of objects.values()) {
-        const varied = resourceId(type) === "pods" ? withRandomStartFraction(object, startTimes) : object;
+        const varied = resourceId(type) === "pods" ? withRandomStartFraction(object as Pod, startTimes) : object;
         await this.server.load(kind, withKnownOwners(varied, uids));
       }
     }

@@ -34,6 +34,12 @@ const updateSlice =
     return client.update(resources.endpointslices, { ...slice, ...fields });
   };
 
+const addEndpoint: Write = async (client, pod) => {
+  const listed = await client.list(resources.endpointslices);
+  const kept = listed.ok ? (listed.object.items[0]?.endpoints ?? []) : [];
+  return updateSlice({ endpoints: [...kept, { addresses: ["10.0.0.1"], zone: undefined }] })(client, pod);
+};
+
 async function run(write: Write, isDirect: boolean, policies: ReturnType<typeof manifest>[] = []) {
   const { client, server, log, create } = await startMemoryCluster([
     node("a", "east"),
@@ -54,6 +60,7 @@ test.each([
   ["a merge patch", patch("merge", { status: { conditions, podIP: undefined } }), 0],
   ["a strategic patch", patch("strategic", { status: { conditions } }), 0],
   ["new endpoints", updateSlice({ endpoints: [{ addresses: ["10.0.0.1"] }] }), 0],
+  ["a further endpoint", addEndpoint, 0],
   ["no endpoints", updateSlice({ endpoints: [] }), 0],
   ["an invalid endpoint", updateSlice({ endpoints: [{ addresses: ["nowhere"] }] }), 1],
   ["new ports", updateSlice({ ports: [{ port: 1 }] }), 1],

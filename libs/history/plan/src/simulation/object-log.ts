@@ -32,6 +32,7 @@ export class ObjectLog {
   readonly #clock: Clock;
   /** By group and kind. */
   readonly #resources = new Map<string, Resource>();
+  readonly #byKind = new Map<string, { readonly apiVersion: string; readonly resource: Resource }>();
   readonly #followers = new Set<() => void>();
   #isDelivering = false;
 
@@ -41,7 +42,7 @@ export class ObjectLog {
 
   add(change: StoredChange): void {
     const { type, object, revision } = change;
-    const { objects, changes } = this.#resource({ group: groupOf(object.apiVersion ?? ""), kind: object.kind ?? "" });
+    const { objects, changes } = this.#resourceOf(object);
     if (type === "DELETED") objects.delete(keyOf(object));
     else objects.set(keyOf(object), object);
     changes.push(change);
@@ -91,6 +92,16 @@ export class ObjectLog {
     deliver();
     return { close, ended, want: () => undefined };
   };
+
+  /** Every write asks this, so the answer is kept. Two groups may have a kind of the same name. */
+  #resourceOf({ apiVersion = "", kind = "" }: KubeObject): Resource {
+    let known = this.#byKind.get(kind);
+    if (known?.apiVersion !== apiVersion) {
+      known = { apiVersion, resource: this.#resource({ group: groupOf(apiVersion), kind }) };
+      this.#byKind.set(kind, known);
+    }
+    return known.resource;
+  }
 
   #resource({ group, kind }: Pick<ResourceType, "group" | "kind">): Resource {
     const id = `${group}/${kind}`;

@@ -20,7 +20,7 @@ import { callJson, type Exchange, openStream } from "./exchange.ts";
 import { formatApiJson } from "./json.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
 import { listPageSize } from "./limits.ts";
-import { dropManagedFields } from "./managed-fields.ts";
+import { dropManagedFields, podsWithoutOwners } from "./managed-fields.ts";
 import { collectionPath, objectPath, withQuery } from "./paths.ts";
 import { createServers } from "./servers.ts";
 
@@ -198,6 +198,8 @@ async function listAll<T extends ObjectLike>(
   const items: T[] = [];
   let next: string | undefined;
   let resourceVersion: string | undefined;
+  const isOfPods = type.group === "" && type.resource === "pods";
+  const shorten = isOfPods && options.withoutOwners === true ? podsWithoutOwners : undefined;
   for (;;) {
     const target = withQuery(collectionPath(type, options.namespace), {
       labelSelector: options.labelSelector,
@@ -207,7 +209,7 @@ async function listAll<T extends ObjectLike>(
         ? { resourceVersion: options.resourceVersion, resourceVersionMatch: options.resourceVersionMatch }
         : { continue: next }),
     });
-    const outcome = await callJson(exchange, { method: "GET", target, repeatable: true, options });
+    const outcome = await callJson(exchange, { method: "GET", target, repeatable: true, options, shorten });
     if (!outcome.ok) return outcome;
     const page = outcome.object as RawList;
     for (const item of page.items ?? []) {

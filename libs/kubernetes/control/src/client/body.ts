@@ -7,13 +7,13 @@ import { responseBytesMax, watchLineBytesMax } from "./limits.ts";
 import { LineSplitter } from "./lines.ts";
 import { withoutOwners } from "./managed-fields.ts";
 
-/** Reads and parses the whole response. Throws AppError `api.malformed`, or the connection's error. */
-export async function readJson(response: HttpClientResponse): Promise<unknown> {
+/** Reads and parses the whole response, after `shorten` has seen its JSON. Throws AppError `api.malformed`, or the connection's error. */
+export async function readJson(response: HttpClientResponse, shorten = (json: string) => json): Promise<unknown> {
   const bytes = await readAll(response);
   if (bytes.length === 0) return undefined;
   const type = response.headers["content-type"] ?? "";
   if (!type.includes("json")) return text(bytes);
-  return parseJson(text(bytes));
+  return parseJson(shorten(text(bytes)));
 }
 
 async function readAll(response: HttpClientResponse): Promise<Uint8Array> {

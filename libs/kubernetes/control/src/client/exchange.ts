@@ -24,6 +24,8 @@ export type Call = {
   /** Safe to send twice: it is a read, or its preconditions reject the second attempt. */
   readonly repeatable: boolean;
   readonly options?: CallOptions | undefined;
+  /** Removes from the response's JSON what is not worth parsing. */
+  readonly shorten?: ((json: string) => string) | undefined;
 };
 
 export type Exchange = {
@@ -42,7 +44,7 @@ export type Exchange = {
 export async function callJson(exchange: Exchange, call: Call): Promise<ApiOutcome<unknown>> {
   return await withRetries(exchange, call, async (server, timeoutMs) => {
     const response = await server.origin.request(requestOf(exchange, server, call, timeoutMs));
-    const body = await readWhole(exchange, response, timeoutMs);
+    const body = await readWhole(exchange, response, { timeoutMs, shorten: call.shorten });
     exchange.servers.answered(server);
     if (response.status >= 200 && response.status < 300) return { ok: true, object: body };
     return { ok: false, status: failureOf(response.status, body, response.headers["retry-after"]) };
@@ -55,20 +57,24 @@ export async function openStream(exchange: Exchange, call: Call): Promise<ApiOut
     const response = await server.origin.request(requestOf(exchange, server, call, timeoutMs));
     exchange.servers.answered(server);
     if (response.status === 200) return { ok: true, object: exchange.servers.streams(server, response) };
-    const body = await readWhole(exchange, response, timeoutMs);
+    const body = await readWhole(exchange, response, { timeoutMs });
     return { ok: false, status: failureOf(response.status, body, response.headers["retry-after"]) };
   });
 }
 
 /** A response that stalls part-way counts as no response. */
-async function readWhole({ clock }: Exchange, response: HttpClientResponse, timeoutMs: number): Promise<unknown> {
+async function readWhole(
+  { clock }: Exchange,
+  response: HttpClientResponse,
+  { timeoutMs, shorten }: Pick<Call, "shorten"> & { readonly timeoutMs: number },
+): Promise<unknown> {
   let late = false;
   const timer = clock.after(timeoutMs, () => {
     late = true;
     response.cancel();
   });
   try {
-    const body = await readJson(response);
+    const body = await readJson(response, shorten);
     if (!late) return body;
   } catch (error) {
     response.cancel();

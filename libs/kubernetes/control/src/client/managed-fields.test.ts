@@ -1,6 +1,6 @@
 // Tests that only metadata.managedFields is removed, wherever it appears and whatever the surrounding strings contain.
 import { expect, it } from "vitest";
-import { withoutOwners } from "./managed-fields.ts";
+import { podsWithoutOwners, withoutOwners } from "./managed-fields.ts";
 
 const managedFields = [
   { manager: 'a "quoted" ]}, name', fieldsV1: { "f:spec": { 'k:{"name":"c"}': {}, "v:]\\": {} } } },
@@ -24,6 +24,19 @@ it.each([
   expect(JSON.parse(withoutOwners(json))).toEqual(wanted);
   const event = `{"type":"ADDED","object":${json},"traceparent":"x"}`;
   expect(JSON.parse(withoutOwners(event))).toEqual({ type: "ADDED", object: wanted, traceparent: "x" });
+});
+
+it("a list of pods loses those of every item, and keeps the strings that look like them", () => {
+  const annotations = { a: ',"managedFields":[1],', 'b,"managedFields': "[", c: "\\" };
+  const listWith = (owners: object) => ({
+    kind: "PodList",
+    items: [
+      { metadata: { name: "a", annotations, ...owners }, spec: {} },
+      { metadata: { name: "b" } },
+      { metadata: { name: "c", ...owners, annotations } },
+    ],
+  });
+  expect(podsWithoutOwners(JSON.stringify(listWith({ managedFields })))).toBe(JSON.stringify(listWith({})));
 });
 
 it("what begins otherwise stays as it is", () => {

@@ -22,6 +22,23 @@ export function withoutOwners(json: string): string {
   return json.slice(0, json.charCodeAt(from - 1) === comma ? from - 1 : from) + json.slice(to);
 }
 
+/**
+ * Strips them from every item of a list of pods. The text is only searched, because a pod has no other list of that name, and no
+ * map whose values are lists. Any other kind might.
+ */
+export function podsWithoutOwners(json: string): string {
+  const kept: string[] = [];
+  let at = 0;
+  // A quote after a comma that is followed by this name opens a key: within a string, it would follow a backslash.
+  const key = `,${managedFieldsKey}`;
+  for (let from = json.indexOf(key); from >= 0; from = json.indexOf(key, at)) {
+    kept.push(json.slice(at, from));
+    at = endOfValue(json, from + key.length - 1);
+  }
+  kept.push(json.slice(at));
+  return kept.join("");
+}
+
 /** Removes managedFields from a parsed object. */
 export function dropManagedFields<T extends ObjectLike>(object: T): T {
   const { managedFields, ...metadata } = (object.metadata ?? {}) as { readonly managedFields?: unknown };

@@ -8,11 +8,14 @@
 export function shareWith<T>(value: T, like: unknown): T {
   if (value === like) return like as T; // equal strings may be separate copies
   if (typeof value !== "object" || typeof like !== "object" || value === null || like === null) return value;
-  if (Array.isArray(value) !== Array.isArray(like)) return value;
-  const [own, other] = [value as Record<string, unknown>, like as Record<string, unknown>];
-  const fields = Object.keys(own);
+  if (Array.isArray(value)) return (Array.isArray(like) ? shareItems(value, like) : value) as T;
+  if (Array.isArray(like)) return value;
+  const own = value as Record<string, unknown>;
+  const other = like as Record<string, unknown>;
+  let count = 0;
   let isEqual = true;
-  for (const field of fields) {
+  for (const field in own) {
+    count++;
     if (Object.hasOwn(other, field)) {
       const theirs = other[field];
       const part = shareWith(own[field], theirs);
@@ -20,5 +23,16 @@ export function shareWith<T>(value: T, like: unknown): T {
       else isEqual = false;
     } else isEqual = false;
   }
-  return isEqual && fields.length === Object.keys(other).length ? (like as T) : value;
+  return isEqual && count === Object.keys(other).length ? (like as T) : value;
+}
+
+/** Lists have a loop of their own, because going through their keys makes a string of every index. */
+function shareItems(own: unknown[], other: readonly unknown[]): readonly unknown[] {
+  let isEqual = own.length === other.length;
+  for (let at = 0; at < own.length && at < other.length; at++) {
+    const part = shareWith(own[at], other[at]);
+    if (part === other[at]) own[at] = part;
+    else isEqual = false;
+  }
+  return isEqual ? other : own;
 }

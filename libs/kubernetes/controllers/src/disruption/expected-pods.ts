@@ -33,12 +33,14 @@ export function expectedPodsOf(
   if (typeof minAvailable === "number")
     return { expectedPods: pods.length, desiredHealthy: minAvailable, unmanaged: false };
   const scales = new Map<string, number>();
+  const seenOwners = new Set<string>();
   for (const pod of pods) {
     const owner = controllerReferenceOf(pod);
-    if (owner === undefined) continue;
+    if (owner === undefined || seenOwners.has(owner.uid)) continue;
+    seenOwners.add(owner.uid);
     const type = scaledTypes.find(({ kind }) => kind === owner.kind);
     if (type === undefined) {
-      const replicas = scales.get(owner.uid) ?? readReplicas(reads, pod, owner);
+      const replicas = readReplicas(reads, pod, owner);
       if (typeof replicas === "string") return { problem: replicas };
       scales.set(owner.uid, replicas);
       continue;
