@@ -32,7 +32,7 @@ test.skipIf(!mayMount)("a full disk stops only writes that add data", { timeout:
   while (!(await errors()).includes("the disk is full")) await sleep(50);
   expect(await errors()).toContain("alarm:NOSPACE");
   await expect(put("k-refused")).rejects.toThrow("database space exceeded");
-  await expect(store.channel(1).unary(Maintenance.Defragment, {})).rejects.toThrow("the disk is full");
+  await expect(store.channel(1).unary(Maintenance.Defragment, {})).rejects.toThrow(/the disk (is full|has no space)/);
   await remove("k0");
   expect(await count()).toBe(19);
 

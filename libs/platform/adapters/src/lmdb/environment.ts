@@ -31,6 +31,12 @@ export function openTree(root: Root, name: string): Tree {
   return root.openDB<Uint8Array, Uint8Array>(options);
 }
 
+/** The size of the committed database: its file up to the last page, without the reserve (file-reserve.ts). */
+export function databaseBytes(root: Root): number {
+  const { lastPageNumber, pageSize } = root.getStats() as { lastPageNumber: number; pageSize: number };
+  return (lastPageNumber + 1) * pageSize;
+}
+
 /** lmdb's error says only that a commit failed; the cause arrives a moment later in an attached promise. */
 export async function reasonOf(error: unknown): Promise<string> {
   const { commitError } = error as { readonly commitError?: Promise<never> };

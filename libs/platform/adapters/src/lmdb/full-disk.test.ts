@@ -1,4 +1,5 @@
 // Proves that changes which do not fit on the disk stay readable, are committed once they fit, and never stop a close.
+import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -23,9 +24,46 @@ test("a commit waits for space", async () => {
   expect(storage.isFull).toBe(false);
 
   freeBytes = 0;
-  storage.write(() => table.put(utf8("replayed"), utf8("2")));
+  storage.write(() => table.put(utf8("replayed"), new Uint8Array(2_000_000))); // more than the file has in reserve
   await storage.close();
   const reopened = openLmdbStorage({ directory });
   expect([...reopened.table("t").range(utf8(""), undefined)].map(({ key }) => key)).toEqual([utf8("kept")]);
+  await reopened.close();
+});
+
+const mayMount = process.platform === "linux" && process.getuid?.() === 0;
+
+test.skipIf(!mayMount)("a disk that fills after the check, or during the commit, fails no commit", async () => {
+  const disk = mkdtempSync(join(tmpdir(), "full-disk-"));
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=32m", "tmpfs", disk]);
+  onTestFinished(() => {
+    execFileSync("umount", ["--lazy", disk]);
+    rmSync(disk, { recursive: true });
+  });
+  const filler = join(disk, "filler");
+  const fill = () => spawnSync("dd", ["if=/dev/zero", `of=${filler}`, "bs=64k"]);
+  // The free space is always reported wrongly, as it is under a user's quota.
+  const storage = openLmdbStorage({ directory: disk, freeDiskBytes: () => 2 ** 40 });
+  const table = storage.table("t");
+  const value = new Uint8Array(3_000_000).fill(7);
+
+  storage.write(() => table.put(utf8("first"), value));
+  fill();
+  await expect(storage.flush()).rejects.toMatchObject({ code: "disk.full" });
+  await expect(storage.defragment?.()).rejects.toMatchObject({ code: "storage.defragment-failed" });
+  expect(table.get(utf8("first"))?.length).toBe(value.length);
+  rmSync(filler);
+  await storage.flush();
+
+  // A commit settles the deferred changes again after it has made room, right before lmdb writes.
+  let settlings = 0;
+  storage.defer({ bytes: 0, settle: () => void (++settlings === 2 && fill()) });
+  storage.write(() => table.put(utf8("second"), value));
+  await storage.flush();
+  expect(settlings).toBe(2);
+  await storage.close();
+  const reopened = openLmdbStorage({ directory: disk });
+  const rows = [...reopened.table("t").range(utf8(""), undefined)];
+  expect(rows.map((row) => Buffer.compare(row.value, value))).toEqual([0, 0]);
   await reopened.close();
 });

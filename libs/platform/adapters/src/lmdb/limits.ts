@@ -36,12 +36,18 @@ export const unwrittenPagesMax = 64;
 
 /** Uncommitted bytes at which a defragmentation is abandoned, so that commits resume long before the storage fails. */
 export const defragmentBacklogBytesMax = 256 * 1024 * 1024;
+/** The same for rows, which the commit after it hands to lmdb in one turn. */
+export const defragmentBacklogRowsMax = 200_000;
 /** One step of a defragmentation, between which the event loop runs. */
-export const copyRowsMax = 5_000;
-export const copyBytesMax = 8 * 1024 * 1024;
+export const copyRowsMax = 2_000;
+export const copyBytesMax = 2 * 1024 * 1024;
 
 /** A commit needs this much free disk space beyond its own estimate, and is tried again after this delay without it. */
 export const commitSpareBytes = 1024 * 1024;
 export const diskFullRetryMs = 500;
+/** The file's reserve is written in pieces of this size. */
+export const reservePieceBytes = 256 * 1024;
+/** The reserve is made larger than needed by this factor, for the changes that collect while it is written. */
+export const reserveFactor = 1.25;
 /** What a changed row may add to the file besides its own bytes: a copy of its page and of a branch page. */
 export const rowPagesBytes = 8 * 1024;

@@ -2,12 +2,15 @@
 // are periodically sealed and committed as one lmdb transaction on lmdb's own thread, so the event loop never waits for
 // a page write or an fsync. Deferred changes are written just before sealing. lmdb therefore always holds the state
 // after some complete write, and after a crash the Raft log is replayed on top of it. README.md has the measurements.
-// A commit begins only if the disk has space for it; until then its changes stay in memory, where reads find them.
+// A commit begins only once the file has room for it; until then its changes stay in memory, where reads find them.
+import { open } from "node:fs/promises";
+import { join } from "node:path";
 import { AppError, assert, messageOf } from "@keelson/base";
 import type { DeferredChanges, FlushTime, OrderedStorage, OrderedTable } from "@keelson/ports";
 import { diskSpace } from "../node/free-space.ts";
-import { installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
-import { openRoot, openTree, reasonOf, type Root } from "./environment.ts";
+import { abandonCompactCopy, installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
+import { databaseBytes, openRoot, openTree, reasonOf, type Root } from "./environment.ts";
+import { FileReserve } from "./file-reserve.ts";
 import {
   backlogBytesMax,
   burstChangesMin,
@@ -19,7 +22,9 @@ import {
   commitSpareBytes,
   copyBytesMax,
   defragmentBacklogBytesMax,
+  defragmentBacklogRowsMax,
   diskFullRetryMs,
+  reserveFactor,
   rowPagesBytes,
 } from "./limits.ts";
 import { LmdbTable, type OpenChanges, type TreeStats } from "./lmdb-table.ts";
@@ -41,6 +46,7 @@ export function openLmdbStorage(options: LmdbOptions): OrderedStorage {
 class LmdbStorage implements OrderedStorage {
   readonly #directory: string;
   #root: Root;
+  #reserve: FileReserve;
   /** The defragmentation that follows the next commit. It resolves with its failure, if any. */
   #defragmentation: PromiseWithResolvers<AppError | undefined> | undefined;
   readonly #onCommit: (seconds: number) => void;
@@ -69,6 +75,7 @@ class LmdbStorage implements OrderedStorage {
     removeCompactCopy(directory);
     this.#directory = directory;
     this.#root = openRoot(directory);
+    this.#reserve = new FileReserve(directory);
   }
 
   get isFull(): boolean {
@@ -107,7 +114,7 @@ class LmdbStorage implements OrderedStorage {
       if (when === "soon") await this.#nextCommit.promise;
       else {
         await this.#commit;
-        this.#seal();
+        this.#beginCommit();
       }
     }
     await this.#commit;
@@ -144,7 +151,9 @@ class LmdbStorage implements OrderedStorage {
       this.#closed = true;
       clearTimeout(this.#timer);
       clearTimeout(this.#calmTimer);
+      const bytes = databaseBytes(this.#root);
       await this.#root.close();
+      if (this.#failure === undefined) await this.#reserve.release(bytes);
     }
   }
 
@@ -173,11 +182,11 @@ class LmdbStorage implements OrderedStorage {
     if (this.#waiting >= commitBytesMax || this.#open.rows >= commitRowsMax || this.#open.count >= commitChangesMax) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
-      this.#seal();
+      this.#beginCommit();
     } else {
       this.#timer ??= setTimeout(() => {
         this.#timer = undefined;
-        if (this.#commit === undefined && this.#written) this.#seal();
+        if (this.#commit === undefined && this.#written) this.#beginCommit();
       }, commitDelayMs);
       if (this.#open.count >= burstChangesMin) this.#calmTimer ??= this.#commitWhenCalm(this.#open.count);
     }
@@ -186,34 +195,59 @@ class LmdbStorage implements OrderedStorage {
   #commitWhenCalm(before: number): NodeJS.Timeout {
     return setTimeout(() => {
       this.#calmTimer = undefined;
-      if (this.#open.count === before) this.#seal();
+      if (this.#open.count === before) this.#beginCommit();
       else if (this.#open.count >= burstChangesMin) this.#calmTimer = this.#commitWhenCalm(this.#open.count);
     }, calmMs);
   }
 
-  /** Hands the layers, with the deferred changes, to lmdb. No commit may be running. */
-  #seal(): void {
-    if (this.#commit !== undefined || !this.#written || this.#failure !== undefined) return;
+  #beginCommit(): void {
+    if (this.#commit !== undefined || !this.#written || this.#failure !== undefined || this.#closed) return;
+    this.#commit = this.#commitIfItFits().finally(() => {
+      this.#commit = undefined;
+      this.#schedule();
+    });
+  }
+
+  /** Hands the layers, with the deferred changes, to lmdb, or postpones that while the disk is full. */
+  async #commitIfItFits(): Promise<void> {
     try {
-      const deferred = this.#deferred;
-      if (deferred !== undefined) this.#attempt(() => deferred.settle());
-      this.#isFull = !this.#commitFits();
+      // Writes continue while the file is extended, so the need is determined again afterwards.
+      for (let needed = this.#settle(); this.#reservedBytes < needed; needed = this.#settle()) {
+        if (!(await this.#reserveRoom(needed))) return this.#postponeCommit();
+      }
     } catch (error) {
-      this.#fail(messageOf(error), error);
-      return;
+      return this.#fail(messageOf(error), error);
     }
-    if (this.#isFull) return this.#postponeCommit();
+    this.#isFull = false;
     for (const table of this.#tables.values()) table.seal();
     this.#sealedBytes = this.#open.bytes;
     this.#open.bytes = 0;
     this.#open.count = 0;
     this.#open.rows = 0;
     this.#written = false;
-    this.#commit = this.#committed().finally(() => {
-      this.#commit = undefined;
-      this.#schedule();
-    });
     this.#announceCommit();
+    await this.#committed();
+  }
+
+  /** Writes the deferred changes, and returns how much a commit could then add to the file. */
+  #settle(): number {
+    const deferred = this.#deferred;
+    if (deferred !== undefined) this.#attempt(() => deferred.settle());
+    // Pages are copied on write, and a commit copies each page of the file at most once.
+    const copiedBytes = Math.min(this.#open.rows * rowPagesBytes, this.size().totalBytes);
+    return copiedBytes + 2 * this.#open.bytes + commitSpareBytes;
+  }
+
+  get #reservedBytes(): number {
+    return this.#reserve.fileBytes - this.size().totalBytes;
+  }
+
+  /** Returns false if the disk has no room. What is free is then left to the WAL. */
+  async #reserveRoom(needed: number): Promise<boolean> {
+    const available = this.#reservedBytes + this.#freeDiskBytes();
+    if (available < needed) return false;
+    await this.#reserve.extendTo(this.size().totalBytes + Math.min(Math.ceil(needed * reserveFactor), available));
+    return this.#reservedBytes >= needed;
   }
 
   #announceCommit(): void {
@@ -221,20 +255,12 @@ class LmdbStorage implements OrderedStorage {
     this.#nextCommit = Promise.withResolvers<void>();
   }
 
-  /**
-   * lmdb must not meet a full disk: on a failed page write, lmdb-js 3.5.6 overruns a heap buffer and rejects a promise
-   * that nobody can handle. Pages are copied on write, and a commit copies each page of the file at most once.
-   */
-  #commitFits(): boolean {
-    const free = this.#freeDiskBytes() - 2 * this.#open.bytes - commitSpareBytes;
-    return free >= this.#open.rows * rowPagesBytes || free >= this.size().totalBytes;
-  }
-
   #postponeCommit(): void {
+    this.#isFull = true;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      this.#seal();
+      this.#beginCommit();
     }, diskFullRetryMs);
     this.#defragmentation?.resolve(new AppError("storage.defragment-failed", "cannot defragment: the disk is full"));
     this.#defragmentation = undefined;
@@ -277,18 +303,24 @@ class LmdbStorage implements OrderedStorage {
       await writeCompactCopy(old, this.#directory, () => {
         if (this.#closing) throw new Error("the storage is closing");
         if (this.#freeDiskBytes() < stepBytes) throw new Error("the disk is full");
-        if (this.#waiting > defragmentBacklogBytesMax) throw new Error("too much was written meanwhile");
+        if (this.#waiting > defragmentBacklogBytesMax || this.#open.rows > defragmentBacklogRowsMax)
+          throw new Error("too much was written meanwhile");
       });
     } catch (error) {
-      removeCompactCopy(this.#directory);
+      await abandonCompactCopy(this.#directory);
       return new AppError("storage.defragment-failed", `cannot defragment: ${await reasonOf(error)}`, { cause: error });
     }
+    // The last close of the replaced file frees its blocks, which can take seconds. That must be this handle's, in the
+    // thread pool, and not lmdb's, on the event loop.
+    const replaced = await open(join(this.#directory, "data.mdb"), "r");
     installCompactCopy(this.#directory);
     removeCompactCopy(this.#directory);
     this.#root = openRoot(this.#directory);
+    this.#reserve = new FileReserve(this.#directory);
     for (const [name, table] of this.#tables) table.moveTo(openTree(this.#root, name));
     this.#committedSizes = undefined;
     await old.close();
+    await replaced.close();
     return undefined;
   }
 

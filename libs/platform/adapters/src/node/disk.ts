@@ -5,6 +5,7 @@ import { AppError, messageOf } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
 import { DirectAppender } from "./direct-appender.ts";
 import { makeDirectories } from "./directories.ts";
+import { isOutOfSpace } from "./free-space.ts";
 import { writeAll } from "./write-all.ts";
 
 export function createNodeDisk(): Disk {
@@ -133,7 +134,7 @@ async function failing<T>(code: string, action: () => Promise<T>): Promise<T> {
 }
 
 function failure(code: string, error: unknown): AppError {
-  const full = codeOf(error) === "ENOSPC" ? "disk.full" : code;
+  const full = isOutOfSpace(error) ? "disk.full" : code;
   return new AppError(full, messageOf(error), { cause: error });
 }
 

@@ -1,6 +1,7 @@
 // Checks that a data directory is writable and has free space before anything in it is touched, because a disk that
 // fills during startup can leave partial files behind.
 import { accessSync, constants, existsSync, statfsSync } from "node:fs";
+import { constants as osConstants } from "node:os";
 import { dirname, resolve } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 
@@ -35,6 +36,14 @@ export function diskSpace(path: string): { readonly totalBytes: number; readonly
   const hasRootReserve = type === extType && process.getuid?.() === 0;
   const free = hasRootReserve ? Math.max(bavail, bfree - extReservedBlocks) : bavail;
   return { totalBytes: bsize * blocks, freeBytes: bsize * free };
+}
+
+/** Whether a write failed because the file system is full, or the user's quota is used up. */
+export function isOutOfSpace(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  // Node.js has no name for EDQUOT, and reports only its negated number.
+  const { code, errno } = error as NodeJS.ErrnoException;
+  return code === "ENOSPC" || errno === -osConstants.errno.EDQUOT;
 }
 
 /** A missing directory will be created on its parent's disk. */
