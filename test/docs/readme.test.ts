@@ -32,7 +32,8 @@ test("every npm script leads to a program that exists", () => {
 });
 
 test("every keelson sub-command that is named exists", () => {
-  const known = [...commandSections.keys()];
+  // `help` is handled before the catalogue of commands is consulted.
+  const known = [...commandSections.keys(), "help"];
   const named = documents.flatMap(({ path, spans, lines }) =>
     [...spans, ...lines].flatMap((code) => commandsIn(code).map((words) => ({ path, words }))),
   );
