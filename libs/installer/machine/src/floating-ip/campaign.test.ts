@@ -80,8 +80,8 @@ function cluster(): { store: Store; machines: readonly Machine[]; pass: (ms: num
 }
 
 test.each<[string, Partial<Machine>, number]>([
-  ["is killed", { isKilled: true }, 4_400],
-  ["is cut off from the store", { isCutOff: true }, 4_400],
+  ["is killed", { isKilled: true }, 3_400],
+  ["is cut off from the store", { isCutOff: true }, 3_400],
   ["gets its answers too late", { delayMs: 4_500 }, 10_000],
   ["loses its API server", { health: "gone" }, 1_400],
   ["has an API server that hangs", { health: "unwell" }, 4_400],
@@ -98,16 +98,27 @@ test.each<[string, Partial<Machine>, number]>([
   }
 });
 
-test("the holder keeps it through a store election and through one slow probe", async () => {
-  const { machines, pass, store } = cluster();
-  const holder = (await pass(2_100)) as Machine;
-  for (const machine of machines) machine.isCutOff = true;
-  await pass(1_200);
-  for (const machine of machines) machine.isCutOff = false;
-  holder.health = "unwell";
-  await pass(1_000);
-  holder.health = "ready";
-  expect([await pass(10_000), store.lease]).toEqual([holder, 1n]);
+test.each<[string, Partial<Machine>, number]>([
+  ["a store election", { isCutOff: true }, 1_000],
+  ["two slow probes", { health: "unwell" }, 1_900],
+  ["a slow store", { delayMs: 900 }, 10_000],
+])("the holder has the address all the time during %s", async (_, fault, forMs) => {
+  for (let offsetMs = 0; offsetMs < 1_000; offsetMs += 125) {
+    const { pass, store } = cluster();
+    const holder = (await pass(2_000 + offsetMs)) as Machine;
+    const keepsFor = async (ms: number): Promise<void> => {
+      for (let passed = 0; passed < ms; passed += 100) {
+        await pass(100);
+        expect(holder.addressUntilMs - kernelLagMs).toBeGreaterThan(Date.now());
+      }
+    };
+    Object.assign(holder, fault);
+    await keepsFor(forMs);
+    Object.assign(holder, { isCutOff: false, health: "ready", delayMs: 5 });
+    await keepsFor(5_000);
+    expect(store.lease).toBe(1n);
+    vi.clearAllTimers();
+  }
 });
 
 test("nobody takes it without a ready API server", async () => {

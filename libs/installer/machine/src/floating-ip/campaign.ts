@@ -5,8 +5,12 @@ import type { Health } from "../load-balancer/ask-api-server.ts";
 import { newTenure, review, type Round } from "./tenure.ts";
 
 const standbyPollMs = 250;
-const renewEveryMs = 1_000;
-const retryMs = 200;
+/** The address lives for 2 s. A renewal that times out after 1 s, as in a store election, leaves time for another. */
+const renewEveryMs = 700;
+const retryMs = 100;
+const probeEveryMs = 1_000;
+/** One slow response does not justify closing every client's connection. */
+const unwellProbesMax = 2;
 /** A machine that cannot add the address leaves the lease to the others for this long. */
 const backOffMs = 5_000;
 
@@ -71,17 +75,54 @@ async function tryToWin({ lease, askApiServer, monoMs }: CampaignWorld): Promise
   }
 }
 
+/** Resolves when the address must be given up. The probes run apart, so that a slow one does not delay a renewal. */
 async function hold(world: CampaignWorld, won: Won): Promise<void> {
+  let isOver = false;
+  let wake: () => void = () => undefined;
+  const whileHolding: CampaignWorld = {
+    ...world,
+    isStopped: () => isOver || world.isStopped(),
+    pause: (ms) =>
+      new Promise((resolve) => {
+        wake = resolve;
+        if (isOver) resolve();
+        else void world.pause(ms).then(resolve);
+      }),
+  };
+  // Not awaited: its last probe must not delay the release.
+  void untilApiServerFails({ ...whileHolding, pause: world.pause }).then(() => {
+    isOver = true;
+    wake();
+  });
+  try {
+    await keepRenewing(whileHolding, won);
+  } finally {
+    isOver = true;
+  }
+}
+
+/** Resolves also once stopped. */
+async function untilApiServerFails({ askApiServer, monoMs, pause, isStopped }: CampaignWorld): Promise<void> {
+  let unwellProbes = 0;
+  while (!isStopped()) {
+    const startedMs = monoMs();
+    const health = await askApiServer().catch((): Health => "gone");
+    unwellProbes = health === "ready" ? 0 : unwellProbes + 1;
+    if (health === "gone" || unwellProbes > unwellProbesMax) return;
+    await pause(Math.max(0, startedMs + probeEveryMs - monoMs()));
+  }
+}
+
+async function keepRenewing(world: CampaignWorld, won: Won): Promise<void> {
   const { lease, address, monoMs, onProblem } = world;
   let tenure = newTenure(won.startedMs);
   while (!world.isStopped()) {
     const startedMs = monoMs();
-    const renewal = lease.renew(won.id).then(
+    const state = await lease.renew(won.id).then(
       (isOurs): Round["lease"] => (isOurs ? "renewed" : "lost"),
       (): Round["lease"] => "no-answer",
     );
-    const [state, apiServer] = await Promise.all([renewal, world.askApiServer()]);
-    const verdict = review(tenure, { startedMs, nowMs: monoMs(), lease: state, apiServer });
+    const verdict = review(tenure, { startedMs, nowMs: monoMs(), lease: state });
     if (verdict.action === "release") return;
     ({ tenure } = verdict);
     if (verdict.action === "hold") {

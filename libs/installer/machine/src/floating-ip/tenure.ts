@@ -3,21 +3,20 @@
 // The holder owns a store key that is attached to a lease. It counts its tenure from the moment before it sent a renewal, and for
 // less than the lease's TTL, so it has given the address up before the store lets another machine take the key. The address's
 // lifetime in the kernel never exceeds the tenure, so this also holds when the agent is killed or stalls.
-import type { Health } from "../load-balancer/ask-api-server.ts";
 
-export const leaseTtlSeconds = 4;
+/**
+ * A lost holder is replaced after the TTL, the store's check for expired leases (0.5 s) and a standby's poll. If it led the
+ * store, an election comes first, during which leases do not age. All that must fit into 5 s.
+ */
+export const leaseTtlSeconds = 3;
 /** The rest of the TTL is left to the kernel, whose address timer is coarse. */
-export const tenureMs = 3_400;
-/** One slow response does not justify closing every client's connection. */
-const unwellProbesMax = 2;
+export const tenureMs = 2_400;
 /** ARP is lossy: the first renewals each repeat the announcement, later ones refresh it now and then. */
-const announcements = { first: 3, every: 30 } as const;
+const announcements = { first: 3, every: 40 } as const;
 
 export type Tenure = {
   readonly validUntilMs: number;
   readonly renewals: number;
-  /** Consecutive failed probes. */
-  readonly unwellProbes: number;
 };
 
 export type Round = {
@@ -25,7 +24,6 @@ export type Round = {
   readonly startedMs: number;
   readonly nowMs: number;
   readonly lease: "renewed" | "lost" | "no-answer";
-  readonly apiServer: Health;
 };
 
 export type Verdict =
@@ -35,18 +33,17 @@ export type Verdict =
 
 /** The tenure of a machine that has just won the key, with a lease that it requested after `startedMs`. */
 export function newTenure(startedMs: number): Tenure {
-  return { validUntilMs: startedMs + tenureMs, renewals: 0, unwellProbes: 0 };
+  return { validUntilMs: startedMs + tenureMs, renewals: 0 };
 }
 
-export function review(before: Tenure, { startedMs, nowMs, lease, apiServer }: Round): Verdict {
-  const unwellProbes = apiServer === "ready" ? 0 : before.unwellProbes + 1;
-  if (lease === "lost" || apiServer === "gone" || unwellProbes > unwellProbesMax) return { action: "release" };
+/** What the holder does after a renewal has ended. */
+export function review(before: Tenure, { startedMs, nowMs, lease }: Round): Verdict {
+  if (lease === "lost") return { action: "release" };
   const validUntilMs = lease === "renewed" ? startedMs + tenureMs : before.validUntilMs;
   if (nowMs >= validUntilMs) return { action: "release" };
   const lifetimeSeconds = Math.floor((validUntilMs - nowMs) / 1_000);
   const { renewals } = before;
-  if (lease !== "renewed" || lifetimeSeconds === 0)
-    return { action: "retry", tenure: { validUntilMs, renewals, unwellProbes } };
+  if (lease !== "renewed" || lifetimeSeconds === 0) return { action: "retry", tenure: { validUntilMs, renewals } };
   const announce = renewals < announcements.first || renewals % announcements.every === 0;
-  return { action: "hold", tenure: { validUntilMs, renewals: renewals + 1, unwellProbes }, lifetimeSeconds, announce };
+  return { action: "hold", tenure: { validUntilMs, renewals: renewals + 1 }, lifetimeSeconds, announce };
 }
