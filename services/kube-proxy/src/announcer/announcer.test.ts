@@ -21,6 +21,8 @@ async function startNodes() {
   onTestFinished(async () => void (await Promise.all([scope.stop(), clock.advance(1_000)])));
   const { logger } = silentTelemetry;
   const [cutOff, broken] = [new Set<string>(), new Set<string>()];
+  /** Pairs of nodes that cannot reach each other, as `from to`. */
+  const separated = new Set<string>();
   /** By `node address`: when it expires. */
   const kernels = new Map<string, number>();
   const log: string[] = [];
@@ -41,7 +43,7 @@ async function startNodes() {
     origin: (url) => {
       const to = names.find((name) => url === `http://${addressOf(name)}:10256`) ?? "";
       const request: HttpOrigin["request"] = async ({ timeoutMs = 0 }) => {
-        if (cutOff.has(from) || cutOff.has(to)) {
+        if (cutOff.has(from) || cutOff.has(to) || separated.has(`${from} ${to}`)) {
           await scope.sleep(timeoutMs);
           throw new AppError("net.timeout", "no response");
         }
@@ -102,7 +104,7 @@ async function startNodes() {
   };
   const holders = (): string[] =>
     names.filter((name) => !cutOff.has(name) && (kernels.get(`${name} ${vip}`) ?? 0) > clock.monoMs());
-  return { clock, client, cutOff, broken, log, expose, holders };
+  return { clock, client, cutOff, separated, broken, log, expose, holders };
 }
 
 test("one node holds an address, the next takes over from a lost one, and a deletion releases it", async () => {
@@ -123,6 +125,17 @@ test("one node holds an address, the next takes over from a lost one, and a dele
   const { length } = log;
   await clock.advance(60_000);
   expect(log).toHaveLength(length);
+});
+
+test("a holder that only one node cannot reach keeps the address, until it is lost to all", async () => {
+  const { clock, cutOff, separated, expose, holders } = await startNodes();
+  await expose(vip);
+  separated.add(`${best} ${second}`).add(`${second} ${best}`);
+  await clock.advance(30_000);
+  expect(holders()).toEqual([best]);
+  cutOff.add(best);
+  await clock.advance(2_000);
+  expect(holders()).toEqual([second]);
 });
 
 test("a node that cannot add the address leaves it to the next, and does not take it back", async () => {

@@ -52,7 +52,7 @@ export class Announcer {
   }
 
   get report(): Report {
-    return { holds: [...this.#held.keys()], standsBy: this.#standsBy };
+    return { holds: [...this.#held.keys()], standsBy: this.#standsBy, seesHeld: this.#peers.seenHeld };
   }
 
   /** The informers must be synced. When the scope stops, the addresses stay until their lifetime ends. */

@@ -1,17 +1,20 @@
 // Decides which node holds a load balancer address. Pure. Nodes rank the candidates alike and ask each other directly,
-// so a failover needs neither the API server nor a quorum. In a partition two nodes may hold one address; both forward
-// its traffic correctly, and the lower-ranked one gives it up when they meet again.
+// so a failover needs neither the API server nor a quorum. Two nodes may hold one address if no candidate reaches
+// both; each forwards its traffic correctly, and the lower-ranked one gives it up when they meet again.
 import { crc32c, utf8 } from "@keelson/base";
 import { candidatesMax } from "./limits.ts";
 
-/** What a node tells its peers: the addresses that it holds, and those that it is able to take. */
-export type Report = { readonly holds: readonly string[]; readonly standsBy: readonly string[] };
+/** What a node tells its peers. */
+export type Report = {
+  readonly holds: readonly string[];
+  /** The addresses that it is able to take. */
+  readonly standsBy: readonly string[];
+  /** The addresses whose holder has answered its latest probe. Release 0.5 does not send this. */
+  readonly seesHeld?: readonly string[];
+};
 
 /** `unknown`: it has not responded yet, and has not missed enough probes to be lost. */
-export type PeerState =
-  | { readonly holds: ReadonlySet<string>; readonly standsBy: ReadonlySet<string> }
-  | "unknown"
-  | "lost";
+export type PeerState = Readonly<Record<keyof Report, ReadonlySet<string>>> | "unknown" | "lost";
 
 /** The best candidates first, by rendezvous hashing: addresses spread evenly, and a node that leaves moves only its own. */
 export function rank(address: string, nodes: readonly string[]): readonly string[] {
@@ -51,6 +54,10 @@ export function decide(
   const holds = (peer: PeerState): boolean => typeof peer === "object" && peer.holds.has(address);
   if (above.some(holds)) return "stand-by";
   if (isHeld) return below.some(holds) ? "contested" : "hold";
-  if (below.some(holds) || [...above, ...below].includes("unknown")) return "stand-by";
+  const others = [...above, ...below];
+  if (below.some(holds) || others.includes("unknown")) return "stand-by";
+  // A holder that is lost only to this node still serves its clients.
+  if (others.includes("lost") && others.some((peer) => typeof peer === "object" && peer.seesHeld.has(address)))
+    return "stand-by";
   return above.some((peer) => typeof peer === "object" && peer.standsBy.has(address)) ? "stand-by" : "hold";
 }

@@ -22,6 +22,13 @@ export class Peers {
     return this.#peers.get(node)?.state ?? "unknown";
   }
 
+  /** The addresses that peers hold, according to those that have answered their latest probe. */
+  get seenHeld(): readonly string[] {
+    return [...this.#peers.values()].flatMap(({ state, misses }) =>
+      typeof state === "object" && misses === 0 ? [...state.holds] : [],
+    );
+  }
+
   /** Probes exactly these peers, by node name, once; forgets all others. */
   async probe(urls: ReadonlyMap<string, string>): Promise<void> {
     for (const [node, { url, origin }] of this.#peers) {
@@ -39,8 +46,10 @@ export class Peers {
   async #probeOne(peer: Peer): Promise<void> {
     const report = await this.#ask(peer.origin);
     peer.misses = report === undefined ? peer.misses + 1 : 0;
-    if (report !== undefined) peer.state = { holds: new Set(report.holds), standsBy: new Set(report.standsBy) };
-    else if (peer.misses >= probeMissesMax) peer.state = "lost";
+    if (report !== undefined) {
+      const { holds, standsBy, seesHeld } = report;
+      peer.state = { holds: new Set(holds), standsBy: new Set(standsBy), seesHeld: new Set(seesHeld) };
+    } else if (peer.misses >= probeMissesMax) peer.state = "lost";
   }
 
   async #ask(origin: HttpOrigin): Promise<Report | undefined> {
@@ -72,6 +81,7 @@ async function textOf(response: HttpClientResponse): Promise<string> {
 
 /** Undefined for the response of another proxy, or of an earlier release. */
 function reportOf(body: string): Report | undefined {
-  const { holds, standsBy } = (JSON.parse(body) ?? {}) as Partial<Report>;
-  return Array.isArray(holds) && Array.isArray(standsBy) ? { holds, standsBy } : undefined;
+  const { holds, standsBy, seesHeld } = (JSON.parse(body) ?? {}) as Partial<Report>;
+  if (!Array.isArray(holds) || !Array.isArray(standsBy)) return undefined;
+  return { holds, standsBy, seesHeld: Array.isArray(seesHeld) ? seesHeld : [] };
 }
