@@ -4,6 +4,7 @@ import type { Scenario } from "./scenario.ts";
 import { forkBomb, fullDisk, manyPods, memoryBomb } from "./scenarios/exhaustion.ts";
 import { nftablesRestart, ufw } from "./scenarios/firewalls.ts";
 import { install, reset } from "./scenarios/install.ts";
+import { lostMachine } from "./scenarios/lost-machine.ts";
 import { nfs } from "./scenarios/nfs.ts";
 import { clockJumps, powerCut, reboot } from "./scenarios/restarts.ts";
 import { installEarlier, join, upgrade } from "./scenarios/second-machine.ts";
@@ -29,4 +30,5 @@ export const scenarios: readonly Scenario[] = [
   manyPods,
   reset,
   cgroups,
+  lostMachine,
 ];
