@@ -5,6 +5,8 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { join } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
+import { runApplicationScenario } from "./application-run.ts";
+import { ApplicationCluster } from "./cluster/application-cluster.ts";
 import { runClusterScenario } from "./cluster-run.ts";
 import type { Scenario } from "./contract.ts";
 import { htmlReport } from "./html/run-page.ts";
@@ -41,6 +43,7 @@ export type CampaignOptions = {
   /** The seed of the first round. Each later round adds one. */
   readonly seed: number;
   readonly portBase: number;
+  readonly application?: RunOptions["application"];
   readonly reportDir: string | undefined;
   readonly repeatStarved: boolean;
   readonly stopAtFailure: boolean;
@@ -57,6 +60,14 @@ export function fails(verdict: Verdict): boolean {
 }
 
 export async function runCampaign(options: CampaignOptions): Promise<Run[]> {
+  try {
+    return await runRounds(options);
+  } finally {
+    await ApplicationCluster.stop();
+  }
+}
+
+async function runRounds(options: CampaignOptions): Promise<Run[]> {
   const { jobs, rounds } = options;
   const runs: Run[] = [];
   const known = new Map<string, number>();
@@ -93,8 +104,9 @@ async function attempt(
   const seed = options.seed + round - 1;
   const context = { seed, seconds, machine: machine(), date: new Date().toISOString(), load: loadavg()[0] ?? 0 };
   options.say(`${scenario.name}: ${scenario.fault} (seed ${seed})`);
+  if (scenario.starts !== "application") await ApplicationCluster.stop();
   const fromMs = performance.now();
-  const measured = measureStarvation(scenario.starts !== "machines");
+  const measured = measureStarvation(scenario.starts !== "machines" && scenario.starts !== "application");
   let result: RunResult | undefined;
   let problem: AppError | Error | undefined;
   try {
@@ -128,6 +140,8 @@ function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult
       return runNodesScenario(scenario, options);
     case "machines":
       return runMachinesScenario(scenario, options);
+    case "application":
+      return runApplicationScenario(scenario, options);
   }
 }
 
@@ -166,7 +180,7 @@ function reportPathOf(scenario: Scenario, round: number): string {
 }
 
 /** The overhead of startup and checking on an idle machine. */
-const aroundMs = { store: 6_000, cluster: 16_000, nodes: 40_000, machines: 60_000 } as const;
+const aroundMs = { store: 6_000, cluster: 16_000, nodes: 40_000, machines: 60_000, application: 60_000 } as const;
 
 /** Before a scenario has run once. */
 function guessMs({ scenario, seconds, faults }: Job): number {

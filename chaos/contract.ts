@@ -1,10 +1,12 @@
 // What a scenario is and what it may do: data for the list, and one function that injects the faults while traffic
 // runs. The runner starts the cluster, the traffic, the checkers and the report around it.
 import type { Prng } from "@keelson/base";
+import type { ApplicationCluster } from "./cluster/application-cluster.ts";
 import type { MachinesCluster } from "./cluster/machines-cluster.ts";
 import type { NodesCluster } from "./cluster/nodes-cluster.ts";
 import type { StoreCluster, StoreClusterOptions } from "./cluster/store-cluster.ts";
 import type { WholeCluster } from "./cluster/whole-cluster.ts";
+import type { Separation } from "./traffic/application-clients.ts";
 import type { StoreAccess } from "./traffic/history.ts";
 import type { ObjectLoad, ObjectTraffic } from "./traffic/objects.ts";
 import type { PodProbe } from "./traffic/pod-probe.ts";
@@ -22,7 +24,12 @@ export type Mark = {
 export type Violation = { readonly checker: string; readonly text: string };
 
 /** How long the system was unavailable after a fault, or after the repair that it needed. */
-export type Recovery = { readonly label: string; readonly ms: number };
+export type Recovery = {
+  readonly label: string;
+  readonly ms: number;
+  /** Replaces the scenario's objective for this recovery. */
+  readonly objectiveMs?: number | undefined;
+};
 
 /** What every scenario can do. All times are monotonic milliseconds. */
 export type Stage = {
@@ -59,6 +66,30 @@ export type MachinesStage = Stage & {
   readonly cluster: MachinesCluster;
   /** Waits for the condition. A timeout is a violation. */
   soon(what: string, condition: () => Promise<boolean>, limitMs?: number): Promise<void>;
+};
+
+/** One fault whose effect on the application's clients is measured. */
+export type Outage = Separation & {
+  /** The report sums up the faults of one kind. */
+  readonly kind: string;
+  readonly label: string;
+  /** Runs when the clients are ready, just before the fault. False: the fault would no longer be the intended one. */
+  readonly isIntended?: () => Promise<boolean>;
+  readonly begin: () => Promise<void>;
+  readonly end: () => Promise<void>;
+  /** The fault lasts at least this long, and then until every path has recovered. */
+  readonly observeMsMin: number;
+};
+
+export type ApplicationStage = Stage & {
+  readonly cluster: ApplicationCluster;
+  /**
+   * Injects the fault, records a recovery for each path, repairs it, and waits until the cluster is whole. Resolves with false,
+   * having injected nothing, if `isIntended` says so.
+   */
+  measure(outage: Outage): Promise<boolean>;
+  /** Adds to a figure of the report. */
+  count(name: string, amount: number): void;
 };
 
 type Described = {
@@ -117,4 +148,11 @@ export type MachinesScenario = Described & {
   readonly run: (stage: MachinesStage) => Promise<void>;
 };
 
-export type Scenario = StoreScenario | ClusterScenario | NodesScenario | MachinesScenario;
+/** Machines with real containers and an application, whose clients are watched. */
+export type ApplicationScenario = Described & {
+  readonly starts: "application";
+  readonly machines: readonly string[];
+  readonly run: (stage: ApplicationStage) => Promise<void>;
+};
+
+export type Scenario = StoreScenario | ClusterScenario | NodesScenario | MachinesScenario | ApplicationScenario;

@@ -29,9 +29,18 @@ export function textReport(result: RunResult, verdict: string): string {
       `      recovery: median ${ms(times.median)}, worst ${ms(times.worst)} of ${times.count} (${result.scenario.objective})`,
     );
   }
+  if (result.scenario.starts === "application") lines.push(...pathLines(result));
   for (const missed of missedObjectives(result)) lines.push(`      objective missed: ${missed}`);
   for (const { checker, text } of result.violations) lines.push(`      violation (${checker}): ${text}`);
   return `${lines.join("\n")}\n`;
+}
+
+/** One line for each path to an application. */
+function pathLines({ recoveries }: RunResult): readonly string[] {
+  return [...Map.groupBy(recoveries, ({ label }) => label)].map(([path, own]) => {
+    const { median = 0, worst = 0 } = timesOf(own) ?? {};
+    return `        ${path.padEnd(43)} median ${ms(median).padStart(8)}, worst ${ms(worst).padStart(8)} of ${own.length}`;
+  });
 }
 
 export function jsonReport(result: RunResult, context: RunContext): Readonly<Record<string, unknown>> {

@@ -1,4 +1,5 @@
 // The options and the result of one scenario run.
+import type { ApplicationClusterOptions } from "./cluster/application-cluster.ts";
 import type { Mark, Recovery, Scenario, Violation } from "./contract.ts";
 
 export type RunOptions = {
@@ -7,6 +8,8 @@ export type RunOptions = {
   /** Run this many rounds of the fault instead of a fixed time. */
   readonly faults?: number | undefined;
   readonly portBase: number;
+  /** How the machines of a scenario with an application are set up. */
+  readonly application?: Omit<ApplicationClusterOptions, "machines"> | undefined;
   /** One line of progress. */
   readonly say: (line: string) => void;
   /** Receives the function that cleans up an interrupted run. */
@@ -52,7 +55,10 @@ export function missedObjectives(result: RunResult): string[] {
   }
   if (objectiveMs === undefined) return missed;
   if (times === undefined) return [...missed, "nothing was measured"];
-  if (times.worst > objectiveMs) missed.push(`worst ${Math.round(times.worst)} ms, objective ${objectiveMs} ms`);
+  for (const [limitMs, recoveries] of Map.groupBy(result.recoveries, (one) => one.objectiveMs ?? objectiveMs)) {
+    const worst = timesOf(recoveries)?.worst ?? 0;
+    if (worst > limitMs) missed.push(`worst ${Math.round(worst)} ms, objective ${limitMs} ms`);
+  }
   if (medianObjectiveMs !== undefined && times.count >= medianOfMin && times.median > medianObjectiveMs) {
     missed.push(`median ${Math.round(times.median)} ms, objective ${medianObjectiveMs} ms`);
   }

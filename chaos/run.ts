@@ -2,7 +2,7 @@
 // checkers, and writes the reports. Exits with 1 when an invariant was violated, or an objective was missed on a
 // machine that was not overloaded.
 import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { fails, type Job, type Run, runCampaign } from "./campaign.ts";
@@ -38,14 +38,31 @@ const flags = {
     help: "directory for the HTML and JSON report of every run, and index.html",
   },
   etcd: { kind: "string", default: undefined, help: "run scenarios of the store on this etcd program, for comparison" },
+  "extra-args": {
+    kind: "list",
+    default: [],
+    help: "scenarios with an application: flags for every machine, such as kube-proxy.proxy-mode=iptables",
+  },
+  "pod-encryption": {
+    kind: "string",
+    default: "none",
+    oneOf: ["none", "wireguard"],
+    help: "scenarios with an application: as for keelson init",
+  },
+  checkout: {
+    kind: "string",
+    default: undefined,
+    help: "scenarios with an application: the machines run this checkout, for comparison",
+  },
   minutes: { kind: "int", default: 60, min: 1, max: 10_000, help: "length of the soak" },
   json: { kind: "bool", default: false, help: "print one JSON object per run, and one at the end, instead of text" },
 } as const satisfies FlagSpec;
 
 const help = `keelson chaos list             every scenario with its invariant and recovery objective
-keelson chaos SCENARIO|all     injects the fault into a cluster of its own and checks the invariants; exit 1 on a violation
+keelson chaos SCENARIO…|all    injects each fault into a cluster of its own and checks the invariants; exit 1 on a violation
 keelson chaos store|cluster|nodes|machines   all scenarios of the store alone, of whole clusters, of nodes with real containers,
                                of clusters on several machines
+keelson chaos application      all scenarios that measure how long an application's clients see failures
 keelson chaos objectives       measures every promised recovery time and prints the table
 keelson chaos soak             pods come and go on real nodes; counts what the nodes hold at the start and at the end
 keelson chaos planted [NAME…]  tests the checkers: no finding without a fault, and every planted violation is found
@@ -59,10 +76,12 @@ async function main(argv: readonly string[]): Promise<number> {
   const { values, positional } = parsed;
   const [wanted] = positional;
   if (wanted === undefined) return say(help);
-  if (positional.length > 1 && wanted !== "planted")
-    return fail(`one scenario at a time, or all: ${positional.join(" ")}`);
+  const unknown = positional.find((word) => !scenarios.some(({ name }) => name === word));
+  if (positional.length > 1 && wanted !== "planted" && unknown !== undefined)
+    return fail(`no scenario named ${unknown}; see: keelson chaos list`);
   if (wanted === "list") return say(values.json ? JSON.stringify(scenarios.map(described), null, 2) : list());
-  if (values.etcd !== undefined && !scenarios.some((one) => one.name === wanted && runsOnEtcd(one)))
+  const isForEtcd = (word: string): boolean => scenarios.some((one) => one.name === word && runsOnEtcd(one));
+  if (values.etcd !== undefined && !positional.every(isForEtcd))
     return fail(
       `--etcd needs one of: ${scenarios
         .filter(runsOnEtcd)
@@ -85,9 +104,16 @@ async function main(argv: readonly string[]): Promise<number> {
     const left = await soak({ minutes: values.minutes, seed: values.seed, say: (line) => void say(line), onStart });
     return left.length === 0 ? 0 : fail(`more than at the start: ${left.join("; ")}`);
   }
-  const jobs = jobsOf(wanted, values.seconds, values.faults).map((job) => onEtcd(job, values.etcd));
+  const jobs = positional
+    .flatMap((word) => jobsOf(word, values.seconds, values.faults))
+    .map((job) => onEtcd(job, values.etcd));
   if (jobs.length === 0) return fail(`no scenario named ${wanted}; see: keelson chaos list`);
+  const { "extra-args": extraArgs, "pod-encryption": podEncryption, checkout } = values;
+  const hasMachineFlags = extraArgs.length > 0 || podEncryption !== "none" || checkout !== undefined;
+  if (hasMachineFlags && jobs.some(({ scenario }) => scenario.starts !== "application"))
+    return fail("--extra-args, --pod-encryption and --checkout are only for scenarios with an application");
   const runs = await runCampaign({
+    application: { extraArgs, podEncryption, checkout: checkout === undefined ? undefined : resolve(checkout) },
     jobs,
     rounds: values.rounds,
     seed: values.seed,

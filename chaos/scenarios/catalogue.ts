@@ -1,5 +1,6 @@
 // All scenarios, in the order in which they are listed and run.
 import type { Scenario } from "../contract.ts";
+import { applicationScenarios } from "./application.ts";
 import { controlPlaneScenarios } from "./control-plane.ts";
 import { diskScenarios } from "./disks.ts";
 import { environmentScenarios } from "./environment.ts";
@@ -8,6 +9,7 @@ import { machineScenarios } from "./machines.ts";
 import { networkScenarios } from "./network.ts";
 import { nodeScenarios } from "./nodes.ts";
 import { operationScenarios } from "./operations.ts";
+import { overloadScenario } from "./overload.ts";
 import { packetScenarios } from "./packets.ts";
 import { processScenarios } from "./processes.ts";
 import { slownessScenarios } from "./slowness.ts";
@@ -23,5 +25,7 @@ export const scenarios: readonly Scenario[] = [
   ...controlPlaneScenarios,
   ...eventLogScenarios,
   ...nodeScenarios,
+  ...applicationScenarios,
+  overloadScenario,
   ...machineScenarios,
 ];

@@ -4,22 +4,31 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { eventually, type Ran, runCommand, temporaryDirectory } from "../e2e/local-cluster.ts";
 import { cleanUpAfterExit } from "../harness/cleanup-guard.ts";
-import { RealMachines } from "./real-machines.ts";
+import { labId, type LabOptions, RealMachines } from "./real-machines.ts";
 
 const program = join(import.meta.dirname, "main.ts");
 
 export const adminKubeconfig = "/etc/kubernetes/admin.conf";
 
+type ProcessesFile = {
+  readonly supervisor: number;
+  readonly processes: readonly { readonly name: string; readonly pid: number; readonly ready: boolean }[];
+};
+
 export class Lab {
   /** For the test's own files. Every machine sees it. */
   readonly folder = temporaryDirectory("lab");
-  readonly #machines = new RealMachines(join(this.folder, "machines"));
+  /** The command prefix that runs a command outside the machines, on their router. */
+  readonly outside = ["nsenter", `--net=/run/netns/keelson-${labId(join(this.folder, "machines"))}`, "--"];
+  readonly #machines: RealMachines;
   /** For every command: `KEELSON_RELEASE` names the checkout that machines run. */
   readonly env: Record<string, string>;
   readonly #cancelCleanup: () => void;
 
-  constructor(runtime: "containerd" | "hollow" = "containerd") {
+  constructor(runtime: "containerd" | "hollow" = "containerd", options: LabOptions = {}) {
+    this.#machines = new RealMachines(join(this.folder, "machines"), options);
     this.env = { KEELSON_MACHINES: join(this.folder, "machines"), KEELSON_RUNTIME: runtime };
+    if (options.hasCpuShares === false) this.env["KEELSON_MACHINES_CPU_SHARES"] = "0";
     this.#cancelCleanup = cleanUpAfterExit([process.execPath, program, "down"], this.env);
   }
 
@@ -30,6 +39,29 @@ export class Lab {
 
   address(name: string): string {
     return this.#machines.find(name).address;
+  }
+
+  /** The bridge's port that leads to the machine. */
+  link(name: string): string {
+    return this.#machines.find(name).link;
+  }
+
+  /** Runs a command on the machines' router, and throws when it fails. */
+  async runOutside(command: readonly string[], input?: string): Promise<string> {
+    const [first = "", ...enter] = this.outside;
+    return outputOf(await runCommand(first, [...enter, ...command], {}, input), command);
+  }
+
+  /** Pulls the machine's cable and stops its processes. The others cannot tell this from a power cut. */
+  async freeze(name: string): Promise<void> {
+    await this.runOutside(["ip", "link", "set", this.link(name), "down"]);
+    this.#machines.signal(name, "SIGSTOP");
+  }
+
+  /** Undoes `freeze`. */
+  async thaw(name: string): Promise<void> {
+    await this.runOutside(["ip", "link", "set", this.link(name), "up"]);
+    this.#machines.signal(name, "SIGCONT");
   }
 
   run(name: string, command: readonly string[], input?: string): Promise<Ran> {
@@ -86,12 +118,26 @@ export class Lab {
   /** Until every process of a machine that has booted is ready. */
   async awaitProcesses(name: string): Promise<void> {
     const isReady = async (): Promise<boolean> => {
-      const { out } = await this.run(name, ["cat", "/var/lib/keelson/run/processes.json"]);
-      const { supervisor, processes } = JSON.parse(out) as { supervisor: number; processes: { ready: boolean }[] };
+      const { supervisor, processes } = await this.processes(name);
       process.kill(supervisor, 0); // or the file is from before the power cut
       return processes.every(({ ready }) => ready);
     };
     await eventually(`the processes of ${name}`, isReady, 180_000);
+  }
+
+  /** Kills the machine's agent and starts it again, as its service would. Resolves when all its processes are ready. */
+  async restartAgent(name: string): Promise<void> {
+    const agent = async (): Promise<number> => (await this.processes(name)).supervisor;
+    const killed = await agent();
+    process.kill(killed, "SIGKILL");
+    await this.act("start", name);
+    await eventually(`a new agent on ${name}`, async () => (await agent()) !== killed, 180_000);
+    await this.awaitProcesses(name);
+  }
+
+  /** What the machine's agent has last recorded about itself and its processes. */
+  async processes(name: string): Promise<ProcessesFile> {
+    return JSON.parse((await this.run(name, ["cat", "/var/lib/keelson/run/processes.json"])).out) as ProcessesFile;
   }
 
   async close(): Promise<void> {

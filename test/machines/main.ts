@@ -19,18 +19,20 @@ const help = `npm run machines -- ACTION:
   on NAME [OCTET]               create a machine that is in no cluster; OCTET selects its address
   cut NAME                      cut its power
   boot NAME [SECONDS]           power it on again, with its clock off by SECONDS
+  start NAME                    start its agent again
   move NAME OCTET               cut its power, and boot it with another address
   unplug NAME, plug NAME        disconnect or reconnect its network
   lose NAME                     remove the machine and its disk
   join NAME BY [OCTET]          join a new machine with a token from machine BY; cp-N becomes a control plane
   down                          remove all machines
-With KEELSON_MACHINES_IPV6=1, machines also have IPv6 addresses.`;
+With KEELSON_MACHINES_IPV6=1, machines also have IPv6 addresses.
+With KEELSON_MACHINES_CPU_SHARES=0, they have no CPU share of their own.`;
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 if (enterWorldless(namespace)) await act();
 
 async function act(): Promise<void> {
-  const machines = new RealMachines(folder);
+  const machines = new RealMachines(folder, { hasCpuShares: process.env["KEELSON_MACHINES_CPU_SHARES"] !== "0" });
   const [name = "", ...rest] = words;
   switch (action) {
     case "up":
@@ -41,6 +43,8 @@ async function act(): Promise<void> {
       return machines.lose(name);
     case "boot": // with its clock off by this many seconds
       return boot(await machines.on(name), rest[0]);
+    case "start":
+      return boot(machines.find(name));
     case "join":
       return rejoin(machines, name, rest);
     case "unplug":

@@ -14,6 +14,7 @@ import {
   powerOff,
   powerOn,
 } from "../../libs/installer/local/src/machines/node-machine.ts";
+import { signalProcesses } from "../../libs/installer/local/src/machines/node-processes.ts";
 import { systemCommand } from "../../libs/installer/local/src/machines/system-command.ts";
 
 const network = machineNetwork(0, process.env["KEELSON_MACHINES_IPV6"] === "1" ? ["IPv4", "IPv6"] : ["IPv4"]);
@@ -25,6 +26,13 @@ export type RealMachine = {
   /** The command prefix that runs a command on the machine. */
   readonly enter: readonly string[];
   readonly address: string;
+  /** The bridge's port that leads to it. */
+  readonly link: string;
+};
+
+export type LabOptions = {
+  /** False: the machines' processes compete for the CPUs with all others of the host. By default each machine has a share. */
+  readonly hasCpuShares?: boolean;
 };
 
 /** Keeps the kernel objects of labs in different folders apart. */
@@ -34,9 +42,11 @@ export function labId(folder: string): string {
 
 export class RealMachines {
   readonly #folder: string;
+  readonly #hasCpuShares: boolean;
 
-  constructor(folder: string) {
+  constructor(folder: string, { hasCpuShares = true }: LabOptions = {}) {
     this.#folder = folder;
+    this.#hasCpuShares = hasCpuShares;
     mkdirSync(folder, { recursive: true });
   }
 
@@ -83,6 +93,12 @@ export class RealMachines {
     systemCommand("ip", "link", "set", this.#node(name, this.#placeOf(name)).network.link, state);
   }
 
+  /** Sends the signal to all its processes, those in containers too. */
+  signal(name: string, signal: NodeJS.Signals): void {
+    const { runDirectory, cgroupRoot } = this.#node(name, this.#placeOf(name));
+    signalProcesses({ mountHandle: join(runDirectory, "ns/mount"), cgroupRoot }, signal);
+  }
+
   /**
    * Removes the machine with its disk. The files are only moved until the end, since deleting them would stall the
    * other machines' writes.
@@ -100,8 +116,8 @@ export class RealMachines {
 
   #view(name: string, place: number): RealMachine {
     const node = this.#node(name, place);
-    const enter = ["sh", "-c", ownProcessors, node.cgroupRoot, ...onNode(node)];
-    return { name, place, enter, address: network.nodeAddress(place) };
+    const enter = [...(this.#hasCpuShares ? ["sh", "-c", ownProcessors, node.cgroupRoot] : []), ...onNode(node)];
+    return { name, place, enter, address: network.nodeAddress(place), link: node.network.link };
   }
 
   #node(name: string, place: number): NodeMachine {

@@ -39,6 +39,11 @@ export async function endProcesses(traces: NodeHandles, ending: Ending): Promise
   }
 }
 
+/** Sends the signal to each of the node's processes. */
+export function signalProcesses({ cgroupRoot, mountHandle }: NodeHandles, name: NodeJS.Signals): void {
+  signal(processesOf(cgroupRoot, inodeOf(mountHandle)), name);
+}
+
 function processesOf(cgroupRoot: string, mounts: number | undefined): readonly number[] {
   return readdirSync("/proc")
     .map(Number)

@@ -1,0 +1,77 @@
+// A cluster in bad shape that has lost no machine: no node may be avoided.
+import { spawn } from "node:child_process";
+import { availableParallelism } from "node:os";
+import { becomes } from "../becomes.ts";
+import { type ApplicationCluster, startLimitMs } from "../cluster/application-cluster.ts";
+import type { ApplicationScenario, ApplicationStage } from "../contract.ts";
+import { dropAtRandom, framesDropped, repairNetwork } from "../faults/machine-network.ts";
+
+const lossPercent = 2;
+const restartEveryMs = 45_000;
+const proxyMetricsPort = 10_249;
+
+/** How often the proxies have begun to avoid a node. Their logs outlast restarts, unlike their metrics. */
+async function countLosses({ lab, machines }: ApplicationCluster): Promise<number> {
+  const count = "cat /var/lib/keelson/logs/*proxy* | grep --count 'a node is unreachable'";
+  const counts = await Promise.all(machines.map((name) => lab.run(name, ["sh", "-c", count])));
+  return counts.reduce((sum, { out }) => sum + Number(out), 0);
+}
+
+/** A node that has never answered cannot be avoided, so a run in which that is so would prove nothing. */
+async function isMonitoring(cluster: ApplicationCluster): Promise<boolean> {
+  const all = await Promise.all(cluster.machines.map((name) => cluster.metrics(name, proxyMetricsPort)));
+  return all.every((metrics) => /^keelson_proxy_unmonitored_nodes 0$/m.test(metrics));
+}
+
+/** Starts one busy loop for each CPU, at this process's priority. They end by themselves if this process is killed. */
+function saturateCpus(): () => void {
+  const loop = `while kill -0 ${process.pid}; do :; done`;
+  const burners = Array.from({ length: availableParallelism() }, () => spawn("sh", ["-c", loop], { stdio: "ignore" }));
+  return () => burners.forEach((burner) => burner.kill("SIGKILL"));
+}
+
+async function overload(stage: ApplicationStage): Promise<void> {
+  const { cluster, fault, heal, prng, count, violation } = stage;
+  const { lab, machines } = cluster;
+  const awaitMonitoring = async (): Promise<void> => {
+    if (!(await becomes(() => isMonitoring(cluster), startLimitMs))) violation("avoidance", "a node is not monitored");
+  };
+  await awaitMonitoring();
+  const before = await countLosses(cluster);
+  const stopBurners = saturateCpus();
+  try {
+    await fault(`all CPUs are busy, and ${lossPercent} % of the frames are lost`, () => dropAtRandom(lab, lossPercent));
+    do {
+      const pause = stage.sleep(restartEveryMs);
+      const name = prng.pick(machines);
+      await fault(`the agent of ${name} is killed, and restarts its processes`, () => lab.restartAgent(name));
+      await awaitMonitoring();
+      count("restarts of an agent", 1);
+      await pause;
+    } while (stage.timeFor(0));
+    count("frames dropped", await framesDropped(lab));
+  } finally {
+    stopBurners();
+  }
+  const losses = (await countLosses(cluster)) - before;
+  count("times a node was avoided", losses);
+  if (losses > 0) violation("avoidance", `a node was avoided ${losses} times`);
+
+  const lost = machines.at(-1) ?? "";
+  await fault(`power cut of ${lost}, to show that a loss would be counted`, () => lab.freeze(lost));
+  if (!(await becomes(async () => (await countLosses(cluster)) > before + losses, restartEveryMs)))
+    violation("avoidance", `${lost} was not avoided after its power cut`);
+  await heal("everything is repaired", () => Promise.all([lab.thaw(lost), repairNetwork(lab)]));
+}
+
+export const overloadScenario: ApplicationScenario = {
+  name: "application-overload",
+  starts: "application",
+  machines: ["cp-1", "worker-1", "worker-2"],
+  fault: `all CPUs are saturated, ${lossPercent} % of the frames are lost, and agents are killed`,
+  invariant: "no node is avoided",
+  objectiveMs: undefined,
+  objective: "none",
+  seconds: 120,
+  run: overload,
+};

@@ -1,0 +1,115 @@
+// Makes single attempts of each kind of call.
+import { createSocket } from "node:dgram";
+import { Resolver } from "node:dns/promises";
+import { type ClientRequest, request as httpRequest } from "node:http";
+import { Agent, request as httpsRequest } from "node:https";
+import { text } from "node:stream/consumers";
+import { createSecureContext } from "node:tls";
+import { attemptLimitMs, type Call, signerOf } from "./probe.ts";
+
+const apiPort = 6443;
+/** With five pods, all of this many flows miss a given one once in 7,500 tries. */
+const flowsMax = 40;
+
+export type Caller = {
+  /** Resolves with the node that answered. Rejects on a failure, at the latest soon after `attemptLimitMs`. */
+  readonly attempt: () => Promise<string>;
+  readonly close?: () => void;
+};
+
+/** Resolves with undefined if the call must be tied to a node's pod, and no port or flow leads there at present. */
+export async function openCaller(call: Call): Promise<Caller | undefined> {
+  switch (call.kind) {
+    case "http":
+      return { attempt: () => get(call) };
+    case "headless":
+      return { attempt: async () => get({ host: await resolveAny(call.name), port: call.port }) };
+    case "dns":
+      return { attempt: () => resolveAny(call.name).then(() => "") };
+    case "affinity":
+      return firstAnsweredOn(
+        call.node,
+        call.ports.map((port) => ({ attempt: () => get({ host: call.host, port }) })),
+      );
+    case "udp-flow":
+      return firstAnsweredOn(
+        call.node,
+        Array.from({ length: flowsMax }, () => openFlow(call)),
+      );
+    case "api":
+      return openApiCaller(call);
+  }
+}
+
+/** Tries each caller once, and closes all but the chosen one. */
+async function firstAnsweredOn(node: string, callers: readonly Caller[]): Promise<Caller | undefined> {
+  const nodes = await Promise.all(callers.map(({ attempt }) => attempt().catch(() => "")));
+  const chosen = callers[nodes.indexOf(node)];
+  for (const caller of callers) if (caller !== chosen) caller.close?.();
+  return chosen;
+}
+
+function get({ host, port, hostHeader = host }: Omit<Extract<Call, { kind: "http" }>, "kind">): Promise<string> {
+  const signal = AbortSignal.timeout(attemptLimitMs);
+  // With keep-alive the client closes first. Otherwise the pod would keep the connection in TIME_WAIT for longer than the
+  // nodes remember it, and a node could masquerade a new connection to the same port.
+  const headers = { host: hostHeader, connection: "keep-alive" };
+  return complete(httpRequest({ host, port, headers, agent: false, signal }));
+}
+
+function openApiCaller({ host, path, body, credentials, keepAlive }: Extract<Call, { kind: "api" }>): Caller {
+  const agent = new Agent({ keepAlive, secureContext: createSecureContext(credentials) });
+  const method = body === undefined ? "GET" : "POST";
+  const options = { host, port: apiPort, path, method, agent, headers: { "content-type": "application/json" } };
+  return {
+    attempt: () => complete(httpsRequest({ ...options, signal: AbortSignal.timeout(attemptLimitMs) }), body),
+    close: () => agent.destroy(),
+  };
+}
+
+/** A webhook's signature arrives in the header Warning. */
+function complete(request: ClientRequest, body?: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let isConnected = false;
+    request.on("socket", (socket) => {
+      isConnected = !socket.connecting;
+      if (!isConnected) socket.once("connect", () => (isConnected = true));
+    });
+    request.on("error", ({ message }) => reject(new Error(`${message} (${isConnected ? "connected" : "connecting"})`)));
+    request.on("response", (response) => {
+      const { statusCode = 0, headers } = response;
+      text(response).then((answer) => {
+        if (statusCode < 300) resolve(signerOf(`${headers.warning} ${answer}`));
+        else reject(new Error(`status ${statusCode}: ${answer.slice(0, 200)}`));
+      }, reject);
+    });
+    request.end(body);
+  });
+}
+
+async function resolveAny(name: string): Promise<string> {
+  const addresses = await new Resolver({ timeout: attemptLimitMs, tries: 1 }).resolve4(name);
+  return addresses[Math.floor(Math.random() * addresses.length)] ?? "";
+}
+
+function openFlow({ host, port }: Extract<Call, { kind: "udp-flow" }>): Caller {
+  const waiting = new Map<string, (node: string) => void>();
+  const socket = createSocket("udp4", (datagram) => {
+    const [number = "", answer = ""] = datagram.toString().split(" ");
+    waiting.get(number)?.(signerOf(answer));
+  });
+  let sent = 0;
+  return {
+    attempt: () =>
+      new Promise((resolve, reject) => {
+        const number = String(++sent);
+        waiting.set(number, resolve);
+        setTimeout(() => {
+          waiting.delete(number);
+          reject(new Error("no answer"));
+        }, attemptLimitMs);
+        socket.send(number, port, host, (error) => error && reject(error));
+      }),
+    close: () => socket.close(),
+  };
+}
