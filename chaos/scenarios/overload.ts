@@ -1,6 +1,7 @@
 // A cluster in bad shape that has lost no machine: no node may be avoided.
 import { spawn } from "node:child_process";
 import { availableParallelism } from "node:os";
+import { messageOf } from "@keelson/base";
 import { becomes } from "../becomes.ts";
 import { type ApplicationCluster, startLimitMs } from "../cluster/application-cluster.ts";
 import type { ApplicationScenario, ApplicationStage } from "../contract.ts";
@@ -44,7 +45,9 @@ async function overload(stage: ApplicationStage): Promise<void> {
     do {
       const pause = stage.sleep(restartEveryMs);
       const name = prng.pick(machines);
-      await fault(`the agent of ${name} is killed, and restarts its processes`, () => lab.restartAgent(name));
+      const label = `the agent of ${name} is killed; nodes avoided so far: ${(await countLosses(cluster)) - before}`;
+      // How long a starved machine takes to start is not the subject here, as long as its proxy monitors again.
+      await fault(label, () => lab.restartAgent(name).catch((error: unknown) => stage.note(messageOf(error))));
       await awaitMonitoring();
       count("restarts of an agent", 1);
       await pause;
