@@ -1,9 +1,9 @@
-// `node test/machines/detector-cost.ts`: the CPU time that probing the other nodes costs an idle machine. Needs root.
+// `node test/bench/detector-cost.ts`: the CPU time that probing the other nodes costs an idle machine. Needs root.
 // Each machine is measured once with the probes and once without, while another has the opposite setting. There are 17
 // Nodes, so that each sends as many probes as it would in any larger cluster.
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Lab, outputOf } from "./lab.ts";
+import { Lab, outputOf } from "../machines/lab.ts";
 
 const machines = ["cp-1", "worker-1", "worker-2"];
 const nodesCount = 17;
