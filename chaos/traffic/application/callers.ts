@@ -23,9 +23,9 @@ export async function openCaller(call: Call): Promise<Caller | undefined> {
     case "http":
       return { attempt: () => get(call) };
     case "headless":
-      return { attempt: async () => get({ host: await resolveAny(call.name), port: call.port }) };
+      return openHeadlessCaller(call);
     case "dns":
-      return { attempt: () => resolveAny(call.name).then(() => "") };
+      return { attempt: () => resolveName(call.name).then(() => "") };
     case "affinity":
       return firstAnsweredOn(
         call.node,
@@ -87,9 +87,19 @@ function complete(request: ClientRequest, body?: string): Promise<string> {
   });
 }
 
-async function resolveAny(name: string): Promise<string> {
-  const addresses = await new Resolver({ timeout: attemptLimitMs, tries: 1 }).resolve4(name);
-  return addresses[Math.floor(Math.random() * addresses.length)] ?? "";
+function resolveName(name: string): Promise<string[]> {
+  return new Resolver({ timeout: attemptLimitMs, tries: 1 }).resolve4(name);
+}
+
+/** Takes the addresses of the answers in turn. */
+function openHeadlessCaller({ name, port }: Extract<Call, { kind: "headless" }>): Caller {
+  let turn = 0;
+  return {
+    attempt: async () => {
+      const addresses = (await resolveName(name)).toSorted();
+      return get({ host: addresses[turn++ % addresses.length] ?? "", port });
+    },
+  };
 }
 
 function openFlow({ host, port }: Extract<Call, { kind: "udp-flow" }>): Caller {
