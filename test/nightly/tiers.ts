@@ -72,6 +72,14 @@ export const nightlyTiers: readonly NightlyTier[] = [
     ],
   },
   {
+    name: "application",
+    summary: "an application's clients during power cuts with iptables and VXLAN, and 30 minutes of overload",
+    commands: ({ seed }) => [
+      ["chaos/run.ts", "application-power-cuts", "--extra-args=kube-proxy.proxy-mode=iptables,pod-network.mode=vxlan"],
+      ["chaos/run.ts", `--seed=${seed}`, "--seconds=1800", "application-overload"],
+    ],
+  },
+  {
     name: "operator-chaos",
     summary: "keelson chaos operator must find each bug planted in a Go operator, and nothing in the correct one",
     commands: () => [["test/operators/planted/main.ts"]],
