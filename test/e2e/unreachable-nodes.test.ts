@@ -5,7 +5,13 @@ import { closeSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
-import { createNodeClock, createNodeDisk, createNodeEntropy, createNodeIcmpEcho, readTextFile } from "@keelson/adapters/node";
+import {
+  createNodeClock,
+  createNodeDisk,
+  createNodeEntropy,
+  createNodeIcmpEcho,
+  readTextFile,
+} from "@keelson/adapters/node";
 import { createMetrics } from "@keelson/adapters/telemetry";
 import { podNetworkReadyReason, resources } from "@keelson/api";
 import { fetchReport, followAvoidedNodes } from "@keelson/control/avoided-nodes";
@@ -24,7 +30,8 @@ const reason = obstacle(["ip", "nft", "conntrack", "nsenter"]);
 const clock = createNodeClock();
 const http = createNodeHttpClient();
 const clusterIp = "10.0.0.9";
-const newScope = () => createScope("test", { clock, onFailure: (where, error) => expect.fail(`${where}: ${String(error)}`) });
+const newScope = () =>
+  createScope("test", { clock, onFailure: (where, error) => expect.fail(`${where}: ${String(error)}`) });
 
 describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ? "" : ` (${reason})`}`, () => {
   const folder = temporaryDirectory("unreachable");
@@ -49,7 +56,10 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
     const endpoints = [2, 3].map((index) => ({ addresses: [`10.99.${index}.2`], nodeName: `n${index}` }));
     await client.create(resources.endpointslices, { metadata, addressType: "IPv4", ports: [{ port: 80 }], endpoints });
     await startProxy();
-    await eventually("both nodes have answered", async () => readTextFile(join(folder, "peers.json")).match(/10\.99\.\d\.1/g)?.length === 2);
+    await eventually(
+      "both nodes have answered",
+      async () => readTextFile(join(folder, "peers.json")).match(/10\.99\.\d\.1/g)?.length === 2,
+    );
   });
 
   afterAll(async () => {
@@ -65,7 +75,9 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
     await filter(n2, "ct state new drop");
     await untilVerdicts("n2 unreachable");
     await untilServedBy("n3");
-    expect(follower.nodes.without([{ address: "172.30.2.2" }, { address: "172.30.3.2" }])).toEqual([{ address: "172.30.3.2" }]);
+    expect(follower.nodes.without([{ address: "172.30.2.2" }, { address: "172.30.3.2" }])).toEqual([
+      { address: "172.30.3.2" },
+    ]);
     expect(metrics.expose()).toContain("keelson_proxy_unreachable_nodes 1");
     await untilEvent("NodeUnreachable");
 
@@ -125,7 +137,8 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
     n1.ip(`address add 172.30.${index}.1/24 dev to${index}`);
     n1.ip(`link set to${index} up`);
     n1.ip(`route add 10.99.${index}.0/24 via 172.30.${index}.2`);
-    for (const address of [`172.30.${index}.2/24`, `10.99.${index}.1/32`, `10.99.${index}.2/32`]) place.ip(`address add ${address} dev eth0`);
+    for (const address of [`172.30.${index}.2/24`, `10.99.${index}.1/32`, `10.99.${index}.2/32`])
+      place.ip(`address add ${address} dev eth0`);
     place.ip("link set eth0 up");
     place.ip(`route add default via 172.30.${index}.1`);
     await place.listen(`n${index}`, 80);
@@ -183,10 +196,14 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
     return [...new Set(answers.map((answer) => answer.split(" ")[0] ?? ""))].sort();
   }
 
-  const untilVerdicts = (...wanted: string[]) => eventually(`the verdicts ${wanted.join()}`, async () => (await verdicts()).join() === wanted.join());
-  const untilServedBy = (...wanted: string[]) => eventually(`answers of ${wanted.join()}`, async () => (await servers()).join() === wanted.join());
+  const untilVerdicts = (...wanted: string[]) =>
+    eventually(`the verdicts ${wanted.join()}`, async () => (await verdicts()).join() === wanted.join());
+  const untilServedBy = (...wanted: string[]) =>
+    eventually(`answers of ${wanted.join()}`, async () => (await servers()).join() === wanted.join());
   const untilEvent = (wanted: string) =>
-    eventually(`the Event ${wanted}`, async () => JSON.stringify(await environment.client.list(resources.events)).includes(`"reason":"${wanted}"`));
+    eventually(`the Event ${wanted}`, async () =>
+      JSON.stringify(await environment.client.list(resources.events)).includes(`"reason":"${wanted}"`),
+    );
 });
 
 /** Runs `open` with this thread in a network namespace. The sockets that it opens stay there. */
