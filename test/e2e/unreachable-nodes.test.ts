@@ -107,10 +107,8 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
   test("if all nodes look lost, all stay in use", async () => {
     for (const place of [n2, n3]) await filter(place, "meta l4proto { icmp, tcp } ct state new reject");
     await untilVerdicts("n2 unreachable", "n3 unreachable");
-    await eventually("both endpoints are in the rules", async () => {
-      const { stdout } = await n1.programs.run("nft", ["list", "table", "ip", "keelson-proxy"]);
-      return stdout.includes("10.99.2.2") && stdout.includes("10.99.3.2");
-    });
+    const rules = async () => (await n1.programs.run("nft", ["list", "table", "ip", "keelson-proxy"])).stdout;
+    await expect.poll(rules, { timeout: 30_000 }).toMatch(/^(?=.*10\.99\.2\.2)(?=.*10\.99\.3\.2)/s);
   });
 
   test("with the flag off, no node is avoided", async () => {
