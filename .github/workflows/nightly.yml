@@ -23,6 +23,7 @@ jobs:
             gateway-api,
             plan,
             chaos,
+            application,
             operator-chaos,
             backup,
             parity,
