@@ -124,6 +124,9 @@ describe.skipIf(problem !== undefined)(
       expect(uids.length).toBeGreaterThan(1);
       expect((await onNode("ls /var/lib/kubelet/pods")).split("\n")).toEqual(expect.arrayContaining(uids));
       expect(await onNode(`cat /var/lib/kubelet/pods/*/volumes/*/${await volumeName()}/file`)).toBe("precious");
+      // Velero's pods mount it with HostToContainer, which the runtime rejects for a private mount.
+      const mount = `/var/lib/kubelet/pods/*/volumes/*/${await volumeName()}`;
+      expect(await onNode(`findmnt --noheadings --output PROPAGATION ${mount}`)).toBe("shared");
     });
 
     test("comes back with its claim", async () => {

@@ -41,5 +41,5 @@ export async function mountLocalVolume({ files, mounts, onProblem }: World, use:
     if (present !== gid) onProblem(pod, { reason: "AlreadyMountedVolume", message });
   } else if (gid !== undefined && use.mayChangeOwner) await applyFsGroup(files, path, { gid, policy });
   await makeMountPoint(files, target);
-  await mounts.bindPrivately(path, target);
+  await mounts.bindWithoutSubmounts(path, target);
 }

@@ -38,9 +38,12 @@ export class Mounts {
     await this.#run("mount", ["--no-canonicalize", "--bind", source, target]);
   }
 
-  /** Mounts below `source` are left out, also later ones, so that clearing `target` cannot unmount them there. */
-  async bindPrivately(source: string, target: string): Promise<void> {
-    await this.#run("mount", ["--make-private", "--bind", source, target]);
+  /**
+   * Mounts below `source` are left out, also later ones, so that clearing `target` cannot unmount them there. The mount is then
+   * made shared by itself, because runtimes reject a private one for `HostToContainer`, with which Velero's pods read it.
+   */
+  async bindWithoutSubmounts(source: string, target: string): Promise<void> {
+    await this.#run("mount", ["--make-private", "--make-shared", "--bind", source, target]);
   }
 
   /** Returns false if the file server of the path does not answer in time. It is a child process that waits. */
