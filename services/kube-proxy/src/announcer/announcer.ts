@@ -5,6 +5,7 @@ import { AppError, messageOf } from "@keelson/base";
 import type { EventRecorder } from "@keelson/control";
 import type { Clock, HttpClient, Logger, Programs, Scope } from "@keelson/ports";
 import { type VirtualIp, VirtualIps } from "@keelson/process";
+import { portOf } from "../peer-proxies.ts";
 import { decide, type Report } from "./election.ts";
 import { guardInput } from "./input-guard.ts";
 import * as limits from "./limits.ts";
@@ -173,7 +174,7 @@ export class Announcer {
 
   #urlsOf(addresses: readonly PoolAddress[]): ReadonlyMap<string, string> {
     const { nodeName, healthAddress } = this.#world;
-    const port = /:(\d+)$/.exec(healthAddress)?.[1] ?? "10256";
+    const port = portOf(healthAddress) ?? 10_256;
     const others = new Set(addresses.flatMap(({ candidates }) => candidates).filter((node) => node !== nodeName));
     return new Map(
       [...others].flatMap((node) => {

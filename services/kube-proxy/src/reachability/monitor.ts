@@ -58,7 +58,7 @@ export class NodeMonitor {
   #followNodes(): void {
     const { nodeName, stateFile, verdicts, view } = this.#world;
     const { nodes, slices } = view.informers;
-    for (const saved of stateFile === undefined ? [] : loadPeers(stateFile).values()) {
+    for (const saved of stateFile === undefined ? [] : loadPeers(stateFile)) {
       if (saved.name === nodeName || nodes.get(saved.name) === undefined) continue;
       this.#detector.add(saved.name, saved);
       if (saved.isUnreachable) verdicts.restore(saved.name);

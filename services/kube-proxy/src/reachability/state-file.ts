@@ -13,13 +13,13 @@ export type StateFile = {
   readonly readFile: (path: string) => string;
 };
 
-/** By name. Empty if the file is missing or damaged, as it may be after a power cut. */
-export function loadPeers({ path, readFile }: StateFile): ReadonlyMap<string, SavedPeer> {
+/** The result is empty if the file is missing or damaged, as it may be after a power cut. */
+export function loadPeers({ path, readFile }: StateFile): readonly SavedPeer[] {
   try {
     const saved: unknown = JSON.parse(readFile(path));
-    return new Map((Array.isArray(saved) ? saved : []).filter(isSavedPeer).map((peer) => [peer.name, peer]));
+    return Array.isArray(saved) ? saved.filter(isSavedPeer) : [];
   } catch (error) {
-    if (error instanceof AppError || error instanceof SyntaxError) return new Map();
+    if (error instanceof AppError || error instanceof SyntaxError) return [];
     throw error;
   }
 }
