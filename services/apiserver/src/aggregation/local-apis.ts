@@ -44,7 +44,7 @@ export class LocalApis {
   }
 
   /**
-   * Returns whether an APIService has been missing for two rounds. One round is too few: whoever deletes an APIService
+   * Returns whether an APIService has been missing for two rounds. One round is too few: a client that deletes an APIService
    * together with its CRD, as the reset of a test cluster does, would get it back if the CRD's deletion is seen later.
    */
   #noteMissing(): boolean {

@@ -251,7 +251,7 @@ test("while the server hangs, a kubelet starts, other pods run, and its pods can
   expect([await node.mounted(), await node.machine.files.list(`${root}/pods`)]).toEqual([[], ["other"]]);
 });
 
-test("no container starts on the empty mount point of an export that somebody has unmounted", async () => {
+test("no container starts on the empty mount point of an export that was unmounted externally", async () => {
   const node = new TestNode();
   const [volumes, pod] = [node.start(), podWith([{ name: "data", nfs: server }])];
   await node.run(volumes, pod);

@@ -60,7 +60,7 @@ export class NfsMounts {
     return false;
   }
 
-  /** Returns false if one of the pod's exports is not mounted, for example because somebody has unmounted it. */
+  /** Returns false if one of the pod's exports is not mounted, for example because an administrator has unmounted it. */
   async areMounted(uid: string): Promise<boolean> {
     for (const target of this.#pods.get(uid)?.keys() ?? []) if (!(await this.#world.mounts.has(target))) return false;
     return true;

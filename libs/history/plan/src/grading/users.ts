@@ -112,7 +112,7 @@ export function allows(
   return request.verbs.some((verb) => rules.some((rule) => ruleAllows(rule, { ...attributes, verb })));
 }
 
-/** The controller of a resource is given the right to write its status by name. Whoever has it by a wildcard may be anything. */
+/** The controller of a resource has an RBAC rule that names its status. A wildcard rule does not identify a controller. */
 export function controls(rights: readonly PolicyRule[], { group, resource }: ResourceRef): boolean {
   const named = rights.filter(({ apiGroups = [] }) => apiGroups.includes(group));
   return allows(named, { verbs: ["update", "patch"], group, resource: `${resource}/status` });

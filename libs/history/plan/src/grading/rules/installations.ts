@@ -40,7 +40,7 @@ function isNeededOnlyByNewcomers({ ref, users }: Difference<"generated">, contex
   );
 }
 
-/** Whoever may write these can change every node, or what every other program may do. */
+/** Write access to these resources affects every node, or the permissions of other programs. */
 const farReaching = [
   { group: "", resource: "nodes" },
   { group: "apps", resource: "daemonsets" },
