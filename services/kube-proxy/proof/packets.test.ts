@@ -166,6 +166,22 @@ describe.skipIf(reason !== undefined)(`a service on iptables${reason === undefin
     await removeIptables(programs);
     expect((await programs.run("iptables-save", [])).stdout).not.toMatch(/KEELSON/);
   });
+
+  it("leaves the agent's chain for pod traffic alone, although it has the same prefix", async () => {
+    const programs = network.programs("node");
+    const agents = [
+      "-N KEELSON-POD-FORWARD",
+      "-A FORWARD -j KEELSON-POD-FORWARD",
+      "-A KEELSON-POD-FORWARD -s 10.200.0.0/16 -j ACCEPT",
+    ];
+    for (const rule of agents) await programs.run("iptables", rule.split(" "));
+    forwarder.replace("default/web", forwardsOf(service({}), [sliceOf(["far"])], { name: "node", zone: undefined }));
+    await forwarder.write();
+    expect(await forwarder.check()).toBe(true);
+    await removeIptables(programs);
+    const { stdout } = await programs.run("iptables", ["-S"]);
+    expect(stdout.split("\n").filter((line) => line.includes("KEELSON"))).toEqual(agents);
+  });
 });
 
 describe.skipIf(reason !== undefined)(`a service in user space${reason === undefined ? "" : ` (${reason})`}`, () => {

@@ -4,7 +4,7 @@ import { AppError } from "@keelson/base";
 import {
   iptablesHooks,
   iptablesOf,
-  iptablesPrefix,
+  isServiceChain,
   type Forward,
   type IptablesTables,
   type RuleOptions,
@@ -63,7 +63,7 @@ export class IptablesFilter implements Forwarder {
       for (const table of wanted === undefined ? [] : tables) {
         const present = await save(this.#programs, one, table);
         const count = [...(wanted?.[table].values() ?? [])].reduce((sum, rules) => sum + rules.length, 0);
-        const own = present.filter((line) => line.startsWith(`-A ${iptablesPrefix}`)).length;
+        const own = ownChains(present, /^-A (\S+)/).length;
         if (own !== count || missingHooks(present, table).length > 0) this.#isWritten = false;
       }
     }
@@ -93,9 +93,7 @@ async function restore(programs: Programs, one: Family, wanted: IptablesTables |
   for (const table of tables) {
     const present = await save(programs, one, table);
     const chains = wanted?.[table] ?? new Map<string, readonly string[]>();
-    const old = present.flatMap((line) =>
-      line.startsWith(`:${iptablesPrefix}`) ? [line.slice(1).split(" ")[0] ?? ""] : [],
-    );
+    const old = ownChains(present, /^:(\S+)/);
     const gone = old.filter((name) => !chains.has(name));
     const missing = missingHooks(present, table);
     const hooks =
@@ -127,6 +125,11 @@ async function restore(programs: Programs, one: Family, wanted: IptablesTables |
 async function save(programs: Programs, { prefix }: Family, table: string): Promise<readonly string[]> {
   const { stdout } = await programs.run(`${prefix}tables-save`, ["-t", table], { timeoutMs: writeTimeoutMs });
   return stdout.split("\n");
+}
+
+/** The chain that `pattern` captures in each line, where that is one of the proxy's. */
+function ownChains(lines: readonly string[], pattern: RegExp): readonly string[] {
+  return lines.flatMap((line) => pattern.exec(line)?.[1] ?? []).filter(isServiceChain);
 }
 
 function missingHooks(present: readonly string[], table: (typeof tables)[number]): readonly string[] {

@@ -17,7 +17,7 @@ export type { Endpoint, ThisNode } from "./services/endpoints.ts";
 export type { Forward } from "./services/forward.ts";
 export { forwardsOf } from "./services/forward.ts";
 export type { IptablesTables } from "./services/iptables.ts";
-export { iptablesHooks, iptablesOf, iptablesPrefix } from "./services/iptables.ts";
+export { iptablesHooks, iptablesOf, iptablesPrefix, isServiceChain } from "./services/iptables.ts";
 export type { RuleOptions } from "./services/nft/dialect.ts";
 export { dialects, serviceTable } from "./services/nft/dialect.ts";
 export { removeTable, ServiceLedger } from "./services/nft/ledger.ts";

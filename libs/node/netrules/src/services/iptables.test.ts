@@ -1,7 +1,7 @@
 // Proves what packet tests cannot show of the iptables rules: the endpoints' probabilities, and stable names.
 import { describe, expect, it } from "vitest";
 import type { Forward } from "./forward.ts";
-import { iptablesOf, type IptablesTables } from "./iptables.ts";
+import { iptablesOf, isServiceChain, type IptablesTables } from "./iptables.ts";
 
 const web: Forward = {
   name: "default/web:",
@@ -25,6 +25,12 @@ function rules(...forwards: readonly Forward[]): IptablesTables {
 }
 
 describe("iptables rules", () => {
+  it("are in chains that can be told from others with the prefix", () => {
+    const { nat, filter } = rules({ ...web, here: web.everywhere, nodePort: 30_080, isExternalLocal: true });
+    expect([...nat.keys(), ...filter.keys()].filter((name) => !isServiceChain(name))).toEqual([]);
+    expect(isServiceChain("KEELSON-POD-FORWARD")).toBe(false);
+  });
+
   it("give every endpoint the same share", () => {
     const spread = rules(web).nat.get("KEELSON-1-ALL") ?? [];
     let left = 1;

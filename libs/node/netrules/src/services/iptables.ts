@@ -1,5 +1,5 @@
 // Renders forwards as iptables rules, for nodes that do not use nftables. Every write contains all Services, so its
-// cost grows with their number. Chains are numbered and share a unique prefix.
+// cost grows with their number. Chains are numbered and share a prefix.
 import { prefixesOf, type Family } from "./addresses.ts";
 import type { Endpoint } from "./endpoints.ts";
 import type { Forward } from "./forward.ts";
@@ -15,6 +15,11 @@ export type IptablesTables = {
 };
 
 export const iptablesPrefix = "KEELSON-";
+
+/** Whether `iptablesOf` can produce this chain. The prefix does not decide that: the agent has a chain with it too. */
+export function isServiceChain(name: string): boolean {
+  return /^KEELSON-(MARK|NODEPORTS|SERVICES|POSTROUTING|REFUSE|\d+-(IN|OUT|(ALL|HERE)(-\d+)?))$/.test(name);
+}
 
 /** The rules in the built-in chains that jump to ours. */
 export const iptablesHooks: Readonly<Record<keyof IptablesTables, readonly string[]>> = {
