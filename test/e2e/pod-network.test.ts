@@ -14,7 +14,8 @@ import {
 } from "@keelson/api";
 import { createScope, type Service } from "@keelson/process";
 import { createPodNetworkService } from "@keelson/service-pod-network";
-import { createMemoryApi, silentTelemetry } from "@keelson/sim";
+import { createMemoryApi } from "@keelson/control/memory-api";
+import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { addPod, cniFolder, type PortMapping } from "../packets/cni.ts";
 import { obstacle, Place } from "../packets/place.ts";

@@ -5,15 +5,8 @@ import { createPrng } from "@keelson/base";
 import type { Clock, OwnedScope } from "@keelson/ports";
 import { createInformers } from "@keelson/control";
 import { createScope } from "@keelson/process";
-import {
-  createMemoryApi,
-  createMemoryNft,
-  createVirtualClock,
-  silentTelemetry,
-  type MemoryApi,
-  type MemoryNft,
-  type VirtualClock,
-} from "@keelson/sim";
+import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
+import { createMemoryNft, createVirtualClock, silentTelemetry, type MemoryNft, type VirtualClock } from "@keelson/sim";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Departures, type Departure } from "./departures.ts";
 import { ConntrackCleaner } from "./conntrack-cleaner.ts";

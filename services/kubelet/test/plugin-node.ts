@@ -5,7 +5,8 @@ import { createPrng } from "@keelson/base";
 import type { FileTree, RpcClient, RpcRegistration, RpcServer } from "@keelson/ports";
 import { RpcError, rpcStatus, unary } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { pluginregistration } from "@keelson/wire/plugins";
 import { makeDirectories, parentOf } from "../src/volumes/directories.ts";
 

@@ -5,7 +5,8 @@ import { createNodeClock, createNodeEntropy, createNodeHttpRelay } from "@keelso
 import { type EndpointSlice, type ObjectLike, resources, type ResourceType } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, type MemoryApi, silentTelemetry } from "@keelson/sim";
+import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
+import { silentTelemetry } from "@keelson/sim";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseIngressConfig } from "../config.ts";
 import { createIngressService, type IngressService } from "../service.ts";

@@ -5,7 +5,8 @@ import { AppError, createPrng, utf8 } from "@keelson/base";
 import { createInformers } from "@keelson/control";
 import type { HttpClient, HttpOrigin, Programs } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { createMemoryApi } from "@keelson/control/memory-api";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { Announcer } from "./announcer.ts";
 import { rank } from "./election.ts";
 

@@ -3,7 +3,8 @@
 import { type Pod, resources } from "@keelson/api";
 import { createPrng, utf8 } from "@keelson/base";
 import type { ProgramOptions } from "@keelson/ports";
-import { createMemoryApi, createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { CredentialProviders } from "./credential-providers.ts";
 import { readProviders } from "./provider-config.ts";

@@ -12,7 +12,8 @@ import {
 import { AppError, createPrng, utf8 } from "@keelson/base";
 import type { FileTree, Programs } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { assert, expect, onTestFinished, test } from "vitest";
 import { root, withoutPlugins } from "../../test/plugin-node.ts";
 import { CsiVolumes } from "../csi/csi-volumes.ts";

@@ -4,7 +4,8 @@ import { resources, type ConfigMap, type Pod, type Secret, type Volume } from "@
 import { createPrng, encodeBase64, encodeBase64Url, text, utf8 } from "@keelson/base";
 import { volumeImageName } from "@keelson/pods";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { withoutPlugins } from "../../test/plugin-node.ts";
 import { CsiVolumes } from "../csi/csi-volumes.ts";
 import { DiskVolumes } from "./disk-volumes.ts";
