@@ -187,7 +187,7 @@ it("match conditions keep requests away from a webhook", async () => {
   expect(webhooks.reviews).toHaveLength(1);
   await register("Validating", "w", webhook("broken", condition("object.data.none == ''")));
   expect(messageOf(await post(maps, { metadata: { name: "b" }, data: { x: "1" } }))).toBe(
-    'configmaps "b" is forbidden: [c: no such key: none]',
+    `configmaps "b" is forbidden: expression 'object.data.none == ''' resulted in error: no such key: none`,
   );
 });
 

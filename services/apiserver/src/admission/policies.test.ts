@@ -113,6 +113,35 @@ it("a binding brings parameters, and may only warn", async () => {
   expect((await map("b")).code).toBe(201);
 });
 
+const failing = "object.data.none == ''";
+const passing = { validations: [{ expression: "true" }] };
+
+// The codes and texts are those of Kubernetes 1.34.
+it.each([
+  ["a validation", 201, { validations: [{ expression: failing }] }],
+  ["a match condition", 201, { ...passing, matchConditions: [{ name: "c", expression: failing }] }],
+  [
+    "a variable",
+    201,
+    { variables: [{ name: "v", expression: failing }], validations: [{ expression: "variables.v" }] },
+  ],
+  ["an audit annotation", 422, { auditAnnotations: [{ key: "a", valueExpression: "string(object.data.none)" }] }],
+])("with a binding that only warns, an error in %s gives %i", async (_, code, spec) => {
+  await policy("trial", spec, { validationActions: ["Warn", "Audit"] });
+  const answer = await map("a", { x: "1" });
+  expect(answer.code).toBe(code);
+  expect(code === 201 ? answer.headers["warning"] : answer.json()["message"]).toMatch(
+    /'trial-binding'.*: expression '.*' resulted in error: .*no such key: none/,
+  );
+});
+
+it("missing parameters deny a request although the binding only warns", async () => {
+  const paramRef = { name: "none", namespace: "default", parameterNotFoundAction: "Deny" };
+  const paramKind = { apiVersion: "v1", kind: "Secret" };
+  await policy("trial", { ...passing, paramKind }, { paramRef, validationActions: ["Warn"] });
+  expect((await map("a")).code).toBe(422);
+});
+
 it("an expression that fails refuses or not, as failurePolicy says; one that cannot be read is not stored", async () => {
   await policy("ignored", { failurePolicy: "Ignore", validations: [{ expression: "object.data.none == ''" }] });
   expect((await map("a")).code).toBe(201);

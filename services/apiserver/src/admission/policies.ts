@@ -91,7 +91,8 @@ async function decide(
 }
 
 function misconfigured(problem: string): PolicyFinding {
-  return { message: `failed to configure binding: ${problem}`, reason: "Invalid", index: undefined, isError: true };
+  const message = `failed to configure binding: ${problem}`;
+  return { message, reason: "Invalid", index: undefined, isError: true, overridesActions: true };
 }
 
 /** Applies the binding's Warn and Audit actions, and returns the denials. */
@@ -106,9 +107,9 @@ function act(
   const denials: Denial[] = [];
   const noted: object[] = [];
   for (const finding of outcome.findings) {
-    if (finding.isError) {
-      // An error in the policy itself is handled by its failurePolicy, regardless of the binding's actions.
-      if (policy.spec?.failurePolicy !== "Ignore") denials.push({ finding, policy: policyName, binding: bindingName });
+    if (finding.isError && policy.spec?.failurePolicy === "Ignore") continue;
+    if (finding.overridesActions === true) {
+      denials.push({ finding, policy: policyName, binding: bindingName });
       continue;
     }
     if (actions.includes("Deny")) denials.push({ finding, policy: policyName, binding: bindingName });

@@ -14,19 +14,26 @@ const webhookCel = once(() => new Cel(conditionVariables));
 
 /** Compiles conditions with `cel`. A compile error is reported on evaluation. */
 export function compileConditions(conditions: readonly MatchCondition[], cel: Cel = webhookCel()): Conditions {
-  const compiled = conditions.map(({ name, expression }) => ({
-    name,
+  const compiled = conditions.map(({ expression }) => ({
+    expression,
     program: cel.compile(expression, { returns: ["bool"] }),
   }));
   return (values) => {
     const problems: string[] = [];
-    for (const { name, program } of compiled) {
+    for (const { expression, program } of compiled) {
       const result = program.ok ? runCondition(program.program, values) : program.problem;
       if (result === false) return { matches: false };
-      if (result !== true) problems.push(`${name}: ${result}`);
+      if (result !== true) problems.push(evaluationError(expression, result));
     }
-    return problems.length === 0 ? { matches: true } : { matches: undefined, problem: `[${problems.join(", ")}]` };
+    if (problems.length === 0) return { matches: true };
+    const all = problems.join(", ");
+    return { matches: undefined, problem: problems.length === 1 ? all : `[${all}]` };
   };
+}
+
+/** Returns upstream's message for an expression that could not be evaluated. */
+export function evaluationError(expression: string, problem: string): string {
+  return `expression '${expression}' resulted in error: ${problem}`;
 }
 
 function runCondition(program: CelProgram, values: Values): boolean | string {

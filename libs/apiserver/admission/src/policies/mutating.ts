@@ -1,7 +1,7 @@
 // MutatingAdmissionPolicy: evaluates mutations, which yield an apply configuration or a JSON patch.
 import { Cel, type CelType, celValueOf, expressionsCostMax, jsonOfCelValue } from "@keelson/cel";
 import { applyFields, isJsonObject, jsonPatch, type KubeObject, type MutatingAdmissionPolicySpec } from "@keelson/api";
-import { compileConditions, type Conditions } from "./conditions.ts";
+import { compileConditions, type Conditions, evaluationError } from "./conditions.ts";
 import { once, policyVariables } from "./subject-values.ts";
 import { lazyVariables, type NamedProgram } from "./variables.ts";
 
@@ -60,7 +60,7 @@ export class CompiledMutation {
       const values = { ...subject, variables: lazyVariables(this.#variables, subject, budget) };
       const result = program.ok ? program.program.run(values, { costMax: budget.left }) : { ...program, cost: 0 };
       budget.left -= result.cost;
-      if (!result.ok) return { ok: false, problem: `expression '${expression}' resulted in error: ${result.problem}` };
+      if (!result.ok) return { ok: false, problem: evaluationError(expression, result.problem) };
       const said = jsonOfCelValue(result.value);
       const changed = isPatch ? patched(now, said) : applied(now, said, definition);
       if (!changed.ok) return changed;

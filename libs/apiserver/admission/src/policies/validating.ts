@@ -1,7 +1,7 @@
 // ValidatingAdmissionPolicy: compiles its expressions once and evaluates them for each request.
 import { Cel, type CelProgram, type CelType, celValueOf, expressionsCostMax } from "@keelson/cel";
 import type { KubeObject, ValidatingAdmissionPolicySpec } from "@keelson/api";
-import { compileConditions, type Conditions } from "./conditions.ts";
+import { compileConditions, type Conditions, evaluationError } from "./conditions.ts";
 import { once, policyVariables } from "./subject-values.ts";
 import { lazyVariables, type NamedProgram } from "./variables.ts";
 
@@ -12,8 +12,10 @@ export type PolicyFinding = {
   readonly reason: string;
   /** Index in `validations`; undefined for errors of the policy as a whole. */
   readonly index: number | undefined;
-  /** True when the policy itself failed: failurePolicy decides then. */
+  /** True when the policy itself failed. With the failurePolicy Ignore, the finding then has no effect. */
   readonly isError: boolean;
+  /** True for an error that denies the request even if the binding only warns or audits. */
+  readonly overridesActions?: boolean;
 };
 
 export type PolicyOutcome = {
@@ -39,7 +41,7 @@ export class CompiledPolicy {
   readonly #conditions: Conditions;
   readonly #variables: readonly NamedProgram[];
   readonly #rules: readonly Rule[];
-  readonly #annotations: readonly NamedProgram[];
+  readonly #annotations: readonly (NamedProgram & { readonly expression: string })[];
 
   constructor(spec: ValidatingAdmissionPolicySpec) {
     const { variables = [], validations = [], auditAnnotations = [] } = spec;
@@ -62,6 +64,7 @@ export class CompiledPolicy {
     }));
     this.#annotations = auditAnnotations.map(({ key, valueExpression }) => ({
       name: key,
+      expression: valueExpression,
       program: cel.compile(valueExpression, { returns: ["string", "null"] }),
     }));
   }
@@ -80,13 +83,14 @@ export class CompiledPolicy {
       return found === undefined ? [] : [{ ...found, index }];
     });
     const annotations: Record<string, string> = {};
-    for (const { name, program } of this.#annotations) {
+    for (const { name, expression, program } of this.#annotations) {
       const result = program.ok
         ? runWithin(program.program, values, budget)
         : { ok: false as const, problem: program.problem };
-      if (!result.ok)
-        findings.push({ message: result.problem, reason: "Invalid", index: this.#rules.length, isError: true });
-      else if (typeof result.value === "string") annotations[name] = result.value.trim();
+      if (!result.ok) {
+        const message = evaluationError(expression, result.problem);
+        findings.push({ message, reason: "Invalid", index: this.#rules.length, isError: true, overridesActions: true });
+      } else if (typeof result.value === "string") annotations[name] = result.value.trim();
     }
     return { matches: true, findings, annotations };
   }
@@ -103,12 +107,7 @@ function check(rule: Rule, values: Values, budget: { left: number }): Omit<Polic
   const { program, expression, reason } = rule;
   if (!program.ok) return { message: program.problem, reason: "Invalid", isError: true };
   const result = runWithin(program.program, values, budget);
-  if (!result.ok)
-    return {
-      message: `expression '${expression}' resulted in error: ${result.problem}`,
-      reason: "Invalid",
-      isError: true,
-    };
+  if (!result.ok) return { message: evaluationError(expression, result.problem), reason: "Invalid", isError: true };
   if (result.value === true) return undefined;
   const spoken = rule.messageProgram?.ok === true ? runWithin(rule.messageProgram.program, values, budget) : undefined;
   const said = spoken?.ok === true && typeof spoken.value === "string" ? spoken.value.trim() : "";
