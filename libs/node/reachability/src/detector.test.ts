@@ -12,7 +12,7 @@ const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
 function settled(size: number, seed: number, network = {}) {
   const cluster = new SimulatedCluster(size, seed);
   Object.assign(cluster.network, network);
-  cluster.run(2_000 + size * 50 + seed * 37);
+  cluster.run(2_000 + size * 80 + seed * 37);
   return cluster;
 }
 
@@ -199,7 +199,7 @@ describe("a peer whose address changes", () => {
 });
 
 describe("in a large cluster", () => {
-  test("gossip tells all of 300 nodes of a loss within 5 s, although each probes the lost node only every 15 s", () => {
+  test("gossip tells all of 300 nodes of a loss within 5 s, although each probes the lost node only every 24 s", () => {
     const cluster = settled(300, 1, { loss: 0.02 });
     const cutMs = cluster.nowMs;
     cluster.node("n0").isPowered = false;
@@ -210,7 +210,7 @@ describe("in a large cluster", () => {
     expect(latestOf(changesOf(cluster, cutMs))).toBeLessThan(5);
   });
 
-  test("a round sends 8 requests among 5,000 nodes, and at most 120 while half of them are lost", () => {
+  test("a round sends 5 requests among 5,000 nodes, and at most 117 while half of them are lost", () => {
     const detector = new FailureDetector({ prng: createPrng(1), addressOf: (name) => name });
     for (let index = 0; index < 5_000; index++) detector.add(`n${index}`);
     const run = (rounds: number, answers: (name: string) => boolean) => {
@@ -224,10 +224,10 @@ describe("in a large cluster", () => {
       }
       return seen;
     };
-    expect(run(630, () => true)).toEqual({ requestsMax: 8, connectsMax: 0, unreachable: 0 });
-    const halfLost = run(800, (name) => Number(name.slice(1)) % 2 === 0);
+    expect(run(1_001, () => true)).toEqual({ requestsMax: 5, connectsMax: 0, unreachable: 0 });
+    const halfLost = run(1_200, (name) => Number(name.slice(1)) % 2 === 0);
     expect(halfLost.unreachable).toBe(2_500);
-    expect(halfLost.requestsMax).toBeLessThanOrEqual(120);
+    expect(halfLost.requestsMax).toBeLessThanOrEqual(117);
     expect(halfLost.connectsMax).toBeLessThanOrEqual(48);
   });
 });

@@ -122,8 +122,9 @@ export class FailureDetector {
     this.#round++;
     const changes = this.#judge();
     this.#probed = this.#choose();
-    const suspects = [...this.#probed.keys()].filter((peer) => peer.isWorthGossip).map((peer) => peer.id);
-    const gossip = { token: this.#token, suspects: suspects.slice(0, suspectsMax) };
+    const suspects: number[] = [];
+    for (const peer of this.#probed.keys())
+      if (peer.isWorthGossip && suspects.length < suspectsMax) suspects.push(peer.id);
     const requests: Echo[] = [];
     const connects: string[] = [];
     for (const [peer, count] of this.#probed) {
@@ -134,10 +135,15 @@ export class FailureDetector {
         continue;
       }
       if (peer.probed(address, count)) connects.push(peer.name);
-      const payload = encodeProbe({ ...gossip, peer: peer.name });
+      const payload = this.#payloadFor(peer, suspects);
       for (let sent = 0; sent < count; sent++) requests.push({ address, payload });
     }
     return { requests, connects, changes };
+  }
+
+  #payloadFor(peer: Peer, suspects: readonly number[]): Uint8Array {
+    const encode = (): Uint8Array => encodeProbe({ token: this.#token, suspects, peer: peer.name });
+    return suspects.length > 0 ? encode() : (peer.payloadWithoutGossip ??= encode());
   }
 
   #judge(): ReadonlyMap<string, Verdict> {

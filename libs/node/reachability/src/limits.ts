@@ -10,7 +10,7 @@ export const silentRoundsMax = 4;
  * Peers that get one echo request in a round, in turn. With more peers, each is probed less often. The number is chosen so
  * that probing costs an idle node less than 0.2 % of a core.
  */
-export const routineProbesMax = 8;
+export const routineProbesMax = 5;
 /** Suspects that are examined at a time; the others wait for their turn. */
 export const suspectsMax = 32;
 /** Echo requests to a suspect in one round, so that packet loss does not look like silence. */

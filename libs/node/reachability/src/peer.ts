@@ -37,6 +37,8 @@ export class Peer {
   readonly name: string;
   /** Stands for the name in gossip. After a collision, gossip about one of the two nodes is lost, and no more. */
   readonly id: number;
+  /** The detector keeps this here, because nearly every probe of the peer is the same. */
+  payloadWithoutGossip: Uint8Array | undefined;
   #verdict: Verdict = "reachable";
   #address: string | undefined;
   #answeredAt: string | undefined;

@@ -34,10 +34,14 @@ export function decodeProbe(payload: Uint8Array): ProbeMessage | undefined {
   if (count === undefined || count > suspectsMax || !startsWithBytes(payload, magic)) return undefined;
   const peerAt = suspectsAt + count * suspectBytes;
   if (payload.length < peerAt) return undefined;
-  const view = new DataView(payload.buffer, payload.byteOffset);
   return {
     token: payload.subarray(magic.length, countAt),
-    suspects: Array.from({ length: count }, (_, index) => view.getUint32(suspectsAt + index * suspectBytes)),
+    suspects: count === 0 ? [] : decodeSuspects(payload, count),
     peer: text(payload.subarray(peerAt)),
   };
+}
+
+function decodeSuspects(payload: Uint8Array, count: number): readonly number[] {
+  const view = new DataView(payload.buffer, payload.byteOffset + suspectsAt);
+  return Array.from({ length: count }, (_, index) => view.getUint32(index * suspectBytes));
 }

@@ -17,6 +17,7 @@ const ICMP_ECHOREPLY = 0;
 const ICMP_ECHO = 8;
 
 const headerBytes = 8;
+const emptyRequestHeader = Uint8Array.of(ICMP_ECHO, 0, 0, 0, 0, 0, 0, 0);
 /** Requests to a machine that is down wait for ARP in this buffer. If it were full, those to the others would be dropped. */
 const sendBufferBytes = 4 * 1024 * 1024;
 /** More than the kernel's default buffer holds. The bound ends a call during a flood. */
@@ -47,8 +48,8 @@ class RawEchoSocket implements EchoSocket {
     if (ip?.length !== 4) return;
     this.#destination.set(ip, 4);
     this.#identifier = (this.#identifier + 1) & 0xffff;
-    const packet = Buffer.allocUnsafe(headerBytes + payload.length).fill(0, 0, headerBytes);
-    packet[0] = ICMP_ECHO;
+    const packet = Buffer.allocUnsafe(headerBytes + payload.length);
+    packet.set(emptyRequestHeader);
     packet.writeUInt16BE(this.#identifier, 4);
     packet.set(payload, headerBytes);
     packet.writeUInt16BE(internetChecksum(packet), 2);
