@@ -3,6 +3,7 @@
 "use strict";
 
 const { writeFileSync } = require("node:fs");
+const { createRequire } = require("node:module");
 const { homedir } = require("node:os");
 const { join } = require("node:path");
 const { environment, isCheckout, nodeBinary, root } = require("./toolchain.cjs");
@@ -26,7 +27,7 @@ function handToMain(folder, args) {
  * Node before 22.15 has no `process.execve`, hence the C library. Returns only if the call fails.
  */
 function replaceProcess(command, args, env) {
-  const libc = require("koffi").load(null);
+  const libc = createRequire(`${sources}/`)("koffi").load(null);
   // Node marks the standard streams close-on-exec.
   const [setFlags, noFlags] = [2, 0];
   for (const stream of [0, 1, 2]) libc.func("int fcntl(int, int, ...)")(stream, setFlags, "int", noFlags);

@@ -2,7 +2,7 @@
 "use strict";
 
 const { spawnSync } = require("node:child_process");
-const { isAbsolute, join } = require("node:path");
+const { join } = require("node:path");
 const { handOver } = require("./hand-over.cjs");
 const { compiledOnce, handToMain } = require("./hand-to-main.cjs");
 const {
@@ -23,6 +23,9 @@ const {
 } = require("./toolchain.cjs");
 
 const asksForHelp = (args) => args.some((word) => /^--?h(elp)?$/.test(word));
+
+const buildPackage = () =>
+  handOver(nodeBinary(), [join(root, "deploy/package/main.ts"), "--npm"], { env: environment(), cwd: root });
 
 const commands = {
   start: (args) => {
@@ -100,11 +103,11 @@ const commands = {
     if (!ensureTool("etcd", "etcd-server")) say("etcd is missing: there is nothing to compare with");
     handOver(nodeBinary(), [join(root, "test/parity/main.ts"), ...args], { env: environment(), cwd: root });
   },
-  // npm asks for it after each install and for `npx`, too; only with this path is a copy about to leave the checkout.
-  package: () => {
-    if (!isAbsolute(process.env.npm_package_resolved ?? "")) return;
-    ensureDependencies();
-    handOver(nodeBinary(), [join(root, "deploy/package/main.ts")], { env: environment(), cwd: root });
+  package: buildPackage,
+  // npm runs this after every installation of the checkout's dependencies. It sets the variable only if the checkout is its
+  // own clone of a git URL, which it packs next without running `prepack`.
+  "package-clone": () => {
+    if (process.env._PACOTE_NO_PREPARE_) buildPackage();
   },
   deb: (args) => handOver(nodeBinary(), [join(root, "deploy/package/debian/main.ts"), ...args], { env: environment() }),
   images: (args) =>
@@ -121,5 +124,5 @@ const commands = {
 const [name, ...args] = process.argv.slice(2);
 const command = commands[name];
 if (command === undefined) fail(`no such command: ${name}`);
-if (name !== "package") ensureDependencies();
+if (name !== "package-clone") ensureDependencies();
 command(args);

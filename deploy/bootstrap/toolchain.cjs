@@ -22,12 +22,12 @@ const serviceUnits = {
   postgresql: "postgresql.service",
 };
 
-/** An installed package has built JavaScript, and npm brought what it needs; a checkout runs its sources. */
+/** An installed package has built JavaScript and all that it needs; a checkout runs its sources. */
 const isCheckout = existsSync(join(root, "services"));
 
 /** Installs dependencies when node_modules is missing or older than the lock file. */
 function ensureDependencies() {
-  if (!isCheckout) return;
+  if (!isCheckout) return requireBuilt();
   const lock = createHash("sha256")
     .update(readFileSync(join(root, "package-lock.json")))
     .digest("hex");
@@ -49,20 +49,42 @@ function ensureDependencies() {
   say(`dependencies installed in ${Math.round((Date.now() - started) / 1000)} s`);
 }
 
+/** npm builds a git URL before it installs it, except for a global installation. */
+function requireBuilt() {
+  if (existsSync(join(root, "dist"))) return;
+  fail(
+    'this copy was installed without being built. From git, install with: npm install -g "$(npm pack --silent URL)"',
+  );
+}
+
 /** True after an `npm install` or `npm ci` that was run directly: npm notes what it installed, and when. */
 function installedByHand() {
   const note = join(root, "node_modules", ".package-lock.json");
   return existsSync(note) && statSync(note).mtimeMs >= statSync(join(root, "package-lock.json")).mtimeMs;
 }
 
-/** Path of a Node 24 binary: this process' own, or the one that npm installed. */
+/** Path of a Node 24 binary: this process' own, or else the one that the checkout or the package brings. */
 function nodeBinary() {
   if (Number(process.versions.node.split(".")[0]) >= wantedNodeMajor) return process.execPath;
+  const platform = `${process.platform}-${process.arch}`;
+  const found = isCheckout ? nodeFromNpm(platform) : nodeFromPackage();
+  return found ?? fail(`Node ${wantedNodeMajor} is needed on ${platform}; install it and run again`);
+}
+
+function nodeFromNpm(platform) {
   const folders = require.resolve.paths("node") ?? [];
-  const packaged = folders.map((folder) => join(folder, `node-${process.platform}-${process.arch}`, "bin", "node"));
-  const found = packaged.find((path) => existsSync(path));
-  if (found !== undefined) return found;
-  return fail(`Node ${wantedNodeMajor} is needed on ${process.platform}-${process.arch}; install it and run again`);
+  return folders.map((folder) => join(folder, `node-${platform}`, "bin", "node")).find((path) => existsSync(path));
+}
+
+function nodeFromPackage() {
+  try {
+    return require("./packed-node.cjs").unpackedNode(join(root, "dist/node"));
+  } catch (error) {
+    const advice = `install Node ${wantedNodeMajor}, or set XDG_DATA_HOME to a writable folder`;
+    return fail(
+      `Node ${process.versions.node} is too old, and the package's own cannot be unpacked (${error.message}); ${advice}`,
+    );
+  }
 }
 
 function onPath(command) {

@@ -2,6 +2,7 @@
 import { globSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Architecture, architectureHere } from "@keelson/images";
+import { loadedByRequire, unbundled } from "@keelson/supervisor/packaging";
 import { checkout, cpuOf, isFor, type LockedModule, lockedModules, sourceOf } from "./architectures.ts";
 
 export type InstalledFile = {
@@ -28,31 +29,48 @@ export const installedNode = "bin/node";
 /** The module hooks that Node.js loads before a command, to find its bundle. */
 export const installedHooks = "dist/libs/installer/supervisor/src/own-modules/main.js";
 
-/** The files of dependencies that are shipped: code and licences, but not types, source maps or documentation. */
-const needed = /\.([cm]?js|json|node|proto)$|(^|\/)(licen[cs]e|copying|copyright|notice)[^/]*$/i;
+/** The workspace whose package.json lists the third-party packages that the programs use. */
+const runtimeWorkspace = "deploy/package";
+
+const licence = /(^|\/)(licen[cs]e|copying|copyright|notice)[^/]*$/i;
+/** What a module needs to run: not its types, source maps or documentation. */
+const code = /\.([cm]?js|json|node|proto)$/;
 /** Excluded: builds for musl or for a specific Node.js ABI, and type-only packages. */
 const foreign = /musl|\.abi\d+\.|^node_modules\/(@types|undici-types)\//;
+/** Node.js has a place of its own. msgpackr would use its addon to decode, which neither we nor our use of lmdb make it do. */
+const notShipped = /^(node-linux-.*|msgpackr-extract)$/;
 
 /** Reads `dist/` as `npm pack` or deploy/package/main.ts built it. */
 export function installedFiles(architecture: Architecture = architectureHere()): readonly InstalledFile[] {
   const own = globSync(["dist/**/*.{js,mjs,lines,json}", "dist/services/dashboard/public/*.{html,css,svg,txt}"], {
     cwd: checkout,
+    exclude: ["dist/node_modules/**"],
   });
   // bcrypt has the addons of all platforms in one module.
   const otherPlatform = new RegExp(`/prebuilds/(?!linux-${cpuOf(architecture)}/)`);
-  const modules = [...moduleFolders(architecture)].flatMap((folder) => {
-    const from = sourceOf(folder);
-    return globSync("**/*", { cwd: from, exclude: (name) => name === "node_modules" })
-      .map((path) => ({ path: join(folder, path), source: join(from, path) }))
-      .filter(({ path }) => needed.test(path) && !foreign.test(path) && !otherPlatform.test(path));
-  });
+  const modules = moduleFiles(architecture).filter(({ path }) => !otherPlatform.test(path));
   return [
     { path: installedNode, source: join(nodeFolder(architecture), "bin/node"), isProgram: true },
     ...[...["package.json", ...own].map((path) => ({ path, source: join(checkout, path) })), ...modules]
       .sort((a, b) => (a.path < b.path ? -1 : 1))
-      .map((file) => ({ ...file, isProgram: false }))
+      .map(({ path, source }) => ({ path, source, isProgram: false }))
       .filter(({ source }) => statSync(source).isFile()),
   ];
+}
+
+/** A file of a third-party module. `folder` is the module's, as the lock file names it. */
+export type ModuleFile = Pick<InstalledFile, "path" | "source"> & { readonly folder: string };
+
+/** Returns the code of the modules that are outside the bundles, and the licences of all. */
+export function moduleFiles(architecture: Architecture): readonly ModuleFile[] {
+  const outside = moduleFolders(architecture, [...unbundled, ...loadedByRequire]);
+  return [...moduleFolders(architecture)].flatMap((folder) => {
+    const from = sourceOf(folder);
+    return globSync("**/*", { cwd: from, exclude: (name) => name === "node_modules" })
+      .filter((path) => licence.test(path) || (outside.has(folder) && code.test(path)))
+      .map((path) => ({ path: join(folder, path), source: join(from, path), folder }))
+      .filter(({ path, source }) => !foreign.test(path) && statSync(source).isFile());
+  });
 }
 
 /** By name of the command: the file that Node starts, in an installed copy. */
@@ -70,7 +88,7 @@ export function installedCommands(): Readonly<Record<string, string>> {
   );
 }
 
-/** The modules of which at least one file is shipped. */
+/** The modules that are shipped, within the bundles or beside them. */
 export function installedModules(architecture: Architecture = architectureHere()): readonly InstalledModule[] {
   return [...moduleFolders(architecture)]
     .filter((folder) => !foreign.test(`${folder}/`))
@@ -82,22 +100,25 @@ export function nodeFolder(architecture: Architecture = architectureHere()): str
   return sourceOf(`node_modules/node-linux-${cpuOf(architecture)}`);
 }
 
-/** The directories of all transitive runtime dependencies, relative to the checkout and resolved as Node.js does. */
-function moduleFolders(architecture: Architecture): ReadonlySet<string> {
+/**
+ * Returns the directories of the runtime dependencies, or of those that `only` names, and of all that they need. They are
+ * relative to the checkout, and resolved as Node.js does.
+ */
+function moduleFolders(architecture: Architecture, only?: readonly string[]): ReadonlySet<string> {
   const found = new Set<string>();
-  const visit = (folder: string): void => {
+  const visit = (folder: string, names?: readonly string[]): void => {
     const { dependencies = {}, optionalDependencies = {} } = lockedModules.get(folder) ?? {};
-    for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
+    for (const name of names ?? Object.keys({ ...dependencies, ...optionalDependencies })) {
       const [module, locked] = findModule(folder, name) ?? [];
       if (module === undefined && !Object.hasOwn(optionalDependencies, name))
         throw new Error(`${name} is not in package-lock.json: run npm install`);
       if (module === undefined || locked === undefined || !isFor(architecture, locked)) continue;
-      if (found.has(module) || name.startsWith("node-linux-")) continue;
+      if (found.has(module) || notShipped.test(name)) continue;
       found.add(module);
       visit(module);
     }
   };
-  visit("");
+  visit(runtimeWorkspace, only);
   return found;
 }
 

@@ -1,74 +1,88 @@
-// Compiles the sources to dist/: JavaScript with source maps and declarations. Node.js does not strip types under
-// node_modules and npm does not link workspaces there, so imports between packages become relative paths.
+// Builds dist/, which is what every kind of installation runs: one bundle for each program, and the two libraries that
+// package.json exports. With `--npm`, it adds what only the npm package needs.
 import { spawnSync } from "node:child_process";
-import { copyFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
+import { mkdirSync, readFileSync, rmSync, writeFileSync, globSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
 import { build } from "rolldown";
 import { sourceRevision } from "@keelson/adapters/node";
+import { mainOf, programNames, unbundled } from "@keelson/supervisor/packaging";
+import { checkout } from "./architectures.ts";
+import { compile } from "./compile.ts";
 import { installedHooks } from "./installed-files.ts";
+import { addNpmFiles } from "./npm-files.ts";
 import { dashboardModulesFile } from "./sbom.ts";
 
-const root = resolve(import.meta.dirname, "../..");
-const output = join(root, "dist");
-
-type Manifest = { readonly name: string; readonly exports: Readonly<Record<string, string>> };
+const output = join(checkout, "dist");
+/** The entry modules of `keelson/client` and `keelson/testing`, without their ending. */
+const client = join(output, "libs/store/client/src/mod");
+const testing = join(output, "libs/testing/cluster/src/mod");
+/** The launcher reads this table, to install what nodes need. */
+const nodePrograms = join(output, "libs/installer/components/src/containerd/node-programs.json");
 
 rmSync(output, { recursive: true, force: true });
-const compiler = spawnSync("tsc", ["-p", join(root, "tsconfig/package.json")], { stdio: ["ignore", 2, 2] });
-if (compiler.status !== 0) throw new Error("the sources could not be compiled", { cause: compiler.error });
+compile(output);
+const compiled = globSync(join(output, "**/*.{js,js.map,d.ts,json}"));
+const imported = new Set(compiled.filter((file) => file.endsWith(".js")).flatMap((file) => importsOf(file, ".js")));
+/** A module NAME-main that nothing imports is a helper process, which a program starts by its path. */
+const helpers = compiled.filter((file) => file.endsWith("-main.js") && !imported.has(file));
 
-/** The target of each workspace import, relative to dist/. */
-const entries = new Map<string, string>();
-for (const path of globSync(["libs/*/*/package.json", "services/*/package.json"], { cwd: root })) {
-  const { name, exports } = JSON.parse(readFileSync(join(root, path), "utf8")) as Manifest;
-  for (const [key, target] of Object.entries(exports))
-    entries.set(join(name, key), join(dirname(path), target).replace(/\.ts$/, ".js"));
-}
-
-for (const file of globSync(["**/*.js", "**/*.d.ts"], { cwd: output })) {
-  const text = readFileSync(join(output, file), "utf8");
-  const linked = text.replaceAll(
-    /(\bfrom |\bimport\(|\bimport )"(@keelson\/[^"]+)"/g,
-    (_, before: string, name: string) => {
-      const entry = entries.get(name);
-      if (entry === undefined) throw new Error(`${file} imports ${name}, which no package exports`);
-      const path = relative(dirname(file), entry);
-      return `${before}"${path.startsWith(".") ? path : `./${path}`}"`;
-    },
-  );
-  if (linked !== text) writeFileSync(join(output, file), linked);
-  // The compiler copies only some of the imported JSON files.
-  for (const [, table = ""] of text.matchAll(/\bfrom "(\.[^"]+\.json)"/g)) {
-    const path = join(dirname(file), table);
-    mkdirSync(dirname(join(output, path)), { recursive: true });
-    copyFileSync(join(root, path), join(output, path));
-  }
-}
-
+runNode(join(output, "libs/installer/supervisor/src/bundles/main.js"));
+await bundleLibrary(`${client}.js`, { file: `${client}.js`, format: "esm" });
 // For test runners that cannot load ES modules, such as jest. It lies beside its source, from where it finds the command.
-const testing = join(output, "libs/testing/cluster/src");
-await build({
-  input: join(testing, "mod.js"),
-  platform: "node",
-  output: { file: join(testing, "mod.cjs"), format: "cjs" },
-});
+await bundleLibrary(`${testing}.js`, { file: `${testing}.cjs`, format: "cjs" });
+await bundleLibrary(`${testing}.js`, { file: `${testing}.js`, format: "esm" });
 
+// All other compiled modules are in the bundles now.
+const kept = new Set([
+  ...withImports([join(checkout, installedHooks), ...helpers], ".js"),
+  ...withImports([`${client}.d.ts`, `${testing}.d.ts`], ".d.ts"),
+  `${client}.js`,
+  `${testing}.js`,
+  nodePrograms,
+]);
+for (const file of compiled) if (!kept.has(file)) rmSync(file);
+
+// Units, supervisors and launchers start a program by the path of its main module.
+for (const name of programNames()) {
+  const main = join(output, relative(checkout, mainOf(name))).replace(/\.ts$/, ".js");
+  forward(main, join(output, "programs", `${name}.mjs`));
+}
 // An agent of 0.4 or earlier keeps running while its package is replaced, and starts its children with this path.
-const earlierHooks = join(output, "libs/supervisor/src/own-modules/main.js");
-mkdirSync(dirname(earlierHooks), { recursive: true });
-writeFileSync(earlierHooks, `import "${relative(dirname(earlierHooks), join(root, installedHooks))}";\n`);
+forward(join(output, "libs/supervisor/src/own-modules/main.js"), join(checkout, installedHooks));
 
 writeFileSync(join(output, "build.json"), JSON.stringify(await sourceRevision()));
-
-const dashboard = [
-  join(root, "services/dashboard/build/main.ts"),
+runNode(
+  join(checkout, "services/dashboard/build/main.ts"),
   join(output, "services/dashboard/public"),
-  join(root, dashboardModulesFile),
-];
-if (spawnSync(process.execPath, dashboard, { stdio: ["ignore", 2, 2] }).status !== 0)
-  throw new Error("the dashboard could not be built");
+  join(checkout, dashboardModulesFile),
+);
+if (process.argv.includes("--npm")) addNpmFiles(output);
 
-const bundler = spawnSync(process.execPath, [join(output, "libs/installer/supervisor/src/bundles/main.js")], {
-  stdio: ["ignore", 2, 2],
-});
-if (bundler.status !== 0) throw new Error("the programs could not be bundled", { cause: bundler.error });
+function runNode(script: string, ...args: readonly string[]): void {
+  const { status, error } = spawnSync(process.execPath, [script, ...args], { stdio: ["ignore", 2, 2] });
+  if (status !== 0) throw new Error(`${relative(checkout, script)} failed`, { cause: error });
+}
+
+async function bundleLibrary(input: string, to: { file: string; format: "esm" | "cjs" }): Promise<void> {
+  const external = unbundled.map((name) => new RegExp(`^${name}(/|$)`));
+  await build({ input, platform: "node", external, output: { ...to, codeSplitting: false } });
+}
+
+/** Returns the files, and all that they import directly or indirectly. */
+function withImports(entries: readonly string[], ending: ".js" | ".d.ts"): ReadonlySet<string> {
+  const files = new Set(entries);
+  for (const file of files) for (const other of importsOf(file, ending)) files.add(other);
+  return files;
+}
+
+/** Returns the modules that a file imports by a relative path, each with this ending. */
+function importsOf(file: string, ending: ".js" | ".d.ts"): readonly string[] {
+  const imports = readFileSync(file, "utf8").matchAll(/(?:\bfrom |\bimport[( ])"(\.[^"]*)\.[jt]s"/g);
+  return [...imports].map(([, path = ""]) => join(dirname(file), path + ending));
+}
+
+/** Writes a module that only loads another one. */
+function forward(file: string, target: string): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, `import "${relative(dirname(file), target)}";\n`);
+}

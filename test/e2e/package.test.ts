@@ -1,7 +1,7 @@
 // Proves that the package which `npm pack` makes runs by itself: the command, each program it brings, and the client. And the
 // same of Debian's package, whose units systemd accepts, and of the container images.
 import { execFileSync, spawn } from "node:child_process";
-import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { productVersion } from "@keelson/base";
@@ -39,35 +39,63 @@ async function checkDashboard(program: string, env: Record<string, string>): Pro
   }
 }
 
-test("an installed package has every program of package.json, and every module that they load", async () => {
-  const modules = join(home, "node_modules");
-  mkdirSync(modules);
+/** The megabytes that an installation may take where the system has Node.js 24. */
+const installedMbMax = 120;
+const prefix = join(home, "prefix");
+const packageFolder = join(prefix, "lib/node_modules/keelson");
+
+test("the package file installs without warnings, within its size, and with every program and module", async () => {
   const [packed = ""] = readdirSync(home).filter((name) => name.endsWith(".tgz"));
-  execFileSync("tar", ["-xzf", join(home, packed), "-C", modules]);
-  const manifest = readFileSync(join(modules, "package/package.json"), "utf8");
-  const { bin, dependencies } = JSON.parse(manifest) as Record<"bin" | "dependencies", Record<string, string>>;
-  // What npm would install beside it, and no dev dependency.
-  for (const name of Object.keys(dependencies)) {
-    mkdirSync(dirname(join(modules, name)), { recursive: true });
-    symlinkSync(join(repository, "node_modules", name), join(modules, name));
-  }
-  const versions = Object.entries(bin).map(([name, file]) => {
-    const said = execFileSync(join(modules, "package", file), ["--version"], { encoding: "utf8" });
+  const install = ["install", "--global", "--prefix", prefix, "--prefer-offline", "--loglevel=warn", "--no-audit"];
+  expect(await runCommand("npm", [...install, join(home, packed)])).toMatchObject({ code: 0, err: "" });
+  const megabytes = Number.parseInt(execFileSync("du", ["-sm", prefix], { encoding: "utf8" }), 10);
+  expect(megabytes).toBeLessThanOrEqual(installedMbMax);
+
+  const env = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin`, HOME: home };
+  const versions = readdirSync(join(prefix, "bin")).map((name) => {
+    const said = execFileSync(join(prefix, "bin", name), ["--version"], { env, encoding: "utf8" });
     return `${name}: ${said.split("\n", 1)[0]}`;
   });
-  expect(versions).toContain(`keelson: keelson ${productVersion}`);
+  expect(versions).toContain(`kubectl-keelson: keelson ${productVersion}`);
   expect(versions.filter((line) => /^(?:kubectl-)?(\S+): \1 (\S+)$/.exec(line)?.[2] !== productVersion)).toEqual([]);
-  const client = `import { connect } from "${modules}/package/dist/libs/store/client/src/mod.js"; process.stdout.write(typeof connect)`;
-  expect(execFileSync(process.execPath, ["-e", client], { encoding: "utf8" })).toBe("function");
-  expect(await loadLateModules(join(modules, "package/dist/programs"))).toContain("bcrypt");
-  expect(globSync("**/agnhost", { cwd: join(modules, "package") })).toEqual([]);
+  expect(globSync("dist/node/node", { cwd: packageFolder }), "the system's Node.js is used").toEqual([]);
+
+  const libraries = `import { connect } from "keelson/client"; import { startCluster } from "keelson/testing";
+    const koffi = process.getBuiltinModule("module").createRequire("${packageFolder}/dist/")("koffi");
+    process.stdout.write([connect, startCluster, koffi.load].map((one) => typeof one).join());`;
+  const loaded = execFileSync(process.execPath, ["-e", libraries], { cwd: join(prefix, "lib"), encoding: "utf8" });
+  expect(loaded).toBe("function,function,function");
+  expect(await loadLateModules(join(packageFolder, "dist/programs"))).toContain("bcrypt");
+  expect(globSync("**/{agnhost,*.map,run.cjs}", { cwd: packageFolder })).toEqual([]);
 }, 180_000);
+
+test("the types of the package's libraries are complete", async () => {
+  const project = join(prefix, "lib");
+  writeFileSync(
+    join(project, "user.mts"),
+    'export * from "keelson/client";\nexport * as testing from "keelson/testing";\n',
+  );
+  const types = ["--types", "node", "--typeRoots", join(repository, "node_modules/@types")];
+  const tsc = ["-C", project, "tsc", "--noEmit", "--strict", "--module", "nodenext", ...types, "user.mts"];
+  expect(await runCommand("env", tsc)).toEqual({ code: 0, out: "", err: "" });
+});
+
+test("under an older Node.js, the package unpacks its own and runs on that", () => {
+  const older = join(home, "older.cjs");
+  writeFileSync(older, 'Object.defineProperty(process.versions, "node", { value: "18.0.0" });\n');
+  const words = ["--require", older, join(prefix, "bin/keelson"), "--version"];
+  // Without a PATH, neither npm nor another Node.js can help.
+  const said = execFileSync(process.execPath, words, { env: { HOME: home }, encoding: "utf8" });
+  expect(said).toBe(`keelson ${productVersion}\n`);
+  expect(execFileSync(join(packageFolder, "dist/node/node"), ["--version"], { encoding: "utf8" })).toMatch(/^v24\./);
+});
 
 test.skipIf(!onPath("dpkg-deb"))(
   "Debian's package runs from where it was unpacked (skipped without dpkg)",
   async () => {
     const build = ["deploy/package/debian/main.ts", "--built", "--compression=none", "--out", home];
     const file = execFileSync(process.execPath, build, { cwd: repository, encoding: "utf8", stdio: "pipe" }).trim();
+    expect(await runCommand("env", ["-C", home, "sha256sum", "--check", "SHA256SUMS"])).toMatchObject({ code: 0 });
     const dates = execFileSync("dpkg-deb", ["--contents", file], { encoding: "utf8" }).matchAll(
       / (\d{4}-\S+ \S+) \.\//g,
     );

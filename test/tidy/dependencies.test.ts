@@ -6,11 +6,19 @@ import { expect, test } from "vitest";
 import { folderOfPackage, packageRoot } from "./layers.ts";
 import { readSources, repository, resolveRelative } from "./sources.ts";
 
-const manifest = JSON.parse(readFileSync(join(repository, "package.json"), "utf8")) as Record<
-  string,
-  Record<string, string>
+type Manifest = Partial<
+  Record<"dependencies" | "devDependencies" | "optionalDependencies" | "scripts", Record<string, string>>
 >;
-const all = { ...manifest["dependencies"], ...manifest["devDependencies"], ...manifest["optionalDependencies"] };
+
+function readJson<Shape>(path: string): Shape {
+  return JSON.parse(readFileSync(join(repository, path), "utf8")) as Shape;
+}
+
+/** npm reads this one when it installs the package. */
+const manifest = readJson<Manifest>("package.json");
+/** This one lists what the package holds. */
+const runtime = readJson<Manifest>("deploy/package/package.json");
+const all = { ...runtime.dependencies, ...runtime.optionalDependencies, ...manifest.devDependencies };
 
 /** Programs and types, which nothing imports. */
 const notImported = /^(@types\/|node-linux-|ox|typescript$)/;
@@ -34,7 +42,22 @@ test("every dependency is used, and a README says what for", () => {
 });
 
 test("dependencies are the packages that shipped programs import; all others are dev dependencies", () => {
-  expect(Object.keys(manifest["dependencies"] ?? {}).sort()).toEqual([...shippedPackages()].sort());
+  expect(Object.keys(runtime.dependencies ?? {}).sort()).toEqual([...shippedPackages()].sort());
+});
+
+test("npm installs with the package only what differs by platform, at the version of the code that the package holds", () => {
+  type Locked = Manifest & { readonly version: string; readonly hasInstallScript?: boolean };
+  const { packages } = readJson<{ packages: Record<string, Locked> }>("package-lock.json");
+  const wanted = Object.fromEntries(
+    Object.keys(runtime.dependencies ?? {}).flatMap((name) => {
+      const { version, optionalDependencies, hasInstallScript } = packages[`node_modules/${name}`] ?? {};
+      if (optionalDependencies === undefined) return [];
+      // A package with an install script would make npm warn, so only its binaries are named.
+      return hasInstallScript === true ? Object.entries(optionalDependencies) : [[name, version]];
+    }),
+  ) as Record<string, string>;
+  expect(wanted).toMatchObject({ ...manifest.dependencies, ...manifest.optionalDependencies });
+  expect(Object.keys(manifest.scripts ?? {}).filter((name) => /^(prepare|(pre|post)?install)$/.test(name))).toEqual([]);
 });
 
 test("the lock file holds no download addresses", () => {

@@ -58,7 +58,7 @@ Keelson is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0
 
 In /usr/lib/keelson/bin there is Node.js, under the licences in node-license.gz.
 
-In /usr/lib/keelson/node_modules there are these modules, each with the text of its licence:
+The programs contain or load these modules. The texts of their licences are in /usr/lib/keelson/node_modules:
 ${[...new Set(modules)].join("\n")}
 `;
 }

@@ -1,17 +1,25 @@
 // Builds one bundle per program and, in a checkout, a record of its sources. Bundles are optional: without one, or once
 // a source has changed, Node runs the sources.
-import { globSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { SourceMap } from "node:module";
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
 import { type OutputChunk, type Plugin, rolldown } from "rolldown";
 import type { SourceLines } from "@keelson/adapters/telemetry";
 import { type BundleRecord, bundles, isInstalled, mainOf, programNames, root } from "../own-modules/bundles.ts";
+import { unbundled } from "./unbundled.ts";
 
 /** Running processes may still load chunks from earlier sets. */
 const setsKept = 20;
-
-/** Packages that load native addons or data files from their own folder. Node loads them from node_modules. */
-const unbundled = ["@grpc/grpc-js", "@node-rs/crc32", "bcrypt", "lmdb", "msgpackr"];
 
 const began = Date.now();
 const home = dirname(bundles);
@@ -38,12 +46,21 @@ const sourcePaths: Plugin = {
   },
 };
 
+/** An installed copy is bundled from compiled modules. With their maps, its stack traces name lines of the sources. */
+const compilerMaps: Plugin = {
+  name: "maps-of-the-compiler",
+  load: (path) =>
+    path.startsWith(`${root}/`) && existsSync(`${path}.map`)
+      ? { code: readFileSync(path, "utf8"), map: readFileSync(`${path}.map`, "utf8") }
+      : null,
+};
+
 const bundle = await rolldown({
   cwd: root,
   input: Object.fromEntries(programNames().map((name) => [name, mainOf(name)])),
   platform: "node",
   external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
-  plugins: [sourcePaths],
+  plugins: isInstalled ? [compilerMaps, sourcePaths] : [sourcePaths],
 });
 const { output } = await bundle.generate({
   dir: set,
@@ -74,7 +91,7 @@ function rejectLocationDependent({ modules }: OutputChunk): void {
     const [use] = /\b(__dirname|__filename|import\.meta\.(url|dirname|filename))\b/.exec(code ?? "") ?? [];
     if (use === undefined) continue;
     throw new Error(
-      `${relative(root, path)} uses ${use} and cannot be bundled: add the dependency that imports it to "unbundled" in ${import.meta.filename}`,
+      `${relative(root, path)} uses ${use} and cannot be bundled: add the dependency that imports it to unbundled.ts in ${import.meta.dirname}`,
     );
   }
 }
