@@ -41,6 +41,7 @@ const notGenerated: readonly (readonly [names: RegExp, reason: string])[] = [
     "they change settings, and read no objects",
   ],
   [/^(record|dashboard)$/, "they run until they are stopped, so this file starts them itself"],
+  [/^mcp$/, "it needs a client, with which mcp.test.ts looks for the same leaks"],
 ];
 
 let cluster: LocalCluster;

@@ -139,6 +139,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "services/kube-proxy/proof": { layer: 6, libraries: [/^node:/, "vitest"] },
   "services/ingress": { layer: 5, libraries: ["re2js"] },
   "services/cli": { layer: 6, libraries: [/^node:/] },
+  "services/cli/src/mcp": { layer: 6, libraries: [/^node:/, /^@modelcontextprotocol\/server/, "zod"] },
   "libs/installer/images": { layer: 6, libraries: [/^node:/] },
   "services/dashboard": { layer: 6, libraries: [/^node:/, "ws", "rolldown"] },
   // What runs in the browser.

@@ -36,6 +36,7 @@ import { leaveCommand, machineRunCommand, resetCommand } from "./commands/machin
 import { reconfigureCommand } from "./commands/machine/reconfigure.ts";
 import { tokenCreateCommand, tokenDeleteCommand, tokenListCommand } from "./commands/machine/token.ts";
 import { upgradeCommand } from "./commands/machine/upgrade.ts";
+import { mcpCommand } from "./commands/mcp.ts";
 import { memberReplaceCommand } from "./commands/member-replace.ts";
 import { imageCommands } from "./commands/image.ts";
 import { nodeCommands } from "./commands/node.ts";
@@ -63,6 +64,7 @@ export const commands: readonly Command[] = [
   whyCommand,
   undoCommand,
   planCommand,
+  mcpCommand,
   atCommand,
   replayCommand,
   forkCommand,

@@ -1,5 +1,10 @@
 // The type of a `keelson` sub-command, and its access to the environment and output streams.
+import type { ApiTransport } from "@keelson/control";
+import type { UndoPlan } from "@keelson/history";
 import type { FlagSpec } from "@keelson/process";
+
+/** The means by which `why` reads a cluster. */
+export type ClusterApi = Pick<ApiTransport, "request">;
 
 export type CommandContext = {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -12,6 +17,10 @@ export type CommandContext = {
   readonly journal: boolean;
   /** Writes one error line to stderr, with error priority in the journal. */
   readonly problem: (text: string) => void;
+  /** If this is set, `why` reads the cluster through what it returns. `keelson mcp` masks logs with it. */
+  readonly guardLogs?: (api: ClusterApi) => ClusterApi;
+  /** If this is set, `undo` hands it the plan before it prints or applies it. It throws to stop the undo. */
+  readonly reviewUndo?: (plan: UndoPlan) => void;
 };
 
 export type Command = {

@@ -11,6 +11,7 @@ export const overview = `Diagnose and plan, on any Kubernetes cluster
   why              say what is wrong, and which change is behind it
   plan             show what an apply, a Helm upgrade or a drain would do
   dashboard        open the web dashboard
+  mcp              serve diagnosis, plans and history to an AI agent
 
 Read and undo changes, on Keelson or with keelson record
   log, show        list changes and who made them; show one with its effects
@@ -33,7 +34,7 @@ keelson COMMAND --help explains a command. keelson help --all lists them all.
 
 /** The sections of `keelson help --all`. An entry stands for the command of that name and for its sub-commands. */
 const sections: readonly (readonly [title: string, entries: readonly string[]])[] = [
-  ["Diagnose and plan, on any Kubernetes cluster", ["why", "plan", "dashboard"]],
+  ["Diagnose and plan, on any Kubernetes cluster", ["why", "plan", "dashboard", "mcp"]],
   ["Read and undo changes", ["log", "show", "diff", "blame", "undo", "at", "events", "logs", "replay", "fork"]],
   ["Keep a history", ["record", "tag", "export", "forget"]],
   ["Test an operator", ["envtest", "test-cluster", "chaos operator"]],

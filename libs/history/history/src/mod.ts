@@ -38,6 +38,7 @@ export type { Blame, BlameLine } from "./queries/blame.ts";
 export { blame, lastVersion } from "./queries/blame.ts";
 export type { Copies, Copy } from "./queries/copies.ts";
 export { findCopies, holdsData } from "./queries/copies.ts";
+export { writtenFormsOf } from "./secret-copies.ts";
 export type { ObjectDiff } from "./queries/diff.ts";
 export { compareStates, diff } from "./queries/diff.ts";
 export type { PastEvent } from "./queries/events.ts";

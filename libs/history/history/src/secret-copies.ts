@@ -24,7 +24,7 @@ export function copiesOfValues(
   if (entries.length === 0) return [];
   // The token controller copies the namespace's name into the data, and no name can be hidden.
   const names = [textAt(secret, "metadata", "namespace"), textAt(secret, "metadata", "name")];
-  const forms = [secret, ...others].flatMap(valuesOf).flatMap((value) => formsOf(value, names));
+  const forms = [secret, ...others].flatMap(valuesOf).flatMap((value) => writtenFormsOf(value, names));
   const isCopy = (name: string, text: string): boolean =>
     name === lastAppliedAnnotation ||
     text.length > annotationLengthMax ||
@@ -43,8 +43,8 @@ function valuesOf(secret: JsonObject | undefined): readonly Uint8Array[] {
   return [...texts("data").flatMap((text) => decodeBase64Loose(text) ?? []), ...texts("stringData").map(utf8)];
 }
 
-/** The ways in which a value is commonly written. A value that is one of `names` has none. */
-function formsOf(value: Uint8Array, names: readonly string[]): readonly string[] {
+/** Returns the ways in which a value is commonly written. A value that is one of `names` has none. */
+export function writtenFormsOf(value: Uint8Array, names: readonly string[] = []): readonly string[] {
   // `echo password | base64` leaves a line end in the value, which a copy lacks.
   const text = strictText(value)?.trim();
   if (text === "" || names.includes(text ?? "\0")) return [];

@@ -26,10 +26,15 @@ export async function readManifests(paths: readonly string[], options: ReadOptio
     for (const file of path === "-" ? [path] : await orUnreadable(filesAt(path, options.isRecursive === true))) {
       const bytes = await readInput(file);
       objects.push(await parseObjects(bytes, { ...options, source: file === "-" ? "standard input" : file }));
-      isFromHelm ||= /^# Source: \S+\/templates\//m.test(documentText(bytes) ?? "");
+      isFromHelm ||= isHelmOutput(documentText(bytes) ?? "");
     }
   }
   return { objects: objects.flat(), isFromHelm };
+}
+
+/** Whether `helm template` has printed the manifests. */
+export function isHelmOutput(manifests: string): boolean {
+  return /^# Source: \S+\/templates\//m.test(manifests);
 }
 
 /** Reads a file, a pipe, or standard input for `-`. Throws AppError `plan.invalid`. */

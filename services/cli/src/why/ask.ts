@@ -5,6 +5,7 @@ import { AppError, closest } from "@keelson/base";
 import { ApiError, hasStatus } from "@keelson/control";
 import { displayName, type Explanation, isResource, type ObjectRef } from "@keelson/history";
 import { examine, lastStateOf, type Question, type Report, type SavedState } from "@keelson/history/examine";
+import type { CommandContext } from "../command.ts";
 import type { Connection } from "../history/connection.ts";
 
 /** The problems of a scope. For one object in a cluster with a history, it also has the object's changes. */
@@ -23,7 +24,7 @@ const candidatesMax = 500;
 export async function askWhy(
   connection: Connection,
   question: Question,
-  { readsLogs }: { readonly readsLogs: boolean },
+  { readsLogs, guardLogs }: { readonly readsLogs: boolean; readonly guardLogs?: CommandContext["guardLogs"] },
 ): Promise<Answer> {
   const latest = await latestOf(connection);
   const hasChanges = latest !== undefined && question.object !== undefined;
@@ -36,7 +37,8 @@ export async function askWhy(
     fallbackNamespace: connection.namespace,
   };
   try {
-    const report = await examine({ api: connection.api, clock: createNodeClock() }, question, options);
+    const api = guardLogs?.(connection.api) ?? connection.api;
+    const report = await examine({ api, clock: createNodeClock() }, question, options);
     if (report.missing !== undefined && explanation === undefined) throw await notFound(connection, report.missing);
     return { report, explanation };
   } catch (error) {

@@ -61,6 +61,7 @@ without --yes, it only prints them. It says "Done." only when it has seen the in
         : { ...scopeOf(connection, object, values), to: await connection.revisionOf(values.to) };
     if (values.to !== undefined) await requireKnown(connection, target);
     const plan = await planOf(connection, target);
+    context.reviewUndo?.(plan);
     await printLimits(connection, output, { since: "to" in target ? target.to : Number(object) - 1 });
     const finish = (code: number, result: object = { isApplied: false }): number => {
       if (output.isJson) output.json({ ...plan, steps: plan.steps.map(shownStep), ...result });
@@ -90,7 +91,8 @@ without --yes, it only prints them. It says "Done." only when it has seen the in
       const forecast = await forecastOf(connection, plan.steps);
       if (!output.isJson) printForecast(output, forecast);
       if (!(await confirm(context, "Apply this plan?"))) {
-        output.hint("nothing was changed; --yes applies the plan without asking");
+        // Whoever reviews the plan has a way of their own to apply it.
+        if (context.reviewUndo === undefined) output.hint("nothing was changed; --yes applies the plan without asking");
         return finish(0, { isApplied: false, forecast });
       }
     }

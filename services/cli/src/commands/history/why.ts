@@ -88,7 +88,11 @@ async function explainProblems(run: WhyRun, object: string | undefined): Promise
   // The pages of a large cluster are garbage at once, and V8 would let them pile up to four times the live heap. A
   // changed flag invalidates the compile cache, so a quick answer does without it.
   const tuning = setTimeout(() => setFlagsFromString("--heap-growing-percent=50"), largeClusterMs);
-  const asking = askWhy(connection, { object, namespace }, { readsLogs: values.logs });
+  const asking = askWhy(
+    connection,
+    { object, namespace },
+    { readsLogs: values.logs, guardLogs: run.context.guardLogs },
+  );
   const { report, explanation } = await asking.finally(() => clearTimeout(tuning));
   await printLimits(connection, output, ...extentsOf(report, connection));
   const steps = explanation?.steps.filter(({ isReport }) => values.all || !isReport) ?? [];
