@@ -9,11 +9,9 @@ type Manifest = { readonly name: string; readonly exports: Readonly<Record<strin
 
 /** Writes the compiled modules below `output`, which is the `outDir` of tsconfig/package.json. */
 export function compile(output: string): void {
-  // The second project writes the declarations of the exported libraries. Neither checks types: `npm run check` does.
-  for (const project of ["tsconfig/package.json", "tsconfig/package-types.json"]) {
-    const compiler = spawnSync("tsc", ["-p", join(checkout, project)], { stdio: ["ignore", 2, 2] });
-    if (compiler.status !== 0) throw new Error("the sources could not be compiled", { cause: compiler.error });
-  }
+  // This checks no types: `npm run check` does.
+  const compiler = spawnSync("tsc", ["-p", join(checkout, "tsconfig/package.json")], { stdio: ["ignore", 2, 2] });
+  if (compiler.status !== 0) throw new Error("the sources could not be compiled", { cause: compiler.error });
 
   /** The target of each workspace import, relative to dist/. */
   const entries = new Map<string, string>();

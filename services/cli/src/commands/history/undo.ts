@@ -91,7 +91,7 @@ without --yes, it only prints them. It says "Done." only when it has seen the in
       const forecast = await forecastOf(connection, plan.steps);
       if (!output.isJson) printForecast(output, forecast);
       if (!(await confirm(context, "Apply this plan?"))) {
-        // Whoever reviews the plan has a way of their own to apply it.
+        // A caller that reviews the plan tells its user how to apply it.
         if (context.reviewUndo === undefined) output.hint("nothing was changed; --yes applies the plan without asking");
         return finish(0, { isApplied: false, forecast });
       }
