@@ -158,7 +158,7 @@ test("plan takes manifests as text and not as a path, and changes nothing", asyn
   expect(await call(reader, "plan", { apply: path })).toMatchObject({ isError: true });
 
   const { text } = await call(reader, "plan", { delete: ["deploy/web"] });
-  expect(text).toMatch(/Outage\n.*web/);
+  expect(text).toMatch(/deployment\/web -n default +2 deleted, ready 1 → 0/);
   expect(await imageOfWeb()).toBe("app:nope");
 });
 
