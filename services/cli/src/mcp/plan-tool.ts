@@ -12,7 +12,7 @@ import { isHelmOutput, parseObjects } from "../plan/manifest-files.ts";
 import { printReport } from "../plan/text.ts";
 import { namedObject, namespaceName, skipLines, word } from "./arguments.ts";
 import { manifestsCharsMax, planTargetsMax, simulationLimits } from "./limits.ts";
-import { pageOf, readOnly } from "./read-tools.ts";
+import { pagedResult, readOnly } from "./read-tools.ts";
 import { type Session, toolResult } from "./session.ts";
 
 const description = `Shows what would follow from a change, without making it: outages, lost data, pods that would not start, and what is not
@@ -46,7 +46,7 @@ export function addPlanTool(server: McpServer, session: Session): void {
       args: verb === "apply" ? [] : [verb, input[verb]].flat(),
       signal: mcpReq.signal,
     });
-    return pageOf(outcome, input.skipLines);
+    return pagedResult(outcome, input.skipLines);
   });
 }
 

@@ -81,7 +81,7 @@ function addDiff(server: McpServer, session: Session): void {
       args: [input.from, input.to, input.object],
       signal: mcpReq.signal,
     });
-    return pageOf(outcome, input.skipLines);
+    return pagedResult(outcome, input.skipLines);
   });
 }
 
@@ -94,12 +94,12 @@ function addBlame(server: McpServer, session: Session): void {
   });
   server.registerTool("blame", { description, inputSchema, annotations: readOnly }, async (input, { mcpReq }) => {
     const invocation = { flags: { namespace: input.namespace }, args: [input.object], signal: mcpReq.signal };
-    return pageOf(await session.run(blameCommand, invocation), input.skipLines);
+    return pagedResult(await session.run(blameCommand, invocation), input.skipLines);
   });
 }
 
 /** Returns the part of a long result that follows its first `skipped` lines. */
-export function pageOf(outcome: Outcome, skipped: number | undefined): CallToolResult {
+export function pagedResult(outcome: Outcome, skipped: number | undefined): CallToolResult {
   const howToGoOn = (lastLine: number): string => `Call again with skipLines ${lastLine}.`;
   return toolResult(framed(outcome, { skipLines: skipped, howToGoOn }).text, outcome.hasFailed);
 }
