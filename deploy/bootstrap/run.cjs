@@ -103,7 +103,7 @@ const commands = {
     if (!ensureTool("etcd", "etcd-server")) say("etcd is missing: there is nothing to compare with");
     handOver(nodeBinary(), [join(root, "test/parity/main.ts"), ...args], { env: environment(), cwd: root });
   },
-  package: buildPackage,
+  package: () => buildPackage(),
   // npm runs this after every installation of the checkout's dependencies. It sets the variable only if the checkout is its
   // own clone of a git URL, which it packs next without running `prepack`.
   "package-clone": () => {

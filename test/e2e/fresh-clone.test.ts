@@ -19,7 +19,7 @@ function copyOfCheckout(): string {
   const list = ["-C", repository, "ls-files", "-z", "--cached", "--others", "--exclude-standard"];
   const files = execFileSync("git", list, { encoding: "utf8" }).split("\0");
   for (const file of files.filter((name) => name !== "" && existsSync(join(repository, name))))
-    cpSync(join(repository, file), join(clone, file));
+    cpSync(join(repository, file), join(clone, file), { recursive: true, verbatimSymlinks: true });
   return clone;
 }
 
