@@ -9,6 +9,7 @@ const ofStore: readonly string[] = [
   ...["put", "delete", "cas", "range"].flatMap((kind) => [`answered ${kind}`, `unknown ${kind}`, `refused ${kind}`]),
   ...["watch events", "watch progress", "watch broke", "watch compacted", "watch refused", "compacted"],
   ...["lease granted", "lease renewed", "lease revoked", "lease call failed"],
+  ...["entry paused", "ended within an entry", "renewal foreseen"],
   ...["net lost", "net duplicated", "net reordered", "net reset", "net heldByCut", "net refused", "net silent"],
   ...["net keepaliveGaveUp", "net staleDelivered"],
   ...["disk failedSyncs", "disk stalledSyncs", "disk fullWrites"],

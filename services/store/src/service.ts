@@ -101,6 +101,7 @@ export type StoreWorld = {
   /** Only the simulator sets it: sizes small enough for short runs, and access to the running member. */
   readonly simulation?: {
     readonly raft: { readonly snapshotCatchupEntries: number; readonly walSegmentBytes: number };
+    readonly stepSize?: StoreNode["options"]["stepSize"];
     readonly observe: (node: StoreNode) => void;
   };
 };
@@ -334,6 +335,7 @@ async function startMember(
     maxTxnOps: config.maxTxnOps,
     historyIndex: config.historyIndex,
     dataFormat: config.dataFormat,
+    stepSize: world.simulation?.stepSize,
     quotaBytes: config.quotaBytes,
     disks: () => [config.dataDir, config.walDir].flatMap((directory) => world.diskSpace?.(directory) ?? []),
     progressNotifyMs: config.progressNotifyMs,

@@ -1,6 +1,7 @@
 // The ground truth of a run: every revision that any member applied, with its hash and the time it was first applied,
 // and the leader of each term. It detects disagreement between members immediately.
 import { text } from "@keelson/base";
+import type { ApplyResult } from "@keelson/etcd";
 import type { SimContext } from "./context.ts";
 import type { StoreNode } from "@keelson/service-store/member";
 
@@ -20,6 +21,7 @@ export class Ledger {
   readonly byOperation = new Map<string, number[]>();
   readonly #leaders = new Map<number, string>();
   readonly #states = new Map<number, { readonly hash: number; readonly revision: number; readonly by: string }>();
+  readonly #renewals = new Map<number, string>();
   head = 1;
   compacted = 0;
   /** When the newest leader was first seen. */
@@ -40,6 +42,23 @@ export class Ledger {
     hub.publish = (results) => {
       for (const { record } of results) if (record !== undefined) this.#take(name, record);
       publish(results);
+    };
+    const foresee = state.foresee.bind(state);
+    state.foresee = (entries) => {
+      const results = foresee(entries);
+      for (const result of results) this.#compareRenewal(name, result);
+      if (results.length > 0) this.#context.count("renewal foreseen");
+      return results;
+    };
+    const applyStep = state.applyStep.bind(state);
+    state.applyStep = (entries) => {
+      const results = applyStep(entries);
+      for (const result of results) this.#compareRenewal(name, result);
+      if (state.isApplying) {
+        this.#context.count("entry paused");
+        this.#compareState(name, state);
+      }
+      return results;
     };
     let revision = 0;
     let applied = 0;
@@ -72,6 +91,16 @@ export class Ledger {
       }
       this.#leaders.set(term, name);
     });
+  }
+
+  /** A renewal has one result, whether a member knew it ahead or applied it. */
+  #compareRenewal(name: string, { index, outcome }: ApplyResult): void {
+    if (!outcome.ok || outcome.value.op !== "leaseRenew") return;
+    const ttls = outcome.value.ttls.join();
+    const known = this.#renewals.get(index) ?? ttls;
+    this.#renewals.set(index, known);
+    if (known !== ttls)
+      this.#context.violation(`the renewal at index ${index} gives ${ttls} on ${name}, and gave ${known}`);
   }
 
   #compareState(name: string, state: StoreNode["state"]): void {

@@ -132,6 +132,7 @@ export class Member {
 
   /** The process ends; the machine and what it cached live on. */
   kill(): void {
+    if (this.node?.state.isApplying === true) this.#parts.context.count("ended within an entry");
     this.#process?.kill();
     this.node = undefined;
     this.#service = undefined;
@@ -184,6 +185,10 @@ export class Member {
   #boot(process: SimProcess, prng: Prng): void {
     const { context, network, ledger, diskCounts } = this.#parts;
     const disk = { disk: this.#disk, process, weather: this.weather, prng: prng.fork("disk"), counts: diskCounts };
+    const { stepRows } = context.options;
+    // Members must agree whatever the size of their steps, so one keeps the default.
+    const stepSize =
+      stepRows === undefined || this.number === 2 ? undefined : { rows: stepRows, bytes: 100 * stepRows };
     const rpc = { network, process, mayMisbehave };
     const fatal = (error: unknown): void => this.#fatal(process, error);
     const scope = createScope(this.name, {
@@ -206,7 +211,7 @@ export class Member {
         readFile: (path) => (path === addressesFile ? (this.#parts.addresses?.file ?? "") : ""),
         createSelfSigned: async () => ({ certificate: "", key: "" }),
         lockDirectory: () => Promise.resolve(),
-        openStorage: () => Promise.resolve(createSimStorage(disk, this.#storage)),
+        openStorage: () => Promise.resolve(createSimStorage(disk, this.#storage, { lags: stepSize !== undefined })),
         openEventBus: () => this.#parts.openEventBus(process),
         fatal,
         removed: () => this.#removed(process),
@@ -215,6 +220,7 @@ export class Member {
             snapshotCatchupEntries: context.options.catchupEntries,
             walSegmentBytes: context.options.walSegmentBytes,
           },
+          stepSize,
           observe: (node) => {
             if (process !== this.#process || !process.alive) return;
             this.node = node;

@@ -74,6 +74,8 @@ export type SimOptions = {
   readonly moves?: boolean;
   /** Members keep an archive, with or without a size limit that the run exceeds. */
   readonly archive?: "whole" | "small";
+  /** The rows of a step, so that ordinary requests take several, with pauses in which faults strike. */
+  readonly stepRows?: number;
   /** The fraction of bus messages that are lost, duplicated or delayed. */
   readonly busChaos: number;
   /** A minority that stays broken in the liveness phase. */
@@ -131,6 +133,11 @@ export function generateOptions(seed: number): SimOptions {
 export function archiveOf(seed: number): Pick<SimOptions, "archive"> {
   if (seed < 1_000 || seed % 11 !== 0) return {};
   return { archive: seed % 3 === 0 ? "small" : "whole" };
+}
+
+/** Which seeds take tiny steps. Like `archiveOf`, it draws no random number and spares the low seeds. */
+export function stepsOf(seed: number): Pick<SimOptions, "stepRows"> {
+  return seed < 1_000 || seed % 4 !== 1 ? {} : { stepRows: seed % 8 === 1 ? 1 : 3 };
 }
 
 function subset<T>(prng: Prng, all: readonly T[]): T[] {

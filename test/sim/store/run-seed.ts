@@ -18,7 +18,7 @@ import { checkLateLeases, checkLeases, LeaseClient } from "./leases.ts";
 import { Ledger } from "./ledger.ts";
 import { Member } from "./members.ts";
 import { Operator } from "./operator.ts";
-import { archiveOf, generateOptions, type SimOptions } from "./options.ts";
+import { archiveOf, generateOptions, type SimOptions, stepsOf } from "./options.ts";
 import { WatchClient } from "./watchers.ts";
 
 export type SeedResult = WorldResult<SimOptions>;
@@ -40,7 +40,7 @@ const livenessMs = 15_000;
 const eventsPerCheck = 200;
 
 export function runSeed(seed: number, how: RunOptions = {}): Promise<SeedResult> {
-  const generated = { ...generateOptions(seed), ...archiveOf(seed) };
+  const generated = { ...generateOptions(seed), ...archiveOf(seed), ...stepsOf(seed) };
   const options = how.change?.(generated) ?? generated;
   const tell = how.tell ?? (() => undefined);
   return runWorld({

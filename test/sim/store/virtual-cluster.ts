@@ -1,6 +1,6 @@
 // Three members of the store on virtual time, in-memory disks and an in-memory network, for tests.
 import { AppError, assert, createPrng, utf8 } from "@keelson/base";
-import type { Clock, Disk, DiskFile, Entropy } from "@keelson/ports";
+import type { Clock, Disk, DiskFile, Entropy, StoragePressure } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import type { Member } from "@keelson/replication";
 import {
@@ -23,10 +23,18 @@ export class Cluster {
   readonly failures: unknown[] = [];
   /** The members on whose disks no file can grow. */
   readonly fullDisks = new Set<bigint>();
+  /** What every member's storage reports. */
+  pressure: StoragePressure = "low";
+  readonly #options: Pick<StoreNode["options"], "stepSize">;
   readonly #disks = new Map<bigint, MemoryDisk>(ids.map((id) => [id, createMemoryDisk()]));
   readonly #storages = new Map(ids.map((id) => [id, new MemoryStorage()]));
   readonly #prng = createPrng("store-node");
   readonly #lives = new Map<bigint, { over: boolean }>();
+
+  constructor(options: Pick<StoreNode["options"], "stepSize"> = {}) {
+    this.#options = options;
+    for (const storage of this.#storages.values()) Object.defineProperty(storage, "pressure", { get: () => this.pressure });
+  }
 
   async start(id: bigint, snapshotCount = 10_000): Promise<StoreNode> {
     const life = { over: false };
@@ -34,6 +42,7 @@ export class Cluster {
     const clock = processClock(this.clock, life);
     const node = await this.done(
       startStoreNode({
+        ...this.#options,
         clock,
         entropy: entropyOf(this.#prng),
         scope: createScope(`store-${id}`, { clock, onFailure: (path, error) => this.failures.push(path, error) }),

@@ -54,6 +54,7 @@ export type { NetProbe, ProbeAnswer } from "./net-probe.ts";
 export type {
   DeferredChanges,
   FlushTime,
+  StoragePressure,
   OrderedStorage,
   OrderedTable,
   RangeOptions,

@@ -42,6 +42,12 @@ export interface DeferredChanges {
 
 export type FlushTime = "now" | "soon";
 
+/**
+ * How far commits lag behind writes. At `high`, work that writes in many steps should wait before the next one. At
+ * `critical` every writer should, because the storage fails when its backlog grows much further.
+ */
+export type StoragePressure = "low" | "high" | "critical";
+
 export interface OrderedStorage {
   /** A named table, created when missing. Keys are at most 1,900 bytes (lmdb's limit); longer keys are the caller's to map. */
   table(name: string): OrderedTable;
@@ -63,6 +69,8 @@ export interface OrderedStorage {
   flush(when?: FlushTime): Promise<void>;
   /** True while a commit waits for disk space. */
   readonly isFull?: boolean;
+  /** Absent where commits cannot lag. */
+  readonly pressure?: StoragePressure;
   /** Bytes occupied on disk and bytes of it in use. */
   size(): { readonly totalBytes: number; readonly usedBytes: number };
   /**

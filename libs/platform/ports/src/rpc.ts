@@ -86,6 +86,8 @@ export class RpcPieces {
 export interface RpcSink<Response> {
   /** Queues one message, or its wire bytes. Returns false when the caller should wait for `drained`. */
   send(message: Init<Response> | Uint8Array): boolean;
+  /** Sends one message as fast as the caller reads it. Nothing else may be sent meanwhile. A failure ends the call. */
+  sendPieces?(message: RpcPieces): Promise<void>;
   /** Resolves when the transport takes more, or the call was cancelled. */
   drained(): Promise<void>;
   /** Sends the initial metadata now, before the first message. */

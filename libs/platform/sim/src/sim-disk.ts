@@ -39,9 +39,24 @@ export function createSimDisk(options: SimDiskOptions): Disk {
   };
 }
 
-/** The same for the state machine's storage: only its flushes take time. */
-export function createSimStorage(options: SimDiskOptions, storage: MemoryStorage): OrderedStorage {
+const lagPeriodMs = 40;
+
+/**
+ * The same for the state machine's storage: only its flushes take time. With `lags`, it reports pressure most of the
+ * time, and critical pressure while the disk is stalled, so that work in steps is spread over virtual time.
+ */
+export function createSimStorage(
+  options: SimDiskOptions,
+  storage: MemoryStorage,
+  { lags = false }: { readonly lags?: boolean } = {},
+): OrderedStorage {
   return {
+    get pressure() {
+      const { nowMs } = options.process.scheduler;
+      if (!lags) return "low";
+      if (nowMs < options.weather.stalledUntilMs) return "critical";
+      return nowMs % lagPeriodMs < lagPeriodMs / 4 ? "low" : "high";
+    },
     table: (name) => storage.table(name),
     write: (body) => storage.write(body),
     defer: (changes) => storage.defer(changes),

@@ -28,6 +28,8 @@ export const readsAtOnceMax = 8;
 
 /** The revisions of one new segment, which are in memory while it is written. It has at least one. */
 export const batchRevisionsMax = 4_096;
+/** Its events are sorted in one step, and take much more memory than their bytes if they are small. */
+export const batchEventsMax = 8_192;
 export const batchBytesMax = 16 * 1024 * 1024;
 
 /** Segments are merged up to this time span and size, and up to this share of the retention period and size limit. */

@@ -75,6 +75,17 @@ export class ArchiveReader {
     return found;
   }
 
+  /** When the first revision after `after` was made. It decodes no block of one row, which may be very large. */
+  async timeAfter(after: number): Promise<number | undefined> {
+    for (const segment of this.#within({ after, last: Infinity })) {
+      const { log } = await segment.index();
+      const block = log[firstWhere(log, ({ lastRevision }) => lastRevision > after)];
+      if (block?.rows === 1) return block.lastTimeMs;
+      if (block !== undefined) return (await segment.rows(block)).find(({ revision }) => revision > after)?.timeMs;
+    }
+    return undefined;
+  }
+
   /** Undefined when the revision is in no segment, was thinned, or was never made. */
   async revision(revision: number): Promise<ArchivedRevision | undefined> {
     const [segment] = this.#within({ after: revision - 1, last: revision });
@@ -106,7 +117,7 @@ export class ArchiveReader {
       if (lastTimeMs <= timeMs || Math.min(firstTimeMs, lastTimeMs) > nowMs) continue;
       for (const block of (await segment.index()).log) {
         const whole = { revision: block.lastRevision, timeMs: block.lastTimeMs };
-        for (const row of block.lastTimeMs <= timeMs ? [whole] : await segment.rows(block)) {
+        for (const row of block.lastTimeMs <= timeMs || block.rows === 1 ? [whole] : await segment.rows(block)) {
           if (isRecent(row.timeMs)) return found;
           if (row.timeMs <= timeMs) found = row.revision;
         }

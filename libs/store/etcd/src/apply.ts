@@ -1,24 +1,19 @@
 // Applies one entry to the state, deterministically. An entry is either applied completely or rejected with etcd's
-// error, depending only on the state and the entry. Runs inside the batch's storage write.
-import {
-  assert,
-  emptyBytes,
-  logIndex,
-  type LogIndex,
-  revision as toRevision,
-  type Revision,
-  utf8,
-} from "@keelson/base";
-import type { EventLog, RevisionRecord, WriteTxn } from "@keelson/mvcc";
-import { etcdserverpb, storepb, WireError } from "@keelson/wire";
+// error, depending only on the state and the entry. Each step runs inside a storage write. Only deletes,
+// transactions and the ends of leases can take more than one.
+import { assert, logIndex, type LogIndex, revision as toRevision, type Revision, utf8 } from "@keelson/base";
+import type { EventLog, RevisionRecord, StepMeter, Steps, StoredRevision, TxnOptions, WriteTxn } from "@keelson/mvcc";
+import { etcdserverpb, storepb } from "@keelson/wire";
 import { mayAdminister, mayAskAnything, mayDelete, mayPut, mayTransact, mayUseLease } from "./authorize.ts";
 import type { Actor, ApplyResponse, ApplyResult, EtcdError, LeaseInfo, Outcome, StateEntry } from "./contract.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
+import { isDue, renewed } from "./lease-requests.ts";
 import { encodeLease } from "./lease-store.ts";
+import { decodeProposal } from "./proposal.ts";
 import { revisionError } from "./range-request.ts";
 import { checkDeleteRange, checkLeaseGrant, checkPut, checkTxn } from "./request-checks.ts";
 import type { StateInstance } from "./state-instance.ts";
-import { checkPath, checkPutState, decidePath, TxnRun } from "./txn.ts";
+import { checkPath, checkPutState, decidePath, hasRanges, TxnRun } from "./txn.ts";
 
 /** The result of an entry. `record` is decoded on demand, and callers read it while it is still cached. */
 class Applied implements ApplyResult {
@@ -39,6 +34,11 @@ class Applied implements ApplyResult {
   get record(): RevisionRecord | undefined {
     return this.madeRevision ? this.#log.record(this.revision) : undefined;
   }
+
+  get large(): StoredRevision | undefined {
+    const stored = this.madeRevision ? this.#log.openFrom(this.revision) : undefined;
+    return stored?.isLarge === true ? stored : undefined;
+  }
 }
 
 interface Made {
@@ -55,6 +55,7 @@ interface Context {
   readonly cause: Uint8Array;
   readonly clusterTimeMs: number;
   readonly reads: boolean;
+  readonly meter: StepMeter;
 }
 
 export interface EntryEffect {
@@ -64,11 +65,11 @@ export interface EntryEffect {
 }
 
 /** Applies one entry at the cluster time that earlier entries reached. */
-export function applyEntry(
+export function* applyEntry(
   state: StateInstance,
   entry: StateEntry,
-  options: { readonly clusterTimeMs: number },
-): EntryEffect {
+  options: { readonly clusterTimeMs: number; readonly meter: StepMeter },
+): Steps<EntryEffect> {
   const proposal = decodeProposal(entry.payload);
   const clusterTimeMs = Math.max(options.clusterTimeMs, proposal?.clusterTimeMs ?? 0);
   const { store } = state;
@@ -76,8 +77,15 @@ export function applyEntry(
   const outcome =
     proposal === undefined
       ? refused<ApplyResponse>(etcdErrors.malformedProposal)
-      : applyProposal(
-          { state, term: entry.term, cause: proposal.cause, clusterTimeMs, reads: entry.own !== false },
+      : yield* applyProposal(
+          {
+            state,
+            term: entry.term,
+            cause: proposal.cause,
+            clusterTimeMs,
+            reads: entry.own !== false,
+            meter: options.meter,
+          },
           proposal,
         );
   const revision = toRevision(store.revision);
@@ -85,33 +93,20 @@ export function applyEntry(
   return { result: new Applied(logIndex(entry.index), made), clusterTimeMs };
 }
 
-const noProposal = storepb.Proposal.decode(emptyBytes);
-
-/** Undefined when the bytes are not a valid proposal. Every member then rejects the entry alike and continues. */
-function decodeProposal(payload: Uint8Array): storepb.Proposal | undefined {
-  if (payload.length === 0) return noProposal;
-  try {
-    return storepb.Proposal.decode(payload);
-  } catch (error) {
-    if (error instanceof WireError) return undefined;
-    throw error;
-  }
-}
-
-function applyProposal(context: Context, proposal: storepb.Proposal): Outcome<ApplyResponse> {
+function* applyProposal(context: Context, proposal: storepb.Proposal): Steps<Outcome<ApplyResponse>> {
   const { auth } = context.state;
   if (auth.enabled && proposal.actor !== undefined) {
     const problem = checkActor(context, proposal, proposal.actor);
     if (problem !== undefined) return refuse(problem);
   }
   if (proposal.put !== undefined) return applyPut(context, proposal.put);
-  if (proposal.deleteRange !== undefined) return applyDeleteRange(context, proposal.deleteRange);
-  if (proposal.txn !== undefined) return applyTxn(context, proposal.txn);
+  if (proposal.deleteRange !== undefined) return yield* applyDeleteRange(context, proposal.deleteRange);
+  if (proposal.txn !== undefined) return yield* applyTxn(context, proposal.txn);
   if (proposal.compaction !== undefined) return applyCompaction(context, proposal.compaction);
   if (proposal.leaseGrant !== undefined) return applyLeaseGrant(context, proposal.leaseGrant);
-  if (proposal.leaseRevoke !== undefined) return applyLeaseRevoke(context, proposal.leaseRevoke);
+  if (proposal.leaseRevoke !== undefined) return yield* applyLeaseRevoke(context, proposal.leaseRevoke);
   if (proposal.leaseRenew !== undefined) return applyLeaseRenew(context, proposal.leaseRenew);
-  if (proposal.leaseExpire !== undefined) return applyLeaseExpire(context, proposal.leaseExpire);
+  if (proposal.leaseExpire !== undefined) return yield* applyLeaseExpire(context, proposal.leaseExpire);
   if (proposal.alarm !== undefined) return applyAlarm(context, proposal.alarm);
   if (proposal.auth !== undefined) return applyAuth(context, proposal.auth);
   if (proposal.downgrade !== undefined) return applyDowngrade(context, proposal.downgrade);
@@ -139,14 +134,30 @@ function refuse(error: EtcdError): Outcome<ApplyResponse> {
   return refused(error);
 }
 
-/** Runs `body` as one revision and updates the lease attachments. */
-function transact<T>(context: Context, body: (txn: WriteTxn) => T): T {
-  const { store, leases } = context.state;
-  const txn = store.begin(context);
-  const result = body(txn);
-  if (txn.leaseChanges.length > 0) leases.reattach(txn.leaseChanges);
-  store.commit();
-  return result;
+/** Runs `body` as one revision. It pauses where `body` does, if `options` allow that. */
+function* transact<T>(context: Context, options: TxnOptions, body: (txn: WriteTxn) => Steps<T>): Steps<T> {
+  const txn = context.state.store.begin(context, options);
+  for (const steps = body(txn); ;) {
+    const step = steps.next();
+    if (step.done === true) {
+      commit(context, txn);
+      return step.value;
+    }
+    if (!txn.mayPause) continue;
+    // The storage may commit during the pause. The attachments must then match the keys, to be undone with them.
+    context.state.leases.reattach(txn.takeLeaseChanges());
+    txn.pause();
+    yield;
+  }
+}
+
+function commit({ state }: Context, txn: WriteTxn): void {
+  state.leases.reattach(txn.takeLeaseChanges());
+  state.store.commit();
+}
+
+function runOf({ state, meter, reads }: Context, txn: WriteTxn): TxnRun {
+  return new TxnRun(state.store, { txn, meter, reads });
 }
 
 function applyPut(context: Context, request: etcdserverpb.PutRequest): Outcome<ApplyResponse> {
@@ -157,26 +168,35 @@ function applyPut(context: Context, request: etcdserverpb.PutRequest): Outcome<A
     (hasLease ? undefined : etcdErrors.leaseNotFound) ??
     checkPutState(store, request, () => hasLease);
   if (problem !== undefined) return refuse(problem);
-  const { prevKv } = transact(context, (txn) => new TxnRun(store, txn, { reads: false }).put(request));
+  const txn = store.begin(context);
+  const { prevKv } = runOf(context, txn).put(request);
+  commit(context, txn);
   return answer({ op: "put", message: { header: undefined, prevKv } });
 }
 
-function applyDeleteRange(context: Context, request: etcdserverpb.DeleteRangeRequest): Outcome<ApplyResponse> {
-  const { store } = context.state;
+function* applyDeleteRange(context: Context, request: etcdserverpb.DeleteRangeRequest): Steps<Outcome<ApplyResponse>> {
   const problem = checkDeleteRange(request);
   if (problem !== undefined) return refuse(problem);
-  const result = transact(context, (txn) => new TxnRun(store, txn, { reads: false }).deleteRange(request));
-  return answer({ op: "deleteRange", message: { ...result, header: undefined } });
+  const { prevKvs, deleted } = yield* transact(context, { mayPause: request.rangeEnd.length > 0 }, (txn) =>
+    runOf(context, txn).deleteRange(request, { mayOmitPrevKvs: true }),
+  );
+  const message = { header: undefined, deleted, prevKvs: prevKvs ?? [] };
+  return answer(
+    prevKvs === undefined ? { op: "deleteRange", message, omitsPrevKvs: true } : { op: "deleteRange", message },
+  );
 }
 
-function applyTxn(context: Context, request: etcdserverpb.TxnRequest): Outcome<ApplyResponse> {
+function* applyTxn(context: Context, request: etcdserverpb.TxnRequest): Steps<Outcome<ApplyResponse>> {
   const { store, leases } = context.state;
   const malformed = checkTxn(request, { maxTxnOps: Number.POSITIVE_INFINITY });
   if (malformed !== undefined) return refuse(malformed);
-  const path = decidePath(store, request);
-  const problem = checkPath(store, request, { path, hasLease: (id) => leases.get(id) !== undefined });
+  const { revision, compactedRevision } = store;
+  const path = yield* decidePath(store.viewAt(revision), request, context.meter);
+  const hasLease = (id: bigint): boolean => leases.get(id) !== undefined;
+  const problem = checkPath(store, request, { path, hasLease, revision, compactedRevision });
   if (problem !== undefined) return refuse(problem);
-  const result = transact(context, (txn) => new TxnRun(store, txn, { reads: context.reads }).run(request, path));
+  const options = { mayPause: hasRanges(request) };
+  const result = yield* transact(context, options, (txn) => runOf(context, txn).run(request, path));
   return answer({ op: "txn", message: result });
 }
 
@@ -210,37 +230,45 @@ function putLease(context: Context, lease: LeaseInfo): void {
   context.state.store.foldIntoHash(encodeLease(lease));
 }
 
-function applyLeaseRevoke(context: Context, request: etcdserverpb.LeaseRevokeRequest): Outcome<ApplyResponse> {
+function* applyLeaseRevoke(context: Context, request: etcdserverpb.LeaseRevokeRequest): Steps<Outcome<ApplyResponse>> {
   const lease = context.state.leases.get(request.ID);
   if (lease === undefined) return refuse(etcdErrors.leaseNotFound);
-  removeLease(context, lease);
+  yield* removeLease(context, lease);
   return answer({ op: "leaseRevoke", message: {} });
 }
 
 /** Fences a stale leader: the deadline is checked in log order, whichever member proposed the expiry. */
-function applyLeaseExpire(context: Context, request: storepb.LeaseExpire): Outcome<ApplyResponse> {
+function* applyLeaseExpire(context: Context, request: storepb.LeaseExpire): Steps<Outcome<ApplyResponse>> {
   const lease = context.state.leases.get(request.id);
-  if (lease === undefined || lease.deadlineMs > context.clusterTimeMs)
-    return answer({ op: "leaseExpire", expired: false });
-  removeLease(context, lease);
+  if (lease === undefined || !isDue(lease, context.clusterTimeMs)) return answer({ op: "leaseExpire", expired: false });
+  yield* removeLease(context, lease);
   return answer({ op: "leaseExpire", expired: true });
 }
 
-function removeLease(context: Context, lease: LeaseInfo): void {
+/** Deletes the lease's keys as one revision. The lease itself stays until the last step. */
+function* removeLease(context: Context, lease: LeaseInfo): Steps {
   const { store, leases } = context.state;
-  store.foldIntoHash(encodeLease({ ...lease, deadlineMs: 0 }));
-  transact(context, (txn) => {
-    for (const key of leases.keys(lease.id)) assert(txn.drop(key), "an attached key exists");
+  const limit = store.log.stepSize.rows;
+  let keys = leases.keys(lease.id, { limit });
+  const options = { mayPause: keys.length === limit, alsoHashed: encodeLease({ ...lease, deadlineMs: 0 }) };
+  yield* transact(context, options, function* (txn) {
+    while (keys.length > 0) {
+      for (const key of keys) {
+        const stored = txn.drop(key);
+        assert(stored !== undefined, "an attached key exists");
+        if (context.meter.add(1, stored.length)) yield;
+      }
+      keys = keys.length < limit ? [] : leases.keys(lease.id, { after: keys.at(-1), limit });
+    }
   });
   leases.remove(lease.id);
 }
 
-/** A lease past its deadline is not renewed, even if it has not been revoked yet. */
 function applyLeaseRenew(context: Context, request: storepb.LeaseRenew): Outcome<ApplyResponse> {
   const ttls = request.ids.map((id) => {
-    const lease = context.state.leases.get(id);
-    if (lease === undefined || lease.deadlineMs <= context.clusterTimeMs) return 0;
-    putLease(context, { ...lease, deadlineMs: context.clusterTimeMs + lease.grantedTtlSeconds * 1000 });
+    const lease = renewed(context.state.leases.get(id), context.clusterTimeMs);
+    if (lease === undefined) return 0;
+    putLease(context, lease);
     return lease.grantedTtlSeconds;
   });
   return answer({ op: "leaseRenew", ttls });

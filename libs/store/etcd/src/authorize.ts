@@ -94,7 +94,9 @@ function mayTouchAll(authContext: AuthContext, kind: "read" | "write", lease: bi
   if (!authContext.auth.enabled) return undefined;
   const unauthenticated = mayAskAnything(authContext);
   if (unauthenticated !== undefined) return unauthenticated;
-  for (const key of authContext.leases.keys(lease)) {
+  // A root user may touch every key, so one of them says as much as a million.
+  const isRoot = authContext.auth.user(authContext.actor.user)?.roles.includes(rootName) === true;
+  for (const key of authContext.leases.keys(lease, isRoot ? { limit: 1 } : {})) {
     const problem = mayTouch(authContext, kind, key, emptyBytes);
     if (problem !== undefined) return problem;
   }

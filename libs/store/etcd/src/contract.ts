@@ -1,5 +1,5 @@
 // The store service's interface to its state machine: one object that applies committed entries and serves reads.
-// `applyBatch` and the loaders' `finish` are the only writers, and a batch is one storage transaction. There is no
+// `applyStep` and the loaders' `finish` are the only writers, and a step is one storage transaction. There is no
 // clock, randomness or network here, so the same entries give the same state and responses on every member. mod.ts
 // lists the related pure functions (validation, proposals, watch events).
 import type { Init, LogIndex, Revision, Term } from "@keelson/base";
@@ -8,7 +8,10 @@ import type { FlushTime, RpcStatusCode } from "@keelson/ports";
 import type {
   Erasure,
   HistoryIndexKind,
+  RangeSlice,
   RevisionRecord,
+  Steps,
+  StepSize,
   StorageSizes,
   WriteWhole,
   StoredRevision,
@@ -45,7 +48,12 @@ export interface StateEntry {
  */
 export type ApplyResponse =
   | { readonly op: "put"; readonly message: Init<etcdserverpb.PutResponse> }
-  | { readonly op: "deleteRange"; readonly message: Init<etcdserverpb.DeleteRangeResponse> }
+  /** With `omitsPrevKvs` they were too many to hold. They are the request's range at the revision before. */
+  | {
+      readonly op: "deleteRange";
+      readonly message: Init<etcdserverpb.DeleteRangeResponse>;
+      readonly omitsPrevKvs?: true;
+    }
   | { readonly op: "txn"; readonly message: Init<etcdserverpb.TxnResponse> }
   | { readonly op: "compaction"; readonly message: Init<etcdserverpb.CompactionResponse> }
   | { readonly op: "leaseGrant"; readonly message: Init<etcdserverpb.LeaseGrantResponse> }
@@ -69,6 +77,8 @@ export interface ApplyResult {
   readonly madeRevision: boolean;
   /** The revision that this entry created, if any. Decoded on every access, so read it promptly. */
   readonly record: RevisionRecord | undefined;
+  /** The same revision if it is too large to decode in a step. A member must then not read `record`. */
+  readonly large?: StoredRevision | undefined;
 }
 
 /** A range answer in wire form: `kvs` are encoded mvccpb.KeyValue. */
@@ -97,6 +107,10 @@ export interface PinnedRevision {
   readonly revision: number;
   /** Serves a validated request at this revision. Fails as compacted once a snapshot has replaced the state. */
   range(request: etcdserverpb.RangeRequest, options?: RangeReadOptions): Outcome<RangeAnswer>;
+  /** `range` in one slice for each step. An error ends them. */
+  slices(request: etcdserverpb.RangeRequest, options?: RangeReadOptions): Iterable<Outcome<RangeSlice>>;
+  /** True once a snapshot has replaced the state. Nothing of it can be read any more. */
+  readonly isReplaced: boolean;
   /** Releases the revision. Until then its rows are not swept. */
   release(): void;
 }
@@ -108,14 +122,20 @@ export interface LeaseInfo {
   readonly deadlineMs: number;
 }
 
+/** A part of a lease's keys. By default, all of them. */
+export interface LeaseKeysPage {
+  readonly after?: Uint8Array | undefined;
+  readonly limit?: number;
+}
+
 /** Leases as replicated state. */
 export interface LeaseView {
   readonly count: number;
   get(id: bigint): LeaseInfo | undefined;
   /** By deadline, earliest first. */
   list(): readonly LeaseInfo[];
-  /** Attached keys in key order. */
-  keys(id: bigint): readonly Uint8Array[];
+  /** Attached keys in key order. While `isApplying`, they show a part of that entry's changes. */
+  keys(id: bigint, page?: LeaseKeysPage): readonly Uint8Array[];
   /** Leases whose deadline is at or before `clusterTimeMs`, earliest first: what the leader proposes to expire. */
   due(clusterTimeMs: number, limit: number): readonly LeaseInfo[];
   /** Earliest deadline of all leases. */
@@ -224,7 +244,7 @@ export interface HashKv {
   readonly hashRevision: Revision;
 }
 
-/** The state machine behind one member. All calls are synchronous; reads see the last finished batch. */
+/** The state machine behind one member. All calls are synchronous; reads see the last finished entry. */
 export interface StoreState {
   readonly appliedIndex: LogIndex;
   readonly appliedTerm: Term;
@@ -247,14 +267,29 @@ export interface StoreState {
   /** Which store this is, and which it was restored from. Its ID is empty until a proposal sets one. */
   readonly lineage: storepb.Lineage;
 
-  /**
-   * Applies committed entries in one storage transaction. Entries at or below `appliedIndex` are skipped; the rest
-   * must follow without a gap. Never throws for what an entry contains.
-   */
-  applyBatch(entries: readonly StateEntry[]): ApplyResult[];
+  /** How much work one step does, here and in the readers that a member builds on this state. */
+  readonly stepSize: StepSize;
 
-  /** Answers a checked Range request from local state. */
+  /**
+   * Applies committed entries in one storage transaction, and returns the results of those that it finished. It stops
+   * early in an entry that has more work than a step: call it again with the remaining entries. Entries at or below
+   * `appliedIndex` are skipped; the rest must follow without a gap. Never throws for what an entry contains.
+   */
+  applyStep(entries: readonly StateEntry[]): ApplyResult[];
+  /** True while the entry after `appliedIndex` has begun and not finished. */
+  readonly isApplying: boolean;
+  /** Applies all of the entries without a pause, for tools that serve nobody meanwhile. */
+  applyBatch(entries: readonly StateEntry[]): ApplyResult[];
+  /**
+   * Returns the results that lease renewals among these committed entries will have, as far as they are certain. The
+   * entries begin right after `appliedIndex`, or continue those of the last call. They must still be applied.
+   */
+  foresee(entries: readonly StateEntry[]): ApplyResult[];
+
+  /** Answers a checked Range request from local state without a pause, so the caller must know it to be small. */
   range(request: etcdserverpb.RangeRequest, options?: RangeReadOptions): Outcome<RangeAnswer>;
+  /** The first step of a checked Range request. If it is not the last, the caller starts over at a pinned revision. */
+  firstSlice(request: etcdserverpb.RangeRequest, options?: RangeReadOptions): Outcome<RangeSlice>;
   /** Keeps a revision readable (0: the current one) until it is released. */
   pin(revision: number): Outcome<PinnedRevision>;
   /** Like `pin`, for a revision from `retainedRevision` on, and at least 1. */
@@ -263,14 +298,18 @@ export interface StoreState {
   retainFrom(revision: number): void;
   /** Answers a transaction without writes (see `isReadOnlyTxn`) from local state. */
   readTxn(request: etcdserverpb.TxnRequest): Outcome<Init<etcdserverpb.TxnResponse>>;
+  /** `readTxn` in steps, at the revision of the first one. Run them to the end, or end them with `return`. */
+  readTxnSteps(request: etcdserverpb.TxnRequest): Steps<Outcome<Init<etcdserverpb.TxnResponse>>>;
 
   /** Undefined above the current revision, at revision 1 (empty) and where it has been compacted away. */
   readRevision(revision: number): RevisionRecord | undefined;
   /** A revision from `retainedRevision` on, to be read in parts. Undefined if there is none. */
   openRevision(revision: number): StoredRevision | undefined;
+  /** Like `openRevision`, for the first revision that exists from `from` on. */
+  openRevisionFrom(from: number): StoredRevision | undefined;
   /**
    * Revisions >= `from` in order, at most `limit` and (where there is more than one) `bytesMax`. `from` must not be below
-   * `retainedRevision`.
+   * `retainedRevision`. The first is decoded whatever its size, so a member asks `openRevisionFrom` whether it is large.
    */
   scanRevisions(from: number, limit: number, bytesMax?: number): RevisionRecord[];
 

@@ -1,17 +1,36 @@
 // Splits a dump, which may arrive in arbitrary chunks, into its parts. A part is emitted only when the running checksum
 // is correct. Only zeros may follow the end, because a backup file is padded.
-import { AppError, concatBytes, crc32c } from "@keelson/base";
+import { AppError, concatBytes, crc32c, readVarint } from "@keelson/base";
 import { storepb, WireError } from "@keelson/wire";
-import { framePrefixBytes } from "./dump.ts";
+import { eventsTag, framePrefixBytes } from "./dump.ts";
+
+/** Takes the revisions of a large part as they arrive. Their checksum is known to be right only at `finish`. */
+export interface LargePartSink {
+  /** Parts from this size on are passed to it. */
+  readonly bytesMin: number;
+  push(records: Uint8Array): void;
+  finish(): void;
+}
+
+/** The most that the tag and the length of a part's only field take. */
+const fieldHeadBytesMax = 6;
 
 export class DumpFrames {
-  /** The chunks of the incomplete part. They are joined only once, since a part can be as large as a revision. */
+  readonly #sink: LargePartSink | undefined;
+  /** The large part that is arriving. */
+  #passing: { bytesLeft: number; readonly checksum: number } | undefined;
+  /** The chunks of the incomplete part. They are joined only once, since it can be large. */
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
   /** The bytes needed before parsing can continue. */
   #needed = framePrefixBytes;
   #checksum = 0;
   #ended = false;
+
+  /** Without a sink, every part is collected whole. */
+  constructor(sink?: LargePartSink) {
+    this.#sink = sink;
+  }
 
   /** True when the end was seen and nothing is left over. */
   get complete(): boolean {
@@ -20,17 +39,25 @@ export class DumpFrames {
 
   /** Calls `onPart` for every part that is whole now. Throws AppError `state.bad-dump`. */
   push(chunk: Uint8Array, onPart: (part: storepb.DumpPart) => void): void {
-    if (!this.#ended && this.#waitingBytes + chunk.length < this.#needed) return this.#keep(new Uint8Array(chunk));
+    const isShort = this.#waitingBytes + chunk.length < this.#needed;
+    if (!this.#ended && this.#passing === undefined && isShort) return this.#keep(new Uint8Array(chunk));
     let rest = this.#waiting.length === 0 ? chunk : concatBytes([...this.#waiting, chunk]);
     this.#waiting = [];
     this.#waitingBytes = 0;
     this.#needed = framePrefixBytes;
-    while (!this.#ended && rest.length >= framePrefixBytes) {
+    for (rest = this.#pass(rest); !this.#ended && rest.length >= framePrefixBytes; rest = this.#pass(rest)) {
       const prefix = new DataView(rest.buffer, rest.byteOffset);
       const end = framePrefixBytes + prefix.getUint32(0);
-      if (rest.length < end) {
-        this.#needed = end;
+      const isLarge = end >= Math.max(this.#sink?.bytesMin ?? Infinity, framePrefixBytes + fieldHeadBytesMax);
+      const mayPass = isLarge && (rest[framePrefixBytes] ?? eventsTag) === eventsTag;
+      const needed = mayPass ? framePrefixBytes + fieldHeadBytesMax : end;
+      if (rest.length < needed) {
+        this.#needed = needed;
         break;
+      }
+      if (mayPass) {
+        rest = this.#beginPassing(rest, { end, checksum: prefix.getUint32(4) });
+        continue;
       }
       const bytes = rest.subarray(framePrefixBytes, end);
       this.#checksum = crc32c(bytes, this.#checksum);
@@ -42,6 +69,32 @@ export class DumpFrames {
     }
     if (this.#ended && rest.some((byte) => byte !== 0)) throw badDump("data follows its end");
     if (!this.#ended && rest.length > 0) this.#keep(new Uint8Array(rest));
+  }
+
+  /** Reads the head of the part's field, and returns what follows it. */
+  #beginPassing(frame: Uint8Array, { end, checksum }: { readonly end: number; readonly checksum: number }): Uint8Array {
+    const length = { value: 0, next: 0 };
+    readVarint(frame, framePrefixBytes + 1, length);
+    if (length.next + length.value !== end) throw badDump("a part has more than its revisions");
+    this.#checksum = crc32c(frame.subarray(framePrefixBytes, length.next), this.#checksum);
+    this.#passing = { bytesLeft: length.value, checksum };
+    return frame.subarray(length.next);
+  }
+
+  /** Passes on what belongs to a large part that is arriving, and returns the rest. */
+  #pass(bytes: Uint8Array): Uint8Array {
+    const passing = this.#passing;
+    if (passing === undefined) return bytes;
+    const records = bytes.subarray(0, passing.bytesLeft);
+    this.#checksum = crc32c(records, this.#checksum);
+    passing.bytesLeft -= records.length;
+    if (passing.bytesLeft === 0 && this.#checksum !== passing.checksum) throw badDump("a checksum is wrong");
+    this.#sink?.push(records);
+    if (passing.bytesLeft === 0) {
+      this.#passing = undefined;
+      this.#sink?.finish();
+    }
+    return bytes.subarray(records.length);
   }
 
   #keep(bytes: Uint8Array): void {

@@ -1,12 +1,13 @@
 // Fills an empty state from a dump, chunk by chunk, and derives the rows that the dump omits. A part is loaded only
-// when its checksum is correct. Nothing is visible until `finish` makes the state current in a single write.
-import { assert } from "@keelson/base";
+// when its checksum is correct, except for a large revision, which is loaded as it arrives. Nothing is visible until `finish` makes the state current in a single write.
+import { assert, messageOf } from "@keelson/base";
 import type { OrderedStorage } from "@keelson/ports";
-import { countRecords, type Generation } from "@keelson/mvcc";
+import { countRecords, type Generation, type SegmentLoader } from "@keelson/mvcc";
 import type { storepb } from "@keelson/wire";
 import type { LoadOptions, StateLoader } from "./contract.ts";
 import { dumpFormatVersion } from "./dump.ts";
-import { badDump, DumpFrames } from "./dump-frames.ts";
+import { badDump, DumpFrames, type LargePartSink } from "./dump-frames.ts";
+import { heldPartSteps } from "./limits.ts";
 import { clearState, type StateInstance } from "./state-instance.ts";
 
 type Phase = "head" | "rows" | "ended" | "over";
@@ -18,7 +19,7 @@ export class DumpLoader implements StateLoader {
   readonly #rebirth: LoadOptions["rebirth"];
   readonly #firstRevision: number | undefined;
   #phase: Phase = "head";
-  readonly #frames = new DumpFrames();
+  readonly #frames: DumpFrames;
   #currentCount = 0;
   #revisionCount = 0;
   #meta: storepb.MetaRow | undefined;
@@ -34,6 +35,7 @@ export class DumpLoader implements StateLoader {
     this.#makeCurrent = options.makeCurrent;
     this.#rebirth = options.rebirth;
     this.#firstRevision = options.firstRevision;
+    this.#frames = new DumpFrames(options.rebirth?.markCompacted === true ? undefined : this.#largePartSink());
   }
 
   push(chunk: Uint8Array): void {
@@ -97,6 +99,30 @@ export class DumpLoader implements StateLoader {
       this.#revisionCount += revisions;
     }
     this.#currentCount += part.current.length;
+  }
+
+  #largePartSink(): LargePartSink {
+    const { store } = this.#state;
+    let loader: SegmentLoader | undefined;
+    const write = (body: (current: SegmentLoader) => void): void => {
+      if (this.#phase !== "rows") throw badDump(`rows in phase ${this.#phase}`);
+      this.#storage.write(() => {
+        try {
+          body((loader ??= store.beginLoadingEvents()));
+        } catch (error) {
+          // These bytes have not been checked yet, so damage can show as any error.
+          throw badDump(messageOf(error));
+        }
+      });
+    };
+    return {
+      bytesMin: heldPartSteps * store.log.stepSize.bytes,
+      push: (records) => write((current) => current.push(records)),
+      finish: () => {
+        write((current) => (this.#revisionCount += current.finish()));
+        loader = undefined;
+      },
+    };
   }
 
   #end(end: storepb.DumpEnd): void {

@@ -1,12 +1,32 @@
 // Serializes a state as a stream of framed storepb.DumpPart: a head, the current key-values, the readable revisions,
 // and an end with counts. Each frame's checksum covers all frames up to it. Derived data (history index, counts,
 // tombstones, lease attachments) is omitted. The stream shows the state at the time of the call however long it takes:
-// small data is copied at once, keys are read at that revision in short scans, and the sweep is held back.
-import { AppError, concatBytes, crc32c, emptyBytes, keyAfter, logIndex, revision, term } from "@keelson/base";
-import { type PastView, recordsBetween, scanAt, segmentsBetween } from "@keelson/mvcc";
+// small data is copied at once, keys are read at that revision in short scans, and the sweep is held back. Each chunk
+// takes a step, and an empty one only lets the caller yield to the event loop.
+import {
+  AppError,
+  concatBytes,
+  crc32c,
+  emptyBytes,
+  lengthOfVarint,
+  logIndex,
+  putVarint,
+  revision,
+  term,
+} from "@keelson/base";
+import {
+  type PastView,
+  plainLength,
+  plainPieces,
+  plainRunsBetween,
+  scanPages,
+  type StepSize,
+  StoredRevision,
+} from "@keelson/mvcc";
 import { storepb } from "@keelson/wire";
 import type { StateDump } from "./contract.ts";
-import { dumpChunkBytes, dumpPieceBytes } from "./limits.ts";
+import { allKeys } from "./key-range.ts";
+import { dumpPieceBytes } from "./limits.ts";
 import type { StateInstance } from "./state-instance.ts";
 
 /** Version of the stream; a loader refuses others. */
@@ -14,6 +34,9 @@ export const dumpFormatVersion = 2;
 
 /** Length and checksum before each part. */
 export const framePrefixBytes = 8;
+
+/** The tag of DumpPart.events, the only field of a part with revisions. */
+export const eventsTag = 0x1a;
 
 /**
  * Dumps the state as it is now. `isCurrent` returns false once a snapshot has replaced its tables. The loader must be
@@ -44,7 +67,7 @@ export function dumpState(
     index: logIndex(meta.appliedIndex),
     term: term(meta.appliedTerm),
     revision: revision(meta.revision),
-    chunks: releasing(chunksOf(head, view, { check, firstRevision }), release),
+    chunks: releasing(checking(chunksOf(head, view, firstRevision), check), release),
   };
 }
 
@@ -69,57 +92,70 @@ export function releasing(parts: Generator<Uint8Array, void>, release: () => voi
   return { [Symbol.iterator]: () => iterator };
 }
 
-interface ChunkOptions {
-  readonly check: () => void;
-  readonly firstRevision: number;
+/** Calls `check` before each step. */
+function* checking(chunks: Generator<Uint8Array, void>, check: () => void): Generator<Uint8Array, void> {
+  check();
+  for (const chunk of chunks) {
+    yield chunk;
+    check();
+  }
 }
 
-function* chunksOf(head: storepb.DumpHead, view: PastView, options: ChunkOptions): Generator<Uint8Array, void> {
-  let checksum = 0;
-  const framed = (part: Parameters<typeof storepb.DumpPart.encode>[0]): Uint8Array => {
-    const bytes = storepb.DumpPart.encode(part);
-    checksum = crc32c(bytes, checksum);
-    return frame(bytes, checksum);
-  };
+function* chunksOf(head: storepb.DumpHead, view: PastView, firstRevision: number): Generator<Uint8Array, void> {
+  const { log } = view;
+  const frames = new FrameWriter();
   let currentCount = 0;
   let revisionCount = 0;
-  yield framed({ head });
-  for (let from: Uint8Array | undefined = emptyBytes; from !== undefined;) {
-    options.check();
-    const slice = currentSlice(view, from);
-    currentCount += slice.current.length;
-    from = slice.next;
-    yield framed({ current: slice.current });
+  yield* frames.part({ head });
+  for (const page of scanPages(view, allKeys, { readsValues: true })) {
+    currentCount += page.length;
+    yield* frames.part({ current: page.map(log.whole) });
   }
-  options.check();
-  for (const segment of segmentsBetween(view.log, options.firstRevision, view.revision)) {
-    const records = recordsBetween(segment, options.firstRevision, view.revision);
-    revisionCount += records.length;
-    const part = framed({ events: concatBytes(records) });
-    for (let at = 0; at < part.length; at += dumpPieceBytes) yield part.subarray(at, at + dumpPieceBytes);
-    options.check();
+  for (const run of plainRunsBetween(log, firstRevision, view.revision)) {
+    const isLarge = run instanceof StoredRevision;
+    revisionCount += isLarge ? 1 : run.revisions;
+    yield* isLarge ? frames.largeRevision(run, log.stepSize) : frames.part({ events: run.bytes });
   }
-  yield framed({ end: { currentCount, revisionCount } });
+  yield* frames.part({ end: { currentCount, revisionCount } });
 }
 
-function currentSlice(
-  view: PastView,
-  from: Uint8Array,
-): { readonly current: Uint8Array[]; readonly next: Uint8Array | undefined } {
-  const current: Uint8Array[] = [];
-  let bytes = 0;
-  for (const { key, value } of scanAt(view, from, undefined)) {
-    current.push(value);
-    bytes += value.length;
-    if (bytes >= dumpChunkBytes) return { current, next: keyAfter(key) };
-  }
-  return { current, next: undefined };
-}
+class FrameWriter {
+  #checksum = 0;
 
-function frame(bytes: Uint8Array, checksum: number): Uint8Array {
-  const prefix = new Uint8Array(framePrefixBytes);
-  const view = new DataView(prefix.buffer);
-  view.setUint32(0, bytes.length);
-  view.setUint32(4, checksum);
-  return concatBytes([prefix, bytes]);
+  *part(part: Parameters<typeof storepb.DumpPart.encode>[0]): Generator<Uint8Array, void> {
+    const bytes = storepb.DumpPart.encode(part);
+    this.#checksum = crc32c(bytes, this.#checksum);
+    const frame = concatBytes([this.#prefix(bytes.length), bytes]);
+    for (let at = 0; at < frame.length; at += dumpPieceBytes) yield frame.subarray(at, at + dumpPieceBytes);
+  }
+
+  /**
+   * A revision is never split over parts, and a frame begins with its length and checksum. So a large revision is read
+   * three times instead of being held: for the length, for the checksum, and for the bytes. If an erasure changes a value
+   * in between, the loader rejects the checksum, and the leader sends another dump.
+   */
+  *largeRevision(stored: StoredRevision, stepSize: StepSize): Generator<Uint8Array, void> {
+    const measuring = plainLength(stored, stepSize);
+    let step = measuring.next();
+    for (; step.done !== true; step = measuring.next()) yield emptyBytes;
+    const length = step.value;
+    const field = new Uint8Array(1 + lengthOfVarint(length));
+    field[0] = eventsTag;
+    putVarint(field, 1, length);
+    this.#checksum = crc32c(field, this.#checksum);
+    for (const piece of plainPieces(stored, length, stepSize)) {
+      this.#checksum = crc32c(piece, this.#checksum);
+      yield emptyBytes;
+    }
+    yield concatBytes([this.#prefix(field.length + length), field]);
+    yield* plainPieces(stored, length, stepSize);
+  }
+
+  #prefix(length: number): Uint8Array {
+    const prefix = new Uint8Array(framePrefixBytes);
+    const view = new DataView(prefix.buffer);
+    view.setUint32(0, length);
+    view.setUint32(4, this.#checksum);
+    return prefix;
+  }
 }

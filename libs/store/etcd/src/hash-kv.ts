@@ -1,11 +1,11 @@
 // HashKV: a hash of all key-values at a revision. It reads the tables, so it detects corruption that the rolling state
 // hash cannot. It does not depend on later compactions or on the progress of the sweep, so members can be compared
 // while one of them lags.
-import { crc32c, emptyBytes, keyAfter, revision as toRevision, utf8 } from "@keelson/base";
-import { type MvccStore, scanAt } from "@keelson/mvcc";
+import { crc32c, revision as toRevision, utf8 } from "@keelson/base";
+import { type MvccStore, scanPages } from "@keelson/mvcc";
 import type { EtcdError, HashKv, Outcome } from "./contract.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
-import { hashStepRows } from "./limits.ts";
+import { allKeys } from "./key-range.ts";
 
 /** Hashes in steps. `interrupted` returns an error to abort with. The sweep is held back until the iterator ends. */
 export function* hashSteps(
@@ -19,18 +19,12 @@ export function* hashSteps(
   const view = store.viewAt(revision);
   let hash = crc32c(utf8(`revision ${revision}`)); // a store without keys has a hash, too
   try {
-    for (let from: Uint8Array | undefined = emptyBytes; from !== undefined; yield) {
+    for (const pages = scanPages(view, allKeys, { readsValues: true }); ; yield) {
       const error = interrupted();
       if (error !== undefined) return refused(error);
-      let rows = 0;
-      let next: Uint8Array | undefined;
-      for (const { key, value } of scanAt(view, from, undefined)) {
-        hash = crc32c(value, hash);
-        if (++rows < hashStepRows) continue;
-        next = keyAfter(key);
-        break;
-      }
-      from = next;
+      const page = pages.next();
+      if (page.done === true) break;
+      for (const stored of page.value) hash = crc32c(view.log.whole(stored), hash);
     }
   } finally {
     release();

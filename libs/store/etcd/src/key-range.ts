@@ -1,5 +1,5 @@
 // [key, range_end) as etcd reads it: empty end means the one key, "\0" means no upper end.
-import { compareBytes, keyAfter } from "@keelson/base";
+import { compareBytes, emptyBytes, keyAfter } from "@keelson/base";
 
 export interface KeyRange {
   readonly from: Uint8Array;
@@ -8,6 +8,9 @@ export interface KeyRange {
   /** Exactly the key `from`. */
   readonly single: boolean;
 }
+
+/** The range of every key. */
+export const allKeys: KeyRange = { from: emptyBytes, to: undefined, single: false };
 
 export function keyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
   if (rangeEnd.length === 0) return { from: key, to: keyAfter(key), single: true };

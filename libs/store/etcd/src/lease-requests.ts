@@ -1,4 +1,4 @@
-// Prepares a lease grant before it is proposed, and builds the LeaseTimeToLive response.
+// The rules of leases: what a grant is given before it is proposed, expiry, renewal, and the LeaseTimeToLive response.
 import type { Init } from "@keelson/base";
 import type { etcdserverpb } from "@keelson/wire";
 import type { LeaseInfo } from "./contract.ts";
@@ -9,6 +9,17 @@ export function prepareLeaseGrant(
   options: { readonly minTtlSeconds: number; /** Random positive 63 bits. */ readonly newId: bigint },
 ): Init<etcdserverpb.LeaseGrantRequest> {
   return { ID: request.ID === 0n ? options.newId : request.ID, TTL: Math.max(request.TTL, options.minTtlSeconds) };
+}
+
+/** Whether a lease has reached its deadline. */
+export function isDue(lease: LeaseInfo, clusterTimeMs: number): boolean {
+  return lease.deadlineMs <= clusterTimeMs;
+}
+
+/** The lease after a renewal. One that is past its deadline is not renewed, even if it has not been revoked yet. */
+export function renewed(lease: LeaseInfo | undefined, clusterTimeMs: number): LeaseInfo | undefined {
+  if (lease === undefined || isDue(lease, clusterTimeMs)) return undefined;
+  return { ...lease, deadlineMs: clusterTimeMs + lease.grantedTtlSeconds * 1000 };
 }
 
 /** LeaseTimeToLive without header and keys; -1 for a lease that does not exist. */

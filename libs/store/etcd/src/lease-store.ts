@@ -1,10 +1,10 @@
 // Leases as replicated state. Deadlines are in cluster time and change only through applied entries, so they survive a
 // leader change. A table ordered by key holds the attached keys. This file only keeps the records: the transaction
 // deletes a revoked lease's keys.
-import { assert, emptyBytes, MinHeap } from "@keelson/base";
+import { assert, emptyBytes, keyAfter, MinHeap } from "@keelson/base";
 import type { LeaseChange, Tables } from "@keelson/mvcc";
 import { storepb } from "@keelson/wire";
-import type { LeaseInfo, LeaseView } from "./contract.ts";
+import type { LeaseInfo, LeaseKeysPage, LeaseView } from "./contract.ts";
 
 interface Due {
   readonly id: bigint;
@@ -37,12 +37,11 @@ export class LeaseStore implements LeaseView {
     return [...this.#leases.values()].sort(byDeadline);
   }
 
-  keys(id: bigint): readonly Uint8Array[] {
-    const from = leaseKey(id);
+  keys(id: bigint, { after, limit }: LeaseKeysPage = {}): readonly Uint8Array[] {
+    const from = after === undefined ? leaseKey(id) : keyAfter(attachmentKey(id, after));
+    const options = { keysOnly: true, limit: limit ?? Number.POSITIVE_INFINITY };
     const keys: Uint8Array[] = [];
-    for (const { key } of this.#tables.leaseKeys.range(from, leaseKey(id + 1n), { keysOnly: true })) {
-      keys.push(key.slice(from.length));
-    }
+    for (const { key } of this.#tables.leaseKeys.range(from, leaseKey(id + 1n), options)) keys.push(key.subarray(8));
     return keys;
   }
 

@@ -9,14 +9,14 @@ export const txnOpsMaxDefault = 128;
 /** Nested transactions deeper than this are refused as too many operations (protobuf stops at 100 levels of messages). */
 export const txnDepthMax = 32;
 
-/** Target size of one chunk of a state dump. */
-export const dumpChunkBytes = 256 * 1024;
+/** A delete's response holds previous key-values of up to the bytes of this many steps. More are read afterwards. */
+export const heldPrevKvSteps = 4;
 
-/** A larger part of a dump is emitted in pieces of this size, since one revision can change gigabytes. */
+/** A larger part of a dump is emitted in pieces of this size. */
 export const dumpPieceBytes = 1024 * 1024;
 
-/** Keys or events hashed per step of HashKV. */
-export const hashStepRows = 2000;
+/** A part of a dump that has the bytes of more than this many steps is loaded as it arrives, if it holds revisions. */
+export const heldPartSteps = 4;
 
 /** The longest user or role name. With its prefix it is a table key, which is limited to 1,900 bytes. */
 export const authNameBytesMax = 1_895;
@@ -28,8 +28,8 @@ export const windowKeyBytes = 96 * 1024 * 1024;
 /** Keys sorted per step. */
 export const windowStepRows = 16 * 1024;
 
-/** The rows and bytes read per step while writing an etcd database. */
-export const databaseStepRows = 2000;
+/** The bytes read per step while writing an etcd database, and what each row adds to them. */
+export const databaseRowBytes = 256;
 export const databaseStepBytes = 512 * 1024;
 
 /** Bytes of imported revisions that are buffered in memory before they are stored. */

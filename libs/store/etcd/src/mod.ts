@@ -53,12 +53,13 @@ export type { DataFormat } from "./data-format.ts";
 export { badDump, DumpFrames } from "./dump-frames.ts";
 export { restoredPosition } from "./dump-loader.ts";
 export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "./snapshot-file.ts";
-export { createStoreState } from "./store-state.ts";
+export { createStoreState, openStoreState } from "./store-state.ts";
 export { isReadOnlyTxn, isSerializableTxn } from "./txn.ts";
 export {
   encodeEvents,
   readWatchCreate,
   selectEvents,
+  selectEventsInSteps,
   type WatchCreation,
   type WatchSelection,
 } from "./watch-events.ts";

@@ -2,7 +2,7 @@
 // the last occurrence of a protobuf field wins. Every member decodes the same bytes.
 import type { Init } from "@keelson/base";
 import { assert, concatBytes, emptyBytes } from "@keelson/base";
-import { storepb } from "@keelson/wire";
+import { storepb, WireError } from "@keelson/wire";
 
 /** The payload to propose. */
 export function encodeProposal(proposal: Init<storepb.Proposal>): Uint8Array {
@@ -25,4 +25,17 @@ export function clusterTimeStamp(clusterTimeMs: number): Uint8Array {
 /** The payload as it enters the log. */
 export function stampClusterTime(payload: Uint8Array, clusterTimeMs: number): Uint8Array {
   return concatBytes([payload, clusterTimeStamp(clusterTimeMs)]);
+}
+
+const noProposal = storepb.Proposal.decode(emptyBytes);
+
+/** Undefined when the bytes are not a valid proposal. Every member then rejects the entry alike and continues. */
+export function decodeProposal(payload: Uint8Array): storepb.Proposal | undefined {
+  if (payload.length === 0) return noProposal;
+  try {
+    return storepb.Proposal.decode(payload);
+  } catch (error) {
+    if (error instanceof WireError) return undefined;
+    throw error;
+  }
 }

@@ -1,14 +1,7 @@
 // One complete state: the MVCC, lease, alarm, auth, downgrade and lineage stores on one set of tables. The state machine owns
 // the current one, and a loader fills a second one beside it.
 import type { OrderedStorage } from "@keelson/ports";
-import {
-  clearTables,
-  type Generation,
-  type HistoryIndexKind,
-  MvccStore,
-  openTables,
-  type ValueLayout,
-} from "@keelson/mvcc";
+import { clearTables, type Generation, type HistoryIndexKind, MvccStore, openTables, type StepSize, type ValueLayout } from "@keelson/mvcc";
 import { AlarmStore } from "./alarm-store.ts";
 import { AuthStore } from "./auth-store.ts";
 import { DowngradeStore } from "./downgrade-store.ts";
@@ -25,14 +18,15 @@ export interface StateInstance {
   readonly lineage: LineageStore;
 }
 
-/** `historyIndex` and `valueLayout` apply only to empty tables. */
-export function openState(
-  storage: OrderedStorage,
-  generation: Generation,
-  historyIndex?: HistoryIndexKind,
-  valueLayout?: ValueLayout,
-): StateInstance {
-  const store = new MvccStore(storage, generation, historyIndex, valueLayout);
+export interface StateOptions {
+  /** These two apply only to empty tables. */
+  readonly historyIndex?: HistoryIndexKind;
+  readonly valueLayout?: ValueLayout;
+  readonly stepSize: StepSize | undefined;
+}
+
+export function openState(storage: OrderedStorage, generation: Generation, options: StateOptions): StateInstance {
+  const store = new MvccStore(storage, generation, options.historyIndex, options.valueLayout, options.stepSize);
   const { tables } = store;
   return {
     generation,

@@ -7,6 +7,7 @@ import {
   logIndex,
   type LogIndex,
   messageOf,
+  must,
   type Revision,
   revision,
   type Term,
@@ -18,13 +19,17 @@ import {
   type Erasure,
   type Generation,
   type HistoryIndexKind,
+  type RangeSlice,
+  rangeSlices,
   type RevisionRecord,
+  runAtOnce,
   setCurrentGeneration,
+  type Steps,
+  type StepSize,
   type StorageSizes,
   type StoredRevision,
 } from "@keelson/mvcc";
 import type { etcdserverpb, storepb } from "@keelson/wire";
-import { applyEntry } from "./apply.ts";
 import type {
   ApplyResult,
   AuthView,
@@ -47,28 +52,54 @@ import { databaseOf } from "./database/write-database.ts";
 import { type DataFormat, dataFormatOf, dataFormats, type TableLayout } from "./data-format.ts";
 import { dumpState } from "./dump.ts";
 import { DumpLoader } from "./dump-loader.ts";
+import { EntryApplier } from "./entry-applier.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
 import { hashSteps } from "./hash-kv.ts";
 import { convertStepBytes } from "./limits.ts";
+import { Pin, readTxnSteps } from "./pinned-revision.ts";
 import { answerRange, queryOf, revisionError } from "./range-request.ts";
 import { clearState, openState, otherGeneration, type StateInstance } from "./state-instance.ts";
-import { checkPath, decidePath, TxnRun } from "./txn.ts";
-import { checkTxn } from "./request-checks.ts";
+
+export interface StoreStateOptions {
+  readonly storage: OrderedStorage;
+  /** Tests make it small, so that small requests take many steps. Members may differ in it. */
+  readonly stepSize?: StepSize | undefined;
+}
 
 /** Opens the state that `storage` holds; an empty storage is a fresh store at revision 1. */
-export function createStoreState(options: { readonly storage: OrderedStorage }): StoreState {
-  return new StateMachine(options.storage);
+export function createStoreState(options: StoreStateOptions): StoreState {
+  return runAtOnce(openStoreState(options));
+}
+
+/** `createStoreState` in steps. It takes several if it must undo a large entry that a restart interrupted. */
+export function* openStoreState(options: StoreStateOptions): Steps<StoreState> {
+  const state = new StateMachine(options);
+  yield* state.undoInterrupted();
+  return state;
 }
 
 class StateMachine implements StoreState, DeferredChanges {
   readonly #storage: OrderedStorage;
+  readonly #stepSize: StepSize | undefined;
   #state: StateInstance;
+  #applier: EntryApplier;
   #broken: string | undefined;
 
-  constructor(storage: OrderedStorage) {
+  constructor({ storage, stepSize }: StoreStateOptions) {
     this.#storage = storage;
+    this.#stepSize = stepSize;
     storage.defer(this);
-    this.#state = openState(storage, currentGeneration(storage));
+    this.#state = openState(storage, currentGeneration(storage), { stepSize });
+    this.#applier = new EntryApplier(this.#state);
+  }
+
+  *undoInterrupted(): Steps {
+    const { store, leases } = this.#state;
+    for (; store.isInterrupted; yield) this.#write(() => leases.reattach(store.undoStep()));
+  }
+
+  get stepSize(): StepSize {
+    return this.#state.store.log.stepSize;
   }
 
   get appliedIndex(): LogIndex {
@@ -134,31 +165,37 @@ class StateMachine implements StoreState, DeferredChanges {
     this.#state.store.settle();
   }
 
-  applyBatch(entries: readonly StateEntry[]): ApplyResult[] {
+  applyStep(entries: readonly StateEntry[]): ApplyResult[] {
     const reached = this.#state.store.position.appliedIndex;
     const fresh = entries.filter((entry) => entry.index > reached);
-    if (fresh.length === 0) return [];
-    return this.#write(() => {
-      const results: ApplyResult[] = [];
-      let { appliedIndex, appliedTerm, clusterTimeMs } = this.#state.store.position;
-      for (const entry of fresh) {
-        assert(entry.index === appliedIndex + 1, "entries follow without a gap", {
-          applied: appliedIndex,
-          entry: entry.index,
-        });
-        const effect = applyEntry(this.#state, entry, { clusterTimeMs });
-        ({ clusterTimeMs } = effect);
-        appliedIndex = entry.index;
-        appliedTerm = entry.term;
-        results.push(effect.result);
-      }
-      this.#state.store.reached({ appliedIndex, appliedTerm, clusterTimeMs });
-      return results;
-    });
+    return fresh.length === 0 ? [] : this.#write(() => this.#applier.step(fresh));
+  }
+
+  get isApplying(): boolean {
+    return this.#applier.isPaused;
+  }
+
+  applyBatch(entries: readonly StateEntry[]): ApplyResult[] {
+    let results = this.applyStep(entries);
+    while (this.isApplying) results = results.concat(this.applyStep(entries));
+    return results;
+  }
+
+  foresee(entries: readonly StateEntry[]): ApplyResult[] {
+    return this.#applier.foresee(entries);
   }
 
   range(request: etcdserverpb.RangeRequest, options: RangeReadOptions = {}): Outcome<RangeAnswer> {
     return answerRange(this.#state.store, request, options);
+  }
+
+  firstSlice(request: etcdserverpb.RangeRequest, options: RangeReadOptions = {}): Outcome<RangeSlice> {
+    const { store } = this.#state;
+    const problem = revisionError(store, request.revision);
+    if (problem !== undefined) return refused(problem);
+    const view = store.viewAt(request.revision > 0 ? request.revision : store.revision);
+    const [first] = rangeSlices(view, queryOf(request, options));
+    return ok(must(first, "a range has a slice"));
   }
 
   pin(wanted: number): Outcome<PinnedRevision> {
@@ -171,14 +208,7 @@ class StateMachine implements StoreState, DeferredChanges {
     const state = this.#state;
     const { store } = state;
     assert(pinned >= Math.max(store.retainedRevision, 1) && pinned <= store.revision, "it is retained", { pinned });
-    return {
-      revision: pinned,
-      range: (request, options = {}) =>
-        state === this.#state
-          ? ok(store.range(queryOf(request, options), pinned))
-          : refused<RangeAnswer>(etcdErrors.compacted),
-      release: store.hold(Math.min(pinned, store.compactedRevision)),
-    };
+    return new Pin(state, pinned, () => state === this.#state);
   }
 
   retainFrom(from: number): void {
@@ -186,13 +216,12 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   readTxn(request: etcdserverpb.TxnRequest): Outcome<Init<etcdserverpb.TxnResponse>> {
-    const { store } = this.#state;
-    const malformed = checkTxn(request, { maxTxnOps: Number.POSITIVE_INFINITY });
-    if (malformed !== undefined) return refused(malformed);
-    const path = decidePath(store, request);
-    const problem = checkPath(store, request, { path, hasLease: () => false });
-    if (problem !== undefined) return refused(problem);
-    return ok(new TxnRun(store, undefined, { reads: true }).run(request, path));
+    return runAtOnce(this.readTxnSteps(request));
+  }
+
+  readTxnSteps(request: etcdserverpb.TxnRequest): Steps<Outcome<Init<etcdserverpb.TxnResponse>>> {
+    const state = this.#state;
+    return readTxnSteps(state, request, () => state === this.#state);
   }
 
   readRevision(wanted: number): RevisionRecord | undefined {
@@ -201,6 +230,10 @@ class StateMachine implements StoreState, DeferredChanges {
 
   openRevision(wanted: number): StoredRevision | undefined {
     return this.#state.store.openRevision(wanted);
+  }
+
+  openRevisionFrom(from: number): StoredRevision | undefined {
+    return this.#state.store.openRevisionFrom(from);
   }
 
   scanRevisions(from: number, limit: number, bytesMax?: number): RevisionRecord[] {
@@ -292,12 +325,14 @@ class StateMachine implements StoreState, DeferredChanges {
   } {
     const generation = otherGeneration(this.#state.generation);
     clearState(this.#storage, generation);
-    const state = openState(this.#storage, generation, historyIndex, valueLayout);
+    const stepSize = this.#stepSize;
+    const state = openState(this.#storage, generation, { historyIndex, valueLayout, stepSize });
     const makeCurrent = (): Generation => {
       setCurrentGeneration(this.#storage, generation);
       const old = this.#state.generation;
       const { sweepLimit } = this.#state.store;
-      this.#state = openState(this.#storage, generation);
+      this.#state = openState(this.#storage, generation, { stepSize });
+      this.#applier = new EntryApplier(this.#state);
       this.retainFrom(sweepLimit);
       this.#broken = undefined;
       return old;

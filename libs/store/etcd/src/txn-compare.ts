@@ -2,32 +2,43 @@
 // false. For a range, every key must pass; an empty range counts as one missing key.
 import { compareBytes } from "@keelson/base";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
-import type { MvccStore } from "@keelson/mvcc";
+import { modRevisionOf, type PastView, scan, type StepMeter, type Steps, storedAt } from "@keelson/mvcc";
 import { keyRange } from "./key-range.ts";
 
 const target = etcdserverpb.CompareTarget;
 const result = etcdserverpb.CompareResult;
 
-/** Whether all compares hold in the state as it is now. */
-export function allHold(store: MvccStore, compares: readonly etcdserverpb.Compare[]): boolean {
-  return compares.every((compare) => holds(store, compare));
+/** Whether all compares hold at the view's revision. */
+export function* allHold(view: PastView, compares: readonly etcdserverpb.Compare[], meter: StepMeter): Steps<boolean> {
+  for (const compare of compares) {
+    const holds =
+      compare.rangeEnd.length === 0 ? holdsForKey(view, compare) : yield* holdsForRange(view, compare, meter);
+    if (!holds) return false;
+  }
+  return true;
 }
 
-function holds(store: MvccStore, compare: etcdserverpb.Compare): boolean {
-  if (compare.rangeEnd.length === 0) {
-    // Fast path for the compare that Kubernetes sends with every update.
-    if (compare.target === target.MOD)
-      return agrees(compare, (store.modRevision(compare.key) ?? 0) - (compare.modRevision ?? 0));
-    const kv = store.get(compare.key);
-    return kv === undefined ? holdsForNone(compare) : holdsFor(compare, mvccpb.KeyValue.decode(kv));
-  }
-  const range = keyRange(compare.key, compare.rangeEnd);
-  let found = false;
-  for (const kv of store.scan(range.from, range.to)) {
-    found = true;
-    if (!holdsFor(compare, mvccpb.KeyValue.decode(kv))) return false;
-  }
-  return found || holdsForNone(compare);
+function holdsForKey(view: PastView, compare: etcdserverpb.Compare): boolean {
+  const stored = storedAt(view, compare.key);
+  return stored === undefined ? holdsForNone(compare) : holdsForStored(view, compare, stored);
+}
+
+function* holdsForRange(view: PastView, compare: etcdserverpb.Compare, meter: StepMeter): Steps<boolean> {
+  const found = { keys: 0, allHold: true };
+  const visit = (stored: Uint8Array): boolean => {
+    found.keys++;
+    found.allHold = holdsForStored(view, compare, stored);
+    return found.allHold;
+  };
+  yield* scan(view, keyRange(compare.key, compare.rangeEnd), { readsValues: true, visit });
+  if (meter.add(found.keys)) yield;
+  return found.keys === 0 ? holdsForNone(compare) : found.allHold;
+}
+
+function holdsForStored(view: PastView, compare: etcdserverpb.Compare, stored: Uint8Array): boolean {
+  // Fast path for the compare that Kubernetes sends with every update.
+  if (compare.target === target.MOD) return agrees(compare, modRevisionOf(stored) - (compare.modRevision ?? 0));
+  return holdsFor(compare, mvccpb.KeyValue.decode(view.log.whole(stored)));
 }
 
 const noKeyValue = mvccpb.KeyValue.decode(new Uint8Array(0));

@@ -1,13 +1,23 @@
 // Transactions as etcd runs them. First every compare, nested ones too, is decided on the state before the
 // transaction: that fixes the path. Then everything that could fail on that path is checked, so that execution
-// cannot. Then the operations run in order and see each other's effects.
+// cannot. Then the operations run in order and see each other's effects. Compares, ranges and deletes of many keys
+// take several steps.
 import type { Init } from "@keelson/base";
 import { must } from "@keelson/base";
-import type { MvccStore, WriteTxn } from "@keelson/mvcc";
+import {
+  type MvccStore,
+  type PastView,
+  rangeSlices,
+  type StepMeter,
+  type Steps,
+  wholeLengthOf,
+  type WriteTxn,
+} from "@keelson/mvcc";
 import { type etcdserverpb, mvccpb } from "@keelson/wire";
 import type { EtcdError } from "./contract.ts";
 import { etcdErrors } from "./errors.ts";
 import { inKeyRange, type KeyRange, keyRange } from "./key-range.ts";
+import { heldPrevKvSteps } from "./limits.ts";
 import { queryOf } from "./range-request.ts";
 import { allHold } from "./txn-compare.ts";
 
@@ -42,20 +52,33 @@ export function isSerializableTxn(request: etcdserverpb.TxnRequest): boolean {
   );
 }
 
-export function decidePath(store: MvccStore, request: etcdserverpb.TxnRequest): TxnPath {
-  const succeeded = allHold(store, request.compare);
+/** True when some branch reads or deletes a range of keys, which can take any amount of work. */
+export function hasRanges(request: etcdserverpb.TxnRequest): boolean {
+  return request.success.some(isOnRange) || request.failure.some(isOnRange);
+}
+
+function isOnRange({ requestRange, requestDeleteRange, requestTxn }: etcdserverpb.RequestOp): boolean {
+  if (requestTxn !== undefined) return hasRanges(requestTxn);
+  return ((requestRange ?? requestDeleteRange)?.rangeEnd.length ?? 0) > 0;
+}
+
+export function* decidePath(view: PastView, request: etcdserverpb.TxnRequest, meter: StepMeter): Steps<TxnPath> {
+  const succeeded = yield* allHold(view, request.compare, meter);
   const nested: TxnPath[] = [];
   for (const { requestTxn } of branchOf(request, succeeded)) {
-    if (requestTxn !== undefined) nested.push(decidePath(store, requestTxn));
+    if (requestTxn !== undefined) nested.push(yield* decidePath(view, requestTxn, meter));
   }
   return { succeeded, nested };
 }
+
+/** The revisions that were readable when the transaction began. */
+type Readable = Pick<MvccStore, "revision" | "compactedRevision">;
 
 /** What would fail on the path: puts first, then ranges, each in order. */
 export function checkPath(
   store: MvccStore,
   request: etcdserverpb.TxnRequest,
-  options: { readonly path: TxnPath; readonly hasLease: HasLease },
+  options: Readable & { readonly path: TxnPath; readonly hasLease: HasLease },
 ): EtcdError | undefined {
   const { path, hasLease } = options;
   const gone: KeyRange[] = [];
@@ -72,7 +95,7 @@ export function checkPath(
       return isGone && keepsAnything(put) ? etcdErrors.keyNotFound : checkPutState(store, put, hasLease);
     }) ??
     firstProblem(request, path, (op) =>
-      op.requestRange === undefined ? undefined : checkRangeState(store, op.requestRange),
+      op.requestRange === undefined ? undefined : checkRangeState(options, op.requestRange),
     )
   );
 }
@@ -92,30 +115,44 @@ function keepsAnything({ ignoreValue, ignoreLease }: etcdserverpb.PutRequest): b
   return ignoreValue || ignoreLease;
 }
 
-/** Runs the path. `txn` is undefined for a transaction without writes; `reads` false leaves ranges out. */
+export type TxnRunOptions = {
+  readonly meter: StepMeter;
+  /** False when nobody waits for the response. Ranges and the previous values of deletes are then left out. */
+  readonly reads: boolean;
+} & ({ readonly txn: WriteTxn } | { readonly txn?: undefined; /** What it reads. */ readonly revision: number });
+
+/** `prevKvs` is undefined if they were asked for and omitted. */
+type Deletion = { readonly deleted: number; readonly prevKvs: readonly Uint8Array[] | undefined };
+
+/** Runs the path, with a write transaction unless it has no writes. */
 export class TxnRun {
   readonly #store: MvccStore;
   readonly #txn: WriteTxn | undefined;
-  readonly #reads: boolean;
+  readonly #options: TxnRunOptions;
 
-  constructor(store: MvccStore, txn: WriteTxn | undefined, options: { readonly reads: boolean }) {
+  constructor(store: MvccStore, options: TxnRunOptions) {
     this.#store = store;
-    this.#txn = txn;
-    this.#reads = options.reads;
+    this.#txn = options.txn;
+    this.#options = options;
   }
 
-  run(request: etcdserverpb.TxnRequest, path: TxnPath): Init<etcdserverpb.TxnResponse> {
+  *run(request: etcdserverpb.TxnRequest, path: TxnPath): Steps<Init<etcdserverpb.TxnResponse>> {
     const nested = path.nested.values();
-    const responses = branchOf(request, path.succeeded).map((op): Init<etcdserverpb.ResponseOp> => {
-      if (op.requestRange !== undefined) return { responseRange: this.#range(op.requestRange) };
-      if (op.requestPut !== undefined) return { responsePut: this.put(op.requestPut) };
-      if (op.requestDeleteRange !== undefined) return { responseDeleteRange: this.deleteRange(op.requestDeleteRange) };
-      const inner = this.run(
-        must(op.requestTxn, "an operation was checked"),
-        must(nested.next().value, "a path covers it"),
-      );
-      return { responseTxn: { ...inner, header: {} } };
-    });
+    const responses: Init<etcdserverpb.ResponseOp>[] = [];
+    for (const op of branchOf(request, path.succeeded)) {
+      if (op.requestPut !== undefined) responses.push({ responsePut: this.put(op.requestPut) });
+      else if (op.requestRange !== undefined) responses.push({ responseRange: yield* this.#range(op.requestRange) });
+      else if (op.requestDeleteRange !== undefined) {
+        const deletion = yield* this.deleteRange(op.requestDeleteRange, { mayOmitPrevKvs: false });
+        responses.push({ responseDeleteRange: { header: this.#header(), ...deletion } });
+      } else {
+        const inner = yield* this.run(
+          must(op.requestTxn, "an operation was checked"),
+          must(nested.next().value, "a path covers it"),
+        );
+        responses.push({ responseTxn: { ...inner, header: {} } });
+      }
+    }
     return { succeeded: path.succeeded, responses };
   }
 
@@ -129,26 +166,57 @@ export class TxnRun {
     return { header: this.#header(), prevKv };
   }
 
-  deleteRange(request: etcdserverpb.DeleteRangeRequest): Init<etcdserverpb.DeleteRangeResponse> {
+  /** With `mayOmitPrevKvs`, previous key-values that are too many to hold are left for the caller to read. */
+  *deleteRange(
+    request: etcdserverpb.DeleteRangeRequest,
+    { mayOmitPrevKvs }: { readonly mayOmitPrevKvs: boolean },
+  ): Steps<Deletion> {
     const txn = must(this.#txn, "writes come with a write transaction");
-    const { from, to, single } = keyRange(request.key, request.rangeEnd);
-    if (!request.prevKv) {
-      const deleted = single ? Number(txn.drop(from)) : txn.dropRange(from, to);
-      return { header: this.#header(), deleted, prevKvs: [] };
+    const { meter, reads } = this.#options;
+    const { log } = this.#store;
+    const range = keyRange(request.key, request.rangeEnd);
+    const heldBytesMax = mayOmitPrevKvs && !range.single ? heldPrevKvSteps * log.stepSize.bytes : Infinity;
+    let prevKvs: Uint8Array[] | undefined = [];
+    let prevKvBytes = 0;
+    let deleted = 0;
+    for (const stored of range.single ? [txn.drop(range.from)] : txn.dropRange(range)) {
+      if (stored === undefined) break;
+      deleted++;
+      let bytes = stored.length;
+      if (request.prevKv && reads && prevKvs !== undefined) {
+        bytes = wholeLengthOf(stored);
+        prevKvBytes += bytes;
+        prevKvs.push(log.whole(stored));
+        if (prevKvBytes > heldBytesMax) prevKvs = undefined;
+      }
+      if (meter.add(1, bytes)) yield;
     }
-    const one = single ? txn.delete(from) : undefined;
-    const deleted = single ? (one === undefined ? [] : [one]) : txn.deleteRange(from, to);
-    return { header: this.#header(), deleted: deleted.length, prevKvs: deleted };
+    return { deleted, prevKvs };
   }
 
-  #range(request: etcdserverpb.RangeRequest): Init<etcdserverpb.RangeResponse> {
-    if (!this.#reads) return {};
-    const { kvs, more, count } = this.#store.range(queryOf(request, {}), request.revision);
-    return { header: this.#header(), kvs, more, count };
+  *#range(request: etcdserverpb.RangeRequest): Steps<Init<etcdserverpb.RangeResponse>> {
+    const { meter, reads } = this.#options;
+    if (!reads) return {};
+    const view = this.#store.viewAt(request.revision > 0 ? request.revision : this.#revision);
+    const kvs: Uint8Array[] = [];
+    let end = { more: false, count: 0 };
+    for (const slice of rangeSlices(view, queryOf(request, {}))) {
+      kvs.push(...slice.kvs);
+      end = { more: slice.more, count: slice.count };
+      const bytes = slice.kvs.reduce((sum, kv) => sum + kv.length, 0);
+      if (!slice.isLast || meter.add(slice.kvs.length, bytes)) yield;
+    }
+    return { header: this.#header(), kvs, ...end };
+  }
+
+  /** The revision that the next operation sees. */
+  get #revision(): number {
+    const options = this.#options;
+    return options.txn === undefined ? options.revision : options.txn.readRevision;
   }
 
   #header(): Init<etcdserverpb.ResponseHeader> {
-    return { revision: this.#txn?.readRevision ?? this.#store.revision };
+    return { revision: this.#revision };
   }
 
   #before(key: Uint8Array): mvccpb.KeyValue {
@@ -177,7 +245,7 @@ function firstProblem(
 }
 
 /** Here, unlike in a plain Range, a negative revision is a compacted one. */
-function checkRangeState(store: MvccStore, request: etcdserverpb.RangeRequest): EtcdError | undefined {
+function checkRangeState(store: Readable, request: etcdserverpb.RangeRequest): EtcdError | undefined {
   if (request.revision === 0) return undefined;
   if (request.revision > store.revision) return etcdErrors.futureRevision;
   return request.revision < store.compactedRevision ? etcdErrors.compacted : undefined;

@@ -1,7 +1,7 @@
 // The pure part of Watch: encoding events once per revision for all streams, filtering them for a watcher, and
 // validating a create request.
 import { byteString, compareBytes } from "@keelson/base";
-import type { RevisionRecord } from "@keelson/mvcc";
+import { modRevisionOf, type RevisionRecord, StepMeter, type StepSize, type StoredRevision } from "@keelson/mvcc";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { etcdErrors } from "./errors.ts";
 import { inKeyRange, type KeyRange, keyRange } from "./key-range.ts";
@@ -59,6 +59,33 @@ export function selectEvents(record: RevisionRecord, selection: WatchSelection):
     if (bytes !== undefined) selected.push(bytes);
   });
   return selected;
+}
+
+/** `selectEvents` for a large revision, in one array for each step. An array may be empty. */
+export function* selectEventsInSteps(
+  stored: StoredRevision,
+  selection: WatchSelection,
+  stepSize: StepSize,
+): Generator<Uint8Array[], void> {
+  const { revision } = stored;
+  const meter = new StepMeter(stepSize);
+  const selected: Uint8Array[] = [];
+  for (const { deleted, key, kv, previous } of stored.eventsIn(selection.range)) {
+    let bytes = 0;
+    if (deleted ? selection.deletes : selection.puts) {
+      const wasPutBefore = previous !== undefined && modRevisionOf(previous) === revision; // see `previousOf`
+      const before = wasPutBefore ? stored.firstEventOn(key)?.previous : previous;
+      const event = mvccpb.Event.encode({
+        type: deleted ? mvccpb.EventType.DELETE : mvccpb.EventType.PUT,
+        kv: stored.whole(kv),
+        prevKv: selection.prevKv && before !== undefined ? stored.whole(before) : undefined,
+      });
+      selected.push(event);
+      bytes = event.length;
+    }
+    if (meter.add(1, bytes)) yield selected.splice(0);
+  }
+  yield selected;
 }
 
 /** A parsed create request, or the reason why the watch is created and canceled at once (watch id -1), as in etcd. */

@@ -10,7 +10,13 @@ import type { CaptureEffect } from "./capture.ts";
 import { Capture, unmatchableFence } from "./capture.ts";
 import type { EventLogLimits } from "./limits.ts";
 import { eventLogLimits } from "./limits.ts";
-import { fillSubject, isMultiTail, liveSubject, subjectTail } from "./subject.ts";
+import { fillSubject, isMultiTail, liveSubject, multiTail, subjectTail } from "./subject.ts";
+
+/** A revision to publish. */
+export interface PublishedRevision extends RevisionRecord {
+  /** Set in place of the events where they are too many to read. Every key that they change lies between two of these. */
+  readonly outerKeys?: readonly Uint8Array[];
+}
 
 /** The applied state, read synchronously. */
 export interface PublisherSource {
@@ -18,7 +24,7 @@ export interface PublisherSource {
   appliedRevision(): number;
   compactRevision(): number;
   heads(): ReadonlyMap<string, number>;
-  readRevision(revision: number): RevisionRecord | undefined;
+  readRevision(revision: number): PublishedRevision | undefined;
 }
 
 export type PublisherEffect =
@@ -200,12 +206,14 @@ export class EventPublisher {
   }
 
   #send(
-    record: RevisionRecord,
+    record: PublishedRevision,
     { connection, fill }: { readonly connection: Connection; readonly fill: boolean },
   ): number {
-    const tail = subjectTail(record.events.map((event) => event.key));
+    const { outerKeys } = record;
+    const isMulti = outerKeys !== undefined && record.prev.size > 1;
+    const tail = isMulti ? multiTail : subjectTail(outerKeys ?? record.events.map((event) => event.key));
     const common = { clusterId: this.#source.clusterId, generation: this.capture.generation };
-    let reference = isMultiTail(tail);
+    let reference = isMultiTail(tail) || outerKeys !== undefined;
     let payload = encodeEnvelope({ ...common, reference, record });
     if (payload.length > connection.maxPayloadBytes - this.#limits.messageOverheadBytes && !reference) {
       reference = true;

@@ -13,7 +13,8 @@ export const captureWildcard = "ev.*.>";
 /** Fixed: in permissions a `*` stands for a whole token, so a family of names could not be granted. */
 export const streamName = "EVLOG";
 
-const multiTail = "_multi";
+/** The tail of a revision that touches several resources. */
+export const multiTail = "_multi";
 const otherTail = "_other._";
 const slash = 0x2f;
 const hexDigits = "0123456789ABCDEF";

@@ -1,13 +1,10 @@
 // Iterates over the changes of past revisions, for export to another format.
 import type { EventLog } from "./event-log.ts";
-import { segmentBytes } from "./limits.ts";
-import { rewriteSegment } from "./rewrite-segment.ts";
 import {
   eventCountAt,
   flagDeleted,
   lastOf,
   newCursor,
-  previousAt,
   seekEvent,
   recordHeadBytes,
   type Segment,
@@ -18,25 +15,11 @@ export interface Change {
   /** Its position among the changes of that revision. */
   readonly sub: number;
   readonly deleted: boolean;
-  /** The key was not there before. */
-  readonly created: boolean;
   /** A view of the encoded key-value. For a deletion it holds only the key and the revision. */
   readonly kv: Uint8Array;
 }
 
-/** Plain segments that hold the readable revisions `from` to `to`. Iteration may continue across later writes. */
-export function* segmentsBetween(log: EventLog, from: number, to: number): Generator<Segment, void> {
-  for (let next = from; next <= to;) {
-    const stored = log.segmentFrom(next);
-    if (stored === undefined || stored.first > to) return;
-    const plain = { replace: log.whole, deltas: false, from: next, to, bytesMax: segmentBytes };
-    const segment = log.values === undefined ? stored : rewriteSegment(stored, plain);
-    next = lastOf(segment) + 1;
-    yield segment;
-  }
-}
-
-/** The same for segments as they are stored, whose key-values may be references. */
+/** The stored segments that hold the readable revisions `from` to `to`. Iteration may continue across later writes. */
 export function* storedSegmentsBetween(log: EventLog, from: number, to: number): Generator<Segment, void> {
   for (let next = from; next <= to;) {
     const segment = log.segmentFrom(next);
@@ -60,22 +43,7 @@ export function* changesOf(
     for (let sub = 0; sub < events; sub++) {
       seekEvent(bytes, cursor.at, cursor);
       const deleted = (cursor.flags & flagDeleted) !== 0;
-      const created = cursor.prevEnd === 0;
-      yield { revision: first + i, sub, deleted, created, kv: bytes.subarray(cursor.kvStart, cursor.kvEnd) };
-    }
-  }
-}
-
-/** The key-values that the events of revisions `from` to `to` replaced, as they are stored. */
-export function* replacedIn({ bytes, first, offsets }: Segment, from: number, to: number): Generator<Uint8Array, void> {
-  const cursor = newCursor();
-  for (let i = Math.max(0, from - first); i < offsets.length && first + i <= to; i++) {
-    const record = offsets[i] as number;
-    cursor.at = record + recordHeadBytes;
-    for (let left = eventCountAt(bytes, record); left > 0; left--) {
-      seekEvent(bytes, cursor.at, cursor);
-      const previous = previousAt(bytes, cursor);
-      if (previous !== undefined) yield previous;
+      yield { revision: first + i, sub, deleted, kv: bytes.subarray(cursor.kvStart, cursor.kvEnd) };
     }
   }
 }

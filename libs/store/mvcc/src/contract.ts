@@ -3,6 +3,12 @@
 import type { Revision, Term } from "@keelson/base";
 import type { mvccpb } from "@keelson/wire";
 
+/** The keys from `from` on and before `to`. Without `to` the range has no end. */
+export interface KeyBounds {
+  readonly from: Uint8Array;
+  readonly to: Uint8Array | undefined;
+}
+
 /** One change of one key. Its position in `RevisionRecord.events` is its sub-revision. */
 export interface StoredEvent {
   readonly type: "put" | "delete";

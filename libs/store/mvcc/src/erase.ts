@@ -3,7 +3,7 @@
 import { equalBytes } from "@keelson/base";
 import { erasedValue, mvccpb } from "@keelson/wire";
 import { storedAt } from "./history.ts";
-import { keyOf, modRevisionOf, valueSpan } from "./key-value-bytes.ts";
+import { modRevisionOf, valueSpan } from "./key-value-bytes.ts";
 import { eraseStepBytes } from "./limits.ts";
 import { rewriteSegment } from "./rewrite-segment.ts";
 import { decodeU64, historyKey } from "./row-keys.ts";
@@ -19,9 +19,9 @@ export interface Erasure {
 }
 
 /** Each step rewrites one segment or some large values, inside a write. Transactions and sweeps may run between steps. */
-export function* eraseSteps({ tables, log }: StoreParts, erasure: Erasure): Generator<void, void> {
+export function* eraseSteps({ tables, log, counts }: StoreParts, erasure: Erasure): Generator<void, void> {
   const { key, revision, replacement } = erasure;
-  const kept = storedAt({ tables, log, revision }, key);
+  const kept = storedAt({ tables, log, counts, revision, isCurrent: () => false }, key);
   const keptFrom = kept === undefined ? revision : modRevisionOf(kept);
   // A chain of versions ends at the kept value or at a deletion, and every deletion has a history row.
   const pending = [keptFrom];
@@ -34,16 +34,21 @@ export function* eraseSteps({ tables, log }: StoreParts, erasure: Erasure): Gene
     if (segment === undefined || segment.first > next || visited.has(segment.first)) continue;
     visited.add(segment.first);
     const references = new Map<number, Uint8Array>();
+    let changes = 0;
     const replace = (kv: Uint8Array): Uint8Array => {
       const changed = modRevisionOf(kv);
-      if (changed >= keptFrom || !equalBytes(keyOf(kv), key)) return kv;
+      if (changed >= keptFrom) return kv;
       pending.push(changed);
-      if (!valueSpan(kv).isReference) return erased(kv, replacement);
-      references.set(changed, kv);
-      return kv;
+      if (valueSpan(kv).isReference) {
+        references.set(changed, kv);
+        return kv;
+      }
+      const after = erased(kv, replacement);
+      if (!equalBytes(after, kv)) changes++;
+      return after;
     };
-    const copy = rewriteSegment(segment, { replace, deltas: log.values !== undefined });
-    if (!equalBytes(copy.bytes, segment.bytes)) log.replace(copy);
+    const copy = rewriteSegment(segment, { replace, onlyKey: key, deltas: log.values !== undefined });
+    if (changes > 0) log.replace(copy);
     yield;
     if (log.values !== undefined) yield* eraseValues(log.values, references.values(), replacement);
   }

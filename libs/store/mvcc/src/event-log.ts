@@ -5,12 +5,13 @@ import type { OrderedTable } from "@keelson/ports";
 import { assert, keyAfter, must } from "@keelson/base";
 import type { RevisionRecord } from "./contract.ts";
 import type { KeyValueFields } from "./key-value-bytes.ts";
-import { cachedSegmentBytesMax } from "./limits.ts";
+import { LargeSegments } from "./large-segments.ts";
+import { cachedSegmentBytesMax, defaultStepSize, indexMarksPerStep } from "./limits.ts";
+import { RecordIndex } from "./record-index.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import {
   decodeRecord,
   eventCountAt,
-  flagDeleted,
   isOf,
   lastOf,
   newCursor,
@@ -18,15 +19,19 @@ import {
   previousAt,
   seekEvent,
   readU32,
+  recordAt,
   recordHeadBytes,
+  revisionAt,
   type Segment,
 } from "./segment.ts";
 import { type RecordEnd, SegmentWriter } from "./segment-writer.ts";
-import { StoredRevision } from "./stored-revision.ts";
+import type { StepSize } from "./steps.ts";
+import { type RevisionSource, StoredRevision } from "./stored-revision.ts";
 import { whole } from "./value-rows.ts";
 import type { WideTable } from "./wide-table.ts";
 
-export class EventLog {
+export class EventLog implements RevisionSource {
+  readonly stepSize: StepSize;
   readonly #table: OrderedTable;
   /** The table of large values; undefined when segments are plain. */
   readonly values: WideTable | undefined;
@@ -38,8 +43,14 @@ export class EventLog {
   #unsettledBytes = 0;
   /** A cache of the row that was read last. */
   #read: Segment | undefined;
+  readonly #large = new LargeSegments();
+  /** The indexes of records, by where their bytes are. They go with the bytes, and never describe a rewritten record. */
+  readonly #indexes = new WeakMap<ArrayBufferLike, Map<number, RecordIndex>>();
+  /** The revision of the last record that is not open. */
+  lastFinished = 0;
 
-  constructor(table: OrderedTable, values?: WideTable) {
+  constructor(table: OrderedTable, values?: WideTable, stepSize = defaultStepSize) {
+    this.stepSize = stepSize;
     this.#table = table;
     this.values = values;
     this.#writer = new SegmentWriter(values);
@@ -59,8 +70,18 @@ export class EventLog {
     return must(this.#writer.first, "a record is open");
   }
 
+  /** The record of the transaction that is running or paused, as far as it has come. */
+  get openRecord(): Uint8Array | undefined {
+    return this.#writer.openRecord;
+  }
+
+  /** The length of `openRecord`. */
+  get openRecordLength(): number {
+    return this.#writer.openRecordLength;
+  }
+
   begin(revision: number, hash: number): void {
-    if (this.#writer.length > 0 && (this.#writer.full || revision !== this.#writer.next)) this.#close();
+    if (this.#writer.full || revision !== this.#writer.next) this.closeSegment();
     this.#writer.begin(revision, hash);
   }
 
@@ -70,7 +91,9 @@ export class EventLog {
   }
 
   commit(end: RecordEnd): number {
-    return this.#writer.commit(end);
+    const hash = this.#writer.commit(end);
+    this.lastFinished = this.#writer.next - 1;
+    return hash;
   }
 
   abandon(): void {
@@ -79,19 +102,28 @@ export class EventLog {
 
   /** Stores every segment that has no row yet. Call it inside a write. */
   settle(): void {
-    if (this.#writer.length > 0) this.#close();
+    this.closeSegment();
     for (; this.#settled < this.#cached.length; this.#settled++) {
       const segment = must(this.#cached[this.#settled], "the index is in range");
       this.#table.put(encodeU64(segment.first), segment.bytes);
     }
     this.#unsettledBytes = 0;
     while (this.#cachedBytes > cachedSegmentBytesMax) {
-      this.#cachedBytes -= must(this.#cached.shift(), "the cached bytes belong to a segment").bytes.length;
+      const evicted = must(this.#cached.shift(), "the cached bytes belong to a segment");
+      this.#cachedBytes -= evicted.bytes.length;
       this.#settled--;
+      if (this.#isLarge(evicted)) this.#large.add(evicted);
     }
   }
 
-  #close(): void {
+  /** Call it before each commit of the storage. */
+  ageCache(): void {
+    this.#large.committed();
+  }
+
+  /** Makes the next record begin a segment. It does nothing if the open segment has no finished record. */
+  closeSegment(): void {
+    if (this.#writer.length === 0) return;
     const segment = this.#writer.close();
     this.#cached.push(segment);
     this.#cachedBytes += segment.bytes.length;
@@ -108,17 +140,23 @@ export class EventLog {
     this.#table.put(encodeU64(segment.first), segment.bytes);
     this.#cached = this.#cached.map((cached) => (cached.first === segment.first ? segment : cached));
     this.#cachedBytes = this.#cached.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    this.#read = undefined;
+    this.#forget(segment);
   }
 
   /** Removes a stored segment. */
-  remove(first: number): void {
+  remove(segment: Segment): void {
+    const { first } = segment;
     this.#table.delete(encodeU64(first));
-    this.#read = undefined;
+    this.#forget(segment);
     while (this.#settled > 0 && must(this.#cached[0], "settled segments are cached").first <= first) {
       this.#cachedBytes -= must(this.#cached.shift(), "the cache is not empty").bytes.length;
       this.#settled--;
     }
+  }
+
+  #forget({ first }: Segment): void {
+    this.#read = undefined;
+    this.#large.forget(first);
   }
 
   /** The segment with `revision`, or the first one after it. Revisions of an open record count. */
@@ -134,18 +172,32 @@ export class EventLog {
     return segment === undefined || offset === undefined ? undefined : decodeRecord(segment.bytes, offset, this.whole);
   }
 
-  open(revision: number): StoredRevision | undefined {
+  /** The revision, or the first one after it. */
+  openFrom(revision: number): StoredRevision | undefined {
     const segment = this.segmentFrom(revision);
-    const offset = segment?.offsets[revision - segment.first];
-    return segment === undefined || offset === undefined
-      ? undefined
-      : new StoredRevision(segment.bytes, offset, this.whole);
+    const offset = segment?.offsets[Math.max(0, revision - segment.first)];
+    if (segment === undefined || offset === undefined) return undefined;
+    return new StoredRevision(recordAt(segment.bytes, offset), this);
+  }
+
+  /** The index of a record. That of a small one is made anew. */
+  indexOf(record: Uint8Array): RecordIndex {
+    const { rows } = this.stepSize;
+    const spacing = Math.ceil(rows / indexMarksPerStep);
+    if (eventCountAt(record, 0) <= rows) return new RecordIndex(spacing).update(record);
+    const inBuffer = this.#indexes.get(record.buffer) ?? new Map<number, RecordIndex>();
+    const index = inBuffer.get(record.byteOffset) ?? new RecordIndex(spacing);
+    this.#indexes.set(record.buffer, inBuffer.set(record.byteOffset, index));
+    return index.update(record);
   }
 
   /**
    * Up to `limit` revisions from `from` on, in order, within `bytesMax`. The first is returned regardless of its size.
+   * With `bytesMax`, a large revision is returned only as the first.
    */
   records(from: number, limit: number, bytesMax = Number.POSITIVE_INFINITY): RevisionRecord[] {
+    const open = this.#writer.openRecord;
+    const end = open === undefined ? Number.POSITIVE_INFINITY : revisionAt(open, 0);
     const records: RevisionRecord[] = [];
     let left = bytesMax;
     for (let next = from; records.length < limit;) {
@@ -154,9 +206,11 @@ export class EventLog {
       const { bytes, first, offsets } = segment;
       for (let i = Math.max(0, next - first); i < offsets.length && records.length < limit; i++) {
         const offset = must(offsets[i], "the index is in range");
+        if (first + i >= end) return records;
         // A large delete is not decoded only to find that it does not fit.
         const mayBeLarge = records.length > 0 && left !== Infinity && eventCountAt(bytes, offset) > 1;
-        if (mayBeLarge && new StoredRevision(bytes, offset, this.whole).exceeds(bytesMax)) return records;
+        const stored = mayBeLarge ? new StoredRevision(recordAt(bytes, offset), this) : undefined;
+        if (stored !== undefined && (stored.isLarge || stored.exceeds(bytesMax))) return records;
         const record = decodeRecord(bytes, offset, this.whole);
         left -= Math.max(readU32(bytes, offset), keyValueBytesOf(record));
         if (left < 0 && records.length > 0) return records;
@@ -177,6 +231,11 @@ export class EventLog {
     const cursor = newCursor();
     for (let i = Math.max(0, revision + 1 - first); i < offsets.length; i++) {
       const record = must(offsets[i], "the index is in range");
+      if (eventCountAt(bytes, record) > this.stepSize.rows) {
+        const event = new StoredRevision(recordAt(bytes, record), this).firstEventOn(key);
+        if (event !== undefined) return event;
+        continue;
+      }
       cursor.at = record + recordHeadBytes;
       for (let left = eventCountAt(bytes, record); left > 0; left--) {
         seekEvent(bytes, cursor.at, cursor);
@@ -186,27 +245,9 @@ export class EventLog {
     return undefined;
   }
 
-  /**
-   * Calls `visit` for each event from `from` on that created (1) or deleted (-1) a key. Returns false when there are
-   * more than `limit` events.
-   */
-  visitChanges(from: number, limit: number, visit: (kv: Uint8Array, delta: number) => void): boolean {
-    const cursor = newCursor();
-    let left = limit;
-    for (let segment = this.segmentFrom(from); segment !== undefined; segment = this.segmentFrom(lastOf(segment) + 1)) {
-      const { bytes, offsets } = segment;
-      for (let i = Math.max(0, from - segment.first); i < offsets.length; i++) {
-        const record = must(offsets[i], "the index is in range");
-        cursor.at = record + recordHeadBytes;
-        for (let events = eventCountAt(bytes, record); events > 0; events--) {
-          if (--left < 0) return false;
-          seekEvent(bytes, cursor.at, cursor);
-          const delta = (cursor.flags & flagDeleted) !== 0 ? -1 : cursor.prevEnd === 0 ? 1 : 0;
-          if (delta !== 0) visit(bytes.subarray(cursor.kvStart, cursor.kvEnd), delta);
-        }
-      }
-    }
-    return true;
+  /** A record with more events than a step fills its segment, so only the last one can be such. */
+  #isLarge({ bytes, offsets }: Segment): boolean {
+    return eventCountAt(bytes, offsets.at(-1) ?? 0) > this.stepSize.rows;
   }
 
   #cachedFrom(revision: number): Segment | undefined {
@@ -228,21 +269,24 @@ export class EventLog {
   #storedFrom(revision: number): Segment | undefined {
     const read = this.#read;
     if (read !== undefined && revision >= read.first && revision <= lastOf(read)) return read;
-    const before = this.#row(undefined, revision);
+    const before = this.#large.find(revision) ?? this.#row(undefined, revision);
     if (before !== undefined && lastOf(before) >= revision) return before;
     return this.#row(revision, undefined);
   }
 
   /** The last row at or before `until`, or the first one from `from` on. */
   #row(from: number | undefined, until: number | undefined): Segment | undefined {
+    // A range reads ahead, and the next row may be very large. So it finds only the key.
+    const one = { limit: 1, keysOnly: true };
     const rows =
       from === undefined
-        ? this.#table.range(encodeU64(0), keyAfter(encodeU64(until ?? 0)), { reverse: true, limit: 1 })
-        : this.#table.range(encodeU64(from), undefined, { limit: 1 });
-    for (const { key, value } of rows) {
-      const segment = parseSegment(value);
+        ? this.#table.range(encodeU64(0), keyAfter(encodeU64(until ?? 0)), { ...one, reverse: true })
+        : this.#table.range(encodeU64(from), undefined, one);
+    for (const { key } of rows) {
+      const segment = this.#large.find(decodeU64(key)) ?? parseSegment(must(this.#table.get(key), "the row exists"));
       assert(segment.first === decodeU64(key), "a segment is keyed by its first revision", { first: segment.first });
-      this.#read = segment;
+      if (this.#isLarge(segment)) this.#large.add(segment);
+      else this.#read = segment;
       return segment;
     }
     return undefined;

@@ -41,14 +41,15 @@ export class HistoryIndex {
     if (hasRow(this.#kind, version)) this.#tables.history.put(historyKey(key, first), present);
   }
 
-  /** Indexes a whole segment. */
-  addSegment(segment: Segment, kind = this.#kind): void {
-    for (const row of rowsOf(segment, kind)) this.#tables.history.put(row, present);
+  /** Gives a whole segment the rows of a full index. */
+  complete(segment: Segment): void {
+    for (const { kv } of changesOf(segment)) this.#tables.history.put(historyKey(keyOf(kv), segment.first), present);
   }
 
-  removeSegment(segment: Segment): void {
-    const kind = segment.first <= this.#fullUpTo ? "full" : this.#kind;
-    for (const row of rowsOf(segment, kind)) this.#tables.history.delete(row);
+  /** Removes the row that a change may have in the segment that begins at `first`. */
+  remove(kv: Uint8Array, first: number): void {
+    const kind = first <= this.#fullUpTo ? "full" : this.#kind;
+    if (hasRow(kind, versionOf(kv))) this.#tables.history.delete(historyKey(keyOf(kv), first));
   }
 
   /** Switches the kind at the store's revision. Switch to full only when every segment has all its rows. */
@@ -60,8 +61,4 @@ export class HistoryIndex {
 
 function hasRow(kind: HistoryIndexKind, version: number): boolean {
   return kind === "full" || version % versionsPerHistoryRow === 0;
-}
-
-function* rowsOf(segment: Segment, kind: HistoryIndexKind): Generator<Uint8Array, void> {
-  for (const { kv } of changesOf(segment)) if (hasRow(kind, versionOf(kv))) yield historyKey(keyOf(kv), segment.first);
 }

@@ -1,12 +1,13 @@
-// Proves that an abandoned historical read closes its storage cursors. An open one would prevent all page reuse.
+// Proves that a historical read closes its storage cursors before it pauses. An open one would prevent all page reuse.
 import { expect, it } from "vitest";
 import { utf8 } from "@keelson/base";
 import type { TableEntry } from "@keelson/ports";
 import { mvccpb } from "@keelson/wire";
-import { scanAt, type PastView } from "./history.ts";
+import type { PastView } from "./history.ts";
 import { encodeU64 } from "./row-keys.ts";
+import { scanPages } from "./scan.ts";
 
-it("closes its iterators when it is left early", () => {
+it("closes its iterators at the end of a step", () => {
   const open = new Set<string>();
   const table = (name: string, keys: readonly string[]) => ({
     *range(): Generator<TableEntry, void> {
@@ -27,11 +28,10 @@ it("closes its iterators when it is left early", () => {
   const view = {
     tables: { ...tables, history: table("history", []) },
     revision: 5,
-    log: { segmentFrom: () => undefined, whole: (kv: Uint8Array) => kv },
+    isCurrent: () => false,
+    log: { stepSize: { rows: 3, bytes: 1_000 } },
   };
-  const entries = scanAt(view as unknown as PastView, utf8("a"), undefined);
-  expect(entries.next().done).toBe(false);
-  expect([...open].sort()).toEqual(["current", "graves"]);
-  entries.return();
+  const pages = scanPages(view as unknown as PastView, { from: utf8("a"), to: undefined }, { readsValues: true });
+  expect(pages.next().value).toHaveLength(2);
   expect([...open]).toEqual([]);
 });

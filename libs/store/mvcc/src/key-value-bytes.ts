@@ -94,6 +94,11 @@ export interface KeyValueFront {
   hasLease: boolean;
 }
 
+/** Returns fields for `readFront` to overwrite. */
+export function newFront(): KeyValueFront {
+  return { createRevision: 0, modRevision: 0, version: 0, keyLength: 0, valueLength: 0, hasLease: false };
+}
+
 const number = { value: 0, next: 0 };
 
 /** Reads those fields from an encoded key-value without copying. */

@@ -1,4 +1,34 @@
 // The limits of the MVCC store.
+import type { StepSize } from "./steps.ts";
+
+/** What one step of a large request reads or writes. That takes a few milliseconds. */
+export const defaultStepSize: StepSize = { rows: 1_000, bytes: 1024 * 1024 };
+
+/** The cost of other work, relative to a row: a key's past value, an event that a count passes over, a comparison. */
+export const historyLookupRows = 4;
+export const countedEventsPerRow = 50;
+export const comparisonsPerRow = 64;
+
+/** A revision of several events counts as large once its decoded size exceeds the bytes of this many steps. */
+export const largeRevisionSteps = 4;
+
+/** The index of a large record notes this many of the events that make up a step. */
+export const indexMarksPerStep = 32;
+
+/**
+ * Once a record has the bytes of this many steps, its deletions store their previous values apart, from the second
+ * limit's length on. A record is one row, so this keeps it in proportion to its keys.
+ */
+export const inlineRecordSteps = 4;
+export const movedValueBytesMin = 48;
+
+/** How many very large segments stay cached, their bytes, and the commits after which an unread one is evicted. */
+export const largeSegmentsMax = 4;
+export const largeSegmentBytesMax = 192 * 1024 * 1024;
+export const largeSegmentIdleCommitsMax = 40;
+
+/** The events that are read to measure the values which a revision replaced. */
+export const replacedSampleEvents = 10_000;
 
 /** The longest key; the caller rejects longer ones. etcd has no key limit other than the request size. */
 export const keyBytesMax = 64 * 1024;
@@ -13,12 +43,6 @@ export const keySegmentBytes = 1800;
 
 /** Keys per counted block: a count reads at most this many keys at each end of the range. A fuller block is split. */
 export const countBlockKeysMax = 512;
-
-/**
- * A count at an old revision scans at most this many events (or the range's key count, if larger), then scans the
- * range.
- */
-export const countEventsMax = 50_000;
 
 /**
  * A sparse history index has a row for one in this many versions of a key, which bounds the events that a historical

@@ -5,25 +5,34 @@
 import type { OrderedStorage } from "@keelson/ports";
 import { assert, crc32c, emptyBytes, text, utf8 } from "@keelson/base";
 import { mvccpb, storepb } from "@keelson/wire";
-import { replacedIn, storedSegmentsBetween } from "./changes.ts";
+import { storedSegmentsBetween } from "./changes.ts";
 import type { RevisionRecord } from "./contract.ts";
 import { eraseSteps, type Erasure } from "./erase.ts";
 import { EventLog } from "./event-log.ts";
-import { countAt, scanStoredAt, storedAt, type PastView } from "./history.ts";
+import type { PastView } from "./history.ts";
 import { HistoryIndex, type HistoryIndexKind } from "./history-index.ts";
 import { KeyCounts } from "./key-counts.ts";
-import { runRange, type RangeQuery, type RangeResult, type RangeSource } from "./range-query.ts";
+import { runRange, type RangeQuery, type RangeResult } from "./range-query.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import { reindexStepSegments } from "./limits.ts";
-import { loadSegment } from "./load-segment.ts";
+import { SegmentLoader } from "./segment-loader.ts";
+import type { Steps, StepSize } from "./steps.ts";
 import { openTables, type Generation, type Tables } from "./tables.ts";
 import type { StoreParts } from "./store-parts.ts";
 import type { StoredRevision } from "./stored-revision.ts";
-import { sweepRows } from "./sweep.ts";
-import { keyOf, modRevisionOf, wholeLengthOf } from "./key-value-bytes.ts";
+import { sweepSteps } from "./sweep.ts";
+import { keyOf, modRevisionOf } from "./key-value-bytes.ts";
 import { readFormat, type TableFormat, type ValueLayout, writeFormat } from "./table-format.ts";
-import { deleteValue, separated, writeWhole } from "./value-rows.ts";
-import { type LeaseChange, liveBytesOf, WriteTxn, type StoreCounters, type TxnOrigin } from "./write-txn.ts";
+import { undoEvents, UndoLog } from "./undo-log.ts";
+import { deleteValue, separated } from "./value-rows.ts";
+import {
+  type LeaseChange,
+  liveBytesOf,
+  WriteTxn,
+  type StoreCounters,
+  type TxnOptions,
+  type TxnOrigin,
+} from "./write-txn.ts";
 
 /** The log position and cluster time that a batch has reached. */
 export interface AppliedPosition {
@@ -52,6 +61,8 @@ export class MvccStore {
   #replaced = { revision: -1, bytes: 0 };
   /** The sweep stops at this revision. */
   sweepLimit = Number.POSITIVE_INFINITY;
+  /** The sweep that is under way. */
+  #sweeping: Steps | undefined;
   readonly #writer: WriteTxn;
   #txn: WriteTxn | undefined;
 
@@ -61,6 +72,7 @@ export class MvccStore {
     generation: Generation,
     historyIndex: HistoryIndexKind = "sparse",
     valueLayout: ValueLayout = historyIndex === "full" ? "inline" : "separate",
+    stepSize?: StepSize,
   ) {
     this.tables = openTables(storage, generation);
     const row = this.tables.meta.get(metaKey);
@@ -76,8 +88,11 @@ export class MvccStore {
     this.#compacted = meta.compactedRevision;
     this.#swept = meta.sweptRevision;
     this.#position = meta;
-    this.log = new EventLog(this.tables.events, format.valueLayout === "separate" ? this.tables.values : undefined);
-    this.#parts = { tables: this.tables, log: this.log, history, counts: this.#counts };
+    const values = format.valueLayout === "separate" ? this.tables.values : undefined;
+    this.log = new EventLog(this.tables.events, values, stepSize);
+    this.log.lastFinished = revision;
+    const undo = new UndoLog(this.tables.meta);
+    this.#parts = { tables: this.tables, log: this.log, history, counts: this.#counts, undo };
     this.#writer = new WriteTxn(this.#parts, this.#counters);
   }
 
@@ -129,19 +144,18 @@ export class MvccStore {
     };
   }
 
-  /** Runs one transaction; its changes share one revision. `body` must not throw after its first change. */
+  /** @deprecated Use `begin` and `commit`. This runs one transaction without a pause. */
   transact<T>(origin: TxnOrigin, body: (txn: WriteTxn) => T): T {
-    const txn = this.begin(origin);
-    const result = body(txn);
+    const result = body(this.begin(origin));
     this.commit();
     return result;
   }
 
   /** Starts a transaction; only one may be open. Call `commit` next, or discard the store. */
-  begin(origin: TxnOrigin): WriteTxn {
+  begin(origin: TxnOrigin, options: TxnOptions = {}): WriteTxn {
     assert(this.#txn === undefined, "transactions are not nested");
     this.#txn = this.#writer;
-    this.#txn.begin(origin);
+    this.#txn.begin(origin, options);
     return this.#txn;
   }
 
@@ -150,6 +164,16 @@ export class MvccStore {
     const made = this.#writer.commit();
     this.#txn = undefined;
     return made;
+  }
+
+  /** True if the tables have a part of a transaction that a restart interrupted. Nothing may be read until it is undone. */
+  get isInterrupted(): boolean {
+    return this.#txn === undefined && !this.#parts.undo.isEmpty;
+  }
+
+  /** Undoes one step of that transaction, and returns how the leases of its keys change back. */
+  undoStep(): readonly LeaseChange[] {
+    return undoEvents(this.#parts, this.#parts.undo.pop() ?? emptyBytes);
   }
 
   /** Adds a change that creates no revision, such as a lease or an alarm, to the state hash. */
@@ -179,54 +203,51 @@ export class MvccStore {
   /** Writes the deferred rows (events, counts, heads and metadata), which makes the tables consistent. */
   settle(): void {
     this.log.settle();
+    this.log.ageCache();
     this.#counts.persist();
     for (const resource of this.#counters.headsChanged) {
       this.tables.heads.put(utf8(resource), encodeU64(this.#counters.heads.get(resource) ?? 0));
     }
     this.#counters.headsChanged.clear();
     const { kind: historyIndex, fullUpTo } = this.#parts.history;
-    writeFormat(this.tables, { historyIndex, fullUpTo, valueLayout: this.valueLayout });
+    const isUnfinished = !this.#parts.undo.isEmpty;
+    writeFormat(this.tables, { historyIndex, fullUpTo, valueLayout: this.valueLayout }, { isUnfinished });
     this.tables.meta.put(metaKey, storepb.MetaRow.encode(this.meta()));
   }
 
   /** Whether a revision can be read; 0 or less means the current one and always can. */
   checkRevision(revision: number): RevisionProblem | undefined {
     if (revision <= 0) return undefined;
-    if (revision > (this.#txn?.readRevision ?? this.revision)) return "future";
+    if (revision > this.revision) return "future";
     return revision < this.#compacted ? "compacted" : undefined;
   }
 
-  /** The encoded key-value now; inside a transaction with its changes. */
+  /** The encoded key-value in the tables, with the changes of an open transaction. Only that transaction may ask. */
   get(key: Uint8Array): Uint8Array | undefined {
     const stored = this.tables.current.get(key);
     return stored === undefined ? undefined : this.log.whole(stored);
   }
 
-  /** The key's mod revision now, without reading its value; undefined when it does not exist. */
+  /** As `get`, for the key's mod revision, without reading its value; undefined when it does not exist. */
   modRevision(key: Uint8Array): number | undefined {
     const stored = this.tables.current.get(key);
     return stored === undefined ? undefined : modRevisionOf(stored);
   }
 
-  /** Encoded key-values of a range now, in key order. */
+  /** @deprecated Use `scanPages`. This gives the encoded key-values of a range in the tables, in key order. */
   *scan(from: Uint8Array, to: Uint8Array | undefined): Generator<Uint8Array, void> {
     for (const { value } of this.tables.current.range(from, to)) yield this.log.whole(value);
   }
 
-  /** Answers a query at a revision that `checkRevision` allows. */
+  /** Answers a query without a pause, at a revision that `checkRevision` allows. */
   range(query: RangeQuery, revision: number): RangeResult {
-    const now = this.#txn?.readRevision ?? this.revision;
-    const result = runRange(
-      revision <= 0 || revision === now ? this.#currentSource() : this.#pastSource(revision),
-      query,
-    );
-    if (query.references !== true) return result;
-    return { ...result, writeWhole: (kv, out, at) => writeWhole(this.tables.values, kv, out, at) };
+    return runRange(this.viewAt(revision > 0 ? revision : this.revision), query);
   }
 
-  /** A view of a past revision, for incremental readers. */
+  /** A view of a revision that `checkRevision` allows. Inside a transaction, its `readRevision` is allowed too. */
   viewAt(revision: number): PastView {
-    return { tables: this.tables, log: this.log, revision };
+    const isCurrent = (): boolean => revision === (this.#txn?.readRevision ?? this.revision);
+    return { tables: this.tables, log: this.log, counts: this.#counts, revision, isCurrent };
   }
 
   readRevision(revision: number): RevisionRecord | undefined {
@@ -236,7 +257,14 @@ export class MvccStore {
 
   /** Undefined if the log has no such revision, or it has been swept. A compacted one may still be there. */
   openRevision(revision: number): StoredRevision | undefined {
-    return revision < Math.max(this.#swept, 1) || revision > this.revision ? undefined : this.log.open(revision);
+    const found = revision < Math.max(this.#swept, 1) ? undefined : this.openRevisionFrom(revision);
+    return found?.revision === revision ? found : undefined;
+  }
+
+  /** The first revision from `from` on, which must not be swept. A restore leaves a gap in the revisions. */
+  openRevisionFrom(from: number): StoredRevision | undefined {
+    const found = from > this.revision ? undefined : this.log.openFrom(from);
+    return found !== undefined && found.revision <= this.revision ? found : undefined;
   }
 
   /** Revisions >= `from`, in order, at most `limit` and `bytesMax` (at least one). */
@@ -258,23 +286,24 @@ export class MvccStore {
   /** Bytes of the large values that the compacted revision replaced. Only a later compaction frees them. */
   get replacedBytes(): number {
     const revision = this.#compacted;
-    if (this.#replaced.revision !== revision) {
-      let bytes = 0;
-      for (const segment of storedSegmentsBetween(this.log, revision, revision))
-        for (const kv of replacedIn(segment, revision, revision)) bytes += wholeLengthOf(kv) - kv.length;
-      this.#replaced = { revision, bytes };
-    }
+    if (this.#replaced.revision !== revision)
+      this.#replaced = { revision, bytes: this.openRevision(revision)?.measureReplaced() ?? 0 };
     return this.#replaced.bytes;
   }
 
   get sweepPending(): boolean {
-    return this.#swept < this.#sweepEnd();
+    return this.#sweeping !== undefined || this.#swept < this.#sweepEnd();
   }
 
   /** Removes at most about `maxRows` compacted rows; inside `write`. */
   sweep(maxRows: number): void {
     this.log.settle();
-    this.#swept = sweepRows(this.#parts, { from: this.#swept, to: this.#sweepEnd(), maxRows });
+    const steps = (this.#sweeping ??= sweepSteps(this.#parts, {
+      end: () => this.#sweepEnd(),
+      reached: (revision) => (this.#swept = Math.max(this.#swept, revision)),
+    }));
+    for (let rows = 0; rows < maxRows && this.#sweeping !== undefined; rows++)
+      if (steps.next().done === true) this.#sweeping = undefined;
   }
 
   /** Overwrites a key's past values. Each step runs inside a write. */
@@ -301,7 +330,7 @@ export class MvccStore {
     if (kind === "sparse") return;
     let segments = 0;
     for (const segment of storedSegmentsBetween(this.log, this.#swept, this.revision)) {
-      history.addSegment(segment, "full");
+      history.complete(segment);
       if (++segments % reindexStepSegments === 0) yield;
     }
     history.become("full", this.revision);
@@ -327,7 +356,14 @@ export class MvccStore {
 
   /** Loads consecutive plain revisions, which must arrive in order. Throws AppError `mvcc.bad-segment`. */
   loadEvents(run: Uint8Array): number {
-    return loadSegment(this.#parts, new Uint8Array(run));
+    const loader = this.beginLoadingEvents();
+    loader.push(run);
+    return loader.finish();
+  }
+
+  /** `loadEvents` for a run that arrives in pieces. */
+  beginLoadingEvents(): SegmentLoader {
+    return new SegmentLoader(this.#parts);
   }
 
   /** Loads a key-value without recording history, replacing the key's current value if it has one. */
@@ -376,32 +412,6 @@ export class MvccStore {
 
   #sweepEnd(): number {
     return Math.min(this.#compacted, this.sweepLimit, ...this.#holds);
-  }
-
-  #currentSource(): RangeSource {
-    const { current } = this.tables;
-    return {
-      whole: this.log.whole,
-      get: (key) => current.get(key),
-      count: (from, to) => this.#counts.count(from, to),
-      scan: ({ from, to }, reverse, visitor) => {
-        if (!reverse) return current.visit(from, to, visitor);
-        for (const { value } of current.range(from, to, { reverse })) if (!visitor(value)) return;
-      },
-    };
-  }
-
-  #pastSource(revision: number): RangeSource {
-    const view = this.viewAt(revision);
-    return {
-      whole: this.log.whole,
-      get: (key) => storedAt(view, key),
-      count: (from, to) => countAt(view, this.#counts, from, to),
-      scan: ({ from, to }, reverse, visitor) => {
-        const entries = scanStoredAt(view, from, to);
-        for (const { value } of reverse ? [...entries].reverse() : entries) if (!visitor(value)) return;
-      },
-    };
   }
 }
 

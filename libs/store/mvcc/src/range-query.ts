@@ -1,14 +1,16 @@
-// etcd's Range over one view of the store: limit, sort, filters, keys-only and count-only. A result consists of stored
-// bytes, which are decoded only for sorting or filtering. An unfiltered page costs time in proportion to the page, not
-// to the range.
-import { assert, compareBytes, emptyBytes, must } from "@keelson/base";
+// etcd's Range at one revision: limit, sort, filters, keys-only and count-only. A result consists of stored bytes, and
+// comes in one slice for each step. An unfiltered page costs time in proportion to the page, not to the range.
+import { compareBytes, emptyBytes, must } from "@keelson/base";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
-import { keyOf, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
+import type { KeyBounds } from "./contract.ts";
+import { type PastView, storedAt } from "./history.ts";
+import { KeySorter, type TieBreak } from "./key-sorter.ts";
+import { keyOf, newFront, readFront, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
+import { count, scan } from "./scan.ts";
+import { StepMeter, type Steps } from "./steps.ts";
+import { writeWhole } from "./value-rows.ts";
 
-export interface RangeQuery {
-  readonly from: Uint8Array;
-  /** Undefined: no upper end. */
-  readonly to: Uint8Array | undefined;
+export interface RangeQuery extends KeyBounds {
   /** Only the key `from`; `to` is ignored. */
   readonly single: boolean;
   /** 0: no limit. */
@@ -22,7 +24,7 @@ export interface RangeQuery {
   readonly minCreateRevision: number;
   readonly maxCreateRevision: number;
   readonly skipCount: boolean;
-  /** 0: no limit. At least one key is returned. */
+  /** Limits a range in key order; 0: no limit. At least one key is returned. */
   readonly maxBytes: number;
   /** Leaves large values unread: see `RangeResult.writeWhole`. */
   readonly references?: boolean;
@@ -40,45 +42,158 @@ export interface RangeResult {
   readonly writeWhole?: WriteWhole;
 }
 
-/** What a query reads from: stored key-values of a range in key order or backwards, and a count. */
-export interface RangeSource {
-  /** Resolves a reference. Only the key-values that a result needs are resolved. */
-  readonly whole: (stored: Uint8Array) => Uint8Array;
-  /** Calls `visitor` until it returns false. */
-  scan(range: Pick<RangeQuery, "from" | "to">, reverse: boolean, visitor: (kv: Uint8Array) => boolean): void;
-  get(key: Uint8Array): Uint8Array | undefined;
-  count(from: Uint8Array, to: Uint8Array | undefined): number;
+/** What one step found, which may be no key. `more` and `count` are final only in the last slice. */
+export interface RangeSlice extends RangeResult {
+  readonly isLast: boolean;
 }
 
-const { NONE, ASCEND, DESCEND } = etcdserverpb.SortOrder;
+const { NONE, DESCEND } = etcdserverpb.SortOrder;
 const target = etcdserverpb.SortTarget;
 
-export function runRange(source: RangeSource, query: RangeQuery): RangeResult {
-  if (query.single) return runGet(source, query);
-  const count = query.skipCount ? 0 : source.count(query.from, query.to);
-  if (query.countOnly) return { kvs: [], more: false, count, lastKey: undefined };
-  const page =
-    isFiltered(query) || query.sortTarget !== target.KEY ? decodedPage(source, query) : directPage(source, query);
-  const kvs = page.kvs.map(encoderOf(source, query));
-  const last = page.kvs.at(-1);
-  return { kvs, more: page.more, count, lastKey: last === undefined ? undefined : keyOf(last) };
+/** Answers a query without a pause. */
+export function runRange(view: PastView, query: RangeQuery): RangeResult {
+  if (query.single) return runGet(view, query);
+  const slices = [...rangeSlices(view, query)];
+  const last = must(slices.at(-1), "a range has a last slice");
+  const { lastKey } = slices.findLast(({ kvs }) => kvs.length > 0) ?? last;
+  const result = { kvs: slices.flatMap(({ kvs }) => kvs), more: last.more, count: last.count, lastKey };
+  return withWriter(view, query, result);
+}
+
+/** Answers a query in steps. The view's revision must stay readable until the last one. */
+export function* rangeSlices(view: PastView, query: RangeQuery): Generator<RangeSlice, void> {
+  if (query.single) return yield { ...runGet(view, query), isLast: true };
+  const found: Found = { kvs: [], more: false, count: 0 };
+  const encode = encoderOf(view, query);
+  const slice = (isLast: boolean): RangeSlice => {
+    const stored = found.kvs.splice(0);
+    const last = stored.at(-1);
+    const { more, count: keys } = found;
+    return withWriter(view, query, {
+      kvs: stored.map(encode),
+      more,
+      count: keys,
+      lastKey: last && keyOf(last),
+      isLast,
+    });
+  };
+  for (const _ of find(view, query, found)) yield slice(false);
+  yield slice(true);
+}
+
+/** The result so far. `kvs` has the stored key-values that were found since the last slice. */
+interface Found {
+  readonly kvs: Uint8Array[];
+  more: boolean;
+  count: number;
+}
+
+function* find(view: PastView, query: RangeQuery, found: Found): Steps {
+  if (!query.skipCount) found.count = yield* count(view, query);
+  if (query.countOnly) return;
+  yield* query.sortTarget === target.KEY ? findInKeyOrder(view, query, found) : findSorted(view, query, found);
+}
+
+function findInKeyOrder(view: PastView, query: RangeQuery, found: Found): Steps {
+  const limit = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
+  const filters = isFiltered(query);
+  let keys = 0;
+  let bytes = 0;
+  const visit = (kv: Uint8Array): boolean => {
+    if (filters && !passes(kv, query)) return true;
+    bytes += wholeLengthOf(kv);
+    found.more = keys >= limit || (query.maxBytes > 0 && bytes > query.maxBytes && keys > 0);
+    if (found.more) return false;
+    keys++;
+    found.kvs.push(kv);
+    return true;
+  };
+  return scan(view, query, { reverse: query.sortOrder === DESCEND, readsValues: !query.keysOnly, visit });
+}
+
+/** Collects the keys with their ranks, sorts them, and then reads each key again. Equal ranks stay in key order. */
+function* findSorted(view: PastView, query: RangeQuery, found: Found): Steps {
+  const { stepSize } = view.log;
+  const meter = new StepMeter(stepSize);
+  const direction = query.sortOrder === DESCEND ? -1 : 1;
+  const byValue = query.sortTarget === target.VALUE;
+  const sorter = new KeySorter(meter, byValue ? compareValues(view, direction) : undefined);
+  const limit = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
+  // As in etcd, a sort target without a sort order applies the limit first. One extra key determines `more`.
+  let left = query.sortOrder === NONE && !isFiltered(query) ? limit + 1 : Number.POSITIVE_INFINITY;
+  const visit = (kv: Uint8Array): boolean => {
+    if (!passes(kv, query)) return true;
+    sorter.add(keyOf(kv), direction * rankOf(view, kv, query.sortTarget));
+    return --left > 0;
+  };
+  for (const _ of scan(view, query, { readsValues: byValue, visit })) {
+    yield;
+    if (sorter.size > 2 * limit + stepSize.rows) yield* sorter.keepFirst(limit + 1);
+  }
+  const order = yield* sorter.sort();
+  found.more = order.length > limit;
+  for (const number of order.subarray(0, limit)) {
+    const kv = storedOf(view, sorter.key(number));
+    found.kvs.push(kv);
+    if (meter.add(1, query.keysOnly && !byValue ? 0 : wholeLengthOf(kv))) yield;
+  }
+}
+
+const front = newFront();
+/** This many bytes of a value are exact in a number. */
+const rankedValueBytes = 6;
+
+/** The number that a key-value is sorted by. For a value it stands for the first bytes, and a tie needs the rest. */
+function rankOf(view: PastView, kv: Uint8Array, sortTarget: number): number {
+  if (sortTarget === target.VALUE) {
+    const value = valueOf(view, kv);
+    let rank = 0;
+    for (let i = 0; i < rankedValueBytes; i++) rank = rank * 256 + (value[i] ?? 0);
+    return rank;
+  }
+  readFront(kv, front);
+  if (sortTarget === target.VERSION) return front.version;
+  return sortTarget === target.CREATE ? front.createRevision : front.modRevision;
+}
+
+function compareValues(view: PastView, direction: number): TieBreak {
+  return (keyA, keyB) => {
+    const a = valueOf(view, storedOf(view, keyA));
+    const b = valueOf(view, storedOf(view, keyB));
+    return { order: direction * compareBytes(a, b), bytes: a.length + b.length };
+  };
+}
+
+function storedOf(view: PastView, key: Uint8Array): Uint8Array {
+  return must(storedAt(view, key), "a key stays readable at a held revision");
+}
+
+function valueOf(view: PastView, stored: Uint8Array): Uint8Array {
+  const kv = view.log.whole(stored);
+  const { start, length } = valueSpan(kv);
+  return kv.subarray(start, start + length);
+}
+
+function runGet(view: PastView, query: RangeQuery): RangeResult {
+  const kv = storedAt(view, query.from);
+  const keys = kv === undefined || query.skipCount ? 0 : 1;
+  if (kv === undefined || query.countOnly || (isFiltered(query) && !passes(kv, query))) {
+    return { kvs: [], more: false, count: keys, lastKey: undefined };
+  }
+  return withWriter(view, query, { kvs: [encoderOf(view, query)(kv)], more: false, count: keys, lastKey: query.from });
 }
 
 /** etcd 3.7 answers keys_only from an index without leases, unless it had to read the values to sort by them. */
-function encoderOf({ whole }: RangeSource, query: RangeQuery): (kv: Uint8Array) => Uint8Array {
-  if (!query.keysOnly) return query.references === true ? (kv) => kv : whole;
+function encoderOf({ log }: PastView, query: RangeQuery): (kv: Uint8Array) => Uint8Array {
+  if (!query.keysOnly) return query.references === true ? (kv) => kv : log.whole;
   if (query.sortTarget !== target.VALUE) return withoutValue;
-  return (kv) => mvccpb.KeyValue.encode({ ...mvccpb.KeyValue.decode(whole(kv)), value: emptyBytes });
+  return (kv) => mvccpb.KeyValue.encode({ ...mvccpb.KeyValue.decode(log.whole(kv)), value: emptyBytes });
 }
 
-function runGet(source: RangeSource, query: RangeQuery): RangeResult {
-  const kv = source.get(query.from);
-  const count = kv === undefined || query.skipCount ? 0 : 1;
-  const isHidden = kv !== undefined && isFiltered(query) && !passes(mvccpb.KeyValue.decode(withoutValue(kv)), query);
-  if (kv === undefined || query.countOnly || isHidden) {
-    return { kvs: [], more: false, count, lastKey: undefined };
-  }
-  return { kvs: [encoderOf(source, query)(kv)], more: false, count, lastKey: query.from };
+function withWriter<Result extends RangeResult>({ tables }: PastView, query: RangeQuery, result: Result): Result {
+  if (query.references !== true) return result;
+  const write: WriteWhole = (kv, out, at) => writeWhole(tables.values, kv, out, at);
+  return { ...result, writeWhole: write };
 }
 
 function isFiltered(query: RangeQuery): boolean {
@@ -90,70 +205,10 @@ function isFiltered(query: RangeQuery): boolean {
   );
 }
 
-type Page = { readonly kvs: Uint8Array[]; readonly more: boolean };
-
-function directPage(source: RangeSource, query: RangeQuery): Page {
-  const kvs: Uint8Array[] = [];
-  const limit = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
-  let bytes = 0;
-  let more = false;
-  source.scan(query, query.sortOrder === DESCEND, (kv) => {
-    bytes += wholeLengthOf(kv);
-    more = kvs.length >= limit || (query.maxBytes > 0 && bytes > query.maxBytes && kvs.length > 0);
-    if (!more) kvs.push(kv);
-    return !more;
-  });
-  return { kvs, more };
-}
-
-type Row = { readonly bytes: Uint8Array; readonly kv: mvccpb.KeyValue };
-
-function decodedPage(source: RangeSource, query: RangeQuery): Page {
-  const rows: Row[] = [];
-  const limit = scanLimit(query);
-  const byValue = query.sortTarget === target.VALUE;
-  source.scan(query, false, (stored) => {
-    const bytes = byValue ? source.whole(stored) : stored;
-    const kv = mvccpb.KeyValue.decode(byValue ? bytes : withoutValue(bytes));
-    if (passes(kv, query)) rows.push({ bytes, kv });
-    return rows.length < limit;
-  });
-  const order = query.sortOrder === NONE && query.sortTarget !== target.KEY ? ASCEND : query.sortOrder;
-  if (order !== NONE) {
-    const compare = comparatorOf(query.sortTarget);
-    rows.sort((a, b) => (order === DESCEND ? compare(b.kv, a.kv) : compare(a.kv, b.kv)));
-  }
-  const more = query.limit > 0 && rows.length > query.limit;
-  const kept = more ? rows.slice(0, query.limit) : rows;
-  return { kvs: kept.map((row) => row.bytes), more };
-}
-
-/**
- * How many rows to read before sorting. As in etcd, a sort target without a sort order applies the limit first. One
- * extra row is read to determine `more`.
- */
-function scanLimit(query: RangeQuery): number {
-  return query.sortOrder === NONE && query.limit > 0 && !isFiltered(query) ? query.limit + 1 : Number.POSITIVE_INFINITY;
-}
-
-function passes(kv: mvccpb.KeyValue, query: RangeQuery): boolean {
-  if (query.minModRevision !== 0 && kv.modRevision < query.minModRevision) return false;
-  if (query.maxModRevision !== 0 && kv.modRevision > query.maxModRevision) return false;
-  if (query.minCreateRevision !== 0 && kv.createRevision < query.minCreateRevision) return false;
-  return query.maxCreateRevision === 0 || kv.createRevision <= query.maxCreateRevision;
-}
-
-type Compare = (a: mvccpb.KeyValue, b: mvccpb.KeyValue) => number;
-
-const comparators: ReadonlyMap<number, Compare> = new Map<number, Compare>([
-  [target.KEY, (a, b) => compareBytes(a.key, b.key)],
-  [target.VERSION, (a, b) => a.version - b.version],
-  [target.CREATE, (a, b) => a.createRevision - b.createRevision],
-  [target.MOD, (a, b) => a.modRevision - b.modRevision],
-  [target.VALUE, (a, b) => compareBytes(a.value, b.value)],
-]);
-
-function comparatorOf(sortTarget: number): Compare {
-  assert(comparators.has(sortTarget), "the sort target was checked", { sortTarget });
-  return must(comparators.get(sortTarget), "the sort target was checked");
+function passes(kv: Uint8Array, query: RangeQuery): boolean {
+  readFront(kv, front);
+  if (query.minModRevision !== 0 && front.modRevision < query.minModRevision) return false;
+  if (query.maxModRevision !== 0 && front.modRevision > query.maxModRevision) return false;
+  if (query.minCreateRevision !== 0 && front.createRevision < query.minCreateRevision) return false;
+  return query.maxCreateRevision === 0 || front.createRevision <= query.maxCreateRevision;
 }

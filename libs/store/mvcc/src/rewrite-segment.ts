@@ -1,22 +1,28 @@
 // Copies the records of a segment with other key-values: between the plain and the stored form, or with erased values.
 // Everything else in a record, including its state hash, stays as it is.
-import { concatBytes, lengthOfVarint, putVarint } from "@keelson/base";
 import { encodeDelta } from "./delta.ts";
+import { GrowingBytes } from "./growing-bytes.ts";
 import {
   eventCountAt,
+  flagDeleted,
   flagDelta,
+  flagPrevious,
+  isOf,
   newCursor,
   previousAt,
-  readU32,
+  recordAt,
   recordHeadBytes,
   seekEvent,
   type Segment,
   writeU32,
 } from "./segment.ts";
+import type { LoggedEvent } from "./stored-revision.ts";
 
 export interface Rewriting {
   /** Returns the replacement for a new or previous key-value. */
   readonly replace: (kv: Uint8Array) => Uint8Array;
+  /** If set, the events on other keys are copied as they are. */
+  readonly onlyKey?: Uint8Array;
   /** Whether previous key-values may become differences. */
   readonly deltas: boolean;
   /** The first and the last revision to copy; by default all. */
@@ -29,42 +35,49 @@ export interface Rewriting {
 export function rewriteSegment(segment: Segment, rewriting: Rewriting): Segment {
   const { from = 0, to = Number.POSITIVE_INFINITY, bytesMax = Number.POSITIVE_INFINITY } = rewriting;
   const first = Math.max(from, segment.first);
-  const parts: Uint8Array[] = [];
+  const out = new GrowingBytes();
   const offsets: number[] = [];
-  let length = 0;
   for (const offset of segment.offsets.slice(first - segment.first)) {
-    if (first + offsets.length > to || length >= bytesMax) break;
-    offsets.push(length);
-    length += rewriteRecord(segment.bytes.subarray(offset, offset + readU32(segment.bytes, offset)), parts, rewriting);
+    if (first + offsets.length > to || out.length >= bytesMax) break;
+    offsets.push(out.length);
+    appendRecord(out, recordAt(segment.bytes, offset), rewriting);
   }
-  return { first, bytes: concatBytes(parts), offsets };
+  return { first, bytes: out.view(), offsets };
 }
 
-/** Appends the record's parts, and returns their length. */
-function rewriteRecord(record: Uint8Array, parts: Uint8Array[], { replace, deltas }: Rewriting): number {
-  const head = new Uint8Array(record.subarray(0, recordHeadBytes));
-  const begin = parts.push(head) - 1;
+function appendRecord(out: GrowingBytes, record: Uint8Array, rewriting: Rewriting): void {
+  const { replace, onlyKey } = rewriting;
+  const start = out.length;
   const cursor = newCursor();
   cursor.at = recordHeadBytes;
+  let copiedTo = 0;
   for (let left = eventCountAt(record, 0); left > 0; left--) {
-    seekEvent(record, cursor.at, cursor);
+    const { at } = cursor;
+    seekEvent(record, at, cursor);
+    if (onlyKey !== undefined && !isOf(record, cursor, onlyKey)) continue;
+    out.append(record.subarray(copiedTo, at));
+    copiedTo = cursor.at;
     const kv = replace(record.subarray(cursor.kvStart, cursor.kvEnd));
     const replaced = previousAt(record, cursor);
-    const previous = replaced === undefined ? undefined : replace(replaced);
-    const delta = deltas && previous !== undefined ? encodeDelta(kv, previous)?.slice() : undefined;
-    const flags = delta === undefined ? cursor.flags & ~flagDelta : cursor.flags | flagDelta;
-    parts.push(Uint8Array.of(flags), varintOf(kv.length), kv);
-    const stored = delta ?? previous;
-    if (stored !== undefined) parts.push(varintOf(stored.length), stored);
+    const deleted = (cursor.flags & flagDeleted) !== 0;
+    appendEvent(out, { deleted, kv, previous: replaced && replace(replaced) }, rewriting);
   }
-  parts.push(record.subarray(cursor.at));
-  const length = parts.slice(begin).reduce((sum, part) => sum + part.length, 0);
-  writeU32(head, 0, length);
-  return length;
+  out.append(record.subarray(copiedTo));
+  writeU32(out.view(), start, out.length - start);
 }
 
-function varintOf(value: number): Uint8Array {
-  const bytes = new Uint8Array(lengthOfVarint(value));
-  putVarint(bytes, 0, value);
-  return bytes;
+/** Encodes an event whose key-values are in the form that they are to have. */
+export function appendEvent(
+  out: GrowingBytes,
+  { deleted, kv, previous }: Pick<LoggedEvent, "deleted" | "kv" | "previous">,
+  { deltas }: Pick<Rewriting, "deltas">,
+): void {
+  const delta = deltas && previous !== undefined ? encodeDelta(kv, previous) : undefined;
+  out.appendVarint((deleted ? flagDeleted : 0) | (previous ? flagPrevious : 0) | (delta ? flagDelta : 0));
+  out.appendVarint(kv.length);
+  out.append(kv);
+  const stored = delta ?? previous;
+  if (stored === undefined) return;
+  out.appendVarint(stored.length);
+  out.append(stored);
 }

@@ -61,6 +61,18 @@ export class SegmentWriter {
     return this.length >= segmentBytes;
   }
 
+  /** The bytes of the open record so far, with its number of events; undefined without one. */
+  get openRecord(): Uint8Array | undefined {
+    if (this.#record < 0) return undefined;
+    this.#writeHead();
+    return this.#slab.subarray(this.#record, this.#used);
+  }
+
+  /** The length of `openRecord`. */
+  get openRecordLength(): number {
+    return this.#used - this.#record;
+  }
+
   /** Starts a record. `hash` is the state hash of the previous one. */
   begin(revision: number, hash: number): void {
     assert(this.#record < 0, "records are not nested");
@@ -135,22 +147,19 @@ export class SegmentWriter {
       at = putVarint(slab, at + name.length, revision);
     }
     const record = this.#record;
-    writeU32(slab, record, at - record);
-    writeU32(slab, record + 8, this.#revision % two32);
-    writeU32(slab, record + 12, Math.floor(this.#revision / two32));
-    writeU32(slab, record + 16, this.#events);
+    this.#used = at;
+    this.#writeHead();
     const hash = crc32c(slab, crc32c(slab, this.#hash, trailer, at), record + 8, record + recordHeadBytes);
     writeU32(slab, record + 4, hash);
-    this.#used = at;
     this.#offsets.push(record - this.#start);
     this.#record = -1;
     return hash;
   }
 
-  /** The open segment, including an unfinished record, for readers inside a transaction. */
+  /** The open segment, including an unfinished record, for readers inside a transaction or during its pauses. */
   get open(): Segment {
     const offsets = this.#record < 0 ? this.#offsets : [...this.#offsets, this.#record - this.#start];
-    if (this.#record >= 0) writeU32(this.#slab, this.#record + 16, this.#events);
+    if (this.#record >= 0) this.#writeHead();
     return { first: this.#first, bytes: this.#slab.subarray(this.#start, this.#used), offsets };
   }
 
@@ -159,8 +168,23 @@ export class SegmentWriter {
     assert(this.#record < 0 && this.#offsets.length > 0, "a segment ends between two records");
     const segment = this.open;
     this.#offsets = [];
+    // A slab that has grown for a large revision must not be kept alive by the segments after it.
+    if (this.#slab.length > segmentSlabBytes) {
+      this.#slab = new Uint8Array(0);
+      this.#used = 0;
+    }
     this.#start = this.#used;
     return segment;
+  }
+
+  /** Fills in the open record's head, except for the state hash. */
+  #writeHead(): void {
+    const slab = this.#slab;
+    const record = this.#record;
+    writeU32(slab, record, this.#used - record);
+    writeU32(slab, record + 8, this.#revision % two32);
+    writeU32(slab, record + 12, Math.floor(this.#revision / two32));
+    writeU32(slab, record + 16, this.#events);
   }
 
   /** Caches encoded resource names, which are few and repeat. */

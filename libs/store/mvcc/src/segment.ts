@@ -71,13 +71,17 @@ export function lastOf(segment: Segment): number {
   return segment.first + segment.offsets.length - 1;
 }
 
+/** The bytes of the record at `offset`. */
+export function recordAt(bytes: Uint8Array, offset: number): Uint8Array {
+  return bytes.subarray(offset, offset + readU32(bytes, offset));
+}
+
 /** The bytes of the records of revisions from `from` to `to`, both inclusive. */
 export function recordsBetween(segment: Segment, from: number, to: number): Uint8Array[] {
   const { bytes, first, offsets } = segment;
   const records: Uint8Array[] = [];
   for (let i = Math.max(0, from - first); i < offsets.length && first + i <= to; i++) {
-    const offset = offsets[i] as number;
-    records.push(bytes.subarray(offset, offset + readU32(bytes, offset)));
+    records.push(recordAt(bytes, offsets[i] as number));
   }
   return records;
 }
@@ -123,6 +127,17 @@ export function isOf(bytes: Uint8Array, cursor: EventCursor, key: Uint8Array): b
   return true;
 }
 
+/** Compares the key of the event at the cursor with `key`. */
+export function compareKeyAt(bytes: Uint8Array, cursor: EventCursor, key: Uint8Array): number {
+  const { start, end } = keySpan(bytes, cursor.kvStart);
+  const shared = Math.min(end - start, key.length);
+  for (let i = 0; i < shared; i++) {
+    const difference = (bytes[start + i] as number) - (key[i] as number);
+    if (difference !== 0) return difference;
+  }
+  return end - start - key.length;
+}
+
 /** The record at `offset`, decoded. `whole` resolves references. */
 export function decodeRecord(
   bytes: Uint8Array,
@@ -132,12 +147,19 @@ export function decodeRecord(
   const cursor = newCursor();
   cursor.at = offset + recordHeadBytes;
   const events: StoredEvent[] = [];
-  const readers = { whole, readPrevious: whole };
   for (let left = eventCountAt(bytes, offset); left > 0; left--) {
     seekEvent(bytes, cursor.at, cursor);
-    events.push(decodeEvent(bytes, cursor, readers));
+    events.push(decodeEvent(bytes, cursor, whole));
   }
-  readVarint(bytes, cursor.at, varint);
+  const { term, cause, previous } = decodeTrailer(bytes, cursor.at);
+  assert(varint.next === offset + readU32(bytes, offset), "a record has its declared length", { offset });
+  const stateHash = stateHashAt(bytes, offset);
+  return { revision: toRevision(revisionAt(bytes, offset)), term, cause, previous, stateHash, events };
+}
+
+/** The part of a record that follows its events, at `at`. */
+export function decodeTrailer(bytes: Uint8Array, at: number): Pick<RevisionRecord, "term" | "cause" | "previous"> {
+  readVarint(bytes, at, varint);
   const term = varint.value;
   readVarint(bytes, varint.next, varint);
   const cause = bytes.subarray(varint.next, varint.next + varint.value);
@@ -150,17 +172,10 @@ export function decodeRecord(
     readVarint(bytes, nameEnd, varint);
     previous.set(name, varint.value);
   }
-  assert(varint.next === offset + readU32(bytes, offset), "a record has its declared length", { offset });
-  const stateHash = stateHashAt(bytes, offset);
-  return { revision: toRevision(revisionAt(bytes, offset)), term: toTerm(term), cause, previous, stateHash, events };
+  return { term: toTerm(term), cause, previous };
 }
 
-/** The event at the cursor. The readers turn its stored key-value, and its previous one, into whole ones. */
-export function decodeEvent(
-  bytes: Uint8Array,
-  cursor: EventCursor,
-  { whole, readPrevious }: Readonly<Record<"whole" | "readPrevious", (stored: Uint8Array) => Uint8Array>>,
-): StoredEvent {
+function decodeEvent(bytes: Uint8Array, cursor: EventCursor, whole: (stored: Uint8Array) => Uint8Array): StoredEvent {
   const kvBytes = whole(bytes.subarray(cursor.kvStart, cursor.kvEnd));
   const replaced = previousAt(bytes, cursor);
   const kv = mvccpb.KeyValue.decode(kvBytes);
@@ -169,7 +184,7 @@ export function decodeEvent(
     key: kv.key,
     kv,
     kvBytes,
-    prevKvBytes: replaced === undefined ? undefined : readPrevious(replaced),
+    prevKvBytes: replaced === undefined ? undefined : whole(replaced),
   };
 }
 

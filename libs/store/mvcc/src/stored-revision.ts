@@ -1,20 +1,35 @@
 // One revision, read in parts. A single delete can have millions of events, and gigabytes of previous values. Decoding
 // it whole would stop the member for seconds, so this decodes only what is asked for.
-import { readVarint } from "@keelson/base";
+import { compareBytes, emptyBytes, keyAfter, MinHeap } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
-import type { StoredEvent } from "./contract.ts";
-import { encodeKeyValue, leaseOf, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
-import { decodedEventBytes } from "./limits.ts";
+import type { KeyBounds, RevisionRecord, StoredEvent } from "./contract.ts";
+import { encodeKeyValue, keyOf, leaseOf, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
+import { decodedEventBytes, largeRevisionSteps, replacedSampleEvents } from "./limits.ts";
+import type { RecordIndex, Run } from "./record-index.ts";
 import {
-  decodeEvent,
-  type EventCursor,
+  compareKeyAt,
+  decodeTrailer,
   eventCountAt,
+  flagDeleted,
   newCursor,
   previousAt,
   recordHeadBytes,
+  revisionAt,
   seekEvent,
   stateHashAt,
 } from "./segment.ts";
+import type { StepSize } from "./steps.ts";
+
+/** An event as the log holds it. Its key-values may be references, which `StoredRevision.whole` resolves. */
+export interface LoggedEvent {
+  /** Its position among the events of its revision. */
+  readonly sub: number;
+  readonly deleted: boolean;
+  readonly key: Uint8Array;
+  readonly kv: Uint8Array;
+  /** Undefined if the event created the key. */
+  readonly previous: Uint8Array | undefined;
+}
 
 export type EventPage = {
   /** The number of events to skip. */
@@ -25,69 +40,176 @@ export type EventPage = {
   readonly previousValue?: Uint8Array | undefined;
 };
 
-/** It is valid until the next write to the store. */
-export class StoredRevision {
-  readonly #bytes: Uint8Array;
-  readonly #offset: number;
-  readonly #whole: (stored: Uint8Array) => Uint8Array;
+/** What a revision needs from its log. */
+export interface RevisionSource {
+  readonly stepSize: StepSize;
+  readonly whole: (stored: Uint8Array) => Uint8Array;
+  indexOf(record: Uint8Array): RecordIndex;
+}
 
-  /** `whole` resolves references to large values. */
-  constructor(bytes: Uint8Array, offset: number, whole: (stored: Uint8Array) => Uint8Array) {
-    this.#bytes = bytes;
-    this.#offset = offset;
-    this.#whole = whole;
+/** Its values can be read until the next write to the store, or for as long as the revision is held. */
+export class StoredRevision {
+  /** The bytes of the record (segment.ts). */
+  readonly record: Uint8Array;
+  readonly #source: RevisionSource;
+  #index: RecordIndex | undefined;
+
+  constructor(record: Uint8Array, source: RevisionSource) {
+    this.record = record;
+    this.#source = source;
+  }
+
+  get revision(): number {
+    return revisionAt(this.record, 0);
   }
 
   get stateHash(): number {
-    return stateHashAt(this.#bytes, this.#offset);
+    return stateHashAt(this.record, 0);
   }
 
   get eventCount(): number {
-    return eventCountAt(this.#bytes, this.#offset);
+    return eventCountAt(this.record, 0);
   }
 
-  /** The cause is stored behind the events, so reading it passes over all of them. */
-  readCause(): Uint8Array {
-    const varint = { value: 0, next: 0 };
-    readVarint(this.#bytes, this.#cursorBefore(this.eventCount).at, varint); // the term
-    readVarint(this.#bytes, varint.next, varint);
-    return this.#bytes.subarray(varint.next, varint.next + varint.value);
+  /** Whether decoding it whole would take more than a step. Such a revision must be read through this class. */
+  get isLarge(): boolean {
+    const { rows, bytes } = this.#source.stepSize;
+    return this.eventCount > rows || (this.eventCount > 1 && this.exceeds(largeRevisionSteps * bytes));
+  }
+
+  /** The bytes behind the events, which `readTrailer` decodes. */
+  get trailer(): Uint8Array {
+    return this.record.subarray(this.#indexed().eventsEnd);
+  }
+
+  readTrailer(): Pick<RevisionRecord, "term" | "cause" | "previous"> {
+    return decodeTrailer(this.trailer, 0);
+  }
+
+  /** The whole key-value for one of an event's. */
+  whole(stored: Uint8Array): Uint8Array {
+    return this.#source.whole(stored);
   }
 
   /** Whether its decoded events would take more memory. The time that this takes is bounded by `bytesMax`. */
   exceeds(bytesMax: number): boolean {
-    const cursor = this.#cursorBefore(0);
-    let size = 0;
-    for (let left = this.eventCount; left > 0 && size <= bytesMax; left--) {
-      seekEvent(this.#bytes, cursor.at, cursor);
-      const previous = previousAt(this.#bytes, cursor);
-      size += decodedEventBytes + wholeLengthOf(this.#bytes.subarray(cursor.kvStart, cursor.kvEnd));
-      if (previous !== undefined) size += wholeLengthOf(previous);
+    let size = this.eventCount * decodedEventBytes;
+    for (const event of this.events()) {
+      if (size > bytesMax) break;
+      size += wholeBytesOf(event);
     }
     return size > bytesMax;
   }
 
+  /** The bytes of the previous values that are stored apart. With very many events it is estimated from a sample. */
+  measureReplaced(): number {
+    const stride = Math.ceil(this.eventCount / replacedSampleEvents);
+    let bytes = 0;
+    for (let sub = 0; sub < this.eventCount; sub += stride) {
+      const [event] = this.events(sub);
+      if (event?.previous !== undefined) bytes += stride * (wholeLengthOf(event.previous) - event.previous.length);
+    }
+    return bytes;
+  }
+
+  /** The events in order, from the position `first` on. */
+  events(first = 0): Generator<LoggedEvent, void> {
+    const place = first === 0 ? { sub: 0, at: recordHeadBytes } : this.#indexed().placeBefore(first);
+    return this.#read({ ...place, end: this.eventCount }, first);
+  }
+
+  /** The events on the keys of a range, in order. It takes time in proportion to their number. */
+  *eventsIn({ from, to }: KeyBounds): Generator<LoggedEvent, void> {
+    for (const run of this.#indexed().runsFrom(this.record, from)) {
+      for (const event of this.#read(run, this.#skipBelow(run, from))) {
+        if (to !== undefined && compareBytes(event.key, to) >= 0) break;
+        yield event;
+      }
+    }
+  }
+
+  /** The first event on a key. A transaction can put a key and then delete it. */
+  firstEventOn(key: Uint8Array): LoggedEvent | undefined {
+    const [event] = this.eventsIn({ from: key, to: keyAfter(key) });
+    return event;
+  }
+
+  /** The first and the last key of each sorted run. The lowest and the highest key are among them. */
+  outerKeys(): Uint8Array[] {
+    return this.#indexed()
+      .runsFrom(this.record, emptyBytes)
+      .flatMap(({ sub, end }) => [sub, end - 1].flatMap((position) => this.events(position).next().value?.key ?? []));
+  }
+
+  /** The events ordered by key, and those of one key by position. */
+  *eventsByKey(): Generator<LoggedEvent, void> {
+    type Head = { readonly event: LoggedEvent; readonly rest: Iterator<LoggedEvent, void> };
+    const heads = new MinHeap<Head>((a, b) => compareBytes(a.event.key, b.event.key) || a.event.sub - b.event.sub);
+    const advance = (rest: Head["rest"]): void => {
+      const next = rest.next();
+      if (next.done !== true) heads.push({ event: next.value, rest });
+    };
+    for (const run of this.#indexed().runsFrom(this.record, emptyBytes)) advance(this.#read(run, run.sub));
+    for (let head = heads.pop(); head !== undefined; head = heads.pop()) {
+      yield head.event;
+      advance(head.rest);
+    }
+  }
+
+  /** Reads an event's values. `previousValue` takes the place of the previous one. */
+  decode({ deleted, key, kv, previous }: LoggedEvent, previousValue?: Uint8Array): StoredEvent {
+    const kvBytes = this.whole(kv);
+    const prevKvBytes =
+      previous && (previousValue === undefined ? this.whole(previous) : withValue(previous, previousValue));
+    return { type: deleted ? "delete" : "put", key, kv: mvccpb.KeyValue.decode(kvBytes), kvBytes, prevKvBytes };
+  }
+
   /** At least one event, unless `first` is past the last. */
   readEvents({ first, bytesMax, previousValue }: EventPage): readonly StoredEvent[] {
-    const readPrevious =
-      previousValue === undefined ? this.#whole : (stored: Uint8Array) => withValue(stored, previousValue);
-    const cursor = this.#cursorBefore(Math.min(first, this.eventCount));
     const events: StoredEvent[] = [];
-    for (let size = 0; first + events.length < this.eventCount && (size < bytesMax || size === 0);) {
-      seekEvent(this.#bytes, cursor.at, cursor);
-      const event = decodeEvent(this.#bytes, cursor, { whole: this.#whole, readPrevious });
+    let size = 0;
+    for (const logged of this.events(first)) {
+      const event = this.decode(logged, previousValue);
       events.push(event);
       size += decodedEventBytes + event.kvBytes.length + (event.prevKvBytes?.length ?? 0);
+      if (size >= bytesMax) break;
     }
     return events;
   }
 
-  #cursorBefore(index: number): EventCursor {
-    const cursor = newCursor();
-    cursor.at = this.#offset + recordHeadBytes;
-    for (let left = index; left > 0; left--) seekEvent(this.#bytes, cursor.at, cursor);
-    return cursor;
+  #indexed(): RecordIndex {
+    return (this.#index ??= this.#source.indexOf(this.record));
   }
+
+  /** The position of the run's first event whose key is not below `key`. */
+  #skipBelow({ sub: first, at, end }: Run, key: Uint8Array): number {
+    const cursor = newCursor();
+    cursor.at = at;
+    for (let sub = first; sub < end; sub++) {
+      seekEvent(this.record, cursor.at, cursor);
+      if (compareKeyAt(this.record, cursor, key) >= 0) return sub;
+    }
+    return end;
+  }
+
+  /** The events of a stretch, without those before the position `first`. */
+  *#read({ sub: start, at, end }: Run, first: number): Generator<LoggedEvent, void> {
+    const { record } = this;
+    const cursor = newCursor();
+    cursor.at = at;
+    for (let sub = start; sub < end; sub++) {
+      seekEvent(record, cursor.at, cursor);
+      if (sub < first) continue;
+      const kv = record.subarray(cursor.kvStart, cursor.kvEnd);
+      const deleted = (cursor.flags & flagDeleted) !== 0;
+      yield { sub, deleted, key: keyOf(kv), kv, previous: previousAt(record, cursor) };
+    }
+  }
+}
+
+/** The size of an event's key-values with their values. */
+export function wholeBytesOf({ kv, previous }: LoggedEvent): number {
+  return wholeLengthOf(kv) + (previous === undefined ? 0 : wholeLengthOf(previous));
 }
 
 function withValue(stored: Uint8Array, value: Uint8Array): Uint8Array {

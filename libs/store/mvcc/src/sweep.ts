@@ -2,45 +2,47 @@
 // first event after R). So the sweep deletes the oldest segments with their history and tombstone rows, in bounded
 // steps. A segment is deleted only when all of it is compacted. A large value is deleted as soon as the event that
 // replaced it is compacted, because one small segment may refer to hundreds of them.
-import { assert } from "@keelson/base";
-import { changesOf, replacedIn } from "./changes.ts";
-import { keyOf } from "./key-value-bytes.ts";
 import { decodeU64 } from "./row-keys.ts";
-import { lastOf } from "./segment.ts";
+import { lastOf, recordsBetween } from "./segment.ts";
+import type { Steps } from "./steps.ts";
 import type { StoreParts } from "./store-parts.ts";
+import { StoredRevision } from "./stored-revision.ts";
 import type { Tables } from "./tables.ts";
 import { deleteValue } from "./value-rows.ts";
 
-export interface SweepStep {
-  /** Earlier revisions are already deleted, or share a segment with later ones. */
-  readonly from: number;
-  /** Revisions from here on stay. */
-  readonly to: number;
-  /** Each change and each segment counts as one row. */
-  readonly maxRows: number;
+export interface SweepProgress {
+  /** Revisions from here on must stay. It may change between two steps. */
+  end(): number;
+  /** Reports that the revisions below this one can no longer be read. */
+  reached(revision: number): void;
 }
 
-/** Deletes segments that end below `to`. Returns the revision to resume at, which is `to` when done. */
-export function sweepRows({ tables, log, history }: StoreParts, step: SweepStep): number {
-  assert(step.maxRows > 0, "a step removes something");
-  let rows = 0;
-  for (let from = step.from; from < step.to;) {
-    const segment = log.segmentFrom(from);
-    if (segment === undefined || segment.first >= step.to) break;
-    const staysInPart = lastOf(segment) >= step.to;
-    if (rows >= step.maxRows && !staysInPart) return segment.first;
-    if (log.values !== undefined) for (const kv of replacedIn(segment, from, step.to - 1)) deleteValue(log.values, kv);
-    if (staysInPart) break;
-    for (const { kv, deleted, revision } of changesOf(segment)) {
-      if (deleted) dropTombstone(tables, keyOf(kv), revision);
-      rows++;
+/**
+ * Deletes what lies below the end, and yields after each event. A segment's revisions are given up before its first row
+ * is deleted, because a large one takes many steps. The sweep always begins at the oldest segment, so it also finishes
+ * one that a restart interrupted.
+ */
+export function* sweepSteps({ tables, log, history }: StoreParts, progress: SweepProgress): Steps {
+  for (let segment = log.segmentFrom(0); segment !== undefined; segment = log.segmentFrom(lastOf(segment) + 1)) {
+    if (segment.first >= progress.end()) break;
+    const to = Math.min(progress.end(), lastOf(segment) + 1);
+    progress.reached(to);
+    const staysInPart = lastOf(segment) >= to;
+    for (const record of recordsBetween(segment, segment.first, to - 1)) {
+      const stored = new StoredRevision(record, log);
+      for (const { deleted, key, kv, previous } of stored.events()) {
+        if (log.values !== undefined && previous !== undefined) deleteValue(log.values, previous);
+        if (!staysInPart) {
+          if (deleted) dropTombstone(tables, key, stored.revision);
+          history.remove(kv, segment.first);
+        }
+        yield;
+      }
     }
-    history.removeSegment(segment);
-    log.remove(segment.first);
-    rows++;
-    from = lastOf(segment) + 1;
+    if (staysInPart) return;
+    log.remove(segment);
   }
-  return step.to;
+  progress.reached(progress.end());
 }
 
 /** Deletes the tombstone of this deletion, but keeps that of a later one. */

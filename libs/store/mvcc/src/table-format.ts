@@ -2,6 +2,7 @@
 // tables whose row begins with a number that it does not know.
 //
 //   2: full index │ 3: sparse index, then a u64 (history-index.ts) │ 4: separate values, then one of the other two
+//   5: a transaction is unfinished (undo-log.ts), then one of the other three
 import { AppError, concatBytes } from "@keelson/base";
 import type { HistoryIndexKind } from "./history-index.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
@@ -17,25 +18,31 @@ export interface TableFormat {
 }
 
 const formatKey = new Uint8Array([0]);
-const formats = { full: 2, sparse: 3, separate: 4 } as const;
+const formats = { full: 2, sparse: 3, separate: 4, unfinished: 5 } as const;
 
 /** The format of existing tables. Throws AppError `store.other-format` for one that would be misread. */
 export function readFormat(tables: Tables): TableFormat {
-  const row = tables.meta.get(formatKey) ?? new Uint8Array([1]);
+  const marked = tables.meta.get(formatKey) ?? new Uint8Array([1]);
+  const row = marked[0] === formats.unfinished ? marked.subarray(1) : marked;
   const valueLayout = row[0] === formats.separate ? "separate" : "inline";
   const index = valueLayout === "separate" ? row.subarray(1) : row;
   if (index[0] === formats.full) return { historyIndex: "full", fullUpTo: 0, valueLayout };
   if (index[0] === formats.sparse) return { historyIndex: "sparse", fullUpTo: decodeU64(index, 1), valueLayout };
   throw new AppError(
     "store.other-format",
-    `the data directory has tables of format ${row[0]}, this version reads format ${formats.full} to ${formats.separate}: ` +
+    `the data directory has tables of format ${row[0]}, this version reads format ${formats.full} to ${formats.unfinished}: ` +
       "start the version that wrote it, save a snapshot with etcdctl, and restore that here",
   );
 }
 
-/** Call it inside a write. */
-export function writeFormat(tables: Tables, { historyIndex, fullUpTo, valueLayout }: TableFormat): void {
-  const parts: Uint8Array[] = valueLayout === "separate" ? [Uint8Array.of(formats.separate)] : [];
+/** Call it inside a write. Releases that cannot undo an unfinished transaction must reject the tables meanwhile. */
+export function writeFormat(
+  tables: Tables,
+  { historyIndex, fullUpTo, valueLayout }: TableFormat,
+  { isUnfinished }: { readonly isUnfinished: boolean },
+): void {
+  const parts: Uint8Array[] = isUnfinished ? [Uint8Array.of(formats.unfinished)] : [];
+  if (valueLayout === "separate") parts.push(Uint8Array.of(formats.separate));
   parts.push(Uint8Array.of(formats[historyIndex]));
   if (historyIndex === "sparse") parts.push(encodeU64(fullUpTo));
   tables.meta.put(formatKey, concatBytes(parts));

@@ -11,6 +11,6 @@ test("tables of the same format are opened, those of another are refused with wh
   const meta = storage.table("a.meta");
   storage.write(() => meta.delete(new Uint8Array([0])));
   expect(() => new MvccStore(storage, "a")).toThrow(/tables of format 1, this version reads format 2.*snapshot/);
-  storage.write(() => meta.put(new Uint8Array([0]), new Uint8Array([5])));
-  expect(() => new MvccStore(storage, "a")).toThrow(/format 5/);
+  storage.write(() => meta.put(new Uint8Array([0]), new Uint8Array([6])));
+  expect(() => new MvccStore(storage, "a")).toThrow(/format 6/);
 });

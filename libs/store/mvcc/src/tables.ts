@@ -22,7 +22,7 @@ export interface Tables {
   readonly counts: WideTable;
   /** resource -> last revision that touched it. */
   readonly heads: OrderedTable;
-  /** The one row of storepb.MetaRow. */
+  /** The format row, the row of storepb.MetaRow, and the rows of undo-log.ts. */
   readonly meta: OrderedTable;
   /** lease id -> storepb.LeaseRow. */
   readonly leases: OrderedTable;

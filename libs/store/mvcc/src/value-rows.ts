@@ -3,8 +3,16 @@
 // no old pages. A value is deleted when the event that replaced it is swept.
 import { allocateBytes, assert } from "@keelson/base";
 import { keyOf, keySpan, modRevisionOf, referenceTo, tagValue, valueSpan, wholeLengthOf } from "./key-value-bytes.ts";
-import { leafRowBytesMax, pageBytes, pageHeadBytes, separateValueBytesMin } from "./limits.ts";
+import {
+  inlineRecordSteps,
+  leafRowBytesMax,
+  movedValueBytesMin,
+  pageBytes,
+  pageHeadBytes,
+  separateValueBytesMin,
+} from "./limits.ts";
 import { valueKey } from "./row-keys.ts";
+import type { StepSize } from "./steps.ts";
 import type { WideTable } from "./wide-table.ts";
 
 /** What names a value's rows. */
@@ -39,6 +47,30 @@ export function separated(values: WideTable, kv: Uint8Array): Uint8Array {
   if (!isLarge(length)) return kv;
   if (!hasValue(values, kv)) putValue(values, nameOf(kv), kv.subarray(start, start + length));
   return referenceTo(kv);
+}
+
+/**
+ * The form in which a deletion's event keeps the stored key-value that it removed. In a record that is long already, a
+ * small value gets rows of its own too. Every reader resolves a reference of any length, and the sweep deletes its rows.
+ */
+export function keptByDeletion(
+  values: WideTable,
+  stored: Uint8Array,
+  record: { readonly bytes: number; readonly stepSize: StepSize },
+): Uint8Array {
+  if (record.bytes < inlineRecordSteps * record.stepSize.bytes) return stored;
+  const { start, length, isReference } = valueSpan(stored);
+  if (isReference || length < movedValueBytesMin) return stored;
+  putValue(values, nameOf(stored), stored.subarray(start, start + length));
+  return referenceTo(stored);
+}
+
+/** Reverts `keptByDeletion`. */
+export function rejoined(values: WideTable, kept: Uint8Array): Uint8Array {
+  if (isLarge(valueSpan(kept).length)) return kept;
+  const stored = whole(values, kept);
+  deleteValue(values, kept);
+  return stored;
 }
 
 /** False once the value of this key-value has been swept. */

@@ -1,18 +1,26 @@
 // A write transaction. All its changes share one revision, each with its own sub-revision. Changes go to the tables and
 // the event log immediately, so later reads in the transaction see them. The store's revision advances at `commit`,
-// unless nothing changed. Each store reuses one instance, always inside one storage write.
+// unless nothing changed. Each store reuses one instance.
+//
+// A transaction that was begun with `mayPause` can span several storage writes. Readers do not see it until `commit`,
+// because they read at the store's revision (history.ts), and a crash does not leave a part of it (undo-log.ts).
+import { assert, crc32c, keyAfter, must } from "@keelson/base";
 import { resourceOfKey } from "@keelson/wire";
+import type { KeyBounds } from "./contract.ts";
 import type { EventLog } from "./event-log.ts";
 import type { HistoryIndex } from "./history-index.ts";
 import type { KeyCounts } from "./key-counts.ts";
-import { type KeyValueFields, type KeyValueFront, keyOf, leaseOf, readFront } from "./key-value-bytes.ts";
+import { type KeyValueFields, keyOf, leaseOf, newFront, readFront } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
 import { encodeU64 } from "./row-keys.ts";
+import { recordHeadBytes } from "./segment.ts";
 import type { PreviousHead } from "./segment-writer.ts";
 import type { StoreParts } from "./store-parts.ts";
 import type { Tables } from "./tables.ts";
+import type { UndoLog } from "./undo-log.ts";
+import { keptByDeletion } from "./value-rows.ts";
 
-/** What a transaction changes besides rows; owned by the store. */
+/** What a transaction changes besides rows; owned by the store. They change only at `commit`. */
 export interface StoreCounters {
   revision: number;
   stateHash: number;
@@ -25,6 +33,13 @@ export interface StoreCounters {
 export interface TxnOrigin {
   readonly term: number;
   readonly cause: Uint8Array;
+}
+
+export interface TxnOptions {
+  /** Whether `pause` may be called. */
+  readonly mayPause?: boolean;
+  /** A change of other state that is part of the transaction, to be added to the state hash before its events. */
+  readonly alsoHashed?: Uint8Array;
 }
 
 export interface PutInput {
@@ -45,22 +60,22 @@ export class WriteTxn {
   readonly #history: HistoryIndex;
   readonly #counts: KeyCounts;
   readonly #counters: StoreCounters;
-  readonly #front: KeyValueFront = {
-    createRevision: 0,
-    modRevision: 0,
-    version: 0,
-    keyLength: 0,
-    valueLength: 0,
-    hasLease: false,
-  };
+  readonly #undo: UndoLog;
+  readonly #front = newFront();
+  /** The resources that were touched, in order, and the same as a set once there are several. */
   #previous: PreviousHead[] = [];
+  #resources: Set<string> | undefined;
+  #hashBefore = 0;
+  #liveBytes = 0;
+  /** The bytes of the record that the undo log has; undefined if the transaction may not pause. */
+  #savedBytes: number | undefined;
   #revision = 0;
   #origin: TxnOrigin = { term: 0, cause: nothing };
   #events = 0;
-  /** Keys that changed the lease they are attached to, in order; 0n is no lease. */
-  leaseChanges: LeaseChange[] = [];
+  #leaseChanges: LeaseChange[] = [];
 
-  constructor({ tables, log, history, counts }: StoreParts, counters: StoreCounters) {
+  constructor({ tables, log, history, counts, undo }: StoreParts, counters: StoreCounters) {
+    this.#undo = undo;
     this.#tables = tables;
     this.#log = log;
     this.#history = history;
@@ -78,24 +93,41 @@ export class WriteTxn {
     return this.#events > 0 ? this.#revision : this.#revision - 1;
   }
 
-  begin(origin: TxnOrigin): void {
+  get mayPause(): boolean {
+    return this.#savedBytes !== undefined;
+  }
+
+  begin(origin: TxnOrigin, { mayPause = false, alsoHashed }: TxnOptions): void {
+    const { revision, stateHash, liveBytes } = this.#counters;
     this.#origin = origin;
-    this.#revision = this.#counters.revision + 1;
+    this.#revision = revision + 1;
     this.#events = 0;
     this.#previous = [];
-    if (this.leaseChanges.length > 0) this.leaseChanges = [];
-    this.#log.begin(this.#revision, this.#counters.stateHash);
+    this.#resources = undefined;
+    this.#hashBefore = alsoHashed === undefined ? stateHash : crc32c(alsoHashed, stateHash);
+    this.#liveBytes = liveBytes;
+    this.#savedBytes = mayPause ? recordHeadBytes : undefined;
+    // During a pause the earlier revisions must be stored without this one, so they cannot share its segment.
+    if (mayPause) this.#log.closeSegment();
+    this.#log.begin(this.#revision, this.#hashBefore);
   }
 
-  /** Sets a key; returns its encoded key-value before. */
-  put(input: PutInput): Uint8Array | undefined {
-    const stored = this.#tables.current.get(input.key);
-    const before = stored === undefined ? undefined : this.#log.whole(stored);
-    this.set(input);
-    return before;
+  /** Ends a step. The storage may then commit what the transaction has changed so far. */
+  pause(): void {
+    assert(this.#savedBytes !== undefined, "the transaction may pause");
+    const record = must(this.#log.openRecord, "a record is open");
+    if (record.length > this.#savedBytes) this.#undo.push(record.slice(this.#savedBytes));
+    this.#savedBytes = record.length;
   }
 
-  /** As `put`, without reading the previous value. A transaction sets a key at most once. */
+  /** The keys that have changed their lease since the last call, in order; 0n is no lease. */
+  takeLeaseChanges(): readonly LeaseChange[] {
+    const changes = this.#leaseChanges;
+    if (changes.length > 0) this.#leaseChanges = [];
+    return changes;
+  }
+
+  /** Sets a key. A transaction sets a key at most once. */
   set({ key, value, lease }: PutInput): void {
     const before = this.#tables.current.get(key);
     const front = this.#front;
@@ -113,40 +145,45 @@ export class WriteTxn {
     this.#set(kv, before);
   }
 
-  /** Removes the keys of a range in key order; returns their encoded key-values before. */
-  deleteRange(from: Uint8Array, to: Uint8Array | undefined): Uint8Array[] {
-    return this.#deleteRange(from, to).map(this.#log.whole);
+  /** Removes the keys of a range in key order, and yields each stored key-value. The caller may pause after any. */
+  *dropRange({ from, to }: KeyBounds): Generator<Uint8Array, void> {
+    const limit = this.#log.stepSize.rows;
+    for (let next = from; ;) {
+      const page = [...this.#tables.current.range(next, to, { limit })];
+      for (const { key, value } of page) {
+        this.#delete(key, value);
+        yield value;
+      }
+      const last = page[limit - 1];
+      if (last === undefined) return;
+      next = keyAfter(last.key);
+    }
   }
 
-  /** As `deleteRange`, without reading the values; returns the number of keys. */
-  dropRange(from: Uint8Array, to: Uint8Array | undefined): number {
-    return this.#deleteRange(from, to).length;
-  }
-
-  /** Removes one key; returns its encoded key-value before, undefined if there was none. */
-  delete(key: Uint8Array): Uint8Array | undefined {
-    const before = this.#tables.current.get(key);
-    if (before === undefined) return undefined;
-    this.#delete(key, before);
-    return this.#log.whole(before);
-  }
-
-  /** As `delete`, without reading the value; returns whether the key existed. */
-  drop(key: Uint8Array): boolean {
+  /** Removes one key, and returns its stored key-value; undefined if there was none. */
+  drop(key: Uint8Array): Uint8Array | undefined {
     const before = this.#tables.current.get(key);
     if (before !== undefined) this.#delete(key, before);
-    return before !== undefined;
+    return before;
   }
 
   /** Ends the transaction; true when it made a revision. */
   commit(): boolean {
+    const counters = this.#counters;
     if (this.#events === 0) {
       this.#log.abandon();
+      counters.stateHash = this.#hashBefore;
       return false;
     }
     const { term, cause } = this.#origin;
-    this.#counters.stateHash = this.#log.commit({ term, cause, previous: this.#previous });
-    this.#counters.revision = this.#revision;
+    counters.stateHash = this.#log.commit({ term, cause, previous: this.#previous });
+    counters.revision = this.#revision;
+    counters.liveBytes = this.#liveBytes;
+    for (const { resource } of this.#previous) {
+      counters.heads.set(resource, this.#revision);
+      counters.headsChanged.add(resource);
+    }
+    this.#undo.clear();
     return true;
   }
 
@@ -158,17 +195,11 @@ export class WriteTxn {
     this.#tables.current.put(key, kvBytes);
     this.#history.add(key, kv.version, this.#log.openFirst);
     if (before === undefined) this.#created(key);
-    else this.#counters.liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
-    this.#counters.liveBytes += liveBytesPerKey + key.length + value.length;
+    else this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
+    this.#liveBytes += liveBytesPerKey + key.length + value.length;
     const leaseBefore = before !== undefined && front.hasLease ? leaseOf(before) : 0n;
-    if (leaseBefore !== lease) this.leaseChanges.push({ key: keyOf(kvBytes), from: leaseBefore, to: lease });
+    if (leaseBefore !== lease) this.#leaseChanges.push({ key: keyOf(kvBytes), from: leaseBefore, to: lease });
     this.#touched(key);
-  }
-
-  #deleteRange(from: Uint8Array, to: Uint8Array | undefined): Uint8Array[] {
-    const deleted = [...this.#tables.current.range(from, to)];
-    for (const { key, value } of deleted) this.#delete(key, value);
-    return deleted.map((entry) => entry.value);
   }
 
   #delete(key: Uint8Array, before: Uint8Array): void {
@@ -176,13 +207,15 @@ export class WriteTxn {
     readFront(before, front);
     const revision = this.#revision;
     const kv = { key, createRevision: 0, modRevision: revision, version: 0, value: nothing, lease: 0n };
-    const ownKey = keyOf(this.#log.event(true, kv, before));
+    const { values, stepSize, openRecordLength: bytes } = this.#log;
+    const kept = values === undefined ? before : keptByDeletion(values, before, { bytes, stepSize });
+    const ownKey = keyOf(this.#log.event(true, kv, kept));
     this.#tables.current.delete(ownKey);
     this.#counts.removed(ownKey);
-    this.#counters.liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
+    this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
     this.#history.add(key, 0, this.#log.openFirst);
     this.#tables.graves.put(ownKey, encodeU64(revision));
-    if (front.hasLease) this.leaseChanges.push({ key: ownKey, from: leaseOf(before), to: 0n });
+    if (front.hasLease) this.#leaseChanges.push({ key: ownKey, from: leaseOf(before), to: 0n });
     this.#touched(key);
   }
 
@@ -194,13 +227,15 @@ export class WriteTxn {
 
   #touched(key: Uint8Array): void {
     this.#events++;
-    const { heads, headsChanged } = this.#counters;
     const resource = resourceOfKey(key);
-    const revision = heads.get(resource) ?? 0;
-    if (revision === this.#revision) return;
-    this.#previous.push({ resource, revision });
-    heads.set(resource, this.#revision);
-    headsChanged.add(resource);
+    const previous = this.#previous;
+    if (previous.length > 0) {
+      if (previous.at(-1)?.resource === resource) return;
+      this.#resources ??= new Set(previous.map((head) => head.resource));
+      if (this.#resources.has(resource)) return;
+      this.#resources.add(resource);
+    }
+    previous.push({ resource, revision: this.#counters.heads.get(resource) ?? 0 });
   }
 }
 

@@ -15,16 +15,8 @@ import {
   stepDown,
 } from "./core.ts";
 import type { Effect } from "./effects.ts";
-import {
-  campaign,
-  onPeerGone,
-  onVoteRequest,
-  onVoteResponse,
-  quietTicks,
-  hasLiveLeader,
-  tickElection,
-  tickLeader,
-} from "./election.ts";
+import { campaign, hasLiveLeader, onPeerGone, onVoteRequest, onVoteResponse } from "./election.ts";
+import { quietTicks, tickElection, tickLeader } from "./election.ts";
 import { type Entry, entryBytes, type HardState, type LogPosition, type Proposal, type SnapshotMark } from "./entry.ts";
 import { onSnapshotInstalled, onSnapshotSent, onSnapshotOffer, wantedAfter } from "./snapshots.ts";
 import { learnerReadyFraction, uncommittedBytesMax } from "./limits.ts";
@@ -45,7 +37,7 @@ import {
   onRejected,
   sendTimeoutNowWhenCaughtUp,
 } from "./replication.ts";
-import { takeEffects } from "./take-effects.ts";
+import { committedAfter, takeEffects } from "./take-effects.ts";
 
 export interface RaftOptions {
   readonly id: MemberId;
@@ -155,6 +147,11 @@ export class Raft {
   /** The term of the entry at `index`, or undefined when this log does not hold it. */
   termAt(index: number): number | undefined {
     return this.#core.log.termAt(index);
+  }
+
+  /** The next batch of committed entries after `index`, which is not below the applied one. They stay unapplied. */
+  committedAfter(index: number): readonly Entry[] {
+    return committedAfter(this.#core, index);
   }
 
   /**

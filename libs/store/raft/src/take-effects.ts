@@ -63,6 +63,11 @@ function takeHardState(core: Core, writing: boolean): HardState | undefined {
   return current;
 }
 
+/** The next batch of committed entries after `index`, whether or not this member's own copy is durable. */
+export function committedAfter({ log }: Core, index: number): readonly Entry[] {
+  return log.slice(index + 1, log.committed, commitLimits);
+}
+
 /** The next batch of entries that are committed and locally durable. Empty until the previous batch is applied. */
 function takeCommitted(core: Core): readonly Entry[] {
   const { log, applying } = core;

@@ -32,8 +32,18 @@ export interface StateMachineSnapshot extends SnapshotPosition {
 export interface ReplicatedStateMachine {
   /** The last applied index (0 when empty). Read at startup to decide where replay begins. */
   readonly appliedIndex: LogIndex;
-  /** Applies a whole batch in one storage transaction, together with its last index. Must not throw for a bad payload. */
+  /**
+   * Applies entries in one storage transaction, together with the last one's index. It may stop early, even within the
+   * first entry, as `appliedIndex` then shows, and is later called with the rest. Must not throw for a bad payload.
+   */
   apply(entries: readonly CommittedEntry[]): void;
+  /** After `apply` stopped early: calls back, in a later turn, when it can go on. By default that is the next turn. */
+  whenReady?(callback: () => void): void;
+  /**
+   * After `apply` stopped early: shows the committed entries that wait, each once and in order. Returns the indexes of
+   * those whose outcome is known already. Their proposals count as applied, although `apply` still gets the entries.
+   */
+  foresee?(entries: readonly CommittedEntry[]): readonly LogIndex[];
   /**
    * Makes everything applied so far durable. WAL segments are removed only afterwards. With `soon` it waits for the
    * state machine's next periodic commit instead of forcing one.

@@ -38,6 +38,8 @@ export const electionRoundMaxMs = 10_000;
 export const termsBeforeBackoff = 2;
 /** The longest extension of a request's timeout while commits are slow. */
 export const requestExtensionMaxMs = 25_000;
+/** The same while the state machine works on a large entry (applier.ts). */
+export const applyExtensionMaxMs = 120_000;
 /** A write that takes longer (or the election timeout, if that is more) is stalled. */
 export const diskStallMs = 500;
 /** A leader's disk counts as slow or stalled only if it takes this multiple of the followers' peak latency. */

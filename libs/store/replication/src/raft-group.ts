@@ -360,9 +360,10 @@ class Group implements RaftGroup {
   #expireRequests(nowMs: number): void {
     const { member, proposals, reads } = this.#parts;
     const { requestExtensionMs } = this.#adaptiveTimeout;
-    proposals.expire(nowMs - requestExtensionMs);
+    const dueMs = nowMs - requestExtensionMs - member.applier.extensionMs(nowMs);
+    proposals.expire(dueMs);
     reads.expire(nowMs, member.cachedStatus.leader !== undefined, requestExtensionMs);
-    this.#applyWaiters.expire(nowMs - requestExtensionMs);
+    this.#applyWaiters.expire(dueMs);
   }
 
   /** Ticks until the next wake-up. A member that is busy or starved of CPU defers none. */

@@ -1,9 +1,10 @@
 // The main loop of one member, which drives the Raft core. Inputs (messages, ticks, proposals, write completions) enter
 // the core as they arrive. Once per turn of the event loop its effects are executed: send, persist, apply. Inputs that
 // arrive together form one batch, and no tick or message waits for the disk.
-import { AppError, logIndex, must, term as toTerm } from "@keelson/base";
+import { AppError, logIndex, term as toTerm } from "@keelson/base";
 import { type Effect, type Entry, type PersistEffect, Raft, type RaftView } from "@keelson/raft";
 import type { WalRecord } from "@keelson/wal";
+import { Applier } from "./applier.ts";
 import type { RaftGroupOptions, RaftStatus } from "./contract.ts";
 import type { Handover } from "./handover.ts";
 import type { Member, MemberId } from "./member.ts";
@@ -18,7 +19,6 @@ import type { ReadTracker } from "./read-tracker.ts";
 import { type SnapshotHeader, withStallTimeout } from "./snapshot-header.ts";
 import { validateMemberChange } from "./validate-member-change.ts";
 import { snapshotRetryMs, removedLingerMs } from "./limits.ts";
-import { readCommitted } from "./read-committed.ts";
 import type { WalWriter } from "./wal-writer.ts";
 
 export interface MemberParts {
@@ -39,6 +39,7 @@ export class RaftMember {
   readonly #parts: MemberParts;
   readonly #intake = new ProposalIntake();
   readonly #outbox: Outbox;
+  readonly applier: Applier;
   /** The prefix of the entries that this process proposes. */
   readonly #mark: Uint8Array;
   readonly #statusCallbacks = new Set<(status: RaftStatus) => void>();
@@ -64,6 +65,13 @@ export class RaftMember {
     this.#members = parts.members;
     this.#confIndex = parts.confIndex;
     this.#appliedTerm = parts.raft.termAt(parts.raft.view().applied) ?? 0;
+    this.applier = new Applier({
+      ...parts,
+      position: () => ({ mark: this.#mark, members: this.#members, confIndex: this.#confIndex }),
+      onMembers: (members) => this.#adoptMembers(members),
+      onApplied: (last) => this.#applied(last),
+      guarded: (step) => this.#unlessEnded(step),
+    });
   }
 
   get raft(): Raft {
@@ -105,13 +113,16 @@ export class RaftMember {
     this.#scheduled = true;
     this.#parts.options.clock.soon(() => {
       this.#scheduled = false;
-      if (this.#ended) return;
-      try {
-        this.#turn();
-      } catch (error) {
-        this.fatal(error);
-      }
+      this.#unlessEnded(() => this.#turn());
     });
+  }
+
+  #unlessEnded(step: () => void): void {
+    try {
+      if (!this.#ended) step();
+    } catch (error) {
+      this.fatal(error);
+    }
   }
 
   /** Ends the loop; nothing is sent or applied afterwards. */
@@ -157,6 +168,8 @@ export class RaftMember {
   async installSnapshot(from: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { raft } = this;
     const { stateMachine, wal, clock } = { ...this.#parts, ...this.#parts.options };
+    // The two would write to the same state. The leader tries again.
+    if (this.applier.isBehind) throw new AppError("raft.overloaded", "entries are being applied", { retryable: true });
     const accepted = raft.offerImage(from, header.leaderTerm, {
       index: header.index,
       term: header.term,
@@ -189,6 +202,7 @@ export class RaftMember {
     this.#handOutProposals();
     this.#parts.reads.ask(this.#now(), (context) => this.raft.readIndex(context));
     for (const effect of this.raft.takeEffects()) this.#execute(effect);
+    this.applier.answerAhead();
     this.#outbox.flush();
     this.#reportStatus();
   }
@@ -204,7 +218,7 @@ export class RaftMember {
         return;
       case "commit":
         this.#outbox.flush();
-        this.#apply(effect.entries);
+        this.applier.apply(effect.entries);
         return;
       case "read-confirmed":
         this.#parts.reads.confirmed(effect.context, effect.index);
@@ -232,28 +246,17 @@ export class RaftMember {
     });
   }
 
-  #apply(entries: readonly Entry[]): void {
-    const { stateMachine } = this.#parts.options;
-    const { proposals } = this.#parts;
-    const { committed, own, members } = readCommitted(entries, {
-      mark: this.#mark,
-      members: this.#members,
-      confIndex: this.#confIndex,
-    });
-    stateMachine.apply(committed);
-    const last = must(entries.at(-1), "a commit holds entries");
-    this.raft.applied(last.index);
-    if (members !== this.#members) this.#adoptMembers(members);
-    for (let i = 0; i < own.length; i += 2) proposals.applied(own[i] as number, own[i + 1] as number);
+  #applied(last: Entry): void {
     if (last.term > this.#appliedTerm) {
       this.#appliedTerm = last.term;
-      proposals.termApplied(last.term, this.#now());
+      this.#parts.proposals.termApplied(last.term, this.#now());
     }
     this.onApplied(last.index);
     this.wake();
   }
 
   #adoptMembers(members: readonly Member[]): void {
+    if (members === this.#members) return;
     const me = this.raft.view().id;
     const removed = isAmong(this.#members, me) && !isAmong(members, me);
     this.#members = members;

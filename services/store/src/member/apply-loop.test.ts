@@ -16,9 +16,13 @@ it("announces an installed snapshot before anybody can look at it, and resolves 
       return disk.promise;
     },
   } as unknown as StoreState;
+  const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   const machine = createStoreStateMachine({
     state,
-    clock: createVirtualClock(() => Promise.resolve()),
+    storage: {},
+    turns: { next: () => Promise.resolve() },
+    clock,
+    onForeseen: () => undefined,
     metrics: silentTelemetry.metrics,
     onApplied: () => undefined,
     onPassed: () => undefined,
@@ -30,7 +34,7 @@ it("announces an installed snapshot before anybody can look at it, and resolves 
   const position = { index: 7, term: 1 } as Parameters<typeof machine.installSnapshot>[0];
   let durable = false;
   const installed = machine.installSnapshot(position, chunks).then(() => (durable = true));
-  await new Promise<void>((resolve) => setImmediate(resolve));
+  await clock.advance(1);
   expect([seen, durable]).toEqual([["replaced", "told", "flush"], false]);
   disk.resolve();
   await installed;

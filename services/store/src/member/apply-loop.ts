@@ -1,17 +1,23 @@
-// The state machine that Raft drives. Each batch of committed entries is applied in one storage transaction. In the
-// same turn, watchers get the new revisions and callers get their results. Nothing else writes to the state.
+// The state machine that Raft drives. Each step applies a batch of committed entries, or a part of a large one, in one
+// storage transaction. In the same turn, watchers get the new revisions and callers get their results.
 import type { ApplyResult, StoreState } from "@keelson/etcd";
-import type { Clock, Metrics } from "@keelson/ports";
+import type { Clock, Metrics, OrderedStorage } from "@keelson/ports";
 import { type ReplicatedStateMachine, SpaceWaiter, type StateMachineSnapshot } from "@keelson/replication";
 import { passingEntryBytesMin } from "./admission/limits.ts";
+import type { Turns } from "./admission/turns.ts";
+import { pressurePollMs } from "./limits.ts";
 
 export type ApplyLoopOptions = {
   readonly state: StoreState;
+  readonly storage: Pick<OrderedStorage, "pressure">;
+  readonly turns: Pick<Turns, "next">;
   readonly clock: Clock;
   readonly metrics: Metrics;
   /** After each batch, before anything else runs. */
   readonly onApplied: (results: readonly ApplyResult[]) => void;
-  /** Reports the size of the large applied entries, whose transport buffers are now garbage. */
+  /** Gets the results of lease renewals that wait behind a large entry. Nothing has changed for them yet. */
+  readonly onForeseen: (results: readonly ApplyResult[]) => void;
+  /** Reports the size of large applied entries and of a snapshot's chunks, whose buffers are soon garbage. */
   readonly onPassed: (bytes: number) => void;
   /** Awaited before a snapshot is loaded. */
   readonly beforeReplace?: (() => Promise<void>) | undefined;
@@ -26,32 +32,45 @@ const slowApplyMs = 100;
 
 /** Binds the store's state to a Raft group. */
 export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedStateMachine {
-  const { state, clock, metrics } = options;
+  const { state, storage, clock, metrics } = options;
   const applied = metrics.gauge("etcd_server_proposals_applied_total", "Highest applied log index.");
   const slow = metrics.counter("etcd_server_slow_apply_total", "Batches that took more than 100 ms to apply.");
   metrics.onCollect(() => applied.set(state.appliedIndex));
   const duration = metrics.histogram("etcd_server_apply_duration_seconds", "Time to apply one batch.", applySeconds);
   duration.declare?.();
+  const whenCommitsKeepUp = (callback: () => void): void => {
+    if ((storage.pressure ?? "low") === "low") callback();
+    else clock.after(pressurePollMs, () => whenCommitsKeepUp(callback));
+  };
+  const whenReady = (callback: () => void): void => clock.soon(() => whenCommitsKeepUp(callback));
   return {
     get appliedIndex() {
       return state.appliedIndex;
     },
     apply: (entries) => {
+      if (storage.pressure === "critical") return;
       const since = clock.monoMs();
-      const results = state.applyBatch(entries);
-      options.onApplied(results);
+      const results = state.applyStep(entries);
+      if (results.length > 0) options.onApplied(results);
       const tookMs = clock.monoMs() - since;
       if (tookMs > slowApplyMs) slow.add(1);
       duration.record(tookMs / 1000);
       let bytes = 0;
-      for (const { payload } of entries) if (payload.length >= passingEntryBytesMin) bytes += payload.length;
+      for (const { index, payload } of entries)
+        if (payload.length >= passingEntryBytesMin && index <= state.appliedIndex) bytes += payload.length;
       options.onPassed(bytes); // may trigger a collection, which must not count as apply time
     },
+    whenReady,
+    foresee: (entries) => {
+      const results = state.foresee(entries);
+      options.onForeseen(results);
+      return results.map(({ index }) => index);
+    },
     flush: (when) => state.flush(when),
-    readSnapshot: () => readSnapshot(state),
+    readSnapshot: () => readSnapshot(options),
     installSnapshot: async (_position, chunks) => {
       if (options.beforeReplace !== undefined) await options.beforeReplace();
-      await install(state, chunks);
+      await install(state, chunks, () => new Promise((resolve) => whenReady(resolve)));
       // Notify in the same turn, so that no watcher or reader sees the new state first.
       options.onReplaced();
       // The old state is gone, so the install must not fail any more for lack of space.
@@ -63,7 +82,7 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
 /** Bytes of an incoming snapshot between two flushes. */
 const installFlushBytes = 32 * 1024 * 1024;
 
-function readSnapshot(state: StoreState): StateMachineSnapshot {
+function readSnapshot({ state, turns, onPassed }: ApplyLoopOptions): StateMachineSnapshot {
   const dump = state.dump();
   const chunks = dump.chunks[Symbol.iterator]();
   return {
@@ -72,7 +91,12 @@ function readSnapshot(state: StoreState): StateMachineSnapshot {
     chunks: {
       // Not a generator: `return` must reach the dump even when no chunk was ever pulled.
       [Symbol.asyncIterator]: () => ({
-        next: () => Promise.resolve(chunks.next() as IteratorResult<Uint8Array>),
+        next: async () => {
+          await turns.next();
+          const next = chunks.next() as IteratorResult<Uint8Array>;
+          if (next.done !== true) onPassed(next.value.length);
+          return next;
+        },
         return: () => {
           chunks.return?.();
           return Promise.resolve({ done: true, value: undefined });
@@ -82,15 +106,20 @@ function readSnapshot(state: StoreState): StateMachineSnapshot {
   };
 }
 
-async function install(state: StoreState, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+async function install(
+  state: StoreState,
+  chunks: AsyncIterable<Uint8Array>,
+  pause: () => Promise<void>,
+): Promise<void> {
   const loader = state.beginLoad();
   try {
     let unflushedBytes = 0;
     for await (const chunk of chunks) {
       loader.push(chunk);
+      await pause();
       unflushedBytes += chunk.length;
       if (unflushedBytes < installFlushBytes) continue;
-      await state.flush(); // backpressure: do not load faster than the disk can write
+      await state.flush(); // fails if the disk is full
       unflushedBytes = 0;
     }
   } catch (error) {

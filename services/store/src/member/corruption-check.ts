@@ -12,7 +12,7 @@ export type CorruptionCheckOptions = {
   readonly scope: Scope;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  readonly state: Pick<StoreState, "revision" | "readRevision" | "alarms">;
+  readonly state: Pick<StoreState, "revision" | "openRevision" | "alarms">;
   readonly group: Pick<RaftGroup, "status" | "isConfirmedLeader" | "askStateHash">;
   readonly proposer: Pick<Proposer, "propose">;
 };
@@ -39,8 +39,8 @@ export function runCorruptionCheck(options: CorruptionCheckOptions): void {
 async function collect(options: CorruptionCheckOptions, revision: number): Promise<Map<bigint, number>> {
   const { memberId, members } = options.group.status();
   const hashes = new Map<bigint, number>();
-  const own = options.state.readRevision(revision)?.stateHash;
-  if (own === undefined) return hashes; // nothing was written yet, or it was compacted away
+  const own = options.state.openRevision(revision)?.stateHash;
+  if (own === undefined) return hashes; // nothing was written yet, or it was swept
   hashes.set(memberId, own);
   const others = members.filter(({ id }) => id !== memberId);
   const answers = await Promise.allSettled(others.map((member) => options.group.askStateHash(member, revision)));

@@ -1,14 +1,18 @@
 // What the event log's publisher reads from the store: applied revisions in the form that goes on the wire, and
 // whether this member may publish.
 import type { StoreState } from "@keelson/etcd";
-import type { RevisionRecord } from "@keelson/mvcc";
+import type { RevisionRecord, StoredRevision } from "@keelson/mvcc";
 import type { RevisionRecord as WireRecord } from "@keelson/wire";
 import type { EventSource } from "@keelson/feeds";
 import type { RaftGroup } from "@keelson/replication";
+import { publishedStepsMax } from "./limits.ts";
 
 export type EventSourceOptions = {
   readonly clusterId: bigint;
-  readonly state: Pick<StoreState, "revision" | "compactedRevision" | "heads" | "readRevision">;
+  readonly state: Pick<
+    StoreState,
+    "revision" | "compactedRevision" | "heads" | "readRevision" | "openRevision" | "stepSize"
+  >;
   readonly group: Pick<RaftGroup, "status" | "onStatus" | "isConfirmedLeader" | "linearizable">;
   /** Registers a callback that runs after each applied batch. */
   readonly onApplied: (callback: () => void) => void;
@@ -22,6 +26,8 @@ export function createEventSource(options: EventSourceOptions): EventSource {
     compactRevision: () => Math.max(0, state.compactedRevision),
     heads: () => state.heads,
     readRevision: (revision) => {
+      const stored = revision < state.compactedRevision ? undefined : state.openRevision(revision);
+      if (stored?.isLarge === true) return largeToWire(stored, publishedStepsMax * state.stepSize.rows);
       const record = state.readRevision(revision);
       return record === undefined ? undefined : toWire(record);
     },
@@ -39,7 +45,17 @@ export function createEventSource(options: EventSourceOptions): EventSource {
 
 const nothing = new Uint8Array(0);
 
-function toWire(record: RevisionRecord): WireRecord {
+/** Reads no previous values, which the event log does not carry, and no events at all of a revision with very many. */
+function largeToWire(stored: StoredRevision, eventsMax: number): ReturnType<EventSource["readRevision"]> {
+  const head = { ...stored.readTrailer(), revision: stored.revision };
+  if (stored.eventCount > eventsMax) return { ...toWire({ ...head, events: [] }), outerKeys: stored.outerKeys() };
+  return toWire({
+    ...head,
+    events: [...stored.events()].map((event) => stored.decode({ ...event, previous: undefined })),
+  });
+}
+
+function toWire(record: Omit<RevisionRecord, "revision" | "stateHash"> & { readonly revision: number }): WireRecord {
   return {
     revision: record.revision,
     term: record.term,

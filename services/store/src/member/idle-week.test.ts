@@ -28,7 +28,11 @@ class Member {
       throw error;
     },
   });
-  readonly #sweep = new SweepLoop(this.#state, this.#scope, { clock: this.clock, metrics: silentTelemetry.metrics });
+  readonly #sweep = new SweepLoop(this.#state, this.#scope, {
+    clock: this.clock,
+    metrics: silentTelemetry.metrics,
+    storage: {},
+  });
 
   constructor(policy: AutoCompactionPolicy) {
     runAutoCompaction({

@@ -62,6 +62,17 @@ export const compactionSamplesMax = 20_000;
 /** Rows removed by one step of the sweep after a compaction, and the pause between steps. */
 export const sweepRowsPerStep = 1_000;
 export const sweepPauseMs = 10;
+/** While the storage's commits lag, the sweep removes this many rows for each new revision. */
+export const sweepRowsPerRevision = 2;
+
+/** How often work that waits for the storage's commits looks whether they have caught up. */
+export const pressurePollMs = 2;
+
+/** How long a linearizable read of a past revision waits for a large entry, before it is answered without it. */
+export const pastReadWaitMs = 100;
+
+/** A revision with more events than this many steps have rows is published as a reference. */
+export const publishedStepsMax = 20;
 
 /** Election timeouts without a leader after which `hasleader` calls fail, as in etcd. */
 export const leaderlessElectionsMax = 3;

@@ -48,7 +48,7 @@ export class Proposer {
     });
   }
 
-  /** Stores the results of one applied batch, just before the group notifies their callers. */
+  /** Stores the results of one step, or those known ahead, just before the group notifies their callers. */
   applied(results: readonly ApplyResult[]): void {
     this.#results = results;
   }
@@ -74,6 +74,8 @@ export class Proposer {
 
   #resultOf(index: LogIndex): ApplyResult | undefined {
     const first = this.#results[0]?.index;
-    return first === undefined ? undefined : this.#results[index - first];
+    const expected = first === undefined ? undefined : this.#results[index - first];
+    // Results that are known ahead are not consecutive.
+    return expected?.index === index ? expected : this.#results.find((result) => result.index === index);
   }
 }

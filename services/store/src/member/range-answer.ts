@@ -5,7 +5,10 @@ import type { RangeAnswer } from "@keelson/etcd";
 import { wholeLengthOf } from "@keelson/mvcc";
 import { etcdserverpb } from "@keelson/wire";
 
-const tagKvs = 0x12;
+/** The tags of RangeResponse.kvs and DeleteRangeResponse.prev_kvs. */
+const tags = { kvs: 0x12, prevKvs: 0x1a } as const;
+/** The field of a response that holds key-values. */
+export type KvsField = keyof typeof tags;
 /** The tag of the only field of a RangeStreamResponse. */
 const tagRangeResponse = 0x0a;
 
@@ -41,8 +44,8 @@ export function encodeRangeStreamResponse(
 }
 
 /** The key-values of one slice, encoded as fields of a response. */
-export function encodeKvs(slice: KeyValues): Uint8Array {
-  return around(emptyBytes, slice, emptyBytes);
+export function encodeKvs(slice: KeyValues, field: KvsField = "kvs"): Uint8Array {
+  return around(emptyBytes, { ...slice, field }, emptyBytes);
 }
 
 /** The length of `encodeKvs(slice)`. */
@@ -56,14 +59,15 @@ export function kvsBytes({ kvs, writeWhole }: KeyValues): number {
 }
 
 /** Encodes the key-values between a prefix and a suffix. */
-function around(front: Uint8Array, slice: KeyValues, back: Uint8Array): Uint8Array {
+function around(front: Uint8Array, slice: KeyValues & { readonly field?: KvsField }, back: Uint8Array): Uint8Array {
   const { kvs, writeWhole } = slice;
+  const tag = tags[slice.field ?? "kvs"];
   const out = allocateBytes(front.length + kvsBytes(slice) + back.length);
   out.set(front);
   let at = front.length;
   for (const kv of kvs) {
     const length = writeWhole === undefined ? kv.length : wholeLengthOf(kv);
-    out[at] = tagKvs;
+    out[at] = tag;
     at = putVarint(out, at + 1, length);
     if (writeWhole === undefined || length === kv.length) out.set(kv, at);
     else writeWhole(kv, out, at);

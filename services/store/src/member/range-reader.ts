@@ -2,16 +2,17 @@
 // once. A larger one waits for admission and is read slice by slice at a pinned revision, and identical requests at the
 // same revision share one read. A range that is too large to buffer is scanned twice: for its size, and then piece by
 // piece as the client consumes it.
-import { keyAfter } from "@keelson/base";
+import { emptyBytes } from "@keelson/base";
 import type { Outcome, PinnedRevision, RangeAnswer, StoreState } from "@keelson/etcd";
+import type { RangeSlice } from "@keelson/mvcc";
 import { type Clock, type RpcCallContext, RpcPieces } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import type { Admission } from "./admission/admission.ts";
 import type { LaneTicket } from "./admission/fair-lane.ts";
-import { heldAnswerBytesMin, sliceBytesMax, sliceKeysMax } from "./admission/limits.ts";
+import { heldAnswerBytesMin, sliceBytesMax } from "./admission/limits.ts";
 import { RangeSizes } from "./admission/range-sizes.ts";
 import { answerHeldBytesMax, pieceBufferBytes } from "./limits.ts";
-import { encodeKvs, encodeRangeResponse, kvsBytes } from "./range-answer.ts";
+import { encodeKvs, encodeRangeResponse, kvsBytes, type KvsField } from "./range-answer.ts";
 import { SharedAnswers } from "./shared-answers.ts";
 import { withReaderTimeout } from "./stalled-readers.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
@@ -20,12 +21,24 @@ type Request = etcdserverpb.RangeRequest;
 type Answer = Uint8Array | RpcPieces;
 
 export type RangeReaderOptions = {
-  readonly state: Pick<StoreState, "range" | "pin">;
+  readonly state: Pick<StoreState, "range" | "firstSlice" | "pin" | "pinRetained">;
   /** The encoded header of the current revision. It is the same object until the revision or term changes. */
   readonly header: () => Uint8Array;
   readonly admission: Admission;
   readonly clock: Clock;
 };
+
+/** A response of key-values, with what comes before and after them. */
+type Layout = {
+  readonly request: Request;
+  readonly pinned: PinnedRevision;
+  readonly field: KvsField;
+  readonly front: Uint8Array;
+  readonly back: (end: Pick<RangeSlice, "more" | "count">) => Uint8Array;
+};
+
+const { RangeRequest, RangeResponse } = etcdserverpb;
+const withReferences = { references: true };
 
 export class RangeReader {
   readonly #options: RangeReaderOptions;
@@ -39,19 +52,36 @@ export class RangeReader {
 
   /** Serves a validated request from the applied state. Throws or rejects with an RpcError. */
   read(request: Request, context: RpcCallContext): Answer | Promise<Answer> {
-    if (request.rangeEnd.length === 0 || request.countOnly) return this.#atOnce(request);
-    const known = this.#sizes.of(request);
+    if (request.rangeEnd.length === 0) return this.#atOnce(request);
+    const known = request.countOnly ? undefined : this.#sizes.of(request);
     if (known !== undefined) return this.#large(request, context, known);
-    const { state } = this.#options;
-    const slice = sliceOf(request, 0);
-    const first = valueOf(
-      isPlain(request) ? state.range({ ...request, ...slice.request }, slice.options) : state.range(request),
-    );
+    const first = valueOf(this.#options.state.firstSlice(request, withReferences));
     const bytes = kvsBytes(first);
-    const complete = !first.more || !isPlain(request) || first.kvs.length === request.limit;
-    if (!complete) return this.#large(request, context, estimate(request, first, bytes));
+    if (!first.isLast) return this.#large(request, context, estimate(request, first, bytes));
     if (bytes < heldAnswerBytesMin) return encodeRangeResponse({ header: this.#options.header(), ...first });
     return this.#small(request, context, first);
+  }
+
+  /**
+   * Completes the response to a delete that made `revision`, whose previous key-values were too many to hold. They are
+   * its range at the revision before. Call it in the turn in which the delete was applied, before any sweep.
+   */
+  async readDeleted(
+    { key, rangeEnd }: etcdserverpb.DeleteRangeRequest,
+    context: RpcCallContext,
+    { revision, front }: { readonly revision: number; readonly front: Uint8Array },
+  ): Promise<RpcPieces> {
+    const { state, admission } = this.#options;
+    const pinned = state.pinRetained(revision - 1);
+    const request = RangeRequest.decode(RangeRequest.encode({ key, rangeEnd }));
+    // The delete has taken effect, so its response is accounted for but never queued or refused.
+    const ticket = admission.answers.force(context.peer, pieceBufferBytes);
+    try {
+      return await this.#pieces({ request, pinned, field: "prevKvs", front, back: () => emptyBytes }, context, ticket);
+    } catch (error) {
+      admission.answers.leave(ticket);
+      throw error;
+    }
   }
 
   #atOnce(request: Request): Uint8Array {
@@ -70,10 +100,14 @@ export class RangeReader {
 
   async #large(request: Request, context: RpcCallContext, cost: number): Promise<Answer> {
     const { admission } = this.#options;
-    const inPieces = isPlain(request) && cost > answerHeldBytesMax;
+    const inPieces = cost > answerHeldBytesMax;
     const ticket = await admission.enter(admission.answers, context, inPieces ? pieceBufferBytes : cost);
     try {
-      if (inPieces) return await this.#pieces(request, context, ticket);
+      if (inPieces) {
+        const answer = await this.#pieces(this.#layoutOf(request), context, ticket);
+        this.#noteSize(request, answer.byteLength);
+        return answer;
+      }
       const held = await this.#shared.of(request, this.#options.header(), () => this.#whole(request));
       this.#noteSize(request, held.byteLength);
       held.join(ticket);
@@ -87,103 +121,91 @@ export class RangeReader {
 
   /** Small answers need no waiting and are not shared. */
   #noteSize(request: Request, bytes: number): void {
+    if (request.countOnly) return;
     if (bytes < heldAnswerBytesMin) this.#sizes.forget(request);
     else this.#sizes.note(request, bytes);
   }
 
+  /** Pins the request's revision. */
+  #layoutOf(request: Request): Layout {
+    const { state, header } = this.#options;
+    return {
+      request,
+      pinned: valueOf(state.pin(request.revision)),
+      field: "kvs",
+      front: RangeResponse.encode({ header: header() }),
+      back: ({ more, count }) => RangeResponse.encode({ more, count }),
+    };
+  }
+
   /** The answer in encoded parts, read in slices. */
   async #whole(request: Request): Promise<Uint8Array[]> {
-    const { state, header } = this.#options;
-    if (!isPlain(request)) return [this.#atOnce(request)];
-    const front = etcdserverpb.RangeResponse.encode({ header: header() });
-    const pinned = valueOf(state.pin(request.revision));
+    const layout = this.#layoutOf(request);
     try {
-      const parts = [front];
-      let tail = { more: false, count: 0 };
-      for await (const slice of this.#slices(request, pinned, encodeKvs)) {
-        parts.push(slice.read);
-        tail = { more: slice.more, count: slice.total };
-      }
-      parts.push(etcdserverpb.RangeResponse.encode(tail));
+      const parts: Uint8Array[] = [];
+      for await (const part of this.#parts(layout)) parts.push(part);
       return parts;
     } finally {
-      pinned.release();
+      layout.pinned.release();
     }
   }
 
-  /** Scans the range for its size, and again for its bytes as the client consumes them. */
-  async #pieces(request: Request, context: RpcCallContext, ticket: LaneTicket): Promise<RpcPieces> {
-    const { state, header, admission, clock } = this.#options;
-    const front = etcdserverpb.RangeResponse.encode({ header: header() });
-    const pinned = valueOf(state.pin(request.revision));
+  /**
+   * Scans the range for its size, and again for its bytes as the client consumes them. The size of a sorted or filtered
+   * range is not known before, so the first scan keeps its bytes for as long as they are few.
+   */
+  async #pieces(layout: Layout, context: RpcCallContext, ticket: LaneTicket): Promise<RpcPieces> {
+    const { admission, clock } = this.#options;
+    const { pinned, front } = layout;
     try {
-      let size = 0;
-      let tail = { more: false, count: 0 };
-      for await (const slice of this.#slices(request, pinned, kvsBytes)) {
-        size += slice.read;
-        tail = { more: slice.more, count: slice.total };
-        if (context.cancelled) throw toRpcError(loopErrors.callerGone);
-      }
-      const back = etcdserverpb.RangeResponse.encode(tail);
-      const slices = this.#slices(request, pinned, encodeKvs);
-      const pieces = async function* (): AsyncGenerator<Uint8Array> {
-        yield front;
-        for await (const slice of slices) yield slice.read;
-        yield back;
+      let size = front.length;
+      let kept: Uint8Array[] | undefined = [front];
+      const measure = (slice: RangeSlice): void => {
+        const back = slice.isLast ? layout.back(slice) : emptyBytes;
+        size += kvsBytes(slice) + back.length;
+        if (size > pieceBufferBytes) kept = undefined;
+        kept?.push(...[encodeKvs(slice, layout.field), back].filter(({ length }) => length > 0));
       };
-      this.#sizes.note(request, front.length + size + back.length);
+      for await (const _ of this.#slices(layout, measure))
+        if (context.cancelled) throw toRpcError(loopErrors.callerGone);
       admission.holdUntilClosed(ticket, context, pinned.release);
-      return new RpcPieces(front.length + size + back.length, withReaderTimeout(pieces(), clock, pinned.release));
+      const parts = kept === undefined ? this.#parts(layout) : iterate(kept);
+      return new RpcPieces(size, withReaderTimeout(parts, clock, pinned.release));
     } catch (error) {
       pinned.release();
       throw error;
     }
   }
 
-  /**
-   * What `use` makes of each slice of a plain range, in a turn of its own. `total` is the number of keys, known from the
-   * first one on.
-   */
-  async *#slices<T>(
-    request: Request,
-    pinned: PinnedRevision,
-    use: (slice: RangeAnswer) => T,
-  ): AsyncGenerator<{ readonly read: T; readonly more: boolean; readonly total: number }> {
+  async *#parts(layout: Layout): AsyncGenerator<Uint8Array> {
+    const encode = (slice: RangeSlice): Uint8Array[] => [
+      encodeKvs(slice, layout.field),
+      slice.isLast ? layout.back(slice) : emptyBytes,
+    ];
+    yield layout.front;
+    for await (const parts of this.#slices(layout, encode)) yield* parts.filter(({ length }) => length > 0);
+  }
+
+  /** What `use` makes of each slice, in the turn in which it is read. */
+  async *#slices<T>({ request, pinned }: Layout, use: (slice: RangeSlice) => T): AsyncGenerator<T> {
     const { turns, passing } = this.#options.admission;
-    let { key } = request;
-    let total = 0;
-    for (let read = 0; ;) {
+    await turns.next();
+    for (const outcome of pinned.slices(request, withReferences)) {
+      const slice = valueOf(outcome);
+      yield use(slice);
+      passing.add(kvsBytes(slice));
+      if (slice.isLast) return;
       await turns.next();
-      const slice = sliceOf(request, read);
-      const options = { ...slice.options, skipCount: read > 0 };
-      const answer = valueOf(pinned.range({ ...request, ...slice.request, key }, options));
-      if (read === 0) total = answer.count;
-      read += answer.kvs.length;
-      yield { read: use(answer), more: answer.more, total };
-      passing.add(kvsBytes(answer));
-      if (!answer.more || answer.lastKey === undefined || read === request.limit) return;
-      key = keyAfter(answer.lastKey);
     }
   }
 }
 
-/** True for a range in key order without filters, which can be resumed after its last key. */
-function isPlain(request: Request): boolean {
-  const { SortOrder, SortTarget } = etcdserverpb;
-  const sorted = request.sortTarget !== SortTarget.KEY || request.sortOrder === SortOrder.DESCEND;
-  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
-  return !sorted && minModRevision + maxModRevision + minCreateRevision + maxCreateRevision === 0;
-}
-
-/** Bounds of the next slice after `read` keys. */
-function sliceOf(request: Request, read: number) {
-  const limit = request.limit > 0 ? Math.min(request.limit - read, sliceKeysMax) : sliceKeysMax;
-  return { request: { limit }, options: { maxBytes: sliceBytesMax, references: true } };
-}
-
+/** The size of the response, judged by its first slice; infinite if that has no key. */
 function estimate(request: Request, first: RangeAnswer, bytes: number): number {
+  if (request.countOnly) return 0;
+  if (first.kvs.length === 0) return Number.POSITIVE_INFINITY;
   const keys = request.limit > 0 ? Math.min(request.limit, first.count) : first.count;
-  return Math.ceil((bytes / Math.max(1, first.kvs.length)) * keys);
+  return Math.ceil((bytes / first.kvs.length) * keys);
 }
 
 async function* iterate(parts: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {

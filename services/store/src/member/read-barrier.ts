@@ -1,12 +1,22 @@
 // Linearizable reads. All waiting reads share one ReadIndex round. A read joins the next round to start, never one in
 // flight, so it cannot get an index from before it arrived.
 import { must } from "@keelson/base";
+import type { StoreState } from "@keelson/etcd";
+import type { Clock } from "@keelson/ports";
 import type { RaftGroup } from "@keelson/replication";
+import { pastReadWaitMs } from "./limits.ts";
 import { raftFailure } from "./store-errors.ts";
 
 type Round = PromiseWithResolvers<void>;
 
+export type ReadBarrierOptions = {
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+  readonly state: Pick<StoreState, "revision" | "isApplying">;
+};
+
 export class ReadBarrier {
+  readonly #options: ReadBarrierOptions;
   readonly #timeoutMs: number;
   #group: RaftGroup | undefined;
   #next: Round | undefined;
@@ -14,7 +24,8 @@ export class ReadBarrier {
   /** Rounds that failed. */
   failures = 0;
 
-  constructor(options: { readonly timeoutMs: number }) {
+  constructor(options: ReadBarrierOptions) {
+    this.#options = options;
     this.#timeoutMs = options.timeoutMs;
   }
 
@@ -28,6 +39,26 @@ export class ReadBarrier {
     const round = this.#next.promise;
     if (!this.#running) void this.#run();
     return round;
+  }
+
+  /**
+   * `wait` for a read at `revision`, where 0 is the newest. The keys at a revision that this member has are the same
+   * whatever it applies later, so such a read does not wait out a large entry. Its header then has the revision before
+   * that entry, and it does not see a compaction that waits behind it.
+   */
+  waitToRead(revision: number): Promise<void> {
+    const { clock, state } = this.#options;
+    if (revision <= 0 || revision > state.revision) return this.wait();
+    return new Promise((resolve, reject) => {
+      const look = (): void => {
+        if (state.isApplying) resolve();
+        else timer = clock.after(pastReadWaitMs, look);
+      };
+      let timer = clock.after(pastReadWaitMs, look);
+      void this.wait()
+        .then(resolve, reject)
+        .finally(() => timer.cancel());
+    });
   }
 
   async #run(): Promise<void> {

@@ -190,11 +190,11 @@ describe("the comparison of states", () => {
     expect(leader.state.alarms).toEqual([]);
     const follower = await cluster.follower();
     const damaged = follower.options.raft.memberId;
-    const readRevision = follower.state.readRevision.bind(follower.state);
-    Object.defineProperty(follower.state, "readRevision", {
+    const openRevision = follower.state.openRevision.bind(follower.state);
+    Object.defineProperty(follower.state, "openRevision", {
       value: (revision: number) => {
-        const record = readRevision(revision);
-        return record === undefined ? undefined : { ...record, stateHash: record.stateHash ^ 1 };
+        const record = openRevision(revision);
+        return record === undefined ? undefined : { stateHash: record.stateHash ^ 1 };
       },
     });
     await cluster.clock.advance(2 * corruptionCheckMs);

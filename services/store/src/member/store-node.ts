@@ -1,8 +1,8 @@
 // Assembles one store member: the state machine, the Raft group and the loops around them. Request handlers use nothing
 // else. Start order: the state, the loops that the state machine calls, the Raft group, then whatever needs the group.
 // `stop` transfers leadership before it closes anything.
-import { clusterTimeStamp, createStoreState, type DataFormat, type ApplyResult, type StoreState } from "@keelson/etcd";
-import type { HistoryIndexKind } from "@keelson/mvcc";
+import { clusterTimeStamp, openStoreState, type DataFormat, type ApplyResult, type StoreState } from "@keelson/etcd";
+import type { HistoryIndexKind, StepSize } from "@keelson/mvcc";
 import type { Clock, Compression, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
 import type { Init } from "@keelson/base";
 import { etcdserverpb, type storepb } from "@keelson/wire";
@@ -61,6 +61,8 @@ export type StoreNodeOptions = {
   readonly historyIndex?: HistoryIndexKind | undefined;
   /** Undefined: keep the existing format. */
   readonly dataFormat?: DataFormat | undefined;
+  /** Undefined: the default. Only the simulator sets it. */
+  readonly stepSize?: StepSize | undefined;
   readonly progressNotifyMs: number;
   readonly autoCompaction: AutoCompactionPolicy | undefined;
   readonly archive?:
@@ -119,8 +121,8 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const state = await openState(options);
   const time = new ClusterClock({ monoMs: () => clock.monoMs(), appliedMs: () => state.clusterTimeMs });
   const proposer = new Proposer({ metrics, maxRequestBytes: options.maxRequestBytes, timeoutMs });
-  const barrier = new ReadBarrier({ timeoutMs });
-  const sweep = new SweepLoop(state, scope, { clock, metrics });
+  const barrier = new ReadBarrier({ timeoutMs, clock, state });
+  const sweep = new SweepLoop(state, scope, { clock, metrics, storage: options.storage });
   const erasures = new EraseLoop(state, scope);
   const admission = new Admission({ clock, metrics, collect: options.collect });
   const archive =
@@ -150,6 +152,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     maxRequestBytes: options.maxRequestBytes,
     progressNotifyMs: options.progressNotifyMs,
     turns: admission.turns,
+    passing: admission.passing,
   });
   const tokens = new AuthTokens({
     clock,
@@ -164,6 +167,9 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     state,
     clock,
     metrics,
+    storage: options.storage,
+    turns: admission.turns,
+    onForeseen: (results) => proposer.applied(results),
     onPassed: (bytes) => admission.passing.add(bytes),
     onApplied: (results) => {
       time.applied();
@@ -199,7 +205,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     config: raft,
     proposalStamp: (leads) => clusterTimeStamp(time.stamp(leads)),
     onFatal: options.onFatal,
-    stateHash: (revision) => state.readRevision(revision)?.stateHash,
+    stateHash: (revision) => state.openRevision(revision)?.stateHash,
     ...(options.onRemoved === undefined ? {} : { onRemoved: options.onRemoved }),
   });
   const follow = ({ term: newest, role }: RaftStatus): void => {
@@ -281,16 +287,25 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       await group.stop();
       await scope.stop();
       await archive?.close();
-      await state.flush().catch((error: unknown) => {
-        if (!isDiskFull(error)) throw error; // otherwise the next start replays the WAL
-      });
+      await flushIfItFits(options.storage); // otherwise the next start replays the WAL
       await options.storage.close();
     },
   };
 }
 
-async function openState({ storage, historyIndex, dataFormat, telemetry }: StoreNodeOptions): Promise<StoreState> {
-  const state = createStoreState({ storage });
+async function flushIfItFits(storage: OrderedStorage): Promise<void> {
+  await storage.flush().catch((error: unknown) => {
+    if (!isDiskFull(error)) throw error;
+  });
+}
+
+async function openState(options: StoreNodeOptions): Promise<StoreState> {
+  const { storage, historyIndex, dataFormat, telemetry } = options;
+  const opening = openStoreState(options);
+  let step = opening.next();
+  if (step.done !== true) telemetry.logger.log("info", "undoing an interrupted entry, which is then applied again");
+  for (; step.done !== true; step = opening.next()) if (storage.pressure !== "low") await flushIfItFits(storage);
+  const state = step.value;
   if (dataFormat !== undefined && dataFormat !== state.dataFormat) {
     telemetry.logger.log("info", "converting the data directory", { from: state.dataFormat, to: dataFormat });
     for (const _ of state.convert(dataFormat)) await state.flush();

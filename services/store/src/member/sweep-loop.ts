@@ -1,27 +1,37 @@
 // Deletes compacted rows in bounded steps between batches, so that neither writes nor reads wait for it. `finished`
 // lets a physical compaction respond only when the data is gone.
 import type { StoreState } from "@keelson/etcd";
-import type { Clock, Histogram, Metrics, Scope } from "@keelson/ports";
-import { sweepPauseMs, sweepRowsPerStep } from "./limits.ts";
+import type { Clock, Histogram, Metrics, OrderedStorage, Scope } from "@keelson/ports";
+import { sweepPauseMs, sweepRowsPerRevision, sweepRowsPerStep } from "./limits.ts";
 
 const sweepMs = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 4096, 16_384, 65_536];
 
+type SweptState = Pick<StoreState, "sweep" | "sweepPending" | "revision">;
+
 export class SweepLoop {
-  readonly #state: Pick<StoreState, "sweep" | "sweepPending">;
+  readonly #state: SweptState;
   readonly #scope: Scope;
   readonly #clock: Clock;
+  readonly #storage: Pick<OrderedStorage, "pressure">;
   readonly #stepMs: Histogram;
   readonly #totalMs: Histogram;
+  /** While the storage's commits lag: the revision at which that began, and the rows removed since. */
+  #lag: { readonly revision: number; rows: number } | undefined;
   #running: Promise<void> | undefined;
 
   constructor(
-    state: Pick<StoreState, "sweep" | "sweepPending">,
+    state: SweptState,
     scope: Scope,
-    { clock, metrics }: { readonly clock: Clock; readonly metrics: Metrics },
+    {
+      clock,
+      metrics,
+      storage,
+    }: { readonly clock: Clock; readonly metrics: Metrics; readonly storage: Pick<OrderedStorage, "pressure"> },
   ) {
     this.#state = state;
     this.#scope = scope;
     this.#clock = clock;
+    this.#storage = storage;
     const named = (name: string, help: string): Histogram =>
       metrics.histogram(`etcd_debugging_mvcc_db_compaction_${name}_duration_milliseconds`, help, sweepMs);
     this.#stepMs = named("pause", "Time of one step of removing compacted rows.");
@@ -36,6 +46,8 @@ export class SweepLoop {
     const done = Promise.withResolvers<void>();
     this.#running = done.promise;
     this.#scope.run("sweep", async (scope) => {
+      // The callers of the batch that was just applied may still want to pin the revisions that it compacted.
+      await scope.sleep(0);
       const since = this.#clock.monoMs();
       while (!scope.stopped && this.#step()) await scope.sleep(sweepPauseMs);
       this.#totalMs.record(this.#clock.monoMs() - since);
@@ -44,7 +56,23 @@ export class SweepLoop {
     });
   }
 
+  /**
+   * While commits lag, the sweep must not make them larger still. But under a load that never lets them catch up it must
+   * not fall behind the writers either, or the database would grow without end. So it then goes at their pace.
+   */
+  #mayStep(): boolean {
+    const { pressure = "low" } = this.#storage;
+    const { revision } = this.#state;
+    this.#lag = pressure === "low" ? undefined : (this.#lag ?? { revision, rows: 0 });
+    if (this.#lag === undefined) return true;
+    if (pressure === "critical" || this.#lag.rows >= sweepRowsPerRevision * (revision - this.#lag.revision)) return false;
+    this.#lag.rows += sweepRowsPerStep;
+    return true;
+  }
+
+  /** Returns whether rows are left. */
   #step(): boolean {
+    if (!this.#mayStep()) return true;
     const since = this.#clock.monoMs();
     const more = this.#state.sweep(sweepRowsPerStep);
     this.#stepMs.record(this.#clock.monoMs() - since);

@@ -383,3 +383,26 @@ describe("control", () => {
     expect(client.responses).toHaveLength(1);
   });
 });
+
+describe("a revision that is too large for a step", () => {
+  const names = Array.from({ length: 1_001 }, (_, i) => `a/${String(i).padStart(4, "0")}`);
+
+  it("comes whole and in order, holds back the stream's other responses, and leaves other watchers at the head", async () => {
+    bench.apply(...names.map((name) => ({ put: { key: utf8(name) } })));
+    const revision = bench.state.revision + 1;
+    const client = bench.client();
+    const other = bench.client();
+    client.create(prefix("a"));
+    other.create(prefix("b"));
+    client.block();
+    bench.apply({ deleteRange: prefix("a") }, { put: { key: utf8("a/later") } }, { put: { key: utf8("b/1") } });
+    expect(other.events).toEqual([`b/1@${revision + 2}`]);
+    await bench.settle();
+    client.create(prefix("c"));
+    expect(client.responses.map(({ events }) => events.length)).toEqual([0, names.length]);
+    await client.unblock();
+    await bench.settle();
+    expect(client.responses.map(({ events }) => events.length)).toEqual([0, names.length, 0, 1]);
+    expect(client.events).toEqual([...names.map((name) => `-${name}@${revision}`), `a/later@${revision + 1}`]);
+  });
+});

@@ -5,18 +5,23 @@
 // notification at R follows all events <= R, because both take the same path.
 import { createPrng, type Prng } from "@keelson/base";
 import { type ApplyResult, encodeEvents, type StoreState } from "@keelson/etcd";
-import type { RevisionRecord } from "@keelson/mvcc";
+import type { RevisionRecord, StoredRevision } from "@keelson/mvcc";
 import type { Clock, Metrics } from "@keelson/ports";
 import type { ExactInt64 } from "@keelson/wire";
+import type { PassingBytes } from "./admission/passing-bytes.ts";
 import { Turns } from "./admission/turns.ts";
 import { CatchUpCache } from "./catch-up-cache.ts";
 import { catchUpReadBytes, watchResponseBytes } from "./limits.ts";
+import type { WatchSink } from "./large-watch-response.ts";
 import { RecentLog } from "./recent-log.ts";
 import { type Audience, AudienceIndex } from "./watch-index.ts";
-import { WatchStream, type WatchSink, type Watcher } from "./watch-stream.ts";
+import { WatchStream, type Watcher } from "./watch-stream.ts";
 
 export type WatchHubOptions = {
-  readonly state: Pick<StoreState, "revision" | "compactedRevision" | "scanRevisions">;
+  readonly state: Pick<
+    StoreState,
+    "revision" | "compactedRevision" | "scanRevisions" | "openRevisionFrom" | "pinRetained" | "stepSize"
+  >;
   readonly clock: Clock;
   readonly metrics: Metrics;
   /** Seed for the spread of progress notifications. */
@@ -27,6 +32,7 @@ export type WatchHubOptions = {
   readonly progressNotifyMs: number;
   /** Shared with the member's other background work. Default: its own. */
   readonly turns?: Turns;
+  readonly passing?: PassingBytes;
 };
 
 /** The events of one batch for one group of watchers, each with its revision. */
@@ -81,13 +87,10 @@ export class WatchHub {
   }
 
   /** Hands applied revisions to all watchers at the head. Called in the same turn in which they were applied. */
-  publish(results: readonly Pick<ApplyResult, "record">[]): void {
+  publish(results: readonly Pick<ApplyResult, "record" | "large">[]): void {
     this.#published = this.revision;
-    if (this.#watchers > 0) {
-      const records = results.flatMap(({ record }) => record ?? []);
-      for (const record of records) this.#recent.push(record);
-      this.#dispatch(records);
-    } else this.#recent.clear();
+    if (this.#watchers > 0) this.#offer(results);
+    else this.#recent.clear();
     for (const stream of this.#owing) stream.answerProgress();
   }
 
@@ -100,12 +103,17 @@ export class WatchHub {
     for (const stream of this.#streams) stream.fallBehind(next);
   }
 
-  /** Up to `limit` revisions (from storage: a bounded number of bytes) from `from` on; undefined when that history is compacted. */
-  read(from: number, limit: number): readonly RevisionRecord[] | undefined {
+  /**
+   * Up to `limit` revisions (from storage: a bounded number of bytes) from `from` on, or the first alone if it is too
+   * large to decode. Undefined when that history is compacted.
+   */
+  read(from: number, limit: number): readonly RevisionRecord[] | StoredRevision | undefined {
     const recent = this.#recent.read(from, limit);
     if (recent !== undefined) return recent;
     if (from < this.compactedRevision) return undefined;
-    return this.options.state.scanRevisions(from, limit, catchUpReadBytes);
+    const { state } = this.options;
+    const first = state.openRevisionFrom(from);
+    return first?.isLarge === true ? first : state.scanRevisions(from, limit, catchUpReadBytes);
   }
 
   joinHead(watcher: Watcher): void {
@@ -132,6 +140,33 @@ export class WatchHub {
   closed(stream: WatchStream): void {
     this.#streams.delete(stream);
     this.#owing.delete(stream);
+  }
+
+  #offer(results: readonly Pick<ApplyResult, "record" | "large">[]): void {
+    const records: RevisionRecord[] = [];
+    for (const result of results) {
+      const { large } = result;
+      if (large !== undefined) {
+        this.#dispatch(records.splice(0));
+        this.#passOver(large);
+        continue;
+      }
+      const { record } = result;
+      if (record === undefined) continue;
+      this.#recent.push(record);
+      records.push(record);
+    }
+    this.#dispatch(records);
+  }
+
+  /** A large revision is not decoded here. The watchers of its keys leave the head, and read it at their own pace. */
+  #passOver(large: StoredRevision): void {
+    this.#recent.clear();
+    const { revision } = large;
+    for (const { selection, members } of this.#synced.all()) {
+      if (large.eventsIn(selection.range).next().done === true) continue;
+      for (const watcher of members) if (watcher.next <= revision) watcher.stream.lag(watcher, revision);
+    }
   }
 
   #dispatch(records: readonly RevisionRecord[]): void {

@@ -41,6 +41,11 @@ export class AudienceIndex<Member> {
     if (group.audiences.size === 0) table.delete(name);
   }
 
+  /** Every audience. */
+  all(): Audience<Member>[] {
+    return [...this.#exact.values(), ...this.#ranges.values()].flatMap(({ audiences }) => [...audiences.values()]);
+  }
+
   /** Calls `visit` for every audience whose range holds `key`. */
   forEach(key: Uint8Array, visit: (audience: Audience<Member>) => void): void {
     if (this.#exact.size > 0) this.#exact.get(binaryString(key))?.audiences.forEach(visit);

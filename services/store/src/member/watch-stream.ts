@@ -2,17 +2,14 @@
 // buffered while the transport is blocked: watchers with new events fall back to their cursor. Control responses
 // (created, canceled, progress) are sent in the order of their causes. The hub owns it.
 import { readWatchCreate, selectEvents, type WatchSelection } from "@keelson/etcd";
+import { StoredRevision } from "@keelson/mvcc";
 import type { Timer } from "@keelson/ports";
 import { etcdserverpb, type ExactInt64 } from "@keelson/wire";
+import { sendLargeResponse, type WatchSink } from "./large-watch-response.ts";
 import { catchUpRevisionsMax, fragmentHeadroomBytes, watchersPerStreamMax, watchResponseBytes } from "./limits.ts";
+import { loopErrors, toRpcError } from "./store-errors.ts";
 import type { WatchHub } from "./watch-hub.ts";
 import { selectionName } from "./watch-index.ts";
-
-/** Where encoded WatchResponses go. */
-export interface WatchSink {
-  send(response: Uint8Array): boolean;
-  drained(): Promise<void>;
-}
 
 type Response = Omit<Parameters<typeof etcdserverpb.WatchResponse.encode>[0], "header">;
 type CreateRequest = etcdserverpb.WatchCreateRequest;
@@ -60,6 +57,9 @@ export class WatchStream {
   readonly #lagging = new Set<Watcher>();
   #nextId = 0;
   #blocked = false;
+  /** While a large revision is being sent: the control responses that must wait for its end. */
+  #held: Uint8Array[] | undefined;
+  #largeSent: Promise<void> | undefined;
   #pumping = false;
   #closed = false;
   #owesProgress = false;
@@ -71,7 +71,7 @@ export class WatchStream {
   }
 
   get blocked(): boolean {
-    return this.#blocked;
+    return this.#blocked || this.#held !== undefined;
   }
 
   get laggingCount(): number {
@@ -80,6 +80,7 @@ export class WatchStream {
 
   /** Resolves once the transport takes more; the reader of requests waits for it before the next one. */
   async ready(): Promise<void> {
+    if (this.#held !== undefined) await this.#largeSent;
     if (this.#blocked) await this.#sink.drained();
   }
 
@@ -220,7 +221,7 @@ export class WatchStream {
   /** One step of one watcher per turn, so that neither other streams nor other watchers wait. */
   #pumpStep(): void {
     this.#pumping = false;
-    if (this.#closed || this.#blocked) return; // unblocking starts it again
+    if (this.#closed || this.blocked) return; // unblocking starts it again
     const watcher = this.#lagging.values().next().value;
     if (watcher === undefined) return;
     this.#lagging.delete(watcher);
@@ -248,6 +249,10 @@ export class WatchStream {
       this.#send({ watchId: watcher.id, canceled: true, compactRevision: compactedRevision });
       return false;
     }
+    if (records instanceof StoredRevision) {
+      this.#largeSent = this.#sendLarge(watcher, records);
+      return true;
+    }
     // The revisions do not exist (a restore bumped the revision), or the watch starts in the future.
     if (records.length === 0) watcher.next = Math.max(watcher.next, revision + 1);
     const events: Uint8Array[] = [];
@@ -271,6 +276,45 @@ export class WatchStream {
     return this.#stillLags(watcher);
   }
 
+  /**
+   * The stream counts as blocked meanwhile. A client joins a fragment with the next response whoever that is for, and a
+   * message that is sent in pieces cannot be interrupted at all.
+   */
+  async #sendLarge(watcher: Watcher, stored: StoredRevision): Promise<void> {
+    const { turns, options } = this.#hub;
+    const { state, clock, header, maxRequestBytes, passing } = options;
+    const pinned = state.pinRetained(stored.revision);
+    const held: Uint8Array[] = [];
+    this.#held = held;
+    try {
+      const events = await sendLargeResponse({
+        stored,
+        pinned,
+        clock,
+        stepSize: state.stepSize,
+        sink: this.#sink,
+        selection: watcher.selection,
+        common: { header: header(), watchId: watcher.id },
+        fragmentBytes: watcher.fragment ? maxRequestBytes + fragmentHeadroomBytes : undefined,
+        pause: async (bytes) => {
+          passing?.add(bytes);
+          await turns.next();
+          if (this.#closed) throw toRpcError(loopErrors.callerGone);
+        },
+      });
+      this.#hub.countEvents(events);
+      watcher.active ||= events > 0;
+      watcher.next = stored.revision + 1;
+      this.#held = undefined;
+      for (const response of held) this.#write(response);
+      this.#pump();
+    } catch (error) {
+      this.#sink.fail?.(error); // the stream stays blocked until its owner closes it
+    } finally {
+      pinned.release();
+    }
+  }
+
   /** Returns a caught-up watcher to the head. True when it still lags. */
   #stillLags(watcher: Watcher): boolean {
     if (watcher.next <= this.#hub.revision) return true;
@@ -286,7 +330,7 @@ export class WatchStream {
         if (!watcher.progressNotify) continue;
         const due = !watcher.active && !watcher.lagging && watcher.next <= this.#hub.revision + 1;
         watcher.active = false;
-        if (due && !this.#blocked) this.#send({ watchId: watcher.id });
+        if (due && !this.blocked) this.#send({ watchId: watcher.id });
       }
       this.#progressTimer = this.#scheduleProgress();
     });
@@ -304,7 +348,8 @@ export class WatchStream {
 
   #write(bytes: Uint8Array): void {
     if (this.#closed) return;
-    if (!this.#sink.send(bytes) && !this.#blocked) {
+    if (this.#held !== undefined) this.#held.push(bytes);
+    else if (!this.#sink.send(bytes) && !this.#blocked) {
       this.#blocked = true;
       void this.#sink.drained().then(() => {
         this.#blocked = false;

@@ -1,5 +1,4 @@
 // etcdserverpb.KV: reads from local state behind the read barrier, writes through the log.
-import { keyAfter } from "@keelson/base";
 import {
   checkDeleteRange,
   checkPut,
@@ -32,7 +31,7 @@ export function kvService(node: StoreNode): RpcRegistration[] {
   return [
     unary(KV.Range, async (request, context) => {
       refuse(checkRange(request));
-      if (!request.serializable) await node.barrier.wait();
+      if (!request.serializable) await node.barrier.waitToRead(request.revision);
       if (admission.answers.cost > 0) await admission.beforeRead(context);
       return reader.read(request, context);
     }),
@@ -52,18 +51,25 @@ export function kvService(node: StoreNode): RpcRegistration[] {
       const result = await traced(node, context, "store.delete", (cause) =>
         node.proposer.propose({ deleteRange: request, cause, actor: node.tokens.of(context) }),
       );
-      return DeleteRangeResponse.encode({
+      const { outcome, revision } = result;
+      const front = DeleteRangeResponse.encode({
         ...messageOf("deleteRange", result),
-        header: node.headers.at(result.revision),
+        header: node.headers.at(revision),
       });
+      const isIncomplete = outcome.ok && outcome.value.op === "deleteRange" && outcome.value.omitsPrevKvs === true;
+      return isIncomplete ? reader.readDeleted(request, context, { revision, front }) : front;
     }),
     unary(KV.Txn, async (request, context) => {
       refuse(checkTxn(request, limits));
       if (isReadOnlyTxn(request)) {
         if (!isSerializableTxn(request)) await node.barrier.wait();
-        const message = valueOf(node.state.readTxn(request));
+        const header = node.headers.at();
+        const steps = state.readTxnSteps(request);
+        let step = steps.next();
+        for (; step.done !== true; step = steps.next()) await admission.turns.next();
+        const message = valueOf(step.value);
         refuseOutdated(node, context);
-        return TxnResponse.encode({ ...message, header: node.headers.at() });
+        return TxnResponse.encode({ ...message, header });
       }
       const actor = node.tokens.of(context);
       const result = await traced(node, context, "store.txn", (cause) =>
@@ -140,7 +146,7 @@ type StreamEnds = {
 
 /**
  * Sends a range in chunks at one revision; header, more and count come with the last one. The number of keys per
- * chunk grows from few, so that the first answer comes soon; each chunk is read in a turn of its own, and none
+ * chunk grows from few, so that the first answer comes soon; each slice is read in a turn of its own, and none
  * before the client has taken what came before.
  */
 async function streamRange(
@@ -149,7 +155,7 @@ async function streamRange(
   { sink, context }: StreamEnds,
 ): Promise<void> {
   refuse(checkRangeStream(request));
-  if (!request.serializable) await node.barrier.wait();
+  if (!request.serializable) await node.barrier.waitToRead(request.revision);
   const { admission } = node;
   const ticket = await admission.enter(admission.answers, context, sliceBytesMax);
   admission.holdUntilClosed(ticket, context);
@@ -161,53 +167,26 @@ async function streamRange(
     admission.passing.add(bytes.length);
   };
   try {
-    if (request.sortTarget !== etcdserverpb.SortTarget.KEY) {
-      // Sorting needs the whole range, so it is read in one step, as for Range.
-      const { kvs, more, count } = valueOf(pinned.range(request, {}));
-      const chunks = chunksOf(kvs);
-      for (const [i, chunk] of chunks.entries()) {
-        if (context.cancelled) return;
-        await send(encodeRangeStreamResponse(chunk, i === chunks.length - 1 ? { header, more, count } : undefined));
-      }
-      return;
-    }
     let keys = rangeStreamFirstKeys;
-    let { key } = request;
-    let sent = 0;
-    let total = 0;
-    for (let first = true; !context.cancelled; first = false) {
-      const left = request.limit > 0 ? request.limit - sent : Number.POSITIVE_INFINITY;
-      const limit = request.countOnly ? request.limit : Math.min(keys, left);
-      const slice = { ...request, key, limit };
-      const answer = valueOf(pinned.range(slice, { skipCount: !first, maxBytes: sliceBytesMax }));
-      if (first) total = answer.count;
-      sent += answer.kvs.length;
-      const { lastKey } = answer;
-      const done = !answer.more || lastKey === undefined || sent === request.limit;
-      const last = done ? { header, more: answer.more, count: total } : undefined;
-      await send(encodeRangeStreamResponse(answer.kvs, last));
-      if (done) return;
-      key = keyAfter(lastKey);
-      keys = Math.min(keys * 2, sliceKeysMax);
-      await admission.turns.next();
+    const chunk: Uint8Array[] = [];
+    let bytes = 0;
+    for (const outcome of pinned.slices(request)) {
+      const { kvs, isLast, more, count } = valueOf(outcome);
+      for (const kv of kvs) {
+        // A chunk is sent only once another key follows, so the last message has keys too.
+        if (chunk.length >= keys || (chunk.length > 0 && bytes + kv.length > sliceBytesMax)) {
+          await send(encodeRangeStreamResponse(chunk.splice(0), undefined));
+          keys = Math.min(keys * 2, sliceKeysMax);
+          bytes = 0;
+        }
+        chunk.push(kv);
+        bytes += kv.length;
+      }
+      if (context.cancelled) return;
+      if (isLast) await send(encodeRangeStreamResponse(chunk, { header, more, count }));
+      else await admission.turns.next();
     }
   } finally {
     pinned.release();
   }
-}
-
-/** Splits encoded key-values into chunks of about one slice each. There is always at least one. */
-function chunksOf(kvs: readonly Uint8Array[]): Uint8Array[][] {
-  let chunk: Uint8Array[] = [];
-  const chunks = [chunk];
-  let bytes = 0;
-  for (const kv of kvs) {
-    if (bytes >= sliceBytesMax) {
-      chunks.push((chunk = []));
-      bytes = 0;
-    }
-    chunk.push(kv);
-    bytes += kv.length;
-  }
-  return chunks;
 }

@@ -34,6 +34,8 @@ export function leaseService(node: StoreNode, stop: StopSignal): RpcRegistration
     streaming(Lease.LeaseKeepAlive, (requests, sink) => keepAlive(node, stop, requests, sink)),
     unary(Lease.LeaseTimeToLive, async (request) => {
       await node.barrier.wait();
+      // A large entry that has begun since may have detached a part of the keys.
+      while (request.keys && node.state.isApplying) await node.barrier.wait();
       const { leases } = node.state;
       return LeaseTimeToLiveResponse.encode({
         ...timeToLive(leases.get(request.ID), request.ID, node.clusterTimeMs()),

@@ -128,6 +128,7 @@ export function watchUntil(
         return true;
       },
       drained: () => Promise.resolve(),
+      fail: (error) => finish(() => reject(error)),
     });
     context.onCancel(() => canceled?.());
     const createRequest = etcdserverpb.WatchCreateRequest.encode(request);

@@ -12,8 +12,13 @@ export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration
   return [
     streaming(etcdserverpb.Watch.Watch, async (requests, sink, context) => {
       sink.flushHeaders();
-      const stream = node.hub.open(sink);
       const ended = Promise.withResolvers<never>();
+      const stream = node.hub.open({
+        send: (response) => sink.send(response),
+        drained: () => sink.drained(),
+        fail: ended.reject,
+        ...(sink.sendPieces !== undefined && { sendPieces: sink.sendPieces.bind(sink) }),
+      });
       const forget = [stop.onStop(ended.reject)];
       if (context.metadata["hasleader"] === "true") forget.push(node.leaderWatch.depend(ended.reject));
       const serve = async (): Promise<void> => {

@@ -327,6 +327,7 @@ async function runStream(
       // Messages sent after the client has gone are dropped. Returning true keeps the handler from waiting, so it sees
       // the cancellation in its context.
       send: (message: unknown) => call.send(encode(message)),
+      sendPieces: (message: RpcPieces) => call.sendPieces(message),
       drained: () => call.drained(),
       flushHeaders: () => call.sendHead(),
     };

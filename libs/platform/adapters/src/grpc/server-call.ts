@@ -180,7 +180,13 @@ export class ServerCall implements StreamReceiver, RpcCallContext, PartialReques
   }
 
   /** Sends the response of a unary call in chunks, as fast as the client reads them. */
-  async answerInPieces({ byteLength, pieces }: RpcPieces): Promise<void> {
+  async answerInPieces(response: RpcPieces): Promise<void> {
+    await this.sendPieces(response);
+    this.end();
+  }
+
+  /** Sends one message in chunks, as fast as the client reads them. */
+  async sendPieces({ byteLength, pieces }: RpcPieces): Promise<void> {
     if (this.#ended) return;
     this.sendHead();
     this.stream.data(writeMessageHead(new Uint8Array(messageHeadBytes), byteLength));
@@ -191,8 +197,7 @@ export class ServerCall implements StreamReceiver, RpcCallContext, PartialReques
       this.stream.data(piece);
       await this.drained();
     }
-    if (left === 0) this.end();
-    else this.fail(new RpcError(rpcStatus.internal, "the response does not have its declared size"));
+    if (left !== 0) this.fail(new RpcError(rpcStatus.internal, "the response does not have its declared size"));
   }
 
   /** Ends the call with a status; undefined: OK. */

@@ -22,6 +22,12 @@ export const commitBytesMax = 8 * 1024 * 1024;
 /** Uncommitted bytes at which the storage fails, because the disk cannot keep up. */
 export const backlogBytesMax = 512 * 1024 * 1024;
 
+/** Uncommitted rows or bytes at which work that can wait should: a commit's rows are handed to lmdb in one turn. */
+export const highPressureRows = 2 * commitRowsMax;
+export const highPressureBytes = 2 * commitBytesMax;
+/** Uncommitted bytes at which every writer should wait. A defragmentation has been abandoned by then. */
+export const criticalPressureBytes = 320 * 1024 * 1024;
+
 /** Named tables in one environment. */
 export const tablesMax = 96;
 

@@ -6,7 +6,7 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError, assert, messageOf } from "@keelson/base";
-import type { DeferredChanges, FlushTime, OrderedStorage, OrderedTable } from "@keelson/ports";
+import type { DeferredChanges, FlushTime, OrderedStorage, OrderedTable, StoragePressure } from "@keelson/ports";
 import { diskSpace } from "../node/free-space.ts";
 import { abandonCompactCopy, installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
 import { databaseBytes, openRoot, openTree, reasonOf, type Root } from "./environment.ts";
@@ -21,9 +21,12 @@ import {
   commitRowsMax,
   commitSpareBytes,
   copyBytesMax,
+  criticalPressureBytes,
   defragmentBacklogBytesMax,
   defragmentBacklogRowsMax,
   diskFullRetryMs,
+  highPressureBytes,
+  highPressureRows,
   reserveFactor,
   rowPagesBytes,
 } from "./limits.ts";
@@ -47,6 +50,7 @@ class LmdbStorage implements OrderedStorage {
   readonly #directory: string;
   #root: Root;
   #reserve: FileReserve;
+  #isDefragmenting = false;
   /** The defragmentation that follows the next commit. It resolves with its failure, if any. */
   #defragmentation: PromiseWithResolvers<AppError | undefined> | undefined;
   readonly #onCommit: (seconds: number) => void;
@@ -80,6 +84,14 @@ class LmdbStorage implements OrderedStorage {
 
   get isFull(): boolean {
     return this.#isFull;
+  }
+
+  get pressure(): StoragePressure {
+    if (this.#failure !== undefined) return "low"; // the next write reports the failure
+    if (this.#waiting >= criticalPressureBytes) return "critical";
+    // No commit is to be expected soon in these states, so waiting for one would stop the member for no gain.
+    if (this.#isFull || this.#isDefragmenting) return "low";
+    return this.#open.rows >= highPressureRows || this.#waiting >= highPressureBytes ? "high" : "low";
   }
 
   table(name: string): OrderedTable {
@@ -285,7 +297,9 @@ class LmdbStorage implements OrderedStorage {
       for (const table of this.#tables.values()) table.committed();
       this.#sealedBytes = 0;
       this.#committedSizes = undefined;
+      this.#isDefragmenting = defragmentation !== undefined;
       defragmentation?.resolve(await this.#moveToCompactCopy());
+      this.#isDefragmenting = false;
     } catch (error) {
       this.#fail(`lmdb: ${await reasonOf(error)}`, error);
       defragmentation?.resolve(this.#failure);

@@ -34,18 +34,27 @@ export interface Change<V extends VersionHead = Version> {
 export function changesByKey(revisions: readonly ArchivedRevision[]): Change[] {
   const byKey = new Map<string, Change[]>();
   for (const { revision, events } of revisions) {
-    for (const [sub, { kv, prevKv }] of events.entries()) {
-      assert(kv !== undefined && kv.modRevision === revision, "an event belongs to its revision", { revision });
-      assert(kv.version === 1 || prevKv !== undefined, "a change has its previous value", { revision });
-      const name = byteString(kv.key);
+    for (const [sub, event] of events.entries()) {
+      const change = changeOf(event, { revision, sub, isAlone: events.length === 1 });
+      const name = byteString(change.key);
       const changes = byKey.get(name) ?? [];
       byKey.set(name, changes);
-      const after = kv.version === 0 ? undefined : versionOf(kv);
-      const before = prevKv === undefined ? undefined : versionOf(prevKv);
-      changes.push({ key: kv.key, revision, sub, isAlone: events.length === 1, before, after });
+      changes.push(change);
     }
   }
   return [...byKey.keys()].sort().flatMap((name) => must(byKey.get(name), "the key was collected"));
+}
+
+/** The change that an event makes at its place in a revision. */
+export function changeOf(
+  { kv, prevKv }: mvccpb.Event,
+  { revision, sub, isAlone }: Pick<Change, "revision" | "sub" | "isAlone">,
+): Change {
+  assert(kv !== undefined && kv.modRevision === revision, "an event belongs to its revision", { revision });
+  assert(kv.version === 1 || prevKv !== undefined, "a change has its previous value", { revision });
+  const after = kv.version === 0 ? undefined : versionOf(kv);
+  const before = prevKv === undefined ? undefined : versionOf(prevKv);
+  return { key: kv.key, revision, sub, isAlone, before, after };
 }
 
 export function logRowOf({ revision, timeMs, cause, events }: ArchivedRevision): LogRow {

@@ -6,17 +6,30 @@ export function encodeLogBlock(rows: readonly LogRow[]): Uint8Array {
   const out = new ByteWriter();
   let before = { revision: 0, timeMs: 0 };
   for (const row of rows) {
-    out.int64(row.revision - before.revision);
-    out.int64(row.timeMs - before.timeMs);
-    out.bytes(row.cause);
-    out.uint32(row.keys.length);
-    for (const { key, version } of row.keys) {
-      out.bytes(key);
-      out.int64(version);
-    }
+    const { revision, timeMs, cause, keys } = row;
+    writeRowHead(out, {
+      revision: revision - before.revision,
+      timeMs: timeMs - before.timeMs,
+      cause,
+      keyCount: keys.length,
+    });
+    for (const key of keys) writeRowKey(out, key);
     before = row;
   }
   return out.finish();
+}
+
+/** Begins a row. Its revision and time are differences to the row before it in the block, if there is one. */
+export function writeRowHead(out: ByteWriter, head: Omit<LogRow, "keys"> & { readonly keyCount: number }): void {
+  out.int64(head.revision);
+  out.int64(head.timeMs);
+  out.bytes(head.cause);
+  out.uint32(head.keyCount);
+}
+
+export function writeRowKey(out: ByteWriter, { key, version }: LogRow["keys"][number]): void {
+  out.bytes(key);
+  out.int64(version);
 }
 
 /** Causes and keys are views of `bytes`. Throws WireError. */

@@ -49,6 +49,13 @@ export class SegmentWriter {
     if (this.#rows.length >= blockRowsMax || this.#rowBytes >= logBlockBytes) this.#closeLogBlock();
   }
 
+  /** Adds a block of one row, which the caller has encoded. */
+  addEncodedRow({ revision, timeMs }: Pick<LogRow, "revision" | "timeMs">, plain: Uint8Array): void {
+    this.#closeLogBlock();
+    const part = this.#compress(plain);
+    this.#log.push({ rows: 1, lastRevision: revision, firstTimeMs: timeMs, lastTimeMs: timeMs, part });
+  }
+
   /** `stored` is the new value as another segment holds it for this change, and saves computing its difference. */
   addChange(change: Change, stored?: StoredValue): void {
     const isChained = this.#changes.continuesChain(change);

@@ -210,7 +210,7 @@ export class EtcdDatabaseLoader implements DatabaseLoader {
       if (deleted) txn.drop(kv.key);
       else txn.take(kv);
     }
-    leases.reattach(txn.leaseChanges);
+    leases.reattach(txn.takeLeaseChanges());
     store.commit();
     this.#waiting = [];
   }

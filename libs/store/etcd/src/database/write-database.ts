@@ -2,7 +2,7 @@
 // below the compacted revision, and every change after it. So the first part is the keys at the compacted revision,
 // sorted by revision, and the second is the event log. Like a dump, it is read in short steps as of the moment of the
 // call.
-import { AppError, emptyBytes, keyAfter, lengthOfVarint, must, revision as toRevision } from "@keelson/base";
+import { AppError, emptyBytes, lengthOfVarint, must, revision as toRevision } from "@keelson/base";
 import { boltFileBytes, type BoltRow, type BucketSize, type BucketToWrite, writeBolt } from "@keelson/bolt";
 import {
   type Change,
@@ -10,8 +10,7 @@ import {
   keyOf,
   modRevisionOf,
   type PastView,
-  scanAt,
-  scanStoredAt,
+  scanPages,
   storedSegmentsBetween,
   valueAt,
   wholeLengthOf,
@@ -19,8 +18,9 @@ import {
 import { mvccpb } from "@keelson/wire";
 import type { StateDatabase } from "../contract.ts";
 import { releasing } from "../dump.ts";
+import { allKeys } from "../key-range.ts";
 import { withStoredKey } from "../keys-hash.ts";
-import { databaseStepBytes, databaseStepRows } from "../limits.ts";
+import { databaseRowBytes, databaseStepBytes } from "../limits.ts";
 import type { StateInstance } from "../state-instance.ts";
 import { bucketNames, deletionKeyBytes, encodeRowName, nameBytes, revisionKeyBytes } from "./names.ts";
 import { RevisionWindow } from "./revision-window.ts";
@@ -56,17 +56,11 @@ export function databaseOf(state: StateInstance, { isCurrent, storageVersion }: 
 /** Yields no bytes, but pauses after each step. */
 function* hashKeys(view: PastView, check: () => void): Generator<Uint8Array, number> {
   let hash = 0;
-  for (let from: Uint8Array | undefined = emptyBytes; from !== undefined; yield emptyBytes) {
+  check();
+  for (const page of scanPages(view, allKeys, { readsValues: false })) {
+    for (const stored of page) hash = withStoredKey(hash, stored);
+    yield emptyBytes;
     check();
-    let left = databaseStepRows;
-    let next: Uint8Array | undefined;
-    for (const { key, value } of scanStoredAt(view, from, undefined)) {
-      hash = withStoredKey(hash, value);
-      if (--left > 0) continue;
-      next = keyAfter(key);
-      break;
-    }
-    from = next;
   }
   return hash;
 }
@@ -183,7 +177,7 @@ class HistoryRows {
       before = revision;
       const value = must(valueAt(this.#compacted, key), "a key stays readable at a held revision");
       yield { key: encodeRowName({ revision, sub, deleted: false }), value };
-      step += value.length;
+      step += databaseRowBytes + value.length;
       if (step < databaseStepBytes) continue;
       step = 0;
       yield undefined;
@@ -196,19 +190,14 @@ class HistoryRows {
     { readonly revision: number; readonly key: Uint8Array; readonly bytes: number } | undefined
   > {
     if (this.#compacted.revision === 0) return;
-    for (let from: Uint8Array | undefined = emptyBytes; from !== undefined;) {
-      this.#check();
-      let left = databaseStepRows;
-      let next: Uint8Array | undefined;
-      for (const { key, value } of scanAt(this.#compacted, from, undefined)) {
-        const revision = modRevisionOf(value);
-        if (revision < this.#logged) yield { revision, key, bytes: value.length };
-        if (--left > 0) continue;
-        next = keyAfter(key);
-        break;
+    this.#check();
+    for (const page of scanPages(this.#compacted, allKeys, { readsValues: false })) {
+      for (const stored of page) {
+        const revision = modRevisionOf(stored);
+        if (revision < this.#logged) yield { revision, key: keyOf(stored), bytes: wholeLengthOf(stored) };
       }
-      from = next;
       yield undefined;
+      this.#check();
     }
   }
 
@@ -219,7 +208,7 @@ class HistoryRows {
       for (const change of changesOf(segment, this.#logged, this.#revision)) {
         this.#check();
         yield change;
-        step += wholeLengthOf(change.kv);
+        step += databaseRowBytes + wholeLengthOf(change.kv);
         if (step < databaseStepBytes) continue;
         step = 0;
         yield undefined;

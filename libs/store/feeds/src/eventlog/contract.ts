@@ -10,6 +10,7 @@
 //   4. `onRelist("pods", why)` means the history between here and there is gone: list again, startAfter again.
 //      Events of that resource pause until then.
 //   5. `feed.watermark()` is the highest revision up to which every started resource is known to be complete.
+import type { PublishedRevision } from "@keelson/eventlog";
 import type { RevisionRecord } from "@keelson/wire";
 
 /** What the store offers to the publisher. All reads are synchronous and of the applied state. */
@@ -23,7 +24,7 @@ export interface EventSource {
   /** Last revision ≤ appliedRevision() that touched a resource, for every resource ever touched. Copied by the caller. */
   heads(): ReadonlyMap<string, number>;
   /** With `prev` filled in. Undefined when compacted or not yet applied. */
-  readRevision(revision: number): RevisionRecord | undefined;
+  readRevision(revision: number): PublishedRevision | undefined;
   /** `callback` runs after each batch of applied revisions and after an applied compaction; it must not throw. */
   onApplied(callback: () => void): void;
   /** `leader` only while this member leads and a quorum has renewed that recently (CheckQuorum). */

@@ -46,7 +46,7 @@ export const walkLane: LaneLimits = {
 /** The fixed cost of a request, in addition to its bytes. */
 export const requestBaseBytes = 256;
 
-/** Keys and bytes read without yielding to the event loop. */
+/** The keys in a message of a streamed range, and the bytes of one, or of a response that is sent without pieces. */
 export const sliceKeysMax = 512;
 export const sliceBytesMax = 1024 * 1024;
 

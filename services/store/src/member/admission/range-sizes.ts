@@ -25,6 +25,10 @@ export class RangeSizes {
   }
 }
 
-function nameOf({ key, rangeEnd, limit, keysOnly }: etcdserverpb.RangeRequest): string {
-  return `${byteString(key)}\n${byteString(rangeEnd)}\n${limit}\n${keysOnly}`;
+/** It has what the size depends on, except for the revision. */
+function nameOf(request: etcdserverpb.RangeRequest): string {
+  const { key, rangeEnd, limit, keysOnly, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } =
+    request;
+  const filters = `${minModRevision} ${maxModRevision} ${minCreateRevision} ${maxCreateRevision}`;
+  return `${byteString(key)}\n${byteString(rangeEnd)}\n${limit}\n${keysOnly}\n${filters}`;
 }

@@ -201,9 +201,8 @@ export class MemberArchive {
   async #noteOldestTime(): Promise<void> {
     const after = this.readableFrom;
     if (after === this.#oldestTimeFrom) return;
-    const size = { limit: 1, bytesMax: 1 };
-    const [first] = await this.parts.archive.read((reader) => reader.scan({ after, last: Infinity }, size));
-    this.oldestTimeMs = first?.timeMs ?? 0;
-    this.#oldestTimeFrom = first === undefined ? undefined : after;
+    const timeMs = await this.parts.archive.read((reader) => reader.timeAfter(after));
+    this.oldestTimeMs = timeMs ?? 0;
+    this.#oldestTimeFrom = timeMs === undefined ? undefined : after;
   }
 }

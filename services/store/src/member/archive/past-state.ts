@@ -17,11 +17,11 @@ const noEnd = Uint8Array.of(0);
 export async function pastState({ state, archive, pause }: PastSources, query: PastQuery): Promise<KeyValuePage> {
   const pinned = state.pinRetained(Math.max(query.revision, state.retainedRevision));
   try {
-    if (archive === undefined || pinned.revision === query.revision) return readPinned(pinned, query.range, query);
+    if (archive === undefined || pinned.revision === query.revision) return await readPinned(pinned, query, pause);
     let pages = 0;
     const page = async (range: KeyRange): Promise<KeyValuePage> => {
       if (pages++ > 0) await pause();
-      return readPinned(pinned, range, { ...query, limit: stepKeysMax });
+      return readPinned(pinned, { ...query, range, limit: stepKeysMax }, pause);
     };
     return await archive.read((reader) => reader.stateAt(query, { revision: pinned.revision, page }));
   } finally {
@@ -29,14 +29,18 @@ export async function pastState({ state, archive, pause }: PastSources, query: P
   }
 }
 
-function readPinned(
-  pinned: PinnedRevision,
-  { from, to }: KeyRange,
-  { limit, bytesMax, keysOnly }: PastQuery,
-): KeyValuePage {
+async function readPinned(pinned: PinnedRevision, query: PastQuery, pause: () => Promise<void>): Promise<KeyValuePage> {
+  const { limit, bytesMax, keysOnly } = query;
+  const { from, to } = query.range;
   const { RangeRequest } = etcdserverpb;
   const request = RangeRequest.decode(RangeRequest.encode({ key: from, rangeEnd: to ?? noEnd, limit, keysOnly }));
-  const read = pinned.range(request, { skipCount: true, maxBytes: bytesMax });
-  if (!read.ok) throw new AppError("state.replaced", "the state was replaced while it was read");
-  return { kvs: read.value.kvs.map((bytes) => mvccpb.KeyValue.decode(new Uint8Array(bytes))), more: read.value.more };
+  const kvs: mvccpb.KeyValue[] = [];
+  let more = false;
+  for (const slice of pinned.slices(request, { skipCount: true, maxBytes: bytesMax })) {
+    if (!slice.ok) throw new AppError("state.replaced", "the state was replaced while it was read");
+    for (const bytes of slice.value.kvs) kvs.push(mvccpb.KeyValue.decode(new Uint8Array(bytes)));
+    ({ more } = slice.value);
+    if (!slice.value.isLast) await pause();
+  }
+  return { kvs, more };
 }

@@ -1,8 +1,17 @@
 // Writes applied revisions into new segments. A compaction makes revisions unreadable for the etcd API at once, but the
 // sweep leaves them in the database until they are archived, so no compaction and no crash loses any.
-import { Batch, batchRevisionsMax, segmentChunks, segmentSpanMs, type RevisionRange } from "@keelson/archive";
+import {
+  Batch,
+  batchRevisionsMax,
+  largeSegmentChunks,
+  segmentChunks,
+  segmentSpanMs,
+  type RevisionRange,
+} from "@keelson/archive";
+import { AppError, must } from "@keelson/base";
+import { type StoredRevision, versionOf } from "@keelson/mvcc";
 import type { FlushTime } from "@keelson/ports";
-import { eventsOf } from "../revision-events.ts";
+import { eventOf, eventsOf } from "../revision-events.ts";
 import { sealDelayMsMax, stepBytesMax, stepRevisionsMax } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 import type { RevisionTimes } from "./revision-times.ts";
@@ -48,32 +57,68 @@ export class Sealer {
   async #seal(pending: RevisionRange, flushTime: FlushTime): Promise<void> {
     const { archive, state, clusterId, compression } = this.#parts;
     // Revision 1 is the empty store. Other revisions that the log skips are the jump of a restore.
-    const firstMade = state.scanRevisions(pending.after + 1, 1)[0]?.revision ?? Infinity;
+    const first = state.openRevisionFrom(pending.after + 1);
+    const firstMade = first?.revision ?? Infinity;
     const isJump = firstMade > Math.max(pending.after, 1) + 1;
+    if (!isJump && first?.isLarge === true) return this.#sealLarge(first, pending.after, flushTime);
     const revisions = isJump ? [] : (await this.#read({ after: firstMade - 1, last: pending.last })).revisions;
     const last = revisions.at(-1)?.revision ?? Math.min(firstMade - 1, pending.last);
-    // After a crash the archive must not be ahead of the database, whose log may then continue differently.
-    if (last > this.#durable) {
-      const { revision } = state;
-      await state.flush(flushTime);
-      this.#durable = revision;
-    }
+    await this.#makeDurable(last, flushTime);
     await archive.add(segmentChunks(revisions, { clusterId, after: pending.after, last, compression }));
   }
 
-  /** At least the first revision of the range. */
+  /** A large revision gets a segment of its own, and is read from the database while that is written. */
+  async #sealLarge(stored: StoredRevision, after: number, flushTime: FlushTime): Promise<void> {
+    const { archive, state, clusterId, compression } = this.#parts;
+    const { revision, eventCount } = stored;
+    const pinned = state.pinRetained(revision);
+    const keys = stored.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
+    const eventsByKey = stored.eventsByKey().map((event) => {
+      if (pinned.isReplaced) throw new AppError("state.replaced", "the state was replaced while it was read");
+      return { ...eventOf(stored.decode(event)), sub: event.sub };
+    });
+    try {
+      const head = { revision, cause: stored.readTrailer().cause, events: [] };
+      const stamped = must(this.#times.stamp([head], this.#lastTimeMs(after))[0], "a revision gets a time");
+      await this.#makeDurable(revision, flushTime);
+      const label = { clusterId, after, last: revision, compression };
+      await archive.add(largeSegmentChunks({ ...stamped, eventCount, keys, eventsByKey }, label));
+    } finally {
+      pinned.release();
+    }
+  }
+
+  /** After a crash the archive must not be ahead of the database, whose log may then continue differently. */
+  async #makeDurable(last: number, flushTime: FlushTime): Promise<void> {
+    const { state } = this.#parts;
+    if (last <= this.#durable) return;
+    const { revision } = state;
+    await state.flush(flushTime);
+    this.#durable = revision;
+  }
+
+  /** The time of the last archived revision up to `revision`; 0 if there is none. */
+  #lastTimeMs(revision: number): number {
+    const { segments } = this.#parts.archive;
+    return (
+      segments.findLast(({ summary }) => summary.last <= revision && summary.revisions > 0)?.summary.lastTimeMs ?? 0
+    );
+  }
+
+  /** At least the first revision of the range, which is not large, and none from a large one on. */
   async #read({ after, last }: RevisionRange): Promise<Batch> {
-    const { archive, state, pause } = this.#parts;
+    const { state, pause } = this.#parts;
     const batch = new Batch(after);
-    const earlier = archive.segments.findLast(({ summary }) => summary.last <= after && summary.revisions > 0);
+    const earlierMs = this.#lastTimeMs(after);
     // A snapshot may replace the database between two steps.
     while (!batch.isFull && batch.last < last && batch.last >= state.retainedRevision) {
+      if (state.openRevisionFrom(batch.last + 1)?.isLarge === true) break;
       const records = state
         .scanRevisions(batch.last + 1, Math.min(stepRevisionsMax, last - batch.last), stepBytesMax)
         .filter(({ revision }, i) => revision === batch.last + 1 + i)
         .map((record) => ({ revision: record.revision, cause: record.cause, events: eventsOf(record) }));
       if (records.length === 0) break;
-      const earliestMs = batch.revisions.at(-1)?.timeMs ?? earlier?.summary.lastTimeMs ?? 0;
+      const earliestMs = batch.revisions.at(-1)?.timeMs ?? earlierMs;
       for (const revision of this.#times.stamp(records, earliestMs)) batch.add(revision);
       await pause();
     }

@@ -1,0 +1,65 @@
+// Applies committed entries to one state, a step at a time. Most steps apply a whole batch. An entry with more work than
+// a step, such as a large delete, is paused, and continued by the next step. Until it ends, the applied index, the
+// revision and everything that readers see are those before it.
+import { assert, logIndex, must, revision as toRevision } from "@keelson/base";
+import { StepMeter, type Steps } from "@keelson/mvcc";
+import { applyEntry, type EntryEffect } from "./apply.ts";
+import type { ApplyResult, StateEntry } from "./contract.ts";
+import { ok } from "./errors.ts";
+import { LeaseForecast } from "./lease-forecast.ts";
+import type { StateInstance } from "./state-instance.ts";
+
+export class EntryApplier {
+  readonly #state: StateInstance;
+  /** It counts across entries, so that a batch of many middling deletes pauses too. */
+  readonly #meter: StepMeter;
+  #paused: Steps<EntryEffect> | undefined;
+  #forecast: LeaseForecast | undefined;
+
+  constructor(state: StateInstance) {
+    this.#state = state;
+    this.#meter = new StepMeter(state.store.log.stepSize);
+  }
+
+  get isPaused(): boolean {
+    return this.#paused !== undefined;
+  }
+
+  /** Runs inside a storage write. `entries` begin right after the applied index. Returns the results of those it ends. */
+  step(entries: readonly StateEntry[]): ApplyResult[] {
+    const { store } = this.#state;
+    const results: ApplyResult[] = [];
+    let { appliedIndex, appliedTerm, clusterTimeMs } = store.position;
+    for (const entry of entries) {
+      assert(entry.index === appliedIndex + 1, "entries follow without a gap", {
+        applied: appliedIndex,
+        entry: entry.index,
+      });
+      const steps = this.#paused ?? applyEntry(this.#state, entry, { clusterTimeMs, meter: this.#meter });
+      const step = steps.next();
+      this.#paused = step.done === true ? undefined : steps;
+      if (step.done !== true) break;
+      ({ clusterTimeMs } = step.value);
+      appliedIndex = entry.index;
+      appliedTerm = entry.term;
+      results.push(step.value.result);
+    }
+    store.reached({ appliedIndex, appliedTerm, clusterTimeMs });
+    return results;
+  }
+
+  /** See `StoreState.foresee`. */
+  foresee(entries: readonly StateEntry[]): ApplyResult[] {
+    const { store } = this.#state;
+    const next = store.position.appliedIndex + 1;
+    if (entries[0]?.index === next) this.#forecast = new LeaseForecast(this.#state);
+    const revision = toRevision(store.revision);
+    return entries.flatMap((entry) => {
+      const forecast = must(this.#forecast, "a forecast begins at the first entry that is not applied");
+      const ttls = forecast.follow(entry, { hasBegun: entry.index === next && this.isPaused });
+      if (ttls === undefined) return [];
+      const outcome = ok({ op: "leaseRenew" as const, ttls });
+      return [{ index: logIndex(entry.index), outcome, revision, madeRevision: false, record: undefined }];
+    });
+  }
+}

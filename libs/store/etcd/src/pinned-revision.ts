@@ -1,0 +1,72 @@
+// Reads that take several steps, at a revision that the sweep leaves alone until they end.
+import type { Init } from "@keelson/base";
+import { type PastView, rangeSlices, type RangeSlice, runRange, StepMeter, type Steps } from "@keelson/mvcc";
+import type { etcdserverpb } from "@keelson/wire";
+import type { Outcome, PinnedRevision, RangeAnswer, RangeReadOptions } from "./contract.ts";
+import { etcdErrors, ok, refused } from "./errors.ts";
+import { queryOf } from "./range-request.ts";
+import { checkTxn } from "./request-checks.ts";
+import type { StateInstance } from "./state-instance.ts";
+import { checkPath, decidePath, TxnRun } from "./txn.ts";
+
+export class Pin implements PinnedRevision {
+  readonly revision: number;
+  readonly release: () => void;
+  readonly #view: PastView;
+  readonly #isCurrent: () => boolean;
+
+  /** `isCurrent` returns false once a snapshot has replaced the state's tables. */
+  constructor({ store }: StateInstance, revision: number, isCurrent: () => boolean) {
+    this.revision = revision;
+    this.release = store.hold(Math.min(revision, store.compactedRevision));
+    this.#view = store.viewAt(revision);
+    this.#isCurrent = isCurrent;
+  }
+
+  get isReplaced(): boolean {
+    return !this.#isCurrent();
+  }
+
+  range(request: etcdserverpb.RangeRequest, options: RangeReadOptions = {}): Outcome<RangeAnswer> {
+    return this.isReplaced ? refused(etcdErrors.compacted) : ok(runRange(this.#view, queryOf(request, options)));
+  }
+
+  *slices(request: etcdserverpb.RangeRequest, options: RangeReadOptions = {}): Generator<Outcome<RangeSlice>, void> {
+    const slices = rangeSlices(this.#view, queryOf(request, options));
+    while (!this.isReplaced) {
+      const next = slices.next();
+      if (next.done === true) return;
+      yield ok(next.value);
+    }
+    yield refused(etcdErrors.compacted);
+  }
+}
+
+/** Answers a transaction without writes at the revision that the state has at the first step. */
+export function* readTxnSteps(
+  state: StateInstance,
+  request: etcdserverpb.TxnRequest,
+  isCurrent: () => boolean,
+): Steps<Outcome<Init<etcdserverpb.TxnResponse>>> {
+  const malformed = checkTxn(request, { maxTxnOps: Number.POSITIVE_INFINITY });
+  if (malformed !== undefined) return refused(malformed);
+  const { store } = state;
+  const { revision, compactedRevision } = store;
+  const meter = new StepMeter(store.log.stepSize);
+  const run = function* (): ReturnType<typeof readTxnSteps> {
+    const path = yield* decidePath(store.viewAt(revision), request, meter);
+    const problem = checkPath(store, request, { path, hasLease: () => false, revision, compactedRevision });
+    if (problem !== undefined) return refused(problem);
+    return ok(yield* new TxnRun(store, { revision, meter, reads: true }).run(request, path));
+  };
+  const release = store.hold();
+  try {
+    for (const steps = run(); isCurrent(); yield) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
+    return refused(etcdErrors.compacted);
+  } finally {
+    release();
+  }
+}

@@ -1,0 +1,61 @@
+// By how many keys a range has grown since a revision, read from the event log in pieces. A count at that revision is
+// the current count minus this growth.
+import { storedSegmentsBetween } from "./changes.ts";
+import type { KeyBounds } from "./contract.ts";
+import type { EventLog } from "./event-log.ts";
+import { countedEventsPerRow } from "./limits.ts";
+import { compareKeyAt, eventCountAt, flagDeleted, newCursor, recordAt, recordHeadBytes, seekEvent } from "./segment.ts";
+import { StoredRevision } from "./stored-revision.ts";
+
+/** A piece of the growth: keys created minus keys deleted, and how many events were passed over to find them. */
+export interface Growth {
+  readonly keys: number;
+  readonly events: number;
+}
+
+/**
+ * Covers the events that the tables have at the first `next`, including those of a paused transaction, and none that
+ * are added while the caller pauses. `events` is infinite where the growth cannot be found in a step.
+ */
+export function* growthAfter(log: EventLog, revision: number, bounds: KeyBounds): Generator<Growth, void> {
+  const { lastFinished, openRecord } = log;
+  const { rows } = log.stepSize;
+  // The open record comes first, because it changes at the first pause.
+  if (openRecord !== undefined) {
+    const isTooLong = eventCountAt(openRecord, 0) > rows * countedEventsPerRow;
+    yield isTooLong ? { keys: 0, events: Number.POSITIVE_INFINITY } : scanRecord(openRecord, 0, bounds);
+  }
+  for (const { bytes, first, offsets } of storedSegmentsBetween(log, revision + 1, lastFinished)) {
+    const sum = { keys: 0, events: 0 };
+    for (const offset of offsets.slice(Math.max(0, revision + 1 - first), lastFinished + 1 - first)) {
+      if (eventCountAt(bytes, offset) > rows) {
+        const large = new StoredRevision(recordAt(bytes, offset), log);
+        for (const { deleted, previous } of large.eventsIn(bounds))
+          yield { keys: deleted ? -1 : Number(previous === undefined), events: indexedEventCost };
+        continue;
+      }
+      const { keys, events } = scanRecord(bytes, offset, bounds);
+      sum.keys += keys;
+      sum.events += events;
+    }
+    yield sum;
+  }
+}
+
+/** An event that is read through the record's index takes about as long as this many that are passed over. */
+const indexedEventCost = 5;
+
+const cursor = newCursor();
+
+function scanRecord(bytes: Uint8Array, offset: number, { from, to }: KeyBounds): Growth {
+  const events = eventCountAt(bytes, offset);
+  let keys = 0;
+  cursor.at = offset + recordHeadBytes;
+  for (let left = events; left > 0; left--) {
+    seekEvent(bytes, cursor.at, cursor);
+    const change = (cursor.flags & flagDeleted) === 0 ? Number(cursor.prevEnd === 0) : -1;
+    if (change === 0 || compareKeyAt(bytes, cursor, from) < 0) continue;
+    if (to === undefined || compareKeyAt(bytes, cursor, to) < 0) keys += change;
+  }
+  return { keys, events };
+}

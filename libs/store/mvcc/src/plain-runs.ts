@@ -1,0 +1,82 @@
+// The log in its plain form, in which members exchange it (segment.ts), without ever holding a large revision whole.
+import { concatBytes, lengthOfVarint } from "@keelson/base";
+import type { EventLog } from "./event-log.ts";
+import { GrowingBytes } from "./growing-bytes.ts";
+import { wholeLengthOf } from "./key-value-bytes.ts";
+import { segmentBytes } from "./limits.ts";
+import { appendEvent, rewriteSegment } from "./rewrite-segment.ts";
+import { lastOf, recordAt, recordHeadBytes, recordsBetween, type Segment, writeU32 } from "./segment.ts";
+import { StepMeter, type Steps, type StepSize } from "./steps.ts";
+import { StoredRevision, wholeBytesOf } from "./stored-revision.ts";
+
+/** Consecutive plain records, or one large revision, for `plainLength` and `plainPieces`. */
+export type PlainRun = { readonly revisions: number; readonly bytes: Uint8Array } | StoredRevision;
+
+/** The readable revisions `from` to `to`. Iteration may continue across later writes. */
+export function* plainRunsBetween(log: EventLog, from: number, to: number): Generator<PlainRun, void> {
+  for (let next = from; next <= to;) {
+    const stored = log.segmentFrom(next);
+    if (stored === undefined || stored.first > to) return;
+    const first = Math.max(next, stored.first);
+    const last = Math.min(to, lastOf(stored));
+    const large = firstLarge(log, stored, { first, last });
+    if (large?.revision === first) {
+      next = first + 1;
+      yield large;
+      continue;
+    }
+    const span = { from: first, to: large === undefined ? last : large.revision - 1 };
+    const plain =
+      log.values === undefined
+        ? stored
+        : rewriteSegment(stored, { ...span, replace: log.whole, deltas: false, bytesMax: segmentBytes });
+    const records = recordsBetween(plain, span.from, span.to);
+    next = first + records.length;
+    yield { revisions: records.length, bytes: concatBytes(records) };
+  }
+}
+
+function firstLarge(
+  log: EventLog,
+  { bytes, first: segmentFirst, offsets }: Segment,
+  { first, last }: { readonly first: number; readonly last: number },
+): StoredRevision | undefined {
+  for (const offset of offsets.slice(first - segmentFirst, last + 1 - segmentFirst)) {
+    const revision = new StoredRevision(recordAt(bytes, offset), log);
+    if (revision.isLarge) return revision;
+  }
+  return undefined;
+}
+
+/** The length of a revision's plain record. It reads no values. */
+export function* plainLength(revision: StoredRevision, stepSize: StepSize): Steps<number> {
+  const meter = new StepMeter(stepSize);
+  const withLength = (kv: Uint8Array): number => lengthOfVarint(wholeLengthOf(kv)) + wholeLengthOf(kv);
+  let length = recordHeadBytes + revision.trailer.length;
+  for (const { kv, previous } of revision.events()) {
+    length += 1 + withLength(kv) + (previous === undefined ? 0 : withLength(previous));
+    if (meter.add(1)) yield;
+  }
+  return length;
+}
+
+/** A revision's plain record of that length, in one piece for each step. */
+export function* plainPieces(
+  revision: StoredRevision,
+  length: number,
+  stepSize: StepSize,
+): Generator<Uint8Array, void> {
+  const meter = new StepMeter(stepSize);
+  let piece = new GrowingBytes();
+  piece.append(revision.record.subarray(0, recordHeadBytes));
+  writeU32(piece.view(), 0, length);
+  for (const event of revision.events()) {
+    const previous = event.previous && revision.whole(event.previous);
+    appendEvent(piece, { deleted: event.deleted, kv: revision.whole(event.kv), previous }, { deltas: false });
+    if (!meter.add(1, wholeBytesOf(event))) continue;
+    yield piece.view();
+    piece = new GrowingBytes();
+  }
+  piece.append(revision.trailer);
+  yield piece.view();
+}

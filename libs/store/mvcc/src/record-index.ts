@@ -1,0 +1,102 @@
+// Finds events in a record that has too many to scan. One delete can have a million, and a range at an earlier revision
+// looks each of its keys up in that record.
+//
+// Each operation of a transaction changes its keys in ascending order, so a record consists of a few sorted runs. The
+// index notes where each run begins, and some events within it for a binary search. It exists only in memory.
+import { compareBytes, must } from "@keelson/base";
+import { keySpan } from "./key-value-bytes.ts";
+import { eventCountAt, newCursor, recordHeadBytes, seekEvent } from "./segment.ts";
+
+/** An event's position among those of its record, and its offset from the record's start. */
+export interface EventPlace {
+  readonly sub: number;
+  readonly at: number;
+}
+
+/** The events from a place on, up to the position `end`. Their keys ascend. */
+export interface Run extends EventPlace {
+  readonly end: number;
+}
+
+export class RecordIndex {
+  readonly #spacing: number;
+  /** The noted events, in order. */
+  readonly #marks: EventPlace[] = [];
+  /** For each run, which of the marks is its first event. */
+  readonly #runStarts: number[] = [];
+  /** The first event that has not been indexed, and where the key of the one before it lies. */
+  #next: EventPlace = { sub: 0, at: recordHeadBytes };
+  #lastKey = { start: 0, end: 0 };
+
+  /** One event in `spacing` is noted. */
+  constructor(spacing: number) {
+    this.#spacing = spacing;
+  }
+
+  /** The offset behind the last event. */
+  get eventsEnd(): number {
+    return this.#next.at;
+  }
+
+  /** Indexes the events that the record has gained since the last call. An open record grows between two reads. */
+  update(record: Uint8Array): this {
+    const count = eventCountAt(record, 0);
+    if (this.#next.sub === count) return this;
+    const cursor = newCursor();
+    cursor.at = this.#next.at;
+    let { start, end } = this.#lastKey;
+    for (let { sub } = this.#next; sub < count; sub++) {
+      const { at } = cursor;
+      seekEvent(record, at, cursor);
+      const key = keySpan(record, cursor.kvStart);
+      const beginsRun = sub === 0 || !ascends(record, start, end, key);
+      if (beginsRun) this.#runStarts.push(this.#marks.length);
+      if (beginsRun || sub % this.#spacing === 0) this.#marks.push({ sub, at });
+      ({ start, end } = key);
+    }
+    this.#next = { sub: count, at: cursor.at };
+    this.#lastKey = { start, end };
+    return this;
+  }
+
+  /** The last noted event that is not after the position `sub`. */
+  placeBefore(sub: number): EventPlace {
+    return this.#lastMark(0, this.#marks.length, (mark) => mark.sub <= sub);
+  }
+
+  /** The runs in order, each from shortly before its first key that is not below `key`. */
+  runsFrom(record: Uint8Array, key: Uint8Array): Run[] {
+    const cursor = newCursor();
+    const isNotAfter = ({ at }: EventPlace): boolean => {
+      seekEvent(record, at, cursor);
+      const { start, end } = keySpan(record, cursor.kvStart);
+      return compareBytes(record.subarray(start, end), key) <= 0;
+    };
+    return this.#runStarts.map((first, run) => {
+      const afterLast = this.#runStarts[run + 1] ?? this.#marks.length;
+      const { sub, at } = this.#lastMark(first, afterLast, isNotAfter);
+      return { sub, at, end: (this.#marks[afterLast] ?? this.#next).sub };
+    });
+  }
+
+  /** Of the marks from `first` to before `afterLast`, the last one that passes, or else the first. */
+  #lastMark(first: number, afterLast: number, passes: (mark: EventPlace) => boolean): EventPlace {
+    let low = first;
+    for (let high = afterLast - 1; low < high;) {
+      const middle = (low + high + 1) >> 1;
+      if (passes(this.#marks[middle] as EventPlace)) low = middle;
+      else high = middle - 1;
+    }
+    return must(this.#marks[low], "an indexed record has an event");
+  }
+}
+
+/** Whether `key` sorts after the key from `start` to `end`. It allocates nothing, because it runs for every event. */
+function ascends(bytes: Uint8Array, start: number, end: number, key: ReturnType<typeof keySpan>): boolean {
+  const shared = Math.min(end - start, key.end - key.start);
+  for (let i = 0; i < shared; i++) {
+    const difference = (bytes[key.start + i] as number) - (bytes[start + i] as number);
+    if (difference !== 0) return difference > 0;
+  }
+  return key.end - key.start > end - start;
+}

@@ -1,0 +1,125 @@
+// Scans and counts the keys of a range at a revision, in bounded steps. Writes may run between two steps.
+//
+// While the tables are at that revision, a scan reads the current table alone. Otherwise it merges the current keys with
+// the tombstones of deleted keys, and reads the history of those that have changed since (history.ts).
+import { compareBytes, keyAfter } from "@keelson/base";
+import type { TableEntry } from "@keelson/ports";
+import type { KeyBounds } from "./contract.ts";
+import { growthAfter } from "./growth.ts";
+import { type PastView, valueBefore } from "./history.ts";
+import { keyOf, modRevisionOf, wholeLengthOf } from "./key-value-bytes.ts";
+import { countedEventsPerRow, historyLookupRows } from "./limits.ts";
+import { decodeU64 } from "./row-keys.ts";
+import { StepMeter, type Steps } from "./steps.ts";
+
+export interface ScanOptions {
+  readonly reverse?: boolean;
+  /** Whether the caller reads the values, so that their size counts towards a step. */
+  readonly readsValues: boolean;
+  /** Gets each stored key-value, which may be a reference. It returns false to end the scan. */
+  readonly visit: (kv: Uint8Array) => boolean;
+}
+
+/** Visits the keys in order. No cursor stays open across a pause: each step starts behind the last row of the one before. */
+export function* scan(view: PastView, bounds: KeyBounds, { reverse = false, readsValues, visit }: ScanOptions): Steps {
+  const meter = new StepMeter(view.log.stepSize);
+  for (let rest = bounds; ; yield) {
+    const step: { lastKey?: Uint8Array } = {};
+    const take = (kv: Uint8Array | undefined, key: Uint8Array | undefined, rows: number): boolean => {
+      if (kv !== undefined && !visit(kv)) return false;
+      if (!meter.add(rows, kv !== undefined && readsValues ? wholeLengthOf(kv) : 0)) return true;
+      step.lastKey = key ?? keyOf(kv as Uint8Array);
+      return false;
+    };
+    if (view.isCurrent()) visitCurrent(view, rest, { reverse, take });
+    else visitPast(view, rest, { reverse, take });
+    if (step.lastKey === undefined) return;
+    rest = reverse ? { from: rest.from, to: step.lastKey } : { from: keyAfter(step.lastKey), to: rest.to };
+  }
+}
+
+/** The stored key-values of a range, one array for each step. An array may be empty. */
+export function* scanPages(
+  view: PastView,
+  bounds: KeyBounds,
+  { readsValues }: Pick<ScanOptions, "readsValues">,
+): Generator<Uint8Array[], void> {
+  const page: Uint8Array[] = [];
+  for (const _ of scan(view, bounds, { readsValues, visit: (kv) => page.push(kv) > 0 })) yield page.splice(0);
+  yield page;
+}
+
+interface RowVisit {
+  readonly reverse: boolean;
+  /** Gets a row's key-value, or only its key if it had none at the revision, and what reading it cost. False stops. */
+  readonly take: (kv: Uint8Array | undefined, key: Uint8Array | undefined, rows: number) => boolean;
+}
+
+function visitCurrent({ tables }: PastView, { from, to }: KeyBounds, { reverse, take }: RowVisit): void {
+  if (!reverse) return tables.current.visit(from, to, (kv) => take(kv, undefined, 1));
+  for (const { key, value } of tables.current.range(from, to, { reverse })) if (!take(value, key, 1)) return;
+}
+
+function visitPast(view: PastView, bounds: KeyBounds, { reverse, take }: RowVisit): void {
+  for (const { entry, isTombstone } of rowsOf(view, bounds, reverse)) {
+    const current = isTombstone ? undefined : entry.value;
+    const changed = isTombstone ? decodeU64(entry.value) : modRevisionOf(entry.value);
+    const goesOn =
+      changed <= view.revision
+        ? take(current, entry.key, 1)
+        : take(valueBefore(view, entry.key, current), entry.key, historyLookupRows);
+    if (!goesOn) return;
+  }
+}
+
+/** Merges the current keys with the tombstones. No key is in both tables. */
+function* rowsOf(
+  { tables }: PastView,
+  { from, to }: KeyBounds,
+  reverse: boolean,
+): Generator<{ readonly entry: TableEntry; readonly isTombstone: boolean }, void> {
+  const direction = reverse ? -1 : 1;
+  const graves = tables.graves.range(from, to, { reverse });
+  try {
+    let tombstone = graves.next();
+    for (const entry of tables.current.range(from, to, { reverse })) {
+      for (; tombstone.done !== true && direction * compareBytes(tombstone.value.key, entry.key) < 0;) {
+        yield { entry: tombstone.value, isTombstone: true };
+        tombstone = graves.next();
+      }
+      yield { entry, isTombstone: false };
+    }
+    for (; tombstone.done !== true; tombstone = graves.next()) yield { entry: tombstone.value, isTombstone: true };
+  } finally {
+    graves.return(undefined); // close the storage cursor if the caller stops early
+  }
+}
+
+/**
+ * Counts the keys of a range: the current count, corrected by the creations and deletions since the view's revision. If
+ * there are so many of those that scanning the range is cheaper, it scans.
+ */
+export function* count(view: PastView, bounds: KeyBounds): Steps<number> {
+  const { log, counts } = view;
+  let keys = counts.count(bounds.from, bounds.to);
+  if (view.isCurrent()) return keys;
+  const eventsPerStep = log.stepSize.rows * countedEventsPerRow;
+  const eventsMax = Math.max(keys, eventsPerStep);
+  let events = 0;
+  let pauseAt = eventsPerStep;
+  for (const growth of growthAfter(log, view.revision, bounds)) {
+    keys -= growth.keys;
+    events += growth.events;
+    if (events > eventsMax) return yield* countByScan(view, bounds);
+    if (events < pauseAt) continue;
+    pauseAt = events + eventsPerStep;
+    yield;
+  }
+  return keys;
+}
+
+function* countByScan(view: PastView, bounds: KeyBounds): Steps<number> {
+  let keys = 0;
+  yield* scan(view, bounds, { readsValues: false, visit: () => ++keys > 0 });
+  return keys;
+}

@@ -1,0 +1,93 @@
+// Makes a transaction atomic although it spans several commits of the storage.
+//
+// A delete of a million keys changes millions of rows, far more than one commit should hold in memory. So the storage
+// goes on committing while the transaction pauses between its steps, and a crash can leave a part of it on disk:
+//   1. Before each pause, the events since the last one are saved here, in the same write as the rows that they changed.
+//   2. Until the transaction ends, the metadata row names the revision and the Raft index before it.
+//   3. The write that ends it stores its record and deletes the saved events.
+//   4. A member that finds saved events when it starts undoes them, last first. Raft then applies the entry again.
+import { concatBytes, prefixEnd } from "@keelson/base";
+import type { OrderedTable } from "@keelson/ports";
+import { keyOf, leaseOf, modRevisionOf } from "./key-value-bytes.ts";
+import { encodeU32, encodeU64, historyKey } from "./row-keys.ts";
+import { flagDeleted, newCursor, previousAt, seekEvent } from "./segment.ts";
+import type { StoreParts } from "./store-parts.ts";
+import { deleteValue, rejoined } from "./value-rows.ts";
+import type { LeaseChange } from "./write-txn.ts";
+
+/** The rows share the table of the metadata: this byte, then their number. */
+const rowPrefix = Uint8Array.of(2);
+
+export class UndoLog {
+  readonly #table: OrderedTable;
+  #rows = 0;
+
+  constructor(table: OrderedTable) {
+    this.#table = table;
+    for (const _ of table.range(rowPrefix, prefixEnd(rowPrefix), { keysOnly: true })) this.#rows++;
+  }
+
+  get isEmpty(): boolean {
+    return this.#rows === 0;
+  }
+
+  /** Saves events in the format of a record. */
+  push(events: Uint8Array): void {
+    this.#table.put(rowKey(this.#rows++), events);
+  }
+
+  /** Removes and returns the events that were saved last. */
+  pop(): Uint8Array | undefined {
+    if (this.isEmpty) return undefined;
+    const key = rowKey(--this.#rows);
+    const events = this.#table.get(key);
+    this.#table.delete(key);
+    return events;
+  }
+
+  clear(): void {
+    while (!this.isEmpty) this.#table.delete(rowKey(--this.#rows));
+  }
+}
+
+function rowKey(number: number): Uint8Array {
+  return concatBytes([rowPrefix, encodeU32(number)]);
+}
+
+interface SavedEvent {
+  readonly deleted: boolean;
+  readonly kv: Uint8Array;
+  readonly previous: Uint8Array | undefined;
+}
+
+/** Reverts the rows that saved events changed, and returns how their keys' leases change back. */
+export function undoEvents(parts: StoreParts, saved: Uint8Array): LeaseChange[] {
+  const events: SavedEvent[] = [];
+  for (const cursor = newCursor(); cursor.at < saved.length;) {
+    seekEvent(saved, cursor.at, cursor);
+    const kv = saved.subarray(cursor.kvStart, cursor.kvEnd);
+    events.push({ deleted: (cursor.flags & flagDeleted) !== 0, kv, previous: previousAt(saved, cursor) });
+  }
+  return events.toReversed().map((event) => undoEvent(parts, event));
+}
+
+function undoEvent({ tables, log, counts }: StoreParts, { deleted, kv, previous }: SavedEvent): LeaseChange {
+  const key = keyOf(kv);
+  const revision = modRevisionOf(kv);
+  // A transaction that may pause begins a segment, so no earlier revision shares this row.
+  tables.history.delete(historyKey(key, revision));
+  if (log.values !== undefined) deleteValue(log.values, kv);
+  if (previous === undefined) {
+    tables.current.delete(key);
+    counts.removed(key);
+    // The put may have removed a tombstone. One that is too recent is harmless: it only makes a read consult the history.
+    tables.graves.put(key, encodeU64(revision - 1));
+  } else {
+    tables.current.put(key, log.values === undefined ? previous : rejoined(log.values, previous));
+  }
+  if (deleted) {
+    counts.added(key);
+    tables.graves.delete(key);
+  }
+  return { key, from: leaseOf(kv), to: previous === undefined ? 0n : leaseOf(previous) };
+}
