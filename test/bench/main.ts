@@ -17,6 +17,7 @@ import { recording } from "./recording.ts";
 import { repeatRuns } from "./repeat-runs.ts";
 import { scale } from "./scale.ts";
 import { scheduler } from "./scheduler.ts";
+import { stalls } from "./stalls.ts";
 import { storeSize } from "./store-size.ts";
 import { storeCpu } from "./store-cpu.ts";
 import { storeGo } from "./store-go.ts";
@@ -51,6 +52,10 @@ const benches: Readonly<
   scheduler: {
     what: "scheduling throughput with the workloads of upstream's scheduler_perf",
     run: scheduler,
+  },
+  stalls: {
+    what: "small requests beside each of the largest operations, on 10 GB: waits, elections, memory",
+    run: stalls,
   },
   store: { what: "the store against etcd: throughput, watchers, failover, as ratios", run: store },
   "store-cpu": { what: "CPU time per put, by member and thread", run: storeCpu },

@@ -1,10 +1,18 @@
 // Three members of etcd or of the store as bare processes on fixed ports, each in a data directory of its own.
 import { mkdirSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { heapFlags, storeEnvironment, storeNodeFlags } from "@keelson/components";
 import { compileCache, ensureBundles, ownModulesFlag } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
-import { loopbackUrls, mutualTlsFlags, storeMain, StoreMembers, type TlsFiles } from "../../harness/store-members.ts";
+import {
+  type Flags,
+  loopbackUrls,
+  mutualTlsFlags,
+  storeMain,
+  StoreMembers,
+  type TlsFiles,
+} from "../../harness/store-members.ts";
 import { callOnce } from "./grpc-call.ts";
 
 export type ServerKind = "etcd" | "keelson";
@@ -24,6 +32,8 @@ export interface BenchCluster {
   kill(name: string, signal: "SIGKILL" | "SIGTERM"): Promise<void>;
   /** Starts a killed member again, and waits until it answers reads. */
   restart(name: string): Promise<void>;
+  /** Removes a follower, adds a new member with its name and an empty directory, and waits until that answers reads. */
+  replace(name: string): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -39,12 +49,18 @@ export type ClusterOptions = {
   readonly etcd?: string | undefined;
   /** With it, clients and peers use mutual TLS. */
   readonly tls?: TlsFiles;
+  /** Further flags of the members, of Node.js for ours, and further variables. */
+  readonly flags?: Flags;
+  readonly nodeFlags?: readonly string[];
+  readonly env?: NodeJS.ProcessEnv;
 };
 
 const allNames = ["m1", "m2", "m3"] as const;
 /** As `keelson store up` starts a member. */
 const nodeFlags = [...heapFlags, ...storeNodeFlags, ownModulesFlag];
 const readyMs = 60_000;
+/** A new member must receive all data first. */
+const replacedMs = 1_800_000;
 
 export async function startCluster(options: ClusterOptions): Promise<BenchCluster> {
   const { kind, directory, portBase, tls } = options;
@@ -58,13 +74,14 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
   });
   const members = (): Member[] =>
     names.map((name) => ({ name, clientPort: clientPort(name), pid: processes.processOf(name)?.pid ?? 0 }));
-  const start = (name: string): void => {
+  const start = (name: string, state: "new" | "existing" = "new"): void => {
     mkdirSync(processes.dataDir(name), { recursive: true, mode: 0o700 });
     processes.spawn(name, {
       cluster: names,
+      state,
       command: commandOf(options, name),
-      flags: { "quota-backend-bytes": String(8 * 1024 ** 3), ...(tls && mutualTlsFlags(tls)) },
-      env: { NODE_COMPILE_CACHE: compileCache, ...(kind === "keelson" && storeEnvironment) },
+      flags: { "quota-backend-bytes": String(8 * 1024 ** 3), ...(tls && mutualTlsFlags(tls)), ...options.flags },
+      env: { NODE_COMPILE_CACHE: compileCache, ...(kind === "keelson" && storeEnvironment), ...options.env },
     });
   };
   const leader = async (): Promise<Member> => {
@@ -99,6 +116,17 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
       start(name);
       await answering(clientPort(name), `${kind} ${name}`, tls);
     },
+    replace: async (name) => {
+      const { Cluster } = etcdserverpb;
+      const { clientPort: port } = await leader();
+      const { members: listed } = await callOnce(port, Cluster.MemberList, {}, tls);
+      await callOnce(port, Cluster.MemberRemove, { ID: listed.find((one) => one.name === name)?.ID ?? 0n }, tls);
+      await processes.end(name, "SIGKILL");
+      await rm(processes.dataDir(name), { recursive: true });
+      await callOnce(port, Cluster.MemberAdd, { peerURLs: [processes.peerUrl(name)] }, tls);
+      start(name, "existing");
+      await answering(clientPort(name), `${kind} ${name}`, tls, replacedMs);
+    },
     stop,
   };
 }
@@ -109,11 +137,11 @@ function commandOf(options: ClusterOptions, name: string): readonly string[] {
     options.profileTo === undefined
       ? []
       : ["--cpu-prof", `--cpu-prof-dir=${options.profileTo}`, `--cpu-prof-name=${name}.cpuprofile`];
-  return [process.execPath, ...nodeFlags, ...profile, storeMain];
+  return [process.execPath, ...nodeFlags, ...(options.nodeFlags ?? []), ...profile, storeMain];
 }
 
-async function answering(port: number, what: string, tls: TlsFiles | undefined): Promise<void> {
-  const until = performance.now() + readyMs;
+async function answering(port: number, what: string, tls: TlsFiles | undefined, limitMs = readyMs): Promise<void> {
+  const until = performance.now() + limitMs;
   for (;;) {
     try {
       await callOnce(port, etcdserverpb.KV.Range, { key: new Uint8Array([1]) }, tls);

@@ -1,0 +1,136 @@
+// Whether one request can stall another. Three members hold a large store, with the archive and a continuous backup on,
+// and serve a steady stream of small requests. Beside those runs one large operation after the other. For each, the
+// table has the longest waits, the elections, and the members' peak memory, for the store and then for etcd.
+import { mkdirSync, mkdtempSync, rmSync, statfsSync } from "node:fs";
+import { cpus, tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { messageOf } from "@keelson/base";
+import { type DataPlan, loadData, planData } from "./stalls/data.ts";
+import { type Figures, Observer } from "./stalls/observer.ts";
+import { operations } from "./stalls/operations.ts";
+import { startObserved } from "./stalls/servers.ts";
+import type { ServerKind } from "./store/cluster.ts";
+
+const help = `npm run bench -- stalls [FLAGS]
+  --gigabytes N     the data in all (10). A tenth of it is deleted at once, and a tenth revoked
+  --keys N          the keys of the other delete and revoked lease (100,000 for each gigabyte)
+  --servers LIST    keelson, etcd or both (keelson,etcd); --etcd PROGRAM names etcd
+  --only LIST       of ${operations.map(({ name }) => name).join(", ")}
+  --members 1|3     (3)
+  --data-dir DIR    needs about eight times the data; --port-base N (22800)
+`;
+
+const options = {
+  gigabytes: { type: "string", default: "10" },
+  keys: { type: "string" },
+  servers: { type: "string", default: "keelson,etcd" },
+  etcd: { type: "string", default: "etcd" },
+  only: { type: "string" },
+  members: { type: "string", default: "3" },
+  "data-dir": { type: "string", default: tmpdir() },
+  "port-base": { type: "string", default: "22800" },
+  help: { type: "boolean", default: false },
+} as const;
+
+/** The goals: no wait above this, except behind a large write, and no member above this anonymous memory. */
+const waitMsMax = 250;
+const memoryMbMax = 500;
+/** The disk that a member needs for each byte of data: its database, a copy for the defragmentation, its archive. */
+const diskPerMember = 2.3;
+
+type Run = {
+  readonly data: DataPlan;
+  readonly chosen: typeof operations;
+  readonly members: number;
+  readonly directory: string;
+  readonly portBase: number;
+  readonly etcd: string;
+};
+
+export async function stalls(args: readonly string[]): Promise<void> {
+  const { values } = parseArgs({ args: [...args], options });
+  const gigabytes = Number(values.gigabytes);
+  const keys = Number(values.keys ?? Math.round(gigabytes * 100_000));
+  const members = Number(values.members);
+  const only = values.only?.split(",");
+  const chosen = operations.filter(({ name }) => only?.includes(name) ?? true);
+  const servers = values.servers.split(",");
+  const kinds = servers.filter((name) => name === "keelson" || name === "etcd");
+  const areKnown = kinds.length === servers.length && chosen.length === (only ?? chosen).length;
+  if (values.help || !areKnown || !(gigabytes > 0 && keys >= 1) || ![1, 3].includes(members)) {
+    process.stderr.write(help);
+    process.exitCode = values.help ? 0 : 1;
+    return;
+  }
+  const data = planData(gigabytes * 1e9, keys);
+  mkdirSync(values["data-dir"], { recursive: true });
+  const { bavail, bsize } = statfsSync(values["data-dir"]);
+  const needed = data.bytes * (1 + members * diskPerMember);
+  if (bavail * bsize < needed)
+    throw new Error(`${values["data-dir"]} has less than ${Math.ceil(needed / 1e9)} GB free`);
+  say(`${new Date().toISOString().slice(0, 10)}, ${cpus().length} × ${cpus()[0]?.model ?? "?"}`);
+  say(`${(data.bytes / 1e9).toFixed(1)} GB, deletes of ${keys} keys, ${members} member(s)`);
+  for (const kind of kinds) {
+    const directory = mkdtempSync(join(values["data-dir"], "bench-stalls-"));
+    try {
+      await measure(kind, {
+        data,
+        chosen,
+        members,
+        directory,
+        portBase: Number(values["port-base"]),
+        etcd: values.etcd,
+      });
+    } finally {
+      rmSync(directory, { recursive: true, force: true });
+    }
+  }
+}
+
+async function measure(kind: ServerKind, run: Run): Promise<void> {
+  const servers = await startObserved({ ...run, kind });
+  try {
+    const loaded = await loadData(servers.cluster, run.data);
+    const observer = await Observer.start(servers);
+    say(`\n| ${kind} | s | put | get | past get | renewal | CPU of a turn | failed | elections | MB | misses |`);
+    say(`|---|${"---:|".repeat(9)}---|`);
+    for (const operation of run.chosen) {
+      if (operation.isOursOnly === true && kind === "etcd") continue;
+      if (operation.needsPeers === true && run.members === 1) continue;
+      const context = { cluster: servers.cluster, loaded, observer };
+      const problems: string[] = [];
+      const figures = await observer.during(() =>
+        operation.run(context).catch((error: unknown) => void problems.push(messageOf(error))),
+      );
+      const misses = [...missesOf(figures, operation.isOneRevision === true), ...problems];
+      say(`| ${operation.what} | ${cellsOf(figures).join(" | ")} | ${misses.join(", ")} |`);
+    }
+    await observer.stop();
+    say(
+      "\nWaits and the CPU time of one turn of the event loop are the longest ones, in ms. MB is the peak anonymous memory.",
+    );
+  } finally {
+    await servers.stop();
+  }
+}
+
+function cellsOf({ seconds, waitMs, turnCpuMs, failed, elections, memoryMb }: Figures): string[] {
+  const whole = [waitMs.put, waitMs.get, waitMs.past, waitMs.renewal, turnCpuMs, failed, elections, memoryMb];
+  return [seconds.toFixed(1), ...whole.map((figure) => figure?.toFixed(0) ?? "")];
+}
+
+/** A write that is one revision may delay later writes, and so the linearizable reads that must see it. */
+function missesOf({ waitMs, failed, elections, memoryMb }: Figures, isOneRevision: boolean): string[] {
+  const judged = isOneRevision ? [waitMs.past, waitMs.renewal] : Object.values(waitMs);
+  return [
+    ...(judged.some((ms) => ms > waitMsMax) ? ["wait"] : []),
+    ...(failed > 0 ? ["failures"] : []),
+    ...(elections > 0 ? ["election"] : []),
+    ...(memoryMb > memoryMbMax ? ["memory"] : []),
+  ];
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}

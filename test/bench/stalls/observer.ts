@@ -1,0 +1,135 @@
+// The steady stream of small requests to every member, and what is measured while an operation runs beside it.
+import type { ClientHttp2Session } from "node:http2";
+import { setTimeout as sleep } from "node:timers/promises";
+import { utf8 } from "@keelson/base";
+import { etcdserverpb } from "@keelson/wire";
+import { anonymousMb } from "../../harness/process-usage.ts";
+import type { Member } from "../store/cluster.ts";
+import { callOnce, callUnary, framed, openSession } from "../store/grpc-call.ts";
+import type { ObservedServers } from "./servers.ts";
+
+/** `get` is linearizable, and `past` is a linearizable get at the revision before the operation. */
+const kinds = ["put", "get", "past", "renewal"] as const;
+type Kind = (typeof kinds)[number];
+
+export type Figures = {
+  readonly seconds: number;
+  readonly waitMs: Readonly<Record<Kind, number>>;
+  readonly turnCpuMs: number | undefined;
+  readonly failed: number;
+  readonly elections: number;
+  readonly memoryMb: number;
+};
+
+const { KV, Lease, Maintenance } = etcdserverpb;
+const key = utf8("/bench/steady");
+const leaseId = 77n;
+const pauseMs = 20;
+const callMs = 600_000;
+/** What follows an operation in the background, such as its archiving, counts towards it for this long. */
+const afterMs = 5_000;
+
+export class Observer {
+  readonly #servers: ObservedServers;
+  #waitMs = { put: 0, get: 0, past: 0, renewal: 0 };
+  #failed = 0;
+  #memoryMb = 0;
+  #revision = 0;
+  #isStopped = false;
+  readonly #inFlight = new Set<Promise<unknown>>();
+  readonly #loops: Promise<void>[] = [];
+  /** A member that is being replaced gets no requests. */
+  absent: string | undefined;
+
+  private constructor(servers: ObservedServers) {
+    this.#servers = servers;
+  }
+
+  static async start(servers: ObservedServers): Promise<Observer> {
+    const { cluster } = servers;
+    await callOnce((await cluster.leader()).clientPort, Lease.LeaseGrant, { ID: leaseId, TTL: 3_600 });
+    const observer = new Observer(servers);
+    observer.#loops.push(observer.#sampleMemory());
+    for (const member of cluster.members) for (const kind of kinds) observer.#loops.push(observer.#ask(member, kind));
+    return observer;
+  }
+
+  /** The revision before the current operation. A compaction up to it keeps the past gets valid. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  async during(operation: () => Promise<void>): Promise<Figures> {
+    const before = await this.#status();
+    this.#revision = before.header?.revision ?? 0;
+    await this.settled();
+    this.#waitMs = { put: 0, get: 0, past: 0, renewal: 0 };
+    this.#failed = 0;
+    this.#memoryMb = 0;
+    this.#servers.takeLongestTurn();
+    const since = performance.now();
+    await operation();
+    const seconds = (performance.now() - since) / 1_000;
+    await sleep(afterMs);
+    await this.settled();
+    const elections = (await this.#status()).raftTerm - before.raftTerm;
+    const turnCpuMs = this.#servers.takeLongestTurn();
+    return {
+      seconds,
+      waitMs: { ...this.#waitMs },
+      turnCpuMs,
+      failed: this.#failed,
+      elections,
+      memoryMb: this.#memoryMb,
+    };
+  }
+
+  /** Resolves when the requests that are in flight now have ended. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#inFlight);
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all(this.#loops);
+  }
+
+  async #status(): Promise<etcdserverpb.StatusResponse> {
+    return callOnce((await this.#servers.cluster.leader()).clientPort, Maintenance.Status, {});
+  }
+
+  async #ask({ name, clientPort }: Member, kind: Kind): Promise<void> {
+    let session = openSession(clientPort);
+    for (; !this.#isStopped; await sleep(pauseMs)) {
+      if (this.absent === name) continue;
+      if (session.destroyed || session.closed) session = openSession(clientPort);
+      const since = performance.now();
+      const call = this.#call(session, kind)
+        .catch(() => this.#failed++)
+        .then(() => (this.#waitMs[kind] = Math.max(this.#waitMs[kind], performance.now() - since)));
+      this.#inFlight.add(call);
+      await call;
+      this.#inFlight.delete(call);
+    }
+    session.destroy();
+  }
+
+  #call(session: ClientHttp2Session, kind: Kind): Promise<unknown> {
+    const send = (path: string, message: Uint8Array) => callUnary(session, path, framed(message), callMs);
+    if (kind === "put") return send(KV.Put.path, KV.Put.encodeRequest({ key, value: new Uint8Array(256) }));
+    if (kind === "renewal") return send(Lease.LeaseKeepAlive.path, Lease.LeaseKeepAlive.encodeRequest({ ID: leaseId }));
+    return send(KV.Range.path, KV.Range.encodeRequest({ key, revision: kind === "past" ? this.#revision : 0 }));
+  }
+
+  async #sampleMemory(): Promise<void> {
+    for (; !this.#isStopped; await sleep(pauseMs)) {
+      for (const { pid } of this.#servers.cluster.members) {
+        try {
+          this.#memoryMb = Math.max(this.#memoryMb, anonymousMb(pid));
+        } catch {
+          continue; // a member that has ended uses none, and its requests count as failed
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,59 @@
+// The processes under test: the members and, for the store, its continuous backup.
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { endProcess } from "../../harness/end-process.ts";
+import { thisCheckout } from "../../harness/store-members.ts";
+import { type BenchCluster, type ClusterOptions, startCluster } from "../store/cluster.ts";
+
+export interface ObservedServers {
+  readonly cluster: BenchCluster;
+  /** The most CPU time, in ms, that a turn of a member's event loop took since the last call. Undefined for etcd. */
+  takeLongestTurn(): number | undefined;
+  /** Rejects if the backup has ended by itself, because the figures are then without it. */
+  stop(): Promise<void>;
+}
+
+const quotaBytes = 100e9;
+const stopMs = 10_000;
+
+export async function startObserved(options: ClusterOptions): Promise<ObservedServers> {
+  const { kind, directory } = options;
+  const flags = { "quota-backend-bytes": String(quotaBytes), "snapshot-count": "10000" };
+  if (kind === "etcd") {
+    const cluster = await startCluster({ ...options, flags });
+    return { cluster, takeLongestTurn: () => undefined, stop: () => cluster.stop() };
+  }
+  const turns = join(directory, "turns");
+  mkdirSync(turns);
+  const cluster = await startCluster({
+    ...options,
+    flags: { ...flags, archive: "true" },
+    nodeFlags: [`--import=${join(import.meta.dirname, "turn-probe.ts")}`],
+    env: { KEELSON_BENCH_TURNS: turns },
+  });
+  const endpoints = cluster.members.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(",");
+  const cli = join(thisCheckout, "services", "cli", "src", "main.ts");
+  const words = [cli, "store", "backup", "--endpoints", endpoints, "--to", join(directory, "backup")];
+  const env = { ...process.env, KEELSON_BACKUP_PASSPHRASE: randomUUID() };
+  const backup = spawn(process.execPath, words, { env, stdio: ["ignore", "ignore", "inherit"] });
+  process.once("exit", () => backup.kill("SIGKILL"));
+  return {
+    cluster,
+    takeLongestTurn: () => {
+      let longest = 0;
+      for (const file of readdirSync(turns).map((name) => join(turns, name))) {
+        for (const line of readFileSync(file, "utf8").split("\n")) longest = Math.max(longest, Number(line));
+        rmSync(file);
+      }
+      return longest;
+    },
+    stop: async () => {
+      const hasEnded = backup.exitCode !== null || backup.signalCode !== null;
+      await endProcess(backup, "SIGTERM", stopMs);
+      await cluster.stop();
+      if (hasEnded) throw new Error("the continuous backup has ended before the benchmark");
+    },
+  };
+}
