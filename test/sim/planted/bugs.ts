@@ -409,6 +409,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "yield* state.undoInterrupted();",
     replace: "",
     narrow: { ...slowReaders, stepRows: 1, keys: 15, faults: ["kill"], faultEveryMs: 150 },
+    seed: 1,
   },
   {
     name: "paused-entry-is-read",
@@ -417,6 +418,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "revision === (this.#txn?.readRevision ?? this.revision)",
     replace: "revision >= this.revision",
     narrow: { ...slowReaders, stepRows: 1, keys: 15, faults: [] },
+    seed: 1,
   },
   {
     name: "leader-forgets-to-step-down",

@@ -26,6 +26,7 @@ export class Faults {
     this.#prng = parts.context.prng.fork("faults");
     this.#next();
     if (parts.context.options.busChaos > 0) this.#nextOfBus();
+    if (parts.context.options.stepRows !== undefined) this.#nextWithinEntry();
   }
 
   /** No more faults, and all present ones end. */
@@ -219,6 +220,22 @@ export class Faults {
   #someClients(count: number): string[] {
     if (this.#prng.chance(0.5)) return [];
     return Array.from({ length: count }, (_, i) => `c${i + 1}`).filter(() => this.#prng.chance(0.5));
+  }
+
+  /** Members are rarely between two steps of an entry, so faults at random times would hardly ever end one there. */
+  #nextWithinEntry(): void {
+    const { context, members } = this.#parts;
+    const kinds = context.options.faults.filter((kind) => kind === "kill" || kind === "power-loss");
+    if (kinds.length === 0) return;
+    this.#later(this.#prng.float() * 20, () => {
+      const victim = members.find(({ isUp, node }) => isUp && node?.state.isApplying === true);
+      if (victim !== undefined && this.#prng.chance(0.5)) {
+        const kind = this.#prng.pick(kinds);
+        context.story(`${kind} ${victim.name} within an entry`);
+        this.#execute(kind, victim, 10 + this.#prng.float() * 300);
+      }
+      this.#nextWithinEntry();
+    });
   }
 
   #nextOfBus(): void {

@@ -33,7 +33,8 @@ export class Cluster {
 
   constructor(options: Pick<StoreNode["options"], "stepSize"> = {}) {
     this.#options = options;
-    for (const storage of this.#storages.values()) Object.defineProperty(storage, "pressure", { get: () => this.pressure });
+    for (const storage of this.#storages.values())
+      Object.defineProperty(storage, "pressure", { get: () => this.pressure });
   }
 
   async start(id: bigint, snapshotCount = 10_000): Promise<StoreNode> {

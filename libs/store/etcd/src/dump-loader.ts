@@ -110,7 +110,7 @@ export class DumpLoader implements StateLoader {
         try {
           body((loader ??= store.beginLoadingEvents()));
         } catch (error) {
-          // These bytes have not been checked yet, so damage can show as any error.
+          // These bytes have not been checked yet, so damage can cause an error of any kind.
           throw badDump(messageOf(error));
         }
       });

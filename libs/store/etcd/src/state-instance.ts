@@ -1,7 +1,15 @@
 // One complete state: the MVCC, lease, alarm, auth, downgrade and lineage stores on one set of tables. The state machine owns
 // the current one, and a loader fills a second one beside it.
 import type { OrderedStorage } from "@keelson/ports";
-import { clearTables, type Generation, type HistoryIndexKind, MvccStore, openTables, type StepSize, type ValueLayout } from "@keelson/mvcc";
+import {
+  clearTables,
+  type Generation,
+  type HistoryIndexKind,
+  MvccStore,
+  openTables,
+  type StepSize,
+  type ValueLayout,
+} from "@keelson/mvcc";
 import { AlarmStore } from "./alarm-store.ts";
 import { AuthStore } from "./auth-store.ts";
 import { DowngradeStore } from "./downgrade-store.ts";

@@ -1,14 +1,6 @@
 // Iterates over the changes of past revisions, for export to another format.
 import type { EventLog } from "./event-log.ts";
-import {
-  eventCountAt,
-  flagDeleted,
-  lastOf,
-  newCursor,
-  seekEvent,
-  recordHeadBytes,
-  type Segment,
-} from "./segment.ts";
+import { eventCountAt, flagDeleted, lastOf, newCursor, seekEvent, recordHeadBytes, type Segment } from "./segment.ts";
 
 export interface Change {
   readonly revision: number;

@@ -180,7 +180,7 @@ export class EventLog implements RevisionSource {
     return new StoredRevision(recordAt(segment.bytes, offset), this);
   }
 
-  /** The index of a record. That of a small one is made anew. */
+  /** The index of a record. That of a small one is not cached. */
   indexOf(record: Uint8Array): RecordIndex {
     const { rows } = this.stepSize;
     const spacing = Math.ceil(rows / indexMarksPerStep);

@@ -65,7 +65,8 @@ export class SweepLoop {
     const { revision } = this.#state;
     this.#lag = pressure === "low" ? undefined : (this.#lag ?? { revision, rows: 0 });
     if (this.#lag === undefined) return true;
-    if (pressure === "critical" || this.#lag.rows >= sweepRowsPerRevision * (revision - this.#lag.revision)) return false;
+    if (pressure === "critical" || this.#lag.rows >= sweepRowsPerRevision * (revision - this.#lag.revision))
+      return false;
     this.#lag.rows += sweepRowsPerStep;
     return true;
   }
