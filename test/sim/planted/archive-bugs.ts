@@ -12,8 +12,10 @@ export const archiveBugs: readonly PlantedBug[] = [
     file: `${member}/member-archive.ts`,
     find: "!this.isSealing && isOutOfSpace() ? Infinity : this.#pendingAfter",
     replace: "Infinity",
+    // Otherwise the archive reads a seed's few revisions in its first step, which comes before the sweep's.
+    setting: [{ file: `${member}/limits.ts`, find: "stepRevisionsMax = 128", replace: "stepRevisionsMax = 4" }],
     narrow: { ...crashes, archive: "whole" },
-    seed: 1,
+    seed: 3,
   },
   {
     name: "segment-not-synced",
