@@ -127,18 +127,18 @@ it.each([
   ],
   ["an audit annotation", 422, { auditAnnotations: [{ key: "a", valueExpression: "string(object.data.none)" }] }],
 ])("with a binding that only warns, an error in %s gives %i", async (_, code, spec) => {
-  await policy("trial", spec, { validationActions: ["Warn", "Audit"] });
+  await policy("warning", spec, { validationActions: ["Warn", "Audit"] });
   const answer = await map("a", { x: "1" });
   expect(answer.code).toBe(code);
   expect(code === 201 ? answer.headers["warning"] : answer.json()["message"]).toMatch(
-    /'trial-binding'.*: expression '.*' resulted in error: .*no such key: none/,
+    /'warning-binding'.*: expression '.*' resulted in error: .*no such key: none/,
   );
 });
 
 it("missing parameters deny a request although the binding only warns", async () => {
   const paramRef = { name: "none", namespace: "default", parameterNotFoundAction: "Deny" };
   const paramKind = { apiVersion: "v1", kind: "Secret" };
-  await policy("trial", { ...passing, paramKind }, { paramRef, validationActions: ["Warn"] });
+  await policy("warning", { ...passing, paramKind }, { paramRef, validationActions: ["Warn"] });
   expect((await map("a")).code).toBe(422);
 });
 
