@@ -277,7 +277,7 @@ export class WatchStream {
   }
 
   /**
-   * The stream counts as blocked meanwhile. A client joins a fragment with the next response whoever that is for, and a
+   * The stream counts as blocked meanwhile. A client joins a fragment with the next response, even one for another watcher, and a
    * message that is sent in pieces cannot be interrupted at all.
    */
   async #sendLarge(watcher: Watcher, stored: StoredRevision): Promise<void> {
