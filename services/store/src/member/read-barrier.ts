@@ -17,7 +17,6 @@ export type ReadBarrierOptions = {
 
 export class ReadBarrier {
   readonly #options: ReadBarrierOptions;
-  readonly #timeoutMs: number;
   #group: RaftGroup | undefined;
   #next: Round | undefined;
   #running = false;
@@ -26,7 +25,6 @@ export class ReadBarrier {
 
   constructor(options: ReadBarrierOptions) {
     this.#options = options;
-    this.#timeoutMs = options.timeoutMs;
   }
 
   attach(group: RaftGroup): void {
@@ -68,7 +66,7 @@ export class ReadBarrier {
       this.#next = undefined;
       const before = group.leader;
       try {
-        await group.linearizable({ timeoutMs: this.#timeoutMs });
+        await group.linearizable({ timeoutMs: this.#options.timeoutMs });
         round.resolve();
       } catch (error) {
         const after = group.leader;
