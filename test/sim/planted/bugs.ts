@@ -99,7 +99,7 @@ const storeBugs: readonly PlantedBug[] = [
     name: "read-skips-barrier",
     what: "linearizable reads are answered from local state at once",
     file: `${store}/read-barrier.ts`,
-    find: "await group.linearizable({ timeoutMs: this.#timeoutMs });",
+    find: "await group.linearizable({ timeoutMs: this.#options.timeoutMs });",
     replace: "await Promise.resolve(group);",
     narrow: deposed,
     seed: 1,
