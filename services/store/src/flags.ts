@@ -106,7 +106,7 @@ export const storeFlags = {
   },
   "snapshot-count": count("applied entries between two log compactions", 10_000),
   "snapshot-catchup-entries": count(
-    "entries kept after a log compaction, so that a slow follower needs no snapshot",
+    "entries kept after a log compaction, up to 16 MiB, so that a slow follower needs no snapshot",
     5_000,
   ),
   "experimental-snapshot-catchup-entries": count("older name of --snapshot-catchup-entries", 5_000),

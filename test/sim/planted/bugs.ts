@@ -236,7 +236,7 @@ const storeBugs: readonly PlantedBug[] = [
     name: "log-cut-before-flush",
     what: "log entries are removed before the state that holds their effect is durable",
     file: `${driver}/compaction.ts`,
-    find: "    await options.stateMachine.flush(when);\n",
+    find: '      await options.stateMachine.flush("soon");\n',
     replace: "",
     narrow: { ...crashes, snapshotCount: 10, catchupEntries: 1 },
     seed: 3,

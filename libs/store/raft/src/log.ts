@@ -186,6 +186,16 @@ export class RaftLog {
     this.#applied = index;
   }
 
+  /** The lowest index after which the applied entries have at most `bytesMax` together. */
+  appliedWithin(bytesMax: number): number {
+    let index = this.#applied;
+    for (let bytes = 0; index >= this.firstIndex; index--) {
+      bytes += entryBytes(must(this.#entries[index - this.firstIndex], "entry within the log"));
+      if (bytes > bytesMax) break;
+    }
+    return index;
+  }
+
   /** Discards entries up to `index`, which must be applied. */
   compactTo(index: number): void {
     assert(index <= this.#applied, "only applied entries are compacted", { index, applied: this.#applied });

@@ -389,15 +389,19 @@ export class Raft {
     const from = core.log.applied + 1;
     core.log.appliedTo(index);
     if (from > index) return;
-    for (const entry of core.log.slice(from, index, { bytesMax: Infinity, entriesMax: Infinity })) {
+    for (const entry of core.log.slice(from, index, { bytesMax: Infinity, entriesMax: Infinity }))
       if (entry.kind === "membership" && entry.index > this.#confIndex) applyMembership(core, entry.change);
-    }
     leaveJointWhenDue(core);
   }
 
   /** Leader: no active follower needs entries up to this index (snapshots.ts). Infinity when all are caught up. */
   wantedAfter(): number {
     return wantedAfter(this.#core);
+  }
+
+  /** The index up to which the log must be compacted to keep at most `bytesMax` of applied entries. */
+  appliedWithin(bytesMax: number): number {
+    return this.#core.log.appliedWithin(bytesMax);
   }
 
   /** Discards applied entries up to `index`. The caller must have made the state machine durable up to there. */

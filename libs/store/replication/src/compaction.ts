@@ -1,10 +1,9 @@
 // Raft log compaction, triggered by the number of applied entries or by the log's size in memory. Entries that an
 // active follower still needs are kept, including those after a snapshot it is receiving. Otherwise that follower would
 // need one snapshot after another for as long as writes continue.
-import type { FlushTime } from "@keelson/ports";
 import type { RaftGroupOptions } from "./contract.ts";
 import { isDiskFull } from "./disk-space.ts";
-import { catchUpEntriesUnderPressure, logBytesHeldMax, logBytesSoftMax, logBytesStep } from "./limits.ts";
+import { catchUpBytesMax, logBytesHeldMax, logBytesSoftMax, logBytesStep, logBytesUrgent } from "./limits.ts";
 import { encodeLogMark } from "./membership.ts";
 import type { RaftMember } from "./raft-member.ts";
 import type { WalWriter } from "./wal-writer.ts";
@@ -22,6 +21,8 @@ export class Compaction {
   /** The size that triggers the next compaction. Raised while entries are kept, so that not every batch retries. */
   #pressureBytes = logBytesSoftMax;
   #running = false;
+  /** True while it waits for the state machine's next periodic commit. */
+  #awaitsCommit = false;
   #stopped = false;
   /** Ends the wait for the WAL, which has no end while the disk is full. */
   #abandon: (() => void) | undefined;
@@ -35,15 +36,18 @@ export class Compaction {
   whenDue(): void {
     const { options, member } = this.#parts;
     const { applied, logBytes } = member.raft.view();
-    const underPressure = logBytes > this.#pressureBytes;
-    const due = applied - this.#compactedAt >= (options.config.snapshotCount ?? 10_000);
-    if ((!due && !underPressure) || this.#running || this.#stopped) return;
-    const kept = underPressure ? catchUpEntriesUnderPressure : (options.config.snapshotCatchupEntries ?? 5_000);
-    const when = underPressure ? "now" : "soon";
+    const isDue =
+      logBytes > this.#pressureBytes || applied - this.#compactedAt >= (options.config.snapshotCount ?? 10_000);
+    if (isDue && !this.#running && !this.#stopped) this.#start();
+    if (logBytes > logBytesUrgent) this.#hurry();
+  }
+
+  #start(): void {
+    const { options, member } = this.#parts;
     this.#running = true;
     options.scope.run("raft-compaction", async () => {
       try {
-        await this.#compact(kept, when);
+        await this.#compact();
       } catch (error) {
         this.#failed(error);
       } finally {
@@ -57,8 +61,13 @@ export class Compaction {
   stop(): void {
     this.#stopped = true;
     this.#abandon?.();
-    // It may be waiting for the state machine's next periodic commit.
-    if (this.#running) this.#parts.options.stateMachine.flush().catch((error: unknown) => this.#failed(error));
+    this.#hurry();
+  }
+
+  #hurry(): void {
+    if (!this.#awaitsCommit) return;
+    this.#awaitsCommit = false;
+    this.#parts.options.stateMachine.flush().catch((error: unknown) => this.#failed(error));
   }
 
   /** While the disk is full the state cannot be made durable, so the log stays whole until a later compaction. */
@@ -67,15 +76,21 @@ export class Compaction {
   }
 
   /** Makes the state durable, records the log's new start in the WAL, and only then deletes entries and segments. */
-  async #compact(kept: number, when: FlushTime): Promise<void> {
+  async #compact(): Promise<void> {
     const { options, member, wal, incarnation } = this.#parts;
     const { applied, firstIndex, logBytes } = member.raft.view();
     const wanted = logBytes > logBytesHeldMax ? Number.POSITIVE_INFINITY : member.raft.wantedAfter();
-    const index = Math.min(applied - kept, wanted);
+    const kept = options.config.snapshotCatchupEntries ?? 5_000;
+    const index = Math.min(Math.max(applied - kept, member.raft.appliedWithin(catchUpBytesMax)), wanted);
     this.#compactedAt = applied;
     if (index < firstIndex) return;
     const data = encodeLogMark(member.describe(), incarnation);
-    await options.stateMachine.flush(when);
+    this.#awaitsCommit = true;
+    try {
+      await options.stateMachine.flush("soon");
+    } finally {
+      this.#awaitsCommit = false;
+    }
     if (this.#stopped) return;
     const term = member.raft.termAt(index);
     if (term === undefined) return;

@@ -12,6 +12,8 @@ export const readContextsMax = 64;
 export const tickMs = 10;
 /** An idle member defers its ticks for at most this fraction of an election timeout. */
 export const idleFractionMax = 0.4;
+/** The only member of a group has no heartbeat to send or expect, and defers its ticks for this long. */
+export const soleMemberIdleMs = 1_000;
 /** Ticks delivered after a late timer. More would make peers time out because of this member's own stall. */
 export const catchUpTicksMax = 5;
 /** A leader steps down after this many election timeouts without a quorum, which leaves time for a slow round trip. */
@@ -53,13 +55,15 @@ export const slowDiskWrites = 8;
 /** The minimum time between two such transfers. */
 export const slowDiskPauseMs = 30_000;
 /** The size of the log in memory that triggers a compaction regardless of the entry count. */
-export const logBytesSoftMax = 64 << 20;
+export const logBytesSoftMax = 24 << 20;
+/** Beyond this size a compaction does not wait for the state machine's next periodic commit. */
+export const logBytesUrgent = 64 << 20;
 /** How much the log must grow before the next attempt, when a compaction by size had to keep entries. */
-export const logBytesStep = 16 << 20;
+export const logBytesStep = 8 << 20;
 /** Beyond this size the log is compacted even if lagging followers then need a snapshot. */
 export const logBytesHeldMax = 256 << 20;
-/** Entries kept after a compaction by size. */
-export const catchUpEntriesUnderPressure = 200;
+/** The most that a compaction keeps for followers that are not connected. One that needs more gets a snapshot. */
+export const catchUpBytesMax = 16 << 20;
 /** Delay before retrying a failed snapshot transfer. */
 export const snapshotRetryMs = 500;
 /** How long a leadership transfer waits for the new leader, also in `stop`. */

@@ -15,6 +15,7 @@ import {
   diskStallMs,
   transferTimeoutMs,
   idleFractionMax,
+  soleMemberIdleMs,
   tickMs,
 } from "./limits.ts";
 import { encodeMemberChange } from "./membership.ts";
@@ -372,6 +373,7 @@ class Group implements RaftGroup {
     const { factor, isMeasuring } = this.#adaptiveTimeout;
     if (elapsedMs > 2 * tickMs || proposals.size > 0 || wal.stalledMs > 0 || factor > 1) return 1;
     if (isMeasuring || handover.isMeasuring) return 1;
+    if (member.members.length === 1 && member.raft.view().role === "leader") return soleMemberIdleMs / tickMs;
     return Math.max(1, Math.min(member.raft.quietTicks, Math.floor((electionMs * idleFractionMax) / tickMs)));
   }
 

@@ -63,3 +63,27 @@ test("a member catches up though more is written while its snapshot travels than
   await world.done(load);
   expect([caughtUp, world.state(lagging).snapshots]).toEqual([true, 1]);
 });
+
+test.each([
+  { megabytes: 12, snapshots: 0 },
+  { megabytes: 30, snapshots: 1 },
+])("the log keeps large entries by size: $megabytes MB cost $snapshots snapshots", async ({ megabytes, snapshots }) => {
+  const world = newWorld();
+  await world.startAll({ walSegmentBytes: 4 << 20 });
+  // The state is not what is measured, and would make a large snapshot.
+  for (const machine of world.machines.values()) {
+    const apply = machine.apply.bind(machine);
+    machine.apply = (entries) => apply(entries.map((entry) => ({ ...entry, payload: entry.payload.subarray(0, 1) })));
+  }
+  const write = async (count: number): Promise<void> => {
+    for (let i = 0; i < count; i++) await world.done(world.leader().propose(new Uint8Array(1 << 20)));
+  };
+  await write(15);
+  const lagging = world.follower().status().memberId;
+  world.kill(lagging);
+  await world.clock.advance(1_000);
+  await write(megabytes);
+  await world.start(lagging);
+  await world.converge();
+  expect(world.state(lagging).snapshots).toBe(snapshots);
+});
