@@ -8,7 +8,7 @@ import { statSync } from "node:fs";
 import { open, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { isOutOfSpace } from "../node/free-space.ts";
-import { reservePieceBytes } from "./limits.ts";
+import { reservePieceBytes, reserveWriteBytesMax } from "./limits.ts";
 
 export class FileReserve {
   readonly #path: string;
@@ -35,8 +35,10 @@ export class FileReserve {
       this.#hasExtended = true;
       const zeros = new Uint8Array(reservePieceBytes);
       while (this.#fileBytes < bytes) {
-        const length = Math.min(zeros.length, bytes - this.#fileBytes);
-        this.#fileBytes += (await file.write(zeros, 0, length)).bytesWritten;
+        const length = Math.min(reserveWriteBytesMax, bytes - this.#fileBytes);
+        const pieces: Uint8Array[] = [];
+        for (let left = length; left > 0; left -= zeros.length) pieces.push(zeros.subarray(0, left));
+        this.#fileBytes += (await file.writev(pieces)).bytesWritten;
       }
       return true;
     } catch (error) {

@@ -51,8 +51,12 @@ export const copyBytesMax = 2 * 1024 * 1024;
 /** A commit needs this much free disk space beyond its own estimate, and is tried again after this delay without it. */
 export const commitSpareBytes = 1024 * 1024;
 export const diskFullRetryMs = 500;
-/** The file's reserve is written in pieces of this size. */
+/**
+ * The file's reserve is written from a buffer of this size, many times in one call. Each call takes a turn of the event
+ * loop, so with small ones a busy member would take in changes faster than it makes room for them.
+ */
 export const reservePieceBytes = 256 * 1024;
+export const reserveWriteBytesMax = 128 * 1024 * 1024;
 /** The reserve is made larger than needed by this factor, for the changes that collect while it is written. */
 export const reserveFactor = 1.25;
 /** What a changed row may add to the file besides its own bytes: a copy of its page and of a branch page. */
