@@ -68,5 +68,9 @@ export const rangeSizesMax = 256;
 export const turnTasksMax = 64;
 export const turnMs = 4;
 
+/** On a busy member, background work gets this part of the time that it waited for its turn, up to the maximum. */
+export const busyShare = 0.5;
+export const busyTurnMsMax = 20;
+
 /** The longest pause after a turn while requests are in flight. */
 export const pauseMsMax = 10;

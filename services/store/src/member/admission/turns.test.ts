@@ -1,7 +1,7 @@
 // Proves that background work takes turns: in order, bounded per turn by time, one awaited slice at a time.
 import { expect, it } from "vitest";
 import type { Clock } from "@keelson/ports";
-import { turnMs } from "./limits.ts";
+import { busyTurnMsMax, turnMs } from "./limits.ts";
 import { Turns } from "./turns.ts";
 
 /** A clock whose turns are run by hand. */
@@ -72,4 +72,27 @@ it("gives an awaited slice a turn of its own", async () => {
   clock.turn();
   await Promise.all(slices);
   expect(ran).toEqual(["a", "b"]);
+});
+
+it.each([
+  { name: "one slice on an idle member", requestsMs: 0, slices: 1 },
+  { name: "half as long as requests took", requestsMs: 20, slices: 5 },
+  { name: "a bounded time after a stall", requestsMs: 5_000, slices: busyTurnMsMax / 2 },
+])("gives background work $name", async ({ requestsMs, slices }) => {
+  const clock = new HandClock();
+  const turns = new Turns(clock);
+  const ran: string[] = [];
+  for (const name of ["a", "b"]) {
+    void (async () => {
+      for (let slice = 0; slice < 100; slice++) {
+        await turns.next();
+        ran.push(name);
+        clock.ms += 2;
+      }
+    })();
+  }
+  clock.ms += requestsMs;
+  clock.turn();
+  await new Promise((resolve) => setImmediate(resolve));
+  expect(ran.join("")).toBe("ab".repeat(slices).slice(0, slices));
 });

@@ -1,10 +1,10 @@
 // Time-slices background work that would otherwise block the event loop: large ranges, watchers that catch up,
 // snapshots. Together they get a few tasks and a few milliseconds per turn of the loop, first come first served, so
 // requests and heartbeats never wait long. While requests are in flight, each turn is followed by an equally long
-// pause.
+// pause. When requests make the turns long, background work gets a share of that time, or it would hardly advance.
 import { Deque } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import { pauseMsMax, turnMs, turnTasksMax } from "./limits.ts";
+import { busyShare, busyTurnMsMax, pauseMsMax, turnMs, turnTasksMax } from "./limits.ts";
 
 type Task = {
   readonly run: () => void;
@@ -18,6 +18,9 @@ export class Turns {
   readonly #loaded: () => boolean;
   #scheduled = false;
   #pauseUntil = 0;
+  /** Until then, and for so many more, a slice that ends is followed at once by the next. */
+  #shareEndMs = Number.NEGATIVE_INFINITY;
+  #slicesLeft = 0;
 
   /** `loaded` tells whether foreground requests are in flight. */
   constructor(clock: Clock, loaded: () => boolean = () => false) {
@@ -36,7 +39,10 @@ export class Turns {
 
   /** Resolves when it is the caller's turn; what runs before the next `await` is its slice. */
   next(): Promise<void> {
-    return new Promise((resolve) => this.#add({ run: resolve, whole: true }));
+    return new Promise((resolve) => {
+      this.#add({ run: resolve, whole: true });
+      if (this.#slicesLeft > 0 && this.#clock.monoMs() < this.#shareEndMs) this.#continue();
+    });
   }
 
   #add(task: Task): void {
@@ -47,16 +53,28 @@ export class Turns {
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
+    const scheduledMs = this.#clock.monoMs();
     this.#clock.soon(() => {
-      const pause = this.#loaded() ? this.#pauseUntil - this.#clock.monoMs() : 0;
-      if (pause < 1) this.#run();
-      else this.#clock.after(Math.min(pause, pauseMsMax), () => this.#run());
+      const nowMs = this.#clock.monoMs();
+      const shareMs = Math.min((nowMs - Math.max(scheduledMs, this.#shareEndMs)) * busyShare, busyTurnMsMax);
+      const pause = this.#loaded() ? this.#pauseUntil - nowMs : 0;
+      if (pause < 1) this.#run(shareMs);
+      else this.#clock.after(Math.min(pause, pauseMsMax), () => this.#run(shareMs));
     });
   }
 
-  #run(): void {
+  /** Hands the rest of the share to the slice that has waited longest. Other tasks run only from the event loop. */
+  #continue(): void {
+    if (this.#tasks.peekFront()?.whole !== true) return;
+    this.#slicesLeft--;
+    this.#tasks.popFront()?.run();
+  }
+
+  #run(shareMs: number): void {
     this.#scheduled = false;
     const since = this.#clock.monoMs();
+    this.#shareEndMs = since + shareMs;
+    this.#slicesLeft = turnTasksMax;
     // An awaited slice runs after this turn ends, so its duration is measured from the next turn.
     this.#clock.soon(() => {
       const now = this.#clock.monoMs();
@@ -66,7 +84,7 @@ export class Turns {
       const task = this.#tasks.popFront();
       if (task === undefined) return;
       task.run();
-      if (task.whole || this.#clock.monoMs() >= since + turnMs) break;
+      if (task.whole || this.#clock.monoMs() >= since + Math.max(turnMs, shareMs)) break;
     }
     if (this.#tasks.size > 0) this.#schedule();
   }
