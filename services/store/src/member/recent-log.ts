@@ -5,8 +5,16 @@ import { assert, Deque } from "@keelson/base";
 import type { RevisionRecord } from "@keelson/mvcc";
 import { recentBytesMax, recentRevisionsMax } from "./limits.ts";
 
+/** Shorter arrays are on V8's heap, and asking for their buffer would allocate one. */
+const sharedLengthMin = 65;
+/** A revision's key-values lie in about two slabs: its segment's, and the one for decoded values. */
+const buffersRemembered = 4;
+
 export class RecentLog {
   readonly #records = new Deque<RevisionRecord>();
+  readonly #weights = new Deque<number>();
+  /** The buffers that were counted last, oldest first. */
+  #buffers: ArrayBufferLike[] = [];
   #bytes = 0;
 
   push(record: RevisionRecord): void {
@@ -16,10 +24,12 @@ export class RecentLog {
       next: record.revision,
     });
     this.#records.pushBack(record);
-    this.#bytes += weight(record);
+    const weight = this.#weigh(record);
+    this.#weights.pushBack(weight);
+    this.#bytes += weight;
     while (this.#records.size > recentRevisionsMax || (this.#bytes > recentBytesMax && this.#records.size > 1)) {
-      const oldest = this.#records.popFront();
-      if (oldest !== undefined) this.#bytes -= weight(oldest);
+      this.#records.popFront();
+      this.#bytes -= this.#weights.popFront() ?? 0;
     }
   }
 
@@ -36,12 +46,23 @@ export class RecentLog {
 
   clear(): void {
     this.#records.clear();
+    this.#weights.clear();
+    this.#buffers = [];
     this.#bytes = 0;
   }
-}
 
-function weight(record: RevisionRecord): number {
-  let bytes = 128;
-  for (const event of record.events) bytes += event.kvBytes.length + (event.prevKvBytes?.length ?? 0) + 64;
-  return bytes;
+  #weigh({ events }: RevisionRecord): number {
+    let bytes = 128;
+    for (const { kvBytes, prevKvBytes } of events) bytes += 64 + this.#added(kvBytes) + this.#added(prevKvBytes);
+    return bytes;
+  }
+
+  /** A view keeps its whole slab in memory. Beside large reads, each small revision is in a slab of its own. */
+  #added(bytes: Uint8Array | undefined): number {
+    if (bytes === undefined || bytes.length < sharedLengthMin) return bytes?.length ?? 0;
+    const { buffer } = bytes;
+    if (this.#buffers.includes(buffer)) return 0;
+    if (this.#buffers.push(buffer) > buffersRemembered) this.#buffers.shift();
+    return buffer.byteLength;
+  }
 }
