@@ -46,6 +46,14 @@ export function valueBefore(view: PastView, key: Uint8Array, current: Uint8Array
   return kv;
 }
 
+/** `valueBefore` for a key whose tombstone has the revision `deleted`. Most have the value that the deletion removed. */
+export function valueBeforeDeletion(view: PastView, key: Uint8Array, deleted: number): Uint8Array | undefined {
+  const { log, revision } = view;
+  // The tombstone of an undone put names no deletion (undo-log.ts).
+  const removed = log.segmentFrom(deleted) && log.firstChange(deleted, key, deleted - 1)?.previous;
+  return removed !== undefined && modRevisionOf(removed) <= revision ? removed : valueBefore(view, key, undefined);
+}
+
 /** The key's value before its first indexed change after the view's revision, or else its current value. */
 function nearestKnown(view: PastView, key: Uint8Array, current: Uint8Array | undefined): Uint8Array | undefined {
   const { tables, log, revision } = view;

@@ -9,6 +9,9 @@ export const historyLookupRows = 4;
 export const countedEventsPerRow = 50;
 export const comparisonsPerRow = 64;
 
+/** A count at a past revision passes over this many events for each key of its range, before it scans the range instead. */
+export const countedEventsPerKey = 10;
+
 /** A revision of several events counts as large once its decoded size exceeds the bytes of this many steps. */
 export const largeRevisionSteps = 4;
 

@@ -7,7 +7,7 @@ export { storedAt, valueAt } from "./history.ts";
 export type { PastView } from "./history.ts";
 export type { HistoryIndexKind } from "./history-index.ts";
 export { keyOf, leaseOf, modRevisionOf, versionOf, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
-export { keyBytesMax } from "./limits.ts";
+export { decodedEventBytes, keyBytesMax } from "./limits.ts";
 export { MvccStore } from "./mvcc-store.ts";
 export type { AppliedPosition, RevisionProblem } from "./mvcc-store.ts";
 export { plainLength, plainPieces, plainRunsBetween } from "./plain-runs.ts";

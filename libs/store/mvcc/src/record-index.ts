@@ -5,7 +5,7 @@
 // index notes where each run begins, and some events within it for a binary search. It exists only in memory.
 import { compareBytes, must } from "@keelson/base";
 import { keySpan } from "./key-value-bytes.ts";
-import { eventCountAt, newCursor, recordHeadBytes, seekEvent } from "./segment.ts";
+import { compareKeyAt, eventCountAt, newCursor, recordHeadBytes, seekEvent } from "./segment.ts";
 
 /** An event's position among those of its record, and its offset from the record's start. */
 export interface EventPlace {
@@ -27,6 +27,8 @@ export class RecordIndex {
   /** The first event that has not been indexed, and where the key of the one before it lies. */
   #next: EventPlace = { sub: 0, at: recordHeadBytes };
   #lastKey = { start: 0, end: 0 };
+  /** The event after the one that was found last. */
+  #afterFound: EventPlace = { sub: 0, at: recordHeadBytes };
 
   /** One event in `spacing` is noted. */
   constructor(spacing: number) {
@@ -62,6 +64,29 @@ export class RecordIndex {
   /** The last noted event that is not after the position `sub`. */
   placeBefore(sub: number): EventPlace {
     return this.#lastMark(0, this.#marks.length, (mark) => mark.sub <= sub);
+  }
+
+  /** The first event on a key. A range at an earlier revision asks for one after the other, which needs no search. */
+  find(record: Uint8Array, key: Uint8Array): EventPlace | undefined {
+    const cursor = newCursor();
+    const following = { ...this.#afterFound, end: this.#next.sub };
+    let isFollowing = this.#runStarts.length === 1 && following.sub < following.end;
+    if (isFollowing) {
+      seekEvent(record, following.at, cursor);
+      isFollowing = compareKeyAt(record, cursor, key) === 0;
+    }
+    for (const run of isFollowing ? [following] : this.runsFrom(record, key)) {
+      cursor.at = run.at;
+      for (let { sub } = run, order = -1; sub < run.end && order < 0; sub++) {
+        const { at } = cursor;
+        seekEvent(record, at, cursor);
+        order = compareKeyAt(record, cursor, key);
+        if (order !== 0) continue;
+        this.#afterFound = { sub: sub + 1, at: cursor.at };
+        return { sub, at };
+      }
+    }
+    return undefined;
   }
 
   /** The runs in order, each from shortly before its first key that is not below `key`. */

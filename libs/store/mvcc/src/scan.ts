@@ -6,9 +6,9 @@ import { compareBytes, keyAfter } from "@keelson/base";
 import type { TableEntry } from "@keelson/ports";
 import type { KeyBounds } from "./contract.ts";
 import { growthAfter } from "./growth.ts";
-import { type PastView, valueBefore } from "./history.ts";
+import { type PastView, valueBefore, valueBeforeDeletion } from "./history.ts";
 import { keyOf, modRevisionOf, wholeLengthOf } from "./key-value-bytes.ts";
-import { countedEventsPerRow, historyLookupRows } from "./limits.ts";
+import { countedEventsPerKey, countedEventsPerRow, historyLookupRows } from "./limits.ts";
 import { decodeU64 } from "./row-keys.ts";
 import { StepMeter, type Steps } from "./steps.ts";
 
@@ -64,10 +64,10 @@ function visitPast(view: PastView, bounds: KeyBounds, { reverse, take }: RowVisi
   for (const { entry, isTombstone } of rowsOf(view, bounds, reverse)) {
     const current = isTombstone ? undefined : entry.value;
     const changed = isTombstone ? decodeU64(entry.value) : modRevisionOf(entry.value);
+    const readPast = (): Uint8Array | undefined =>
+      isTombstone ? valueBeforeDeletion(view, entry.key, changed) : valueBefore(view, entry.key, current);
     const goesOn =
-      changed <= view.revision
-        ? take(current, entry.key, 1)
-        : take(valueBefore(view, entry.key, current), entry.key, historyLookupRows);
+      changed <= view.revision ? take(current, entry.key, 1) : take(readPast(), entry.key, historyLookupRows);
     if (!goesOn) return;
   }
 }
@@ -104,12 +104,13 @@ export function* count(view: PastView, bounds: KeyBounds): Steps<number> {
   let keys = counts.count(bounds.from, bounds.to);
   if (view.isCurrent()) return keys;
   const eventsPerStep = log.stepSize.rows * countedEventsPerRow;
-  const eventsMax = Math.max(keys, eventsPerStep);
+  const currentKeys = keys;
   let events = 0;
   let pauseAt = eventsPerStep;
   for (const growth of growthAfter(log, view.revision, bounds)) {
     keys -= growth.keys;
     events += growth.events;
+    const eventsMax = Math.max(eventsPerStep, countedEventsPerKey * Math.max(keys, currentKeys));
     if (events > eventsMax) return yield* countByScan(view, bounds);
     if (events < pauseAt) continue;
     pauseAt = events + eventsPerStep;

@@ -1,6 +1,6 @@
 // One revision, read in parts. A single delete can have millions of events, and gigabytes of previous values. Decoding
 // it whole would stop the member for seconds, so this decodes only what is asked for.
-import { compareBytes, emptyBytes, keyAfter, MinHeap } from "@keelson/base";
+import { compareBytes, emptyBytes, MinHeap } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
 import type { KeyBounds, RevisionRecord, StoredEvent } from "./contract.ts";
 import { encodeKeyValue, keyOf, leaseOf, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
@@ -79,7 +79,10 @@ export class StoredRevision {
 
   /** The bytes behind the events, which `readTrailer` decodes. */
   get trailer(): Uint8Array {
-    return this.record.subarray(this.#indexed().eventsEnd);
+    if (this.eventCount !== 1) return this.record.subarray(this.#indexed().eventsEnd);
+    const cursor = newCursor();
+    seekEvent(this.record, recordHeadBytes, cursor);
+    return this.record.subarray(cursor.at);
   }
 
   readTrailer(): Pick<RevisionRecord, "term" | "cause" | "previous"> {
@@ -130,8 +133,8 @@ export class StoredRevision {
 
   /** The first event on a key. A transaction can put a key and then delete it. */
   firstEventOn(key: Uint8Array): LoggedEvent | undefined {
-    const [event] = this.eventsIn({ from: key, to: keyAfter(key) });
-    return event;
+    const place = this.#indexed().find(this.record, key);
+    return place && (this.#read({ ...place, end: place.sub + 1 }, place.sub).next().value ?? undefined);
   }
 
   /** The first and the last key of each sorted run. The lowest and the highest key are among them. */
