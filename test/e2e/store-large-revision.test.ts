@@ -1,5 +1,6 @@
 // Proves on a real member that every reader gets a revision whole that is too large for one step: the delete's own
-// response, watchers with and without fragments, a range before it, and the History service before and after a compaction.
+// response, watchers with and without fragments, a range before it, and the History and Backup services before and
+// after a compaction.
 import { prefixEnd, text, utf8 } from "@keelson/base";
 import { etcdserverpb, type mvccpb, storepb } from "@keelson/wire";
 import { expect, onTestFinished, test } from "vitest";
@@ -7,7 +8,7 @@ import { StoreProcesses } from "./store-processes.ts";
 
 const { KV, Watch, SortOrder, SortTarget } = etcdserverpb;
 const all = { key: utf8("k/"), rangeEnd: prefixEnd(utf8("k/")) };
-const names = Array.from({ length: 6_000 }, (_, i) => `k/${String(i).padStart(5, "0")}`);
+const names = Array.from({ length: 6_000 }, (_, i) => `k/${String(i).padStart(30, "0")}`);
 const valueOf = (name: string): string => name.padEnd(900, ".");
 
 /** The keys, with a mark on each whose value is wrong. */
@@ -52,6 +53,21 @@ test("a large delete reaches every reader whole", { timeout: 120_000 }, async ()
     expect(scanned.revisions.map(({ keys }) => keys.map(({ key }) => text(key)).join())).toEqual([names.join()]);
     const { revisions } = await channel.unary(storepb.History.Revisions, { revisions: [revision], archived: true });
     expect(revisions.map(({ events }) => checked(events.map(({ prevKv }) => prevKv)))).toEqual([names.join()]);
+    const several = { revisions: [revision - 1, revision], bytesMax: 1e9, archived: true };
+    const before = await channel.unary(storepb.History.Revisions, several);
+    expect([before.revisions.map((one) => one.revision), before.remaining]).toEqual([[revision - 1], 1]);
+    const scannedBefore = await channel.unary(storepb.History.Scan, { after: revision - 2, archived: true });
+    expect(scannedBefore.revisions.map((one) => one.revision)).toEqual([revision - 1]);
+    const pages: (readonly mvccpb.Event[])[] = [];
+    for (let left = 1; left > 0 && pages.length < 100;) {
+      const request = { after: revision - 1, bytesMax: 1e9, acceptsPages: true, firstEvent: pages.flat().length };
+      const page = await channel.unary(storepb.Backup.ReadLog, request);
+      expect(page.revisions.map((one) => one.revision)).toEqual([revision]);
+      pages.push(page.revisions[0]?.events ?? []);
+      left = page.eventsLeft;
+    }
+    expect(pages.length).toBeGreaterThan(1);
+    expect(checked(pages.flat().map(({ prevKv }) => prevKv))).toBe(names.join());
   };
   await expectHistory();
   await channel.unary(KV.Put, { key: utf8("later") });

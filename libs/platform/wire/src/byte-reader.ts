@@ -41,6 +41,11 @@ export class ByteReader {
     return this.#at >= this.end;
   }
 
+  /** Where the next value begins. */
+  get offset(): number {
+    return this.#at;
+  }
+
   /** Field key: number * 8 + wire type. */
   tag(): number {
     const key = this.uint32();

@@ -110,13 +110,20 @@ export class Archive {
 
   /** Runs `use` on the segments that exist now. Their files stay open until it ends. */
   async read<T>(use: (reader: ArchiveReader) => Promise<T>): Promise<T> {
-    const segments = this.#segments;
-    for (const segment of segments) segment.retain();
+    const { reader, release } = this.hold();
     try {
-      return await use(new ArchiveReader(segments, this.#cache));
+      return await use(reader);
     } finally {
-      await Promise.all(segments.map((segment) => segment.release()));
+      await release();
     }
+  }
+
+  /** `read` for a caller whose use does not end with one promise. It may call `release` more than once. */
+  hold(): { readonly reader: ArchiveReader; readonly release: () => Promise<void> } {
+    const held = [...this.#segments];
+    for (const segment of held) segment.retain();
+    const release = async (): Promise<void> => void (await Promise.all(held.splice(0).map((one) => one.release())));
+    return { reader: new ArchiveReader(this.#segments, this.#cache), release };
   }
 
   /** Adds a segment. False if other segments have come to cover some of its revisions. */
@@ -140,9 +147,10 @@ export class Archive {
     return this.#write(chunks, { name, use });
   }
 
-  /** Replaces adjacent segments with one. */
-  merge(sources: readonly SegmentFile[]): Promise<boolean> {
-    return this.#replace(sources, mergedChunks(sources, this.#options.compression));
+  /** Replaces adjacent segments with one. `pace` may slow down its steps. */
+  merge(sources: readonly SegmentFile[], pace?: (steps: AsyncIterable<Uint8Array>) => Chunks): Promise<boolean> {
+    const chunks = mergedChunks(sources, this.#options.compression);
+    return this.#replace(sources, pace?.(chunks) ?? chunks);
   }
 
   edit(source: SegmentFile, edit: Edit): Promise<boolean> {

@@ -21,6 +21,14 @@ export interface LogRow {
   readonly keys: readonly { readonly key: Uint8Array; readonly version: number }[];
 }
 
+/** A revision that is read in parts, because one delete can have a million events. Its reader must still be held. */
+export interface OpenedRevision extends Omit<ArchivedRevision, "events"> {
+  readonly eventCount: number;
+  keys(): Iterable<LogRow["keys"][number]>;
+  /** In order, from the position `first` on. */
+  events(first?: number): AsyncIterable<mvccpb.Event>;
+}
+
 /** The revisions greater than `after`, up to and including `last`. */
 export interface RevisionRange {
   readonly after: number;

@@ -26,7 +26,7 @@ export const cachedRowBytes = 256;
 /** Blocks that one request reads side by side. On a busy machine, waiting for a read takes longer than decoding it. */
 export const readsAtOnceMax = 8;
 
-/** The revisions of one new segment, which are in memory while it is written. It has at least one. */
+/** The revisions of one new segment. It has at least one. */
 export const batchRevisionsMax = 4_096;
 /** Its events are sorted in one step, and take much more memory than their bytes if they are small. */
 export const batchEventsMax = 8_192;
@@ -41,6 +41,8 @@ export const segmentsPerSizeLimit = 16;
 export const smallSegmentBytes = 256 * 1024;
 /** The factor by which a merge lets any other segment grow. A larger one rewrites less, and leaves more to search. */
 export const mergeGrowthMin = 4;
+/** A store counts as busy if its newest segment has this many revisions, made at this rate. */
+export const busyStore = { revisionsMin: 1_000, perSecond: 100 } as const;
 /** Segments in one merge. One block of each is in memory. */
 export const mergedSegmentsMax = 16;
 

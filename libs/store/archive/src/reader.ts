@@ -4,13 +4,14 @@
 // the one that its first change after R replaced. A key that has not changed since is read from the store.
 import { byteString, compareBytes, emptyBytes, keyAfter } from "@keelson/base";
 import { type mvccpb, WireError } from "@keelson/wire";
-import type { ArchivedRevision, KeyRange, LogRow, RevisionRange } from "./contract.ts";
+import type { ArchivedRevision, KeyRange, LogRow, OpenedRevision, RevisionRange } from "./contract.ts";
 import { hasKey, isBefore, isSingleKey, singleKey } from "./key-range.ts";
-import { blockRowsMax, cachedRowBytes, readsAtOnceMax } from "./limits.ts";
+import { blockRowsMax, cachedRowBytes, logBlockBytes, readsAtOnceMax } from "./limits.ts";
 import type { BlockCache } from "./segment/block-cache.ts";
 import { compareKeys, eventOf, keyValueOf } from "./segment/change.ts";
-import type { KeyBlock } from "./segment/frame.ts";
+import type { KeyBlock, LogBlock } from "./segment/frame.ts";
 import type { BlockValues, ChangeHead, StoredVersion } from "./segment/key-block.ts";
+import type { OpenedRow } from "./segment/log-block.ts";
 import { firstWhere, type SegmentFile } from "./segment/segment-file.ts";
 
 /** Key-values in key order. With `more`, the range may have further keys after the last one. */
@@ -42,6 +43,16 @@ type Replaced = {
   readonly block: KeyBlock;
 };
 
+export interface ScanSize {
+  readonly limit: number;
+  readonly bytesMax: number;
+  /** The scan may end before a revision with more keys, and is then empty if that is the first. */
+  readonly keysMax?: number;
+}
+
+/** Where a change is. */
+type Found = { readonly heads: readonly ChangeHead[]; readonly values: BlockValues; readonly at: number };
+
 const decodedRowsBytes = blockRowsMax * cachedRowBytes;
 
 export class ArchiveReader {
@@ -54,7 +65,7 @@ export class ArchiveReader {
   }
 
   /** The first revisions within `range`, without values, in whole blocks up to about that size. Empty if it has none. */
-  async scan(range: RevisionRange, size: { readonly limit: number; readonly bytesMax: number }): Promise<LogRow[]> {
+  async scan(range: RevisionRange, size: ScanSize): Promise<LogRow[]> {
     const found: LogRow[] = [];
     let bytes = 0;
     for (const segment of this.#within(range)) {
@@ -66,8 +77,11 @@ export class ArchiveReader {
       );
       while (blocks.length > 0) {
         const chosen = blocks.splice(0, Math.min(readsAtOnceMax, Math.ceil(size.limit / blockRowsMax)));
-        for (const rows of await Promise.all(chosen.map((block) => segment.rows(block))))
-          found.push(...rows.filter(({ revision }) => revision > range.after && revision <= range.last));
+        const read = chosen.map((block) => scanBlock(segment, block, { ...range, keysMax: size.keysMax ?? Infinity }));
+        for (const { rows, isCut } of await Promise.all(read)) {
+          found.push(...rows);
+          if (isCut) return found;
+        }
         for (const { part } of chosen) bytes += part.plainLength;
         if (found.length >= size.limit || bytes >= size.bytesMax) return found;
       }
@@ -88,19 +102,28 @@ export class ArchiveReader {
 
   /** Undefined when the revision is in no segment, was thinned, or was never made. */
   async revision(revision: number): Promise<ArchivedRevision | undefined> {
-    const [segment] = this.#within({ after: revision - 1, last: revision });
-    if (segment === undefined) return undefined;
-    const { log } = await segment.index();
-    const block = log[firstWhere(log, ({ lastRevision }) => lastRevision >= revision)];
-    if (block === undefined) return undefined;
-    const rows = await this.#cache.get(block.part, block.part.plainLength + decodedRowsBytes, () =>
-      segment.rows(block),
-    );
-    const row = rows[firstWhere(rows, (one) => one.revision >= revision)];
-    if (row?.revision !== revision) return undefined;
+    const opened = await this.open({ after: revision - 1, last: revision });
+    if (opened === undefined) return undefined;
     const events: mvccpb.Event[] = [];
-    for (const [sub, { key }] of row.keys.entries()) events.push(await this.#event(segment, { key, revision, sub }));
-    return { revision, timeMs: row.timeMs, cause: row.cause, events };
+    for await (const event of opened.events()) events.push(event);
+    return { revision, timeMs: opened.timeMs, cause: opened.cause, events };
+  }
+
+  /** The first revision within `range`, without reading its events. */
+  async open(range: RevisionRange): Promise<OpenedRevision | undefined> {
+    for (const segment of this.#within(range)) {
+      const { log } = await segment.index();
+      const block = log[firstWhere(log, ({ lastRevision }) => lastRevision > range.after)];
+      if (block === undefined) continue;
+      const bytes = block.part.plainLength + decodedRowsBytes;
+      const rows = await this.#cache.get(block.part, bytes, () => segment.openRows(block));
+      const row = rows[firstWhere(rows, ({ revision }) => revision > range.after)];
+      if (row === undefined || row.revision > range.last) return undefined;
+      const { revision, timeMs, cause, keyCount: eventCount } = row;
+      const events = (first = 0): AsyncIterable<mvccpb.Event> => this.#events(segment, row, first);
+      return { revision, timeMs, cause, eventCount, keys: () => segment.keys(row), events };
+    }
+    return undefined;
   }
 
   /**
@@ -195,14 +218,25 @@ export class ArchiveReader {
     return segment.checking(() => keyValueOf(key, values.version(version)));
   }
 
-  async #event(segment: SegmentFile, wanted: Pick<ChangeHead, "key" | "revision" | "sub">): Promise<mvccpb.Event> {
+  async *#events(segment: SegmentFile, row: OpenedRow, first: number): AsyncGenerator<mvccpb.Event> {
+    const { revision } = row;
+    let found: Found | undefined;
+    let sub = first;
+    for (const { key } of segment.keys(row, first)) {
+      const wanted = { key, revision, sub: sub++ };
+      // The keys of a large revision ascend, so a change is nearly always a little behind the one before it.
+      found = (found && findIn(found, wanted)) ?? (await this.#find(segment, wanted));
+      const { heads, values, at } = found;
+      yield segment.checking(() => eventOf(values.change(heads[at] as ChangeHead)));
+    }
+  }
+
+  async #find(segment: SegmentFile, wanted: Pick<ChangeHead, "key" | "revision" | "sub">): Promise<Found> {
     for (const block of await segment.blocksOf(singleKey(wanted.key))) {
       if (block.lastRevision < wanted.revision && compareKeys(block.lastKey, wanted.key) === 0) continue;
       const heads = await this.#heads(segment, block);
-      const head = heads.find(({ revision, sub }) => revision === wanted.revision && sub === wanted.sub);
-      if (head === undefined) continue;
-      const values = await this.#values(segment, block);
-      return segment.checking(() => eventOf(values.change(head)));
+      const at = heads.findIndex(({ revision, sub }) => revision === wanted.revision && sub === wanted.sub);
+      if (at >= 0) return { heads, values: await this.#values(segment, block), at };
     }
     return segment.checking(() => {
       throw new WireError(`revision ${wanted.revision} lacks a change`);
@@ -220,4 +254,30 @@ export class ArchiveReader {
   #within({ after, last }: RevisionRange): SegmentFile[] {
     return this.segments.filter(({ summary }) => summary.last > after && summary.after < last);
   }
+}
+
+/** Searches the rest of the block. */
+function findIn({ heads, values, at: from }: Found, wanted: Pick<ChangeHead, "revision" | "sub">): Found | undefined {
+  for (let at = from + 1; at < heads.length; at++) {
+    const { revision, sub } = heads[at] as ChangeHead;
+    if (revision === wanted.revision && sub === wanted.sub) return { heads, values, at };
+  }
+  return undefined;
+}
+
+/** The block's rows within the range. `isCut` says that they end before a row with too many keys. */
+async function scanBlock(
+  segment: SegmentFile,
+  block: LogBlock,
+  { after, last, keysMax }: RevisionRange & { readonly keysMax: number },
+): Promise<{ readonly rows: readonly LogRow[]; readonly isCut: boolean }> {
+  const isWithin = ({ revision }: Pick<LogRow, "revision">): boolean => revision > after && revision <= last;
+  if (block.part.plainLength <= 2 * logBlockBytes)
+    return { rows: (await segment.rows(block)).filter(isWithin), isCut: false };
+  const opened = (await segment.openRows(block)).filter(isWithin);
+  const end = opened.findIndex(({ keyCount }) => keyCount > keysMax);
+  const rows = (end < 0 ? opened : opened.slice(0, end)).map((row) => {
+    return { revision: row.revision, timeMs: row.timeMs, cause: row.cause, keys: [...segment.keys(row)] };
+  });
+  return { rows, isCut: end >= 0 };
 }

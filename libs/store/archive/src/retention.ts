@@ -2,7 +2,7 @@
 import type { SegmentSummary } from "./contract.ts";
 import type { Horizon } from "./file-names.ts";
 import { mergedSegmentsMax, segmentBytesMax, segmentSpanMsMax, smallSegmentBytes } from "./limits.ts";
-import { mergeGrowthMin, segmentsPerRetention, segmentsPerSizeLimit } from "./limits.ts";
+import { busyStore, mergeGrowthMin, segmentsPerRetention, segmentsPerSizeLimit } from "./limits.ts";
 
 /** Infinity stands for no limit. */
 export interface Retention {
@@ -41,7 +41,8 @@ export function segmentSpanMs({ retentionMs }: Retention): number {
 /**
  * Adjacent segments to merge; empty if there are none. Of those that together fit one segment, the newest are merged
  * with an older one once that makes it `mergeGrowthMin` times as large, so a revision is rewritten a logarithmic number
- * of times. The rest follow once no further segment fits.
+ * of times. While segments fill quickly, the factor is `mergedSegmentsMax`, which halves that number. The rest follow
+ * once no further segment fits.
  */
 export function nextMerge<S extends SizedSegment>(segments: readonly S[], retention: Retention): readonly S[] {
   const groups = groupsOf(segments, retention);
@@ -77,10 +78,16 @@ function mayFollow(older: SegmentSummary, newer: SegmentSummary): boolean {
 }
 
 function outweighed<S extends SizedSegment>(group: readonly S[]): readonly S[] {
+  const growth = group.slice(-1).some(isOfBusyStore) ? mergedSegmentsMax : mergeGrowthMin;
   let newerBytes = group.reduce((sum, { bytes }) => sum + bytes, 0);
   for (const [i, { bytes }] of group.entries()) {
     newerBytes -= bytes;
-    if (bytes <= Math.max(newerBytes / (mergeGrowthMin - 1), smallSegmentBytes)) return group.slice(i);
+    const isSmall = growth === mergeGrowthMin && bytes <= smallSegmentBytes;
+    if (isSmall || bytes <= newerBytes / (growth - 1)) return group.slice(i);
   }
   return [];
+}
+
+function isOfBusyStore({ summary: { revisions, firstTimeMs, lastTimeMs } }: SizedSegment): boolean {
+  return revisions >= busyStore.revisionsMin && revisions * 1_000 >= busyStore.perSecond * (lastTimeMs - firstTimeMs);
 }

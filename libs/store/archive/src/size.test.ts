@@ -21,11 +21,14 @@ test("an hourly change to 8 KB that cannot be compressed costs less than a tenth
   expect(archive.segments).toHaveLength(2);
 });
 
-test("a busy store's revisions are rewritten a few times, and lie in few segments", () => {
+test.each([
+  { rate: "few revisions", revisions: 1, rewritesMax: 3.5, segmentsLimit: 24 },
+  { rate: "many revisions a second", revisions: 4_096, rewritesMax: 2.1, segmentsLimit: 40 },
+])("$rate are rewritten a few times, and lie in few segments", ({ revisions, rewritesMax, segmentsLimit }) => {
   const sealedBytes = 512 * 1024;
   const sealed = 2_000;
   const segmentOf = (after: number, last: number) => ({
-    summary: { clusterId: 1n, after, last, revisions: 1, firstTimeMs: 0, lastTimeMs: 0, isThinned: false },
+    summary: { clusterId: 1n, after, last, revisions, firstTimeMs: 0, lastTimeMs: 0, isThinned: false },
     bytes: (last - after) * sealedBytes,
   });
   const segments: ReturnType<typeof segmentOf>[] = [];
@@ -41,6 +44,6 @@ test("a busy store's revisions are rewritten a few times, and lie in few segment
     }
     segmentsMax = Math.max(segmentsMax, segments.length);
   }
-  expect(rewrittenBytes / (sealed * sealedBytes)).toBeLessThan(3.5);
-  expect(segmentsMax).toBeLessThan(24);
+  expect(rewrittenBytes / (sealed * sealedBytes)).toBeLessThan(rewritesMax);
+  expect(segmentsMax).toBeLessThan(segmentsLimit);
 });

@@ -8,7 +8,7 @@ import { storepb } from "@keelson/wire";
 import { BackupMetrics } from "../member/backup-metrics.ts";
 import { eventsOf } from "../member/revision-events.ts";
 import type { StoreNode } from "../member/store-node.ts";
-import { pageBytesMax, pageOfArchived, readPage, type RevisionPage } from "./large-revision.ts";
+import { pageBytesMax, readArchivedPage, readPage, type RevisionPage } from "./large-revision.ts";
 
 /** What one call reads, so that it delays other requests by only a few milliseconds. */
 const revisionsMax = 4_096;
@@ -16,7 +16,7 @@ const archivedRevisionsMax = 512;
 const bytesMax = 4 * 1024 * 1024;
 
 /** The archive keeps no state hashes. */
-type HashedRevision = storepb.StoredRevision & { readonly stateHash?: number };
+type HashedRevision = storepb.StoredRevision & Partial<Pick<RevisionPage, "stateHash" | "eventsLeft">>;
 
 export function backupService(node: StoreNode): RpcRegistration[] {
   const { state, barrier, group, options } = node;
@@ -66,7 +66,7 @@ async function readLog(
     afterHash: hashAt(after),
     lastHash: revisions.length === 0 ? 0 : hashAt(after + revisions.length),
     revisions,
-    eventsLeft: page?.eventsLeft ?? 0,
+    eventsLeft: revisions[0]?.eventsLeft ?? 0,
     hashes: revisions.map(({ stateHash }) => stateHash ?? 0),
     leases: [...leaseIds].flatMap((id) => {
       const lease = state.leases.get(id);
@@ -98,20 +98,25 @@ function fromDatabase(state: StoreNode["state"], after: number, bytes: number): 
     }));
 }
 
-/** Up to the first revision that the archive lacks, such as a heartbeat that was thinned. */
+/** Up to the first revision that the archive lacks, such as a heartbeat that was thinned. A page of a large one is alone. */
 async function fromArchive(
   archive: StoreNode["archive"],
   { after, acceptsPages, firstEvent }: storepb.ReadLogRequest,
   bytes: number,
-): Promise<storepb.StoredRevision[]> {
-  const revisions: storepb.StoredRevision[] = [];
+): Promise<HashedRevision[]> {
+  const revisions: HashedRevision[] = [];
   try {
     await archive?.parts.archive.read(async (reader) => {
       for (let left = bytes; left > 0 && revisions.length < archivedRevisionsMax;) {
-        const archived = await reader.revision(after + revisions.length + 1);
-        if (archived === undefined) return;
+        const last = after + revisions.length + 1;
         const first = revisions.length === 0 ? Math.max(0, firstEvent) : 0;
-        revisions.push(acceptsPages ? pageOfArchived(archived, first) : archived);
+        const opened = acceptsPages ? await reader.open({ after: last - 1, last }) : undefined;
+        const page = opened && (await readArchivedPage(opened, first));
+        const isPart = page !== undefined && (first > 0 || page.eventsLeft > 0);
+        const archived = acceptsPages ? page : await reader.revision(last);
+        if (archived === undefined || (isPart && revisions.length > 0)) return;
+        revisions.push(archived);
+        if (isPart) return;
         for (const { kv, prevKv } of archived.events) left -= 1 + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
       }
     });

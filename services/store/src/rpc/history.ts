@@ -1,7 +1,7 @@
 // keelson.store.v1.History: revisions with their causes and previous values, for the API server's history API. What the
 // sweep has left is read from the database, and everything older from the archive.
-import { readsAtOnceMax } from "@keelson/archive";
-import { AppError, emptyBytes, type Init } from "@keelson/base";
+import { type OpenedRevision, readsAtOnceMax, type RevisionRange } from "@keelson/archive";
+import { AppError, emptyBytes, type Init, must } from "@keelson/base";
 import { etcdErrors, keyRange } from "@keelson/etcd";
 import { type LoggedEvent, type StoredRevision, versionOf, wholeBytesOf } from "@keelson/mvcc";
 import { type RpcCallContext, RpcError, type RpcPieces, rpcStatus, unary, type RpcRegistration } from "@keelson/ports";
@@ -12,7 +12,8 @@ import { archiveStatus } from "../member/archive/status.ts";
 import { eventOf, eventsOf } from "../member/revision-events.ts";
 import { toRpcError } from "../member/store-errors.ts";
 import type { StoreNode } from "../member/store-node.ts";
-import { answerWithLarge } from "./large-history.ts";
+import { answerWithLarge, type LargeAnswer } from "./large-history.ts";
+import { readArchivedEvents, sizeOf } from "./large-revision.ts";
 
 /** Revisions in one answer; a revision holds at most what one transaction may write. */
 const revisionsMax = 64;
@@ -82,8 +83,12 @@ async function storedRevisions(
   let remaining = request.revisions.length;
   for (let next = 0; next < small.length && bytesLeft > 0; next += readsAtOnceMax) {
     const wanted = small.slice(next, next + readsAtOnceMax);
-    for (const stored of await Promise.all(wanted.map((revision) => storedRevision(call, revision)))) {
+    for (const stored of await Promise.all(wanted.map((revision) => storedRevision(call, revision, maySplit)))) {
       if (bytesLeft <= 0) break;
+      if (stored === "large") {
+        if (remaining < request.revisions.length) return { revisions, remaining };
+        return largeArchivedRevision(call, request.revisions[0] ?? 0, remaining - 1);
+      }
       remaining--;
       if (stored === undefined) continue;
       for (const { kv, prevKv } of stored.events) bytesLeft -= sizeOf(kv) + sizeOf(prevKv);
@@ -112,10 +117,52 @@ function largeRevision(
   };
   const head = message.encode({ revision: stored.revision, cause: stored.readTrailer().cause });
   const rest = RevisionsResponse.encode({ remaining });
-  return answerWithLarge(node, context, { stored, head, encode, bytesOf: wholeBytesOf, rest });
+  const pinned = node.state.pinRetained(stored.revision);
+  return answerWithLarge(node, context, {
+    pinned,
+    head,
+    events: () => stored.events(),
+    encode,
+    bytesOf: wholeBytesOf,
+    rest,
+  });
 }
 
-async function storedRevision(sources: Sources, revision: number): Promise<storepb.StoredRevision | undefined> {
+async function largeArchivedRevision(call: Call, revision: number, remaining: number): Promise<RpcPieces> {
+  const { StoredRevision: message, RevisionsResponse } = storepb;
+  const { opened, pinned } = await holdArchived(call, { after: revision - 1, last: revision });
+  if (opened === undefined) throw new AppError("state.replaced", "the revision left the archive while it was read");
+  return answerWithLarge(call.node, call.context, {
+    pinned,
+    head: message.encode({ revision, cause: opened.cause }),
+    events: () => opened.events(),
+    encode: async (events) => message.encode({ events: await maskedEvents(call.archive, events) }),
+    bytesOf: ({ kv, prevKv }) => sizeOf(kv) + sizeOf(prevKv),
+    rest: RevisionsResponse.encode({ remaining }),
+  });
+}
+
+/** The archive's first revision within the range. If there is one, the caller must release it. */
+async function holdArchived(
+  { node, archive }: Call,
+  range: RevisionRange,
+): Promise<{ readonly opened: OpenedRevision | undefined; readonly pinned: LargeAnswer<unknown>["pinned"] }> {
+  const { reader, release } = must(archive, "the caller reads the archive").parts.archive.hold();
+  let opened: OpenedRevision | undefined;
+  try {
+    opened = await reader.open(range);
+  } finally {
+    if (opened === undefined) await release();
+  }
+  return { opened, pinned: { isReplaced: false, release: () => node.options.scope.run("release", release) } };
+}
+
+/** With `maySplit`, an archived revision that does not fit a step is only reported as large. */
+async function storedRevision(
+  sources: Sources,
+  revision: number,
+  maySplit: boolean,
+): Promise<storepb.StoredRevision | "large" | undefined> {
   const { state, archive } = sources;
   if (revision <= readableFrom(sources, revision - 1)) return undefined;
   if (archive === undefined || revision > state.retainedRevision) {
@@ -123,8 +170,15 @@ async function storedRevision(sources: Sources, revision: number): Promise<store
     if (record?.revision !== revision) return undefined;
     return { revision, cause: record.cause, events: await maskedEvents(archive, eventsOf(record)) };
   }
-  const archived = await archive.parts.archive.read((reader) => reader.revision(revision));
-  return archived && { revision, cause: archived.cause, events: await maskedEvents(archive, archived.events) };
+  const archived = await archive.parts.archive.read(async (reader) => {
+    if (!maySplit) return reader.revision(revision);
+    const opened = await reader.open({ after: revision - 1, last: revision });
+    if (opened === undefined) return undefined;
+    const events = await readArchivedEvents(opened, 0);
+    return events.length < opened.eventCount ? "large" : { cause: opened.cause, events };
+  });
+  if (archived === undefined || archived === "large") return archived;
+  return { revision, cause: archived.cause, events: await maskedEvents(archive, archived.events) };
 }
 
 async function maskedEvents(
@@ -137,10 +191,6 @@ async function maskedEvents(
   for (const { type, kv, prevKv } of events)
     masked.push({ type, kv: kv && (await eraser.masked(kv)), prevKv: prevKv && (await eraser.masked(prevKv)) });
   return masked;
-}
-
-function sizeOf(kv: mvccpb.KeyValue | undefined): number {
-  return kv === undefined ? 0 : kv.key.length + kv.value.length;
 }
 
 async function scan(call: Call, request: storepb.ScanRequest): Promise<Init<storepb.ScanResponse> | RpcPieces> {
@@ -161,26 +211,39 @@ async function scan(call: Call, request: storepb.ScanRequest): Promise<Init<stor
     if (archive === undefined || range.after >= range.last) {
       const first = state.openRevisionFrom(range.after + 1);
       if (first === undefined || first.revision > until) return { ...positions, revisions: [] };
-      if (first.isLarge) return scanLarge(call, first, positions);
+      if (first.isLarge) {
+        const keys = (): Keys => first.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
+        const row = { revision: first.revision, cause: first.readTrailer().cause, keys };
+        return scanLarge(call, { row, pinned: state.pinRetained(first.revision) }, positions);
+      }
       return { ...positions, revisions: scanDatabase(state, range.after).filter(({ revision }) => revision <= until) };
     }
-    const revisions = await archive.parts.archive.read((reader) => reader.scan(range, archiveScanSize));
+    const revisions = await archive.parts.archive.read((reader) =>
+      reader.scan(range, { ...archiveScanSize, keysMax: state.stepSize.rows }),
+    );
     if (revisions.length > 0) return { ...positions, revisions };
+    const { opened, pinned } = await holdArchived(call, range);
+    if (opened !== undefined) return scanLarge(call, { row: opened, pinned }, positions);
     after = range.last;
   }
 }
 
+type Keys = ReturnType<OpenedRevision["keys"]>;
+
 function scanLarge(
   { node, context }: Call,
-  stored: StoredRevision,
+  {
+    row,
+    pinned,
+  }: Pick<LargeAnswer<unknown>, "pinned"> & { readonly row: Pick<OpenedRevision, "revision" | "cause" | "keys"> },
   positions: Init<storepb.ScanResponse>,
 ): Promise<RpcPieces> {
   const { ScannedRevision, ScanResponse } = storepb;
   return answerWithLarge(node, context, {
-    stored,
-    head: ScannedRevision.encode({ revision: stored.revision, cause: stored.readTrailer().cause }),
-    encode: (events) =>
-      ScannedRevision.encode({ keys: events.map(({ key, kv }) => ({ key, version: versionOf(kv) })) }),
+    pinned,
+    head: ScannedRevision.encode({ revision: row.revision, cause: row.cause }),
+    events: () => row.keys(),
+    encode: (keys) => ScannedRevision.encode({ keys }),
     bytesOf: ({ key }) => key.length,
     rest: ScanResponse.encode(positions),
   });

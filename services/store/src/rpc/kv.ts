@@ -109,7 +109,7 @@ function traced<T>(
   write: (cause: Uint8Array | undefined) => Promise<T>,
 ): Promise<T> {
   const cause = readCause(context.metadata);
-  const parent = traceOf(context.metadata, cause);
+  const parent = node.options.telemetry.recording === false ? undefined : traceOf(context.metadata, cause);
   return parent === undefined ? write(cause) : inSpan(node, name, parent, () => write(cause));
 }
 

@@ -1,7 +1,8 @@
 // How the History service answers with a revision that is too large to decode in a step: alone, in one message that is
 // sent piece by piece. A message's length comes first, so the revision is encoded twice.
 import { AppError, lengthOfVarint, putVarint } from "@keelson/base";
-import { type LoggedEvent, StepMeter, type StoredRevision } from "@keelson/mvcc";
+import type { PinnedRevision } from "@keelson/etcd";
+import { StepMeter } from "@keelson/mvcc";
 import { type RpcCallContext, RpcPieces } from "@keelson/ports";
 import { withReaderTimeout } from "../member/stalled-readers.ts";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
@@ -10,29 +11,29 @@ import type { StoreNode } from "../member/store-node.ts";
 /** The tag of `revisions`, the first field of RevisionsResponse and of ScanResponse. */
 const revisionsTag = 0x0a;
 
-export interface LargeAnswer {
-  readonly stored: StoredRevision;
+export interface LargeAnswer<Event> {
+  /** Keeps the revision readable. It is released when the call closes. */
+  readonly pinned: Pick<PinnedRevision, "isReplaced" | "release">;
   /** The encoded fields of the revision that come before its events. */
   readonly head: Uint8Array;
-  /** Encodes events as further fields of the revision. It reads their values, if at all, before its first `await`. */
-  readonly encode: (events: readonly LoggedEvent[]) => Promise<Uint8Array> | Uint8Array;
+  readonly events: () => Iterable<Event> | AsyncIterable<Event>;
+  /** Encodes events as further fields of the revision. It reads the database, if at all, before its first `await`. */
+  readonly encode: (events: readonly Event[]) => Promise<Uint8Array> | Uint8Array;
   /** The bytes that `encode` reads for an event. */
-  readonly bytesOf: (event: LoggedEvent) => number;
+  readonly bytesOf: (event: Event) => number;
   /** The other encoded fields of the response. */
   readonly rest: Uint8Array;
 }
 
-/** Call it in the turn in which the revision was opened. It stays pinned until the call closes. */
-export async function answerWithLarge(
+export async function answerWithLarge<Event>(
   node: StoreNode,
   context: RpcCallContext,
-  answer: LargeAnswer,
+  answer: LargeAnswer<Event>,
 ): Promise<RpcPieces> {
   const { state, admission, options } = node;
-  const { stored, head, encode, bytesOf, rest } = answer;
-  const pinned = state.pinRetained(stored.revision);
+  const { pinned, head, encode, bytesOf, rest } = answer;
   context.onClose(pinned.release);
-  const encodeInTurn = async (events: readonly LoggedEvent[]): Promise<Uint8Array> => {
+  const encodeInTurn = async (events: readonly Event[]): Promise<Uint8Array> => {
     await admission.turns.next();
     if (context.cancelled) throw toRpcError(loopErrors.callerGone);
     if (pinned.isReplaced) throw new AppError("state.replaced", "the state was replaced while it was read");
@@ -43,8 +44,8 @@ export async function answerWithLarge(
   const fields = async function* (): AsyncGenerator<Uint8Array> {
     yield head;
     const meter = new StepMeter(state.stepSize);
-    const events: LoggedEvent[] = [];
-    for (const event of stored.events()) {
+    const events: Event[] = [];
+    for await (const event of answer.events()) {
       events.push(event);
       if (meter.add(1, bytesOf(event))) yield await encodeInTurn(events.splice(0));
     }

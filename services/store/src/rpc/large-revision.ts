@@ -1,9 +1,11 @@
 // How a continuous backup gets a revision that is too large for one response, such as the delete of a whole prefix:
 // in pages, and beyond a second limit without the values that it replaced. A restore does not need those, because
 // it replays the log on a snapshot. Only the restored member's history would have shown them.
+import type { OpenedRevision } from "@keelson/archive";
 import { utf8 } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
-import type { storepb } from "@keelson/wire";
+import { decodedEventBytes } from "@keelson/mvcc";
+import type { mvccpb, storepb } from "@keelson/wire";
 import { eventsOf } from "../member/revision-events.ts";
 
 /** Decoding and encoding a page of small events takes some tens of milliseconds. */
@@ -28,14 +30,35 @@ export function readPage(stored: Opened, revision: number, first: number): Revis
   };
 }
 
-/** The archive reads a revision whole, so its page has all events from `first` on. */
-export function pageOfArchived(archived: storepb.StoredRevision, first: number): storepb.StoredRevision {
-  const size = archived.events.reduce((sum, { prevKv }) => sum + (prevKv?.value.length ?? 0), 0);
-  const events = archived.events.slice(first);
-  if (size <= previousValuesBytesMax) return { ...archived, events };
-  const reduced = events.map(({ prevKv, ...event }) => ({
-    ...event,
-    prevKv: prevKv && { ...prevKv, value: omittedValue },
-  }));
-  return { ...archived, events: reduced };
+/** The events of an archived revision from the index `first` on, as far as they fit a page. */
+export async function readArchivedEvents(opened: OpenedRevision, first: number): Promise<mvccpb.Event[]> {
+  const events: mvccpb.Event[] = [];
+  let bytes = 0;
+  for await (const event of opened.events(first)) {
+    events.push(event);
+    bytes += decodedEventBytes + sizeOf(event.kv) + sizeOf(event.prevKv);
+    if (bytes >= pageBytesMax) break;
+  }
+  return events;
+}
+
+/** `readPage` for the archive, which does not know the size of all previous values. It is estimated from the page. */
+export async function readArchivedPage(opened: OpenedRevision, first: number): Promise<RevisionPage> {
+  const { revision, cause, eventCount } = opened;
+  const events = await readArchivedEvents(opened, first);
+  const previousBytes = events.reduce((sum, { prevKv }) => sum + sizeOf(prevKv), 0);
+  const omits = previousBytes * eventCount > previousValuesBytesMax * events.length;
+  return {
+    revision,
+    cause: first === 0 ? cause : new Uint8Array(),
+    stateHash: 0,
+    events: events.map((event) =>
+      omits && event.prevKv !== undefined ? { ...event, prevKv: { ...event.prevKv, value: omittedValue } } : event,
+    ),
+    eventsLeft: Math.max(0, eventCount - first - events.length),
+  };
+}
+
+export function sizeOf(kv: mvccpb.KeyValue | undefined): number {
+  return kv === undefined ? 0 : kv.key.length + kv.value.length;
 }

@@ -9,6 +9,7 @@ const matchBytesMin = 8;
 /** The table has the hash of `hashedBytes` at every `hashStride`-th offset of the base. */
 const hashedBytes = 32;
 const hashStride = 16;
+const tableCellsMax = 256 * 1024;
 
 /** The difference that turns `base` into `target`; undefined when over half of the target is new. */
 export function differenceOf(base: Uint8Array, target: Uint8Array): Uint8Array | undefined {
@@ -17,7 +18,7 @@ export function differenceOf(base: Uint8Array, target: Uint8Array): Uint8Array |
   out.uint32(target.length);
   let newBytesLeft = target.length >> 1;
   for (let done = 0; done < target.length;) {
-    const { start, baseStart, length } = matcher.next(done);
+    const { start, baseStart, length } = matcher.next(done, done + newBytesLeft);
     newBytesLeft -= start - done;
     if (newBytesLeft < 0) break;
     out.bytes(target.subarray(done, start));
@@ -57,7 +58,8 @@ class Matcher {
   readonly #targetLength: number;
   /** The offset in the base minus the offset in the target, of the last match. */
   #shift = 0;
-  #table: Int32Array | undefined;
+  /** The number of cells of `table` that hold the base, minus one; undefined until they are filled. */
+  #mask: number | undefined;
 
   constructor(base: Uint8Array, target: Uint8Array) {
     this.#base = new DataView(base.buffer, base.byteOffset, base.length);
@@ -66,11 +68,12 @@ class Matcher {
     this.#targetLength = target.length;
   }
 
-  /** The next match at or after `from`, or an empty one at the end of the target. */
-  next(from: number): Match {
+  /** The next match that is found from `from` to `until`, or an empty one at the end of the target. */
+  next(from: number, until: number): Match {
     const endShift = this.#baseLength - this.#targetLength;
+    const last = Math.min(until, this.#targetLength - matchBytesMin);
     // The step grows so that ciphertext is given up quickly. It is odd, so it reaches every offset of the stride.
-    for (let at = from; at + matchBytesMin <= this.#targetLength; at += 1 + 2 * ((at - from) >> 8)) {
+    for (let at = from; at <= last; at += 1 + 2 * ((at - from) >> 6)) {
       if (this.#matches(at, at + this.#shift)) return this.#extend(from, at);
       const shift = this.#matches(at, at + endShift) ? endShift : this.#lookUp(at, at - from);
       if (shift === undefined) continue;
@@ -91,8 +94,8 @@ class Matcher {
 
   #lookUp(at: number, unmatchedBytes: number): number | undefined {
     if (unmatchedBytes < hashedBytes || at + hashedBytes > this.#targetLength) return undefined;
-    this.#table ??= hashTableOf(this.#base);
-    const baseAt = this.#table[hashAt(this.#target, at) & (this.#table.length - 1)] as number;
+    this.#mask ??= fillTable(this.#base);
+    const baseAt = table[hashAt(this.#target, at) & this.#mask] as number;
     return this.#matches(at, baseAt) ? baseAt - at : undefined;
   }
 
@@ -109,11 +112,15 @@ class Matcher {
   }
 }
 
-function hashTableOf(base: DataView): Int32Array {
-  const table = new Int32Array(2 ** (33 - Math.clz32(base.byteLength / hashStride))).fill(-1);
-  for (let at = 0; at + hashedBytes <= base.byteLength; at += hashStride)
-    table[hashAt(base, at) & (table.length - 1)] = at;
-  return table;
+/** Shared by all searches, because allocating it costs more than a short search. A larger base shares its cells. */
+const table = new Int32Array(tableCellsMax);
+
+/** Returns the mask for a hash. */
+function fillTable(base: DataView): number {
+  const cells = Math.min(tableCellsMax, 2 ** (33 - Math.clz32(base.byteLength / hashStride)));
+  table.fill(-1, 0, cells);
+  for (let at = 0; at + hashedBytes <= base.byteLength; at += hashStride) table[hashAt(base, at) & (cells - 1)] = at;
+  return cells - 1;
 }
 
 function hashAt(view: DataView, at: number): number {

@@ -46,3 +46,41 @@ export function decodeLogBlock(bytes: Uint8Array): LogRow[] {
   }
   return rows;
 }
+
+/** A row whose keys are decoded on demand, because it can have a million. */
+export interface OpenedRow extends Omit<LogRow, "keys"> {
+  readonly keyCount: number;
+  /** The encoded keys, and whatever follows them in the block. */
+  readonly encodedKeys: Uint8Array;
+}
+
+/** A row that fills its block is the last of its `rows`, and its keys are not read here. Throws WireError. */
+export function openLogBlock(bytes: Uint8Array, rows: number): OpenedRow[] {
+  const reader = new ByteReader(bytes);
+  const opened: OpenedRow[] = [];
+  for (let revision = 0, timeMs = 0; opened.length < rows;) {
+    skipKeys(reader, opened.at(-1)?.keyCount ?? 0);
+    revision += reader.int64();
+    timeMs += reader.int64();
+    const cause = reader.bytes();
+    const keyCount = reader.uint32();
+    opened.push({ revision, timeMs, cause, keyCount, encodedKeys: bytes.subarray(reader.offset) });
+  }
+  return opened;
+}
+
+/** The keys from the position `first` on. Throws WireError. */
+export function* keysOf({ encodedKeys, keyCount }: OpenedRow, first: number): Generator<LogRow["keys"][number], void> {
+  const reader = new ByteReader(encodedKeys);
+  skipKeys(reader, Math.min(first, keyCount));
+  for (let left = keyCount - first; left > 0; left--) yield { key: reader.bytes(), version: reader.int64() };
+}
+
+const wireTypes = { varint: 0, bytes: 2 } as const;
+
+function skipKeys(reader: ByteReader, count: number): void {
+  for (let left = count; left > 0; left--) {
+    reader.skip(wireTypes.bytes);
+    reader.skip(wireTypes.varint);
+  }
+}

@@ -7,7 +7,7 @@ import { isBefore, isSingleKey } from "../key-range.ts";
 import { decodeFooter, decodeIndex, type Footer, footerBytes, marker, PartDecoder } from "./frame.ts";
 import type { KeyBlock, LogBlock, Part, SegmentIndex } from "./frame.ts";
 import { BlockValues, type ChangeHead, decodeHeads, mayHaveKey } from "./key-block.ts";
-import { decodeLogBlock } from "./log-block.ts";
+import { decodeLogBlock, keysOf, type OpenedRow, openLogBlock } from "./log-block.ts";
 
 export interface SegmentFileOptions {
   readonly disk: Disk;
@@ -81,6 +81,17 @@ export class SegmentFile {
 
   rows(block: LogBlock): Promise<LogRow[]> {
     return this.#decode(block.part, decodeLogBlock);
+  }
+
+  openRows(block: LogBlock): Promise<OpenedRow[]> {
+    return this.#decode(block.part, (plain) => openLogBlock(plain, block.rows));
+  }
+
+  /** The keys of one of its rows, from the position `first` on. */
+  *keys(row: OpenedRow, first = 0): Generator<LogRow["keys"][number], void> {
+    const keys = keysOf(row, first);
+    const read = (): ReturnType<typeof keys.next> => keys.next();
+    for (let next = this.checking(read); next.done !== true; next = this.checking(read)) yield next.value;
   }
 
   heads(block: KeyBlock): Promise<ChangeHead[]> {

@@ -76,13 +76,13 @@ export class SegmentWriter {
     this.#keys.push({ ...block, heads: this.#append(block.heads, heads), values: this.#append(block.values, values) });
   }
 
-  /** The last chunk. */
-  finish(): Uint8Array {
+  /** The last chunk. With `last`, the segment covers less than its label says. */
+  finish(last = this.#label.last): Uint8Array {
     this.#closeLogBlock();
     this.#closeKeyBlock();
     const log = this.#log;
     const index = this.#compress(encodeIndex({ log, keys: this.#keys }));
-    const { clusterId, after, last, isThinned = false } = this.#label;
+    const { clusterId, after, isThinned = false } = this.#label;
     const revisions = log.reduce((sum, { rows }) => sum + rows, 0);
     const times = { firstTimeMs: log[0]?.firstTimeMs ?? 0, lastTimeMs: log.at(-1)?.lastTimeMs ?? 0 };
     this.#pending.push(encodeFooter({ summary: { clusterId, after, last, isThinned, revisions, ...times }, index }));

@@ -13,6 +13,9 @@ export const dropSpeedMax = 4;
 /** The longest time that an applied revision waits to be archived. */
 export const sealDelayMsMax = 5 * 60_000;
 
+/** A merge rests this many times as long as it has worked, in pauses of this length. */
+export const mergeRest = { factor: 2, minMs: 10, maxMs: 50 } as const;
+
 /** What one step reads from the database. */
 export const stepRevisionsMax = 128;
 export const stepKeysMax = 256;

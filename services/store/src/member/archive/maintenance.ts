@@ -6,7 +6,7 @@ import { heldRevisions } from "../history-keys.ts";
 import type { CatchUp, Peers } from "./catch-up.ts";
 import type { Eraser } from "./eraser.ts";
 import type { Failures } from "./failures.ts";
-import { dropSpeedMax, scrubMs, secretRoundsPerRetention } from "./limits.ts";
+import { dropSpeedMax, mergeRest, scrubMs, secretRoundsPerRetention } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 
 export type MaintenanceParts = ArchiveParts & {
@@ -136,7 +136,23 @@ export class Maintenance {
     const sources = nextMerge(archive.segments, settings);
     if (sources.length === 0) return false;
     requireRoom(sources.reduce((sum, { bytes }) => sum + bytes, 0));
-    return archive.merge(sources);
+    return archive.merge(sources, (steps) => this.#paced(steps));
+  }
+
+  /** All members merge at about the same time, and nothing waits for it. So it must not take a whole core from each. */
+  async *#paced<T>(steps: AsyncIterable<T>): AsyncGenerator<T> {
+    const { clock } = this.#parts;
+    let owedMs = 0;
+    let sinceMs = clock.monoMs();
+    for await (const step of steps) {
+      owedMs += mergeRest.factor * (clock.monoMs() - sinceMs);
+      if (owedMs >= mergeRest.minMs) {
+        await new Promise<void>((resolve) => clock.after(Math.min(owedMs, mergeRest.maxMs), resolve));
+        owedMs = 0;
+      }
+      yield step;
+      sinceMs = clock.monoMs();
+    }
   }
 
   async #scrub(): Promise<void> {

@@ -1,6 +1,6 @@
 // When a revision was made. The log has no wall time, so it is what the revision's cause says, or else when this member
 // applied it. Causes are untrusted: a time is never in the future, and never before that of an earlier revision.
-import { type ArchivedRevision, statedTimes } from "@keelson/archive";
+import { type LogRow, statedTimes } from "@keelson/archive";
 import { Deque } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import { timeSampleMs, timeSamplesMax } from "./limits.ts";
@@ -33,7 +33,7 @@ export class RevisionTimes {
   }
 
   /** Gives ascending revisions their times, none before `earliestMs`. Forgets those of earlier revisions. */
-  stamp(revisions: readonly Omit<ArchivedRevision, "timeMs">[], earliestMs: number): ArchivedRevision[] {
+  stamp(revisions: readonly Omit<LogRow, "timeMs">[], earliestMs: number): LogRow[] {
     const stated = statedTimes(revisions);
     const nowMs = this.#clock.wallMs();
     let timeMs = earliestMs;
@@ -41,7 +41,7 @@ export class RevisionTimes {
       // A revision may have been applied long after it was made, but not made after the next one.
       const madeMs = stated[i]?.ownMs ?? Math.min(this.#appliedMs(one.revision), stated[i]?.latestMs ?? nowMs);
       timeMs = Math.floor(Math.min(Math.max(madeMs, timeMs), nowMs));
-      return { revision: one.revision, timeMs, cause: one.cause, events: one.events };
+      return { revision: one.revision, timeMs, cause: one.cause, keys: one.keys };
     });
   }
 

@@ -1,20 +1,23 @@
 // Writes applied revisions into new segments. A compaction makes revisions unreadable for the etcd API at once, but the
 // sweep leaves them in the database until they are archived, so no compaction and no crash loses any.
 import {
-  Batch,
   batchRevisionsMax,
+  type EncodeOptions,
   largeSegmentChunks,
   segmentChunks,
   segmentSpanMs,
+  streamedSegmentChunks,
   type RevisionRange,
 } from "@keelson/archive";
 import { AppError, must } from "@keelson/base";
+import type { PinnedRevision } from "@keelson/etcd";
 import { type StoredRevision, versionOf } from "@keelson/mvcc";
 import type { FlushTime } from "@keelson/ports";
-import { eventOf, eventsOf } from "../revision-events.ts";
-import { sealDelayMsMax, stepBytesMax, stepRevisionsMax } from "./limits.ts";
+import { eventOf } from "../revision-events.ts";
+import { sealDelayMsMax } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 import type { RevisionTimes } from "./revision-times.ts";
+import { UnsealedBatch } from "./unsealed-batch.ts";
 
 export class Sealer {
   readonly #parts: ArchiveParts;
@@ -59,33 +62,40 @@ export class Sealer {
     // Revision 1 is the empty store. Other revisions that the log skips are the jump of a restore.
     const first = state.openRevisionFrom(pending.after + 1);
     const firstMade = first?.revision ?? Infinity;
-    const isJump = firstMade > Math.max(pending.after, 1) + 1;
-    if (!isJump && first?.isLarge === true) return this.#sealLarge(first, pending.after, flushTime);
-    const revisions = isJump ? [] : (await this.#read({ after: firstMade - 1, last: pending.last })).revisions;
-    const last = revisions.at(-1)?.revision ?? Math.min(firstMade - 1, pending.last);
-    await this.#makeDurable(last, flushTime);
-    await archive.add(segmentChunks(revisions, { clusterId, after: pending.after, last, compression }));
-  }
-
-  /** A large revision gets a segment of its own, and is read from the database while that is written. */
-  async #sealLarge(stored: StoredRevision, after: number, flushTime: FlushTime): Promise<void> {
-    const { archive, state, clusterId, compression } = this.#parts;
-    const { revision, eventCount } = stored;
-    const pinned = state.pinRetained(revision);
-    const keys = stored.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
-    const eventsByKey = stored.eventsByKey().map((event) => {
-      if (pinned.isReplaced) throw new AppError("state.replaced", "the state was replaced while it was read");
-      return { ...eventOf(stored.decode(event)), sub: event.sub };
-    });
+    if (first === undefined || firstMade > Math.max(pending.after, 1) + 1) {
+      const last = Math.min(firstMade - 1, pending.last);
+      await this.#makeDurable(last, flushTime);
+      return void (await archive.add(segmentChunks([], { clusterId, after: pending.after, last, compression })));
+    }
+    const last = first.isLarge ? firstMade : Math.min(pending.last, firstMade - 1 + batchRevisionsMax);
+    const label = { clusterId, after: pending.after, last, compression };
+    const pinned = state.pinRetained(firstMade);
     try {
-      const head = { revision, cause: stored.readTrailer().cause, events: [] };
-      const stamped = must(this.#times.stamp([head], this.#lastTimeMs(after))[0], "a revision gets a time");
-      await this.#makeDurable(revision, flushTime);
-      const label = { clusterId, after, last: revision, compression };
-      await archive.add(largeSegmentChunks({ ...stamped, eventCount, keys, eventsByKey }, label));
+      await this.#makeDurable(last, flushTime);
+      if (pinned.isReplaced) return;
+      const chunks = first.isLarge ? this.#largeChunks(first, label) : this.#batchChunks(firstMade, label);
+      await archive.add(untilReplaced(chunks, pinned));
+    } catch (error) {
+      if (!pinned.isReplaced) throw error; // otherwise the next attempt finds what the snapshot has left to seal
     } finally {
       pinned.release();
     }
+  }
+
+  #batchChunks(first: number, label: EncodeOptions): Iterator<Uint8Array> {
+    const open = (revision: number): StoredRevision | undefined => this.#parts.state.openRevision(revision);
+    const source = { open, times: this.#times, earliestMs: this.#lastTimeMs(label.after) };
+    return streamedSegmentChunks(new UnsealedBatch({ after: first - 1, last: label.last }, source), label);
+  }
+
+  /** A large revision gets a segment of its own. */
+  #largeChunks(stored: StoredRevision, label: EncodeOptions): Iterator<Uint8Array> {
+    const { revision, eventCount } = stored;
+    const keys = stored.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
+    const eventsByKey = stored.eventsByKey().map((event) => ({ ...eventOf(stored.decode(event)), sub: event.sub }));
+    const head = { revision, cause: stored.readTrailer().cause, keys: [] };
+    const stamped = must(this.#times.stamp([head], this.#lastTimeMs(label.after))[0], "a revision gets a time");
+    return largeSegmentChunks({ ...stamped, eventCount, keys, eventsByKey }, label);
   }
 
   /** After a crash the archive must not be ahead of the database, whose log may then continue differently. */
@@ -104,24 +114,14 @@ export class Sealer {
       segments.findLast(({ summary }) => summary.last <= revision && summary.revisions > 0)?.summary.lastTimeMs ?? 0
     );
   }
+}
 
-  /** At least the first revision of the range, which is not large, and none from a large one on. */
-  async #read({ after, last }: RevisionRange): Promise<Batch> {
-    const { state, pause } = this.#parts;
-    const batch = new Batch(after);
-    const earlierMs = this.#lastTimeMs(after);
-    // A snapshot may replace the database between two steps.
-    while (!batch.isFull && batch.last < last && batch.last >= state.retainedRevision) {
-      if (state.openRevisionFrom(batch.last + 1)?.isLarge === true) break;
-      const records = state
-        .scanRevisions(batch.last + 1, Math.min(stepRevisionsMax, last - batch.last), stepBytesMax)
-        .filter(({ revision }, i) => revision === batch.last + 1 + i)
-        .map((record) => ({ revision: record.revision, cause: record.cause, events: eventsOf(record) }));
-      if (records.length === 0) break;
-      const earliestMs = batch.revisions.at(-1)?.timeMs ?? earlierMs;
-      for (const revision of this.#times.stamp(records, earliestMs)) batch.add(revision);
-      await pause();
-    }
-    return batch;
+/** The chunks are read from the database, which a snapshot may replace between two of them. */
+function* untilReplaced(chunks: Iterator<Uint8Array>, pinned: PinnedRevision): Generator<Uint8Array, void> {
+  while (!pinned.isReplaced) {
+    const next = chunks.next();
+    if (next.done === true) return;
+    yield next.value;
   }
+  throw new AppError("state.replaced", "the state was replaced while it was read");
 }
