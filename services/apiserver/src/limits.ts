@@ -75,11 +75,12 @@ export const generateNameAttemptsMax = 8;
 /** Lists longer than this are encoded while they are sent, in chunks of the size below. */
 export const listObjectsAtOnce = 1_000;
 /** In a resource with this many objects, those that a watch encodes in protobuf keep that encoding for lists. */
-export const keptListItemsMin = 10_000;
+export const keptListItemsMin = 1_000;
 export const listChunkBytes = 256 * 1024;
 /** On a busy server, a chunk grows up to this size and the time to encode it. */
 export const listSliceMax = { bytes: 2 * 1024 * 1024, ms: 50 } as const;
-/** Objects that a selector examines before yielding to the event loop. */
+/** Objects that a list encodes, and that a selector examines, before they may yield to the event loop. */
+export const encodedPerTurnMin = 32;
 export const selectedPerTurn = 1_000;
 /** Keys per page when a list is read from the store. */
 export const storePageKeys = 1_000;

@@ -2,7 +2,7 @@
 import type { EndpointSlice } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { createTestServer } from "../testing/test-server.ts";
 import { startEndpointReconciler } from "./endpoints.ts";
 
@@ -54,4 +54,19 @@ it("the lease is renewed while writes and renewals take longer than it lasts", a
   startEndpointReconciler({ ...test.server, store: slow }, world.scope);
   await clock.advance(19_000);
   expect(renewals).toBe(10);
+});
+
+it("the store is not read while nothing changes", async () => {
+  const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
+  const test = await createTestServer(clock, ["--secure-port=6443"]);
+  const { store, world } = test.server;
+  const range = vi.fn<typeof store.range>((...args) => store.range(...args));
+  startEndpointReconciler({ ...test.server, store: { ...store, range } }, world.scope);
+  await clock.advance(5_000);
+  range.mockClear();
+  await clock.advance(20_000);
+  expect(range).not.toHaveBeenCalled();
+  await test.store.create(otherKey, utf8("{}"));
+  await clock.advance(2_000);
+  expect(range).toHaveBeenCalled();
 });

@@ -5,6 +5,7 @@ import { hasLabels, internalError, ipv4ServersAnnotation, jsonEqual, type KubeOb
 import { type EtcdClient, prefixRange } from "@keelson/feeds";
 import type { Scope } from "@keelson/ports";
 import { withField } from "@keelson/rest";
+import { resourceOfKey } from "@keelson/wire";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
@@ -28,6 +29,9 @@ const withdrawTimeoutMs = 1_000;
 /** How long it keeps serving afterwards, so that proxies update their rules before its port closes. */
 const withdrawDrainMs = 500;
 const slicePrefix = "/registry/endpointslices/default/";
+const endpointsKey = "/registry/services/endpoints/default/kubernetes";
+/** While none of these resources changes, there is nothing to reconcile. */
+const inputs = [prefix, endpointsKey, slicePrefix].map((key) => resourceOfKey(utf8(key)));
 
 export type EndpointReconciler = {
   /** Takes this server out of the endpoints, unless it is the last one. */
@@ -43,7 +47,10 @@ export function startEndpointReconciler(parts: EndpointsParts, scope: Scope): En
     if (renewed !== undefined && !(await parts.store.renewLease(renewed)) && lease === renewed) lease = undefined;
   };
   const startRenewal = (): void => scope.run("renewal", () => warnOnFailure(parts, renew));
+  let reconciledAt: number | undefined;
   const reconcile = async (): Promise<void> => {
+    const changedAt = Math.max(...inputs.map((resource) => parts.cache.collection(resource).lastRevision));
+    if (lease !== undefined && changedAt === reconciledAt) return;
     let addresses = await announced(parts);
     if (own.stopped) return;
     if (lease === undefined || !ownAddresses(parts).every((address) => addresses.includes(address))) {
@@ -54,6 +61,7 @@ export function startEndpointReconciler(parts: EndpointsParts, scope: Scope): En
       addresses = await announced(parts);
     }
     await writeEndpoints(parts, addresses);
+    reconciledAt = changedAt;
   };
   // A renewal counts from when it enters the store's log. None waits for a write or for the previous renewal, because on
   // slow disks their responses take longer than the lease lasts.
@@ -143,12 +151,7 @@ async function writeEndpoints(parts: EndpointsParts, all: readonly string[]): Pr
     addresses: group.map(({ ip }) => ({ ip })),
     ports: [{ name: "https", port, protocol: "TCP" }],
   }));
-  await put(
-    parts,
-    "/registry/services/endpoints/default/kubernetes",
-    { apiVersion: "v1", kind: "Endpoints", metadata, subsets },
-    ["subsets"],
-  );
+  await put(parts, endpointsKey, { apiVersion: "v1", kind: "Endpoints", metadata, subsets }, ["subsets"]);
   const sliceNames = new Set<string>();
   for (const [index, [port, group]] of [...byPort].entries()) {
     const name = index === 0 ? "kubernetes" : `kubernetes-${port}`;

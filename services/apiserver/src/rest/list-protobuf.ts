@@ -10,6 +10,7 @@ import { concatBytes } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
+import { encodedPerTurnMin } from "../limits.ts";
 import { type ListMetadata, variantOf } from "./forms.ts";
 import { TimeSlices } from "./time-slices.ts";
 
@@ -31,8 +32,7 @@ export async function* protobufListChunks(
   const encode = itemEncoder(kind);
   const items: Uint8Array[] = [];
   for (const object of objects) {
-    items.push(encode(object));
-    if (slices.endsAfter(object.value.length)) await slices.next();
+    if (items.push(encode(object)) % encodedPerTurnMin === 0 && slices.isOver) await slices.next();
   }
   let chunk: Uint8Array[] = [];
   for (const piece of framed(kind, metadata, items)) {

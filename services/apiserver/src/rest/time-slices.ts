@@ -12,11 +12,16 @@ export class TimeSlices {
     this.#clock = clock;
   }
 
+  /** For work that holds no memory. If it is true, the caller awaits `next`. */
+  get isOver(): boolean {
+    return this.#clock.monoMs() >= this.#endMs;
+  }
+
   /** Counts bytes that were processed. If it returns true, the caller awaits `next`. */
   endsAfter(bytes: number): boolean {
     this.#bytes += bytes;
     if (this.#bytes < listChunkBytes) return false;
-    return this.#bytes >= listSliceMax.bytes || this.#clock.monoMs() >= this.#endMs;
+    return this.#bytes >= listSliceMax.bytes || this.isOver;
   }
 
   async next(): Promise<void> {
