@@ -1,18 +1,21 @@
 // Readiness of a process as seen from outside: an HTTP path that answers 200, or a port that accepts.
 import { connect, createServer } from "node:net";
-import { request } from "@keelson/adapters/node-http";
+import { Agent, request } from "@keelson/adapters/node-http";
 import type { Probe } from "./process-spec.ts";
 
 /** The kernel accepts a connection however busy the process is. This allows for one lost SYN. */
 const connectTimeoutMs = 1_500;
 const answerTimeoutMs = 1_000;
 const loopback = "127.0.0.1";
+/** A new connection costs both processes more than the request. This is below the time after which a server closes one. */
+const idleConnectionMs = 2_000;
+const keptConnections = new Agent({ keepAlive: true, timeout: idleConnectionMs });
 
 /** Resolves with whether the probe passed; never rejects. */
 export function probe(target: Probe, timeoutMs = answerTimeoutMs): Promise<boolean> {
   switch (target.kind) {
     case "http":
-      return httpGet(target, timeoutMs).then((body) => body !== undefined);
+      return httpGet(target, timeoutMs, keptConnections).then((body) => body !== undefined);
     case "tcp":
       return accepts({ host: loopback, port: target.port });
     case "socket":
@@ -24,17 +27,25 @@ export function probe(target: Probe, timeoutMs = answerTimeoutMs): Promise<boole
 export function httpGet(
   { host = loopback, port, path }: { readonly host?: string | undefined; readonly port: number; readonly path: string },
   timeoutMs = answerTimeoutMs,
+  agent: typeof keptConnections | false = false,
 ): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const call = request({ host, port, path, timeout: timeoutMs, agent: false }, (response) => {
+    const call = request({ host, port, path, timeout: timeoutMs, agent }, (response) => {
       let body = "";
       response.setEncoding("utf8");
       response.on("data", (chunk: string) => (body += chunk));
       response.on("end", () => resolve(response.statusCode === 200 ? body : undefined));
       response.on("error", () => resolve(undefined));
     });
-    call.on("timeout", () => call.destroy());
-    call.on("error", () => resolve(undefined));
+    let hasTimedOut = false;
+    call.on("timeout", () => {
+      hasTimedOut = true;
+      call.destroy();
+    });
+    // The server may have closed a kept connection while this process was not running.
+    call.on("error", () =>
+      resolve(call.reusedSocket && !hasTimedOut ? httpGet({ host, port, path }, timeoutMs) : undefined),
+    );
     call.end();
   });
 }

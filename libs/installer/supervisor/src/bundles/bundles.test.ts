@@ -1,7 +1,16 @@
 // Proves on a small checkout that a program runs from its bundle while that is up to date, that it behaves the same,
 // and that stack traces point to the sources.
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { namingSources } from "@keelson/adapters/telemetry";
@@ -30,7 +39,7 @@ beforeAll(() => {
     hello,
     `import { word } from "../../../libs/text/words/src/word.ts";
 const text: string = word();
-process.stdout.write(\`\${text} from \${import.meta.filename}\`);
+process.stdout.write(\`\${text} → \${import.meta.filename}\`);
 (await import("../../../libs/text/words/src/fail.ts")).fail();
 `,
   );
@@ -64,22 +73,23 @@ function build(): { readonly status: number | null; readonly stderr: string } {
 test("a program runs from its bundle until a source changes, and sees its own place in both", () => {
   const inSources = `file://${words}/fail.ts:2:9`;
   const inBundle = `${words}/fail.ts:2`;
-  expect(run()).toEqual({ out: `hello from ${hello}`, failed: inSources });
+  expect(run()).toEqual({ out: `hello → ${hello}`, failed: inSources });
 
   expect(run(required).out).toBe("");
 
   expect(build().stderr).toBe("");
-  expect(run(required).out).toBe(`hello from ${hello}`);
-  expect(run()).toEqual({ out: `hello from ${hello}`, failed: inBundle });
+  expect(run(required).out).toBe(`hello → ${hello}`);
+  expect(run()).toEqual({ out: `hello → ${hello}`, failed: inBundle });
 
   const currentSet = (): string => readlinkSync(join(checkout, "node_modules/.cache/keelson/programs"));
   const built = currentSet();
+  expect(readFileSync(join(checkout, "node_modules/.cache/keelson", built, "hello.mjs"), "utf8")).toContain("\\u2192");
   const make = JSON.stringify(join(checkout, "libs/installer/supervisor/src/bundles/make.ts"));
   expect(spawnSync(process.execPath, ["-e", `require(${make}).buildBundles()`]).status).toBe(0);
   expect(currentSet(), "current bundles are not built again").toBe(built);
 
   writeFileSync(join(words, "word.ts"), 'export const word = (): string => "good day";\n');
-  expect(run()).toEqual({ out: `good day from ${hello}`, failed: inSources });
+  expect(run()).toEqual({ out: `good day → ${hello}`, failed: inSources });
   expect(run(required).out).toBe("");
 });
 

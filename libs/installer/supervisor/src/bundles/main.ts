@@ -66,6 +66,7 @@ const { output } = await bundle.generate({
   dir: set,
   format: "esm",
   sourcemap: "hidden",
+  comments: { legal: true, annotation: false, jsdoc: false },
   entryFileNames: "[name].mjs",
   chunkFileNames: "shared-[hash].mjs",
 });
@@ -78,11 +79,16 @@ for (const chunk of chunks.values()) {
 }
 mkdirSync(set, { recursive: true });
 for (const chunk of chunks.values()) {
-  writeFileSync(join(set, chunk.fileName), chunk.code);
+  writeFileSync(join(set, chunk.fileName), inLatin1(chunk.code));
   writeFileSync(join(set, `${chunk.fileName}.lines`), JSON.stringify(linesOf(chunk)));
   if (chunk.isEntry && !isInstalled) writeFileSync(join(set, `${chunk.name}.json`), JSON.stringify(recordOf(chunk)));
 }
 if (!isInstalled) publish();
+
+/** V8 keeps a module's source in memory, with two bytes for each character if one of them needs that. */
+function inLatin1(code: string): string {
+  return code.replaceAll(/[\u0100-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
 
 /** A third-party module that looks for files next to itself would fail in a bundle, and only when that code is first run. */
 function rejectLocationDependent({ modules }: OutputChunk): void {

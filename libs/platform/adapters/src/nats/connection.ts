@@ -192,7 +192,7 @@ function connectionOptions(options: NatsOptions, inboxPrefix: string): Connectio
     waitOnFirstConnect: true,
     maxReconnectAttempts: -1,
     reconnectDelayHandler: () => randomInt(reconnectWaitMinMs, reconnectWaitMaxMs),
-    pingInterval: natsLimits.pingIntervalMs,
+    pingInterval: servers.length > 1 ? natsLimits.pingIntervalMs : natsLimits.soleServerPingIntervalMs,
     maxPingOut: natsLimits.pingsUnansweredMax,
     ignoreAuthErrorAbort: true,
     ignoreClusterUpdates: true,

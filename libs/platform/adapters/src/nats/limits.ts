@@ -7,6 +7,8 @@ export const natsLimits = {
   reconnectWaitMaxMs: 250,
   /** Two unanswered pings end a connection. */
   pingIntervalMs: 1_000,
+  /** With one server, noticing sooner would gain nothing: there is no other to connect to. */
+  soleServerPingIntervalMs: 5_000,
   pingsUnansweredMax: 2,
   /** Between attempts to set up the client again after the library gave up. */
   restartWaitMs: 500,

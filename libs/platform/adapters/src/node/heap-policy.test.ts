@@ -20,7 +20,7 @@ function givenBack(looks: readonly HeapSample[]): number[] {
 }
 
 test("what the start left goes at the first rest, and then nothing is done", () => {
-  expect(givenBack([work(60), work(60), rest(60), ...times(100, rest(25))])).toEqual([2]);
+  expect(givenBack([work(60), work(60), { ...rest(60), passedMs: 2_000 }, ...times(100, rest(25))])).toEqual([2]);
 });
 
 test("a pause between two bursts is no rest, a minute is, and what stays then is not asked for again", () => {

@@ -56,10 +56,7 @@ export class HeapPolicy {
     const rests = busyMs < passedMs * idleShare;
     this.#restedMs = rests ? this.#restedMs + passedMs : 0;
     const least = this.#leastBytes;
-    const isDue =
-      least === undefined
-        ? this.#restedMs >= idleSampleMs
-        : this.#restedMs >= idleMsMin && heldBytes - least >= grownBytesMin;
+    const isDue = least === undefined ? rests : this.#restedMs >= idleMsMin && heldBytes - least >= grownBytesMin;
     const size = oldBytes < smallBytesMax ? "small" : oldBytes < largeBytesMin ? "medium" : "large";
     const giveBack = size === "small" && isDue;
     if (giveBack) {
