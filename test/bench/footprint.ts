@@ -15,11 +15,12 @@ const flags = {
   settle: { kind: "int", default: 20, min: 0, max: 600, help: "seconds before the window begins" },
   window: { kind: "int", default: 60, min: 1, max: 600, help: "seconds that are measured" },
   upstream: { kind: "int", default: 0, min: 0, max: 20, help: "instead compare with upstream, for this many rounds" },
+  pods: { kind: "int", default: 0, min: 0, max: 150_000, help: "with --upstream: then create this many bound pods" },
 } as const satisfies FlagSpec;
 
 const objectsAtOnce = 64;
 
-/** `footprint [--objects N] [--settle S] [--window S] [--upstream ROUNDS]`; further flags are those of `keelson up`. */
+/** `footprint [--objects N] [--settle S] [--window S] [--upstream ROUNDS [--pods N]]`; further flags are those of `keelson up`. */
 export async function footprint(args: readonly string[]): Promise<void> {
   const isOwn = (word: string): boolean => Object.keys(flags).some((name) => word.startsWith(`--${name}=`));
   const parsed = parseFlags(flags, { argv: args.filter(isOwn) });

@@ -1,9 +1,11 @@
 // The store against etcd as users run them: three members of each, fsync on, mutual TLS between all of them, and the official
-// Go client (store-go/), which spreads its requests over the members. The clusters are loaded in turns.
+// Go client (store-go/), which spreads its requests over the members. The clusters are loaded in turns. The store
+// writes its archive meanwhile, as it does in every cluster.
 import { execFile } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs, promisify } from "node:util";
 import { createCa, issueCertificate } from "@keelson/pki";
 import { anonymousMb, cpuSeconds } from "../harness/process-usage.ts";
@@ -75,6 +77,9 @@ const diskPutsPerKey = 4;
 const kinds = ["etcd", "keelson"] as const;
 const databaseDirectory = { etcd: "member/snap", keelson: "data" };
 const memorySampleMs = 100;
+const idleSampleMs = 250;
+const idleSamplesMax = 240;
+const idleCoresMax = 0.2;
 const run = promisify(execFile);
 
 type Contender = { readonly cluster: BenchCluster; peakMb: number };
@@ -129,7 +134,8 @@ async function measureLoads(bench: Bench): Promise<void> {
   try {
     for (const [i, kind] of kinds.entries()) {
       const place = { directory: join(servers.directory, kind), portBase: servers.portBase + 10 * i };
-      all.push({ cluster: await startCluster({ ...servers, kind, tls, ...place }), peakMb: 0 });
+      const flags = kind === "keelson" ? { archive: "true" } : {};
+      all.push({ cluster: await startCluster({ ...servers, kind, tls, flags, ...place }), peakMb: 0 });
     }
     for (const group of chosen) await measureGroup(bench, all, group);
   } finally {
@@ -190,7 +196,7 @@ function allocatedMb(directory: string): number {
   return names.reduce((sum, name) => sum + statSync(join(directory, name)).blocks * 512, 0) / 1024 ** 2;
 }
 
-/** Requests per second, and the CPU time of all members and of the client for one request. */
+/** Requests per second, and the CPU time for one request: of the client, and of all members until they are idle again. */
 async function measure(bench: Bench, { members }: BenchCluster, order: Order): Promise<Figures> {
   const { program, tls } = bench;
   const cpu = (): number => members.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
@@ -212,12 +218,22 @@ async function measure(bench: Bench, { members }: BenchCluster, order: Order): P
     program,
     Object.entries(flags).flatMap(([name, value]) => (value === undefined ? [] : `-${name}=${value}`)),
   );
+  await untilIdle(cpu);
   const done = JSON.parse(stdout) as Readonly<Record<"requests" | "seconds" | "cpuSeconds", number>>;
   return {
     figure: done.requests / done.seconds,
     cpuMicros: ((cpu() - cpuBefore) * 1e6) / done.requests,
     clientMicros: (done.cpuSeconds * 1e6) / done.requests,
   };
+}
+
+/** What a load leaves to do, such as archiving, counts towards it and must not slow the next one. */
+async function untilIdle(cpu: () => number): Promise<void> {
+  for (let sample = 0; sample < idleSamplesMax; sample++) {
+    const before = cpu();
+    await sleep(idleSampleMs);
+    if (cpu() - before < (idleCoresMax * idleSampleMs) / 1_000) return;
+  }
 }
 
 function sampleMemory(contender: Contender): void {

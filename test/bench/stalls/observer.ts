@@ -24,7 +24,8 @@ export type Figures = {
 const { KV, Lease, Maintenance } = etcdserverpb;
 const key = utf8("/bench/steady");
 const leaseId = 77n;
-const pauseMs = 20;
+/** Between two requests of one kind to one member. More of them would fill two cores by themselves. */
+const pauseMs = 100;
 const callMs = 600_000;
 /** What follows an operation in the background, such as its archiving, counts towards it for this long. */
 const afterMs = 5_000;

@@ -4,8 +4,9 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 
 const directory = process.env["KEELSON_BENCH_TURNS"];
-const intervalMs = 2;
-const reportedMsMin = 10;
+/** A figure may include this much time of other turns. */
+const intervalMs = 10;
+const reportedMsMin = 15;
 
 function cpuMs(): number {
   const { user, system } = process.threadCpuUsage();

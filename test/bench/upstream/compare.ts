@@ -68,5 +68,5 @@ function spreadOf(results: readonly Figures[], name: string): { readonly median:
 }
 
 function printRow(name: string, cells: readonly string[]): void {
-  process.stdout.write(`${name.padEnd(36)}${cells.map((cell) => cell.padStart(16)).join("")}\n`);
+  process.stdout.write(`${name.padEnd(40)}${cells.map((cell) => cell.padStart(16)).join("")}\n`);
 }

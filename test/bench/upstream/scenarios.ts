@@ -5,6 +5,8 @@ import { ownModulesFlag } from "@keelson/supervisor";
 import { eventually } from "../../e2e/local-cluster.ts";
 import { endProcess } from "../../harness/end-process.ts";
 import type { ApiClient } from "../apiserver/client.ts";
+import { pod } from "../apiserver/objects.ts";
+import { repeat } from "../apiserver/repeat.ts";
 import { render, stopMs } from "../apiserver/servers.ts";
 import { deploymentPath, untilReady } from "../cluster/deployment.ts";
 import { readySince } from "../cluster/ready-nodes.ts";
@@ -13,21 +15,41 @@ import { cpuSecondsOf, memoryFigures, type Scenario } from "./compare.ts";
 const hollowMain = new URL("../../../services/hollow/src/main.ts", import.meta.url).pathname;
 const nodesReadyMs = 600_000;
 const settleMs = 5_000;
+const boundPodsPerNode = 6;
 
-/** Without nodes. */
-export function idle({ settle, window }: { readonly settle: number; readonly window: number }): Scenario {
+type IdleSettings = Readonly<Record<"settle" | "window" | "pods", number>>;
+
+/** Without nodes. Afterwards it gets `pods` pods that are bound to Nodes, which no kubelet runs. */
+export function idle({ settle, window, pods }: IdleSettings): Scenario {
   return async (plane, startSeconds) => {
     const startCpu = cpuSecondsOf(plane);
-    await sleep(settle * 1000);
+    await sleep(settleMs);
+    const started = memoryFigures(plane, `${settleMs / 1000} s after the start`);
+    await sleep(Math.max(0, settle * 1000 - settleMs));
     const before = cpuSecondsOf(plane);
     await sleep(window * 1000);
-    return {
+    const figures = {
       "first start, seconds": startSeconds,
       "first start, CPU seconds": startCpu,
+      ...started,
       "idle, % of one core": ((cpuSecondsOf(plane) - before) / window) * 100,
       ...memoryFigures(plane, "idle"),
     };
+    if (pods === 0) return figures;
+    await createBoundPods(plane.client, pods);
+    await sleep(settleMs);
+    return { ...figures, ...memoryFigures(plane, "bound pods") };
   };
+}
+
+async function createBoundPods(client: ApiClient, pods: number): Promise<void> {
+  const nodes = Math.ceil(pods / boundPodsPerNode);
+  await repeat(nodes, (index) => client.ask("POST", "/api/v1/nodes", { metadata: { name: `node-${index}` } }));
+  await repeat(pods, (index) => {
+    const unbound = pod(index) as { readonly spec: object };
+    const spec = { ...unbound.spec, nodeName: `node-${index % nodes}` };
+    return client.ask("POST", "/api/v1/namespaces/default/pods", { ...unbound, spec });
+  });
 }
 
 /** The process that simulates the nodes is not counted. */
