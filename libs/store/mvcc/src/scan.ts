@@ -64,11 +64,12 @@ function visitPast(view: PastView, bounds: KeyBounds, { reverse, take }: RowVisi
   for (const { entry, isTombstone } of rowsOf(view, bounds, reverse)) {
     const current = isTombstone ? undefined : entry.value;
     const changed = isTombstone ? decodeU64(entry.value) : modRevisionOf(entry.value);
-    const readPast = (): Uint8Array | undefined =>
-      isTombstone ? valueBeforeDeletion(view, entry.key, changed) : valueBefore(view, entry.key, current);
-    const goesOn =
-      changed <= view.revision ? take(current, entry.key, 1) : take(readPast(), entry.key, historyLookupRows);
-    if (!goesOn) return;
+    if (changed <= view.revision) {
+      if (!take(current, entry.key, 1)) return;
+      continue;
+    }
+    const past = isTombstone ? valueBeforeDeletion(view, entry.key, changed) : valueBefore(view, entry.key, current);
+    if (!take(past, entry.key, historyLookupRows)) return;
   }
 }
 

@@ -139,15 +139,15 @@ export class Maintenance {
     return archive.merge(sources, (steps) => this.#paced(steps));
   }
 
-  /** All members merge at about the same time, and nothing waits for it. So it must not take a whole core from each. */
+  /** All members merge at about the same time, and no request waits for it. So it must not take a whole core from each. */
   async *#paced<T>(steps: AsyncIterable<T>): AsyncGenerator<T> {
-    const { clock } = this.#parts;
+    const { clock, scope } = this.#parts;
     let owedMs = 0;
     let sinceMs = clock.monoMs();
     for await (const step of steps) {
       owedMs += mergeRest.factor * (clock.monoMs() - sinceMs);
       if (owedMs >= mergeRest.minMs) {
-        await new Promise<void>((resolve) => clock.after(Math.min(owedMs, mergeRest.maxMs), resolve));
+        await scope.sleep(Math.min(owedMs, mergeRest.maxMs));
         owedMs = 0;
       }
       yield step;
