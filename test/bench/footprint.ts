@@ -26,6 +26,7 @@ export async function footprint(args: readonly string[]): Promise<void> {
   const parsed = parseFlags(flags, { argv: args.filter(isOwn) });
   if (!parsed.ok) throw new RangeError(parsed.problems.join("; "));
   if (parsed.values.upstream > 0) return compareWithUpstream(parsed.values.upstream, idle(parsed.values));
+  if (parsed.values.pods > 0) throw new RangeError("--pods needs --upstream");
   const dataDir = temporaryDirectory("footprint");
   const phases = new StartPhases(dataDir);
   const began = performance.now();
