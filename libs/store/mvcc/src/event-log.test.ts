@@ -7,6 +7,7 @@ import { MemoryStorage } from "@keelson/sim";
 import type { RevisionRecord } from "./contract.ts";
 import { EventLog } from "./event-log.ts";
 import { encodeKeyValue } from "./key-value-bytes.ts";
+import { pageBytes, pageHeadBytes } from "./limits.ts";
 import { lastOf } from "./segment.ts";
 
 type Planned = { readonly value: Uint8Array; readonly keys: readonly number[] };
@@ -61,6 +62,21 @@ test("what was written is read, before and after it is stored", () => {
     }),
     { numRuns: 60 },
   );
+});
+
+test.each([100, 512, 1_000])("stored segments of values of %i bytes fill their pages", (length) => {
+  const storage = new MemoryStorage();
+  const table = storage.table("events");
+  const log = new EventLog(table);
+  for (let revision = 2; revision < 5_000; revision++)
+    write(log, revision, 0, { value: new Uint8Array(length), keys: [0] });
+  storage.write(() => log.settle());
+  let [bytes, pages] = [0, 0];
+  for (const { value } of table.range(new Uint8Array(0), undefined)) {
+    bytes += value.length;
+    pages += Math.ceil((pageHeadBytes + value.length) / pageBytes);
+  }
+  expect(bytes / (pages * pageBytes)).toBeGreaterThan(0.96);
 });
 
 test("the first change of a key after a revision is found in the segment that a history row names", () => {

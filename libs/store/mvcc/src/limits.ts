@@ -59,7 +59,7 @@ export const reindexStepSegments = 1_000;
 /** Bytes of large values that one step of an erasure overwrites. */
 export const eraseStepBytes = 256 * 1024;
 
-/** A segment is closed at this size. A revision is never split, so a segment can be larger. */
+/** A segment is closed before it reaches this size, a whole number of pages. A revision is never split, so it can be larger. */
 export const segmentBytes = 32 * 1024;
 
 /** The size of the slabs that segments are written into. */

@@ -3,7 +3,7 @@
 import { assert, crc32c, utf8, lengthOfVarint, putVarint } from "@keelson/base";
 import { encodeDelta } from "./delta.ts";
 import { checksumWith, type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
-import { segmentBytes, segmentSlabBytes } from "./limits.ts";
+import { pageHeadBytes, segmentBytes, segmentSlabBytes } from "./limits.ts";
 import { flagDeleted, flagDelta, flagPrevious, recordHeadBytes, type Segment, writeU32 } from "./segment.ts";
 import { isLarge, putValue } from "./value-rows.ts";
 import type { WideTable } from "./wide-table.ts";
@@ -57,8 +57,10 @@ export class SegmentWriter {
     return this.#offsets.length === 0 ? 0 : this.#used - this.#start;
   }
 
+  /** True if another record like the last would begin a further page, most of which would stay empty. */
   get full(): boolean {
-    return this.length >= segmentBytes;
+    const lastRecordLength = this.length - (this.#offsets.at(-1) ?? 0);
+    return pageHeadBytes + this.length + lastRecordLength > segmentBytes;
   }
 
   /** The bytes of the open record so far, with its number of events; undefined without one. */
