@@ -2,7 +2,8 @@
 import type { SegmentSummary } from "./contract.ts";
 import type { Horizon } from "./file-names.ts";
 import { mergedSegmentsMax, segmentBytesMax, segmentSpanMsMax, smallSegmentBytes } from "./limits.ts";
-import { busyStore, mergeGrowthMin, segmentsPerRetention, segmentsPerSizeLimit } from "./limits.ts";
+import { batchRevisionsMax, busyStore, incompressible, mergeGrowthMin } from "./limits.ts";
+import { segmentsPerRetention, segmentsPerSizeLimit } from "./limits.ts";
 
 /** Infinity stands for no limit. */
 export interface Retention {
@@ -59,12 +60,13 @@ function groupsOf<S extends SizedSegment>(segments: readonly S[], retention: Ret
   let groupBytes = 0;
   for (const segment of segments) {
     const group = groups.at(-1) ?? [];
-    const [first, last] = [group[0]?.summary, group.at(-1)?.summary];
+    const [first, last] = [group[0], group.at(-1)];
     const fits =
       first !== undefined &&
       last !== undefined &&
-      mayFollow(last, segment.summary) &&
-      segment.summary.lastTimeMs - first.firstTimeMs <= segmentSpanMs(retention) &&
+      mayFollow(last.summary, segment.summary) &&
+      ![last, segment].some((one) => isIncompressible(one, retention)) &&
+      segment.summary.lastTimeMs - first.summary.firstTimeMs <= segmentSpanMs(retention) &&
       groupBytes + segment.bytes <= bytesMax;
     if (fits) group.push(segment);
     else groups.push([segment]);
@@ -75,6 +77,14 @@ function groupsOf<S extends SizedSegment>(segments: readonly S[], retention: Ret
 
 function mayFollow(older: SegmentSummary, newer: SegmentSummary): boolean {
   return older.last === newer.after && older.isThinned === newer.isThinned && older.revisions * newer.revisions > 0;
+}
+
+function isIncompressible({ summary, bytes }: SizedSegment, { bytesMax }: Retention): boolean {
+  return (
+    bytes >= Math.max(incompressible.bytesMin, bytesMax / incompressible.filesMax) &&
+    summary.revisions <= batchRevisionsMax &&
+    summary.lastTimeMs - summary.firstTimeMs <= incompressible.spanMsMax
+  );
 }
 
 function outweighed<S extends SizedSegment>(group: readonly S[]): readonly S[] {

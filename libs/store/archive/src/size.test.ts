@@ -47,3 +47,19 @@ test.each([
   expect(rewrittenBytes / (sealed * sealedBytes)).toBeLessThan(rewritesMax);
   expect(segmentsMax).toBeLessThan(segmentsLimit);
 });
+
+test.each([
+  { what: "incompressible values", megabytes: 16, spanMs: 2_000, limitGigabytes: 2, merged: 0 },
+  { what: "small changes to such values", megabytes: 8, spanMs: 2_000, limitGigabytes: 2, merged: 16 },
+  { what: "rare changes", megabytes: 16, spanMs: 300_000, limitGigabytes: 2, merged: 8 },
+  { what: "an archive without a size limit", megabytes: 16, spanMs: 2_000, limitGigabytes: Infinity, merged: 8 },
+])("of the large segments of $what, $merged are merged", ({ megabytes, spanMs, limitGigabytes, merged }) => {
+  const segments = Array.from({ length: 20 }, (_, i) => ({
+    summary: {
+      ...{ clusterId: 1n, after: 2_000 * i, last: 2_000 * (i + 1), revisions: 2_000, isThinned: false },
+      ...{ firstTimeMs: i * spanMs, lastTimeMs: (i + 1) * spanMs },
+    },
+    bytes: megabytes * 1024 ** 2,
+  }));
+  expect(nextMerge(segments, { retentionMs: Infinity, bytesMax: limitGigabytes * 1024 ** 3 })).toHaveLength(merged);
+});
