@@ -1,7 +1,7 @@
 // The data of the benchmark: four sets of keys that are each removed at once, and a rest that makes up the size.
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { utf8 } from "@keelson/base";
+import { must, utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { BenchCluster } from "../store/cluster.ts";
 import { callOnce, callUnary, framed, openSession } from "../store/grpc-call.ts";
@@ -50,19 +50,21 @@ export async function loadData(cluster: BenchCluster, plan: DataPlan): Promise<L
   for (const set of Object.values(plan.sets)) {
     process.stderr.write(`loading ${set.keys} keys of ${set.valueBytes} bytes\n`);
     if (set.lease !== 0n) await callOnce(port, Lease.LeaseGrant, { ID: set.lease, TTL: 86_400 });
-    await loadSet(port, set);
+    await loadSet(cluster, set);
   }
   const { header } = await callOnce(port, KV.Range, { key: utf8("none") });
   return { ...plan, revision: header?.revision ?? 0 };
 }
 
-async function loadSet(port: number, { prefix, keys, valueBytes, lease }: KeySet): Promise<void> {
+/** Writes through each member in turn, so that none falls behind. A follower of etcd that does may never catch up. */
+async function loadSet({ members }: BenchCluster, { prefix, keys, valueBytes, lease }: KeySet): Promise<void> {
   const perTxn = Math.min(txnKeysMax, Math.floor(txnBytesMax / valueBytes));
   let next = 0;
   const worker = async (): Promise<void> => {
-    const session = openSession(port);
+    const sessions = members.map(({ clientPort }) => openSession(clientPort));
     for (let first = next; first < keys; first = next) {
       next += perTxn;
+      const session = must(sessions[(first / perTxn) % sessions.length], "each member has a session");
       const random = randomBytes(perTxn * valueBytes);
       const success = Array.from({ length: Math.min(perTxn, keys - first) }, (_, i) => {
         const value = random.subarray(i * valueBytes, (i + 1) * valueBytes);
@@ -79,7 +81,7 @@ async function loadSet(port: number, { prefix, keys, valueBytes, lease }: KeySet
         }
       }
     }
-    session.destroy();
+    for (const session of sessions) session.destroy();
   };
   await Promise.all(Array.from({ length: txnsInFlight }, worker));
 }
