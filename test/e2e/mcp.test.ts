@@ -1,14 +1,22 @@
 // Drives `keelson mcp` with the official client: the tools, the cause of a broken rollout, what an agent cannot make the
 // server do or say, and the two steps of an undo.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Client, type ClientOptions } from "@modelcontextprotocol/client";
 import { StdioClientTransport } from "@modelcontextprotocol/client/stdio";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { ownModulesFlag } from "@keelson/supervisor";
 import { findMarker } from "../secrets/find-marker.ts";
-import { cliMain, eventually, type LocalCluster, smallControlPlane, startLocalCluster } from "./local-cluster.ts";
+import {
+  cliMain,
+  eventually,
+  type LocalCluster,
+  smallControlPlane,
+  spawnKeelson,
+  startLocalCluster,
+} from "./local-cluster.ts";
 
 /** Every value of the Secret contains it. No pattern for credentials matches the line in which a pod prints it. */
 const marker = "zqxkmwvrtlpcjhgf";
@@ -216,4 +224,33 @@ test("undo offers no plan that overwrites a later change", async () => {
   const [, second] = text.match(/^\d+/gm) ?? [];
   const refused = await call(writer, "undo", { revision: Number(second) });
   expect(refused.text).toMatch(/conflict: .*there is no plan that this tool can apply\.$/s);
+});
+
+test("with --recording, the history is that of the recording, and plan and undo act on the cluster", async () => {
+  const recording = join(cluster.dataDir, "recording");
+  const recorder = spawnKeelson(["record", recording, "--data-dir", cluster.dataDir]);
+  const exited = once(recorder, "exit");
+  onTestFinished(async () => void (recorder.kill(), await exited), 60_000);
+  let printed = "";
+  for (const stream of [recorder.stdout, recorder.stderr])
+    stream?.on("data", (text: Buffer) => (printed += String(text)));
+  await eventually("the first list", async () => printed.includes("Try: keelson log"), 120_000);
+  await kubectl("set", "image", "deploy/web", "app=app:missing");
+
+  const client = await connect(["--data-dir", cluster.dataDir, "--recording", recording, "--allow-undo"]);
+  const object = "deploy/web";
+  const revision = await eventually("the cause", async () => {
+    const { text } = await call(client, "why", { object });
+    return Number(/cause .*app:missing[^]*keelson undo (\d+)/.exec(text)?.[1]) || false;
+  });
+  const { text: log } = await call(client, "log", { object });
+  expect(log).toContain("app:missing");
+  expect(log).not.toContain("app:nope");
+  expect((await call(client, "blame", { object })).text).toMatch(new RegExp(`${revision} .*image: app:missing`));
+  expect((await call(client, "diff", { object, from: String(revision - 1) })).text).toMatch(/^\+.*app:missing$/m);
+  expect((await call(client, "plan", { delete: [object] })).text).toContain("2 deleted");
+
+  const planId = planIdOf(await call(client, "undo", { revision }));
+  expect((await call(client, "undo", { revision, planId })).text).toContain("\nDone.");
+  expect(await imageOfWeb()).toBe("app:1");
 });
