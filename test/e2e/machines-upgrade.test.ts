@@ -1,9 +1,8 @@
 // Proves that a cluster installed by an earlier release is upgraded one machine after another, under traffic, and that
 // its data open whole. KEELSON_OLD_RELEASE names a checkout of that release; without it one is made from git.
-import { execFileSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { checkOutRelease } from "../harness/earlier-release.ts";
 import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../machines/application.ts";
 import { Lab, outputOf } from "../machines/lab.ts";
 import type { Written } from "../machines/steady-writer.ts";
@@ -12,7 +11,6 @@ import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
 const oldCommit = "421ee686";
-const repository = join(import.meta.dirname, "../..");
 const writerProgram = join(import.meta.dirname, "steady-writer-program.ts");
 const [controlPlanes, workers] = [
   ["cp-1", "cp-2", "cp-3"],
@@ -20,21 +18,12 @@ const [controlPlanes, workers] = [
 ];
 const names = [...controlPlanes, ...workers];
 
-function checkOutOldRelease(folder: string): string {
-  mkdirSync(folder);
-  const archive = execFileSync("git", ["archive", oldCommit], { cwd: repository, maxBuffer: 1 << 30 });
-  execFileSync("tar", ["-x", "-C", folder], { input: archive });
-  execFileSync(process.execPath, [join(folder, "deploy/bootstrap/keelson.cjs"), "--version"], {
-    env: { ...process.env, ...plainEnvironment },
-  }); // installs dependencies
-  return folder;
-}
-
 describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${oldCommit}`, () => {
   let lab: Lab;
   beforeAll(async () => {
     lab = new Lab();
-    lab.env["KEELSON_RELEASE"] = process.env["KEELSON_OLD_RELEASE"] ?? checkOutOldRelease(join(lab.folder, "old"));
+    lab.env["KEELSON_RELEASE"] =
+      process.env["KEELSON_OLD_RELEASE"] ?? checkOutRelease(oldCommit, join(lab.folder, "old"));
     Object.assign(lab.env, plainEnvironment);
     await lab.act("up", "3", "2");
     // In that release a worker's pod network only starts after a restart.
