@@ -5,6 +5,8 @@ export const relistWithEventsMs = 30_000;
 export const relistWithoutEventsMs = 1_000;
 /** Wait before the runtime's event stream is opened again. */
 export const eventStreamRetryMs = 5_000;
+/** The same for a runtime that has no events. It logs every call as an error, but may be upgraded under a running kubelet. */
+export const eventStreamUnsupportedRetryMs = 600_000;
 /** An event stream that has not failed within this time is considered working. */
 export const eventStreamSettledMs = 1_000;
 /** Timeout of ordinary calls to the runtime. */

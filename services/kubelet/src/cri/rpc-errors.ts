@@ -18,3 +18,7 @@ export function describeFailure(error: unknown): string {
 export function isNotFound(error: unknown): boolean {
   return error instanceof RpcError && error.status === rpcStatus.notFound;
 }
+
+export function isUnimplemented(error: unknown): boolean {
+  return error instanceof RpcError && error.status === rpcStatus.unimplemented;
+}

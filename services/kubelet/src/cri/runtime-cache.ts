@@ -2,9 +2,15 @@
 // event stream if there is one and relists occasionally; without events it relists frequently.
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import { emptyRuntimePod, type RuntimePod } from "@keelson/pods";
-import { eventStreamRetryMs, eventStreamSettledMs, relistWithEventsMs, relistWithoutEventsMs } from "../limits.ts";
+import {
+  eventStreamRetryMs,
+  eventStreamSettledMs,
+  eventStreamUnsupportedRetryMs,
+  relistWithEventsMs,
+  relistWithoutEventsMs,
+} from "../limits.ts";
 import type { KubeletMetrics } from "../metrics/kubelet-metrics.ts";
-import { describeFailure } from "./rpc-errors.ts";
+import { describeFailure, isUnimplemented } from "./rpc-errors.ts";
 import type { RuntimeClient } from "./runtime-client.ts";
 
 export type RuntimeCacheOptions = {
@@ -102,16 +108,18 @@ export class RuntimeCache {
         this.#evented = true;
         this.#listedMs = Number.NEGATIVE_INFINITY; // relist, to catch changes from before the stream opened
       });
+      let retryMs = eventStreamRetryMs;
       try {
         for await (const event of stream.responses) this.#onEvent(event.podSandboxStatus?.metadata?.uid ?? "");
       } catch (error) {
+        if (isUnimplemented(error)) retryMs = eventStreamUnsupportedRetryMs;
         if (this.#evented && !scope.stopped)
           logger.log("warn", "runtime event stream ended", { reason: describeFailure(error) });
       }
       settled.cancel();
       forget();
       this.#evented = false;
-      await scope.sleep(eventStreamRetryMs);
+      await scope.sleep(retryMs);
     }
   }
 

@@ -1,7 +1,7 @@
 // The kubelet's CRI client: typed calls with their timeouts, and the runtime's state grouped by pod. Sandboxes and
 // containers without pod labels belong to other programs and are left alone.
 import { type Init, ipFamily } from "@keelson/base";
-import { RpcError, rpcStatus, type RpcChannel, type RpcMethod, type RpcStream } from "@keelson/ports";
+import type { RpcChannel, RpcMethod, RpcStream } from "@keelson/ports";
 import {
   containerHashAnnotation,
   containerNameLabel,
@@ -20,7 +20,7 @@ import {
 } from "@keelson/pods";
 import { criv1 } from "@keelson/wire";
 import { pullCallTimeoutMs, runtimeCallTimeoutMs, sandboxCallTimeoutMs, stopCallMarginMs } from "../limits.ts";
-import { isNotFound } from "./rpc-errors.ts";
+import { isNotFound, isUnimplemented } from "./rpc-errors.ts";
 
 const { RuntimeService, ImageService } = criv1;
 
@@ -165,7 +165,7 @@ export class RuntimeClient {
       const { linux } = await this.#call(RuntimeService.RuntimeConfig, {}, 5_000);
       return linux?.cgroupDriver === criv1.CgroupDriver.SYSTEMD ? "systemd" : "cgroupfs";
     } catch (error) {
-      if (!(error instanceof RpcError && error.status === rpcStatus.unimplemented)) throw error;
+      if (!isUnimplemented(error)) throw error;
     }
     const told = /"systemdCgroup"\s*:\s*(true|false)/i.exec(await this.#configuration())?.[1];
     return told === undefined ? undefined : told === "true" ? "systemd" : "cgroupfs";
