@@ -12,10 +12,10 @@ export const archiveBugs: readonly PlantedBug[] = [
     file: `${member}/member-archive.ts`,
     find: "!this.isSealing && isOutOfSpace() ? Infinity : this.#pendingAfter",
     replace: "Infinity",
-    // Otherwise the archive reads a seed's few revisions in its first step, which comes before the sweep's.
-    setting: [{ file: `${member}/limits.ts`, find: "stepRevisionsMax = 128", replace: "stepRevisionsMax = 4" }],
+    // The sweep leaves the revisions of a segment that is being written, and one segment would hold all of a seed's.
+    setting: [{ file: `${library}/limits.ts`, find: "batchEventsMax = 8_192", replace: "batchEventsMax = 4" }],
     narrow: { ...crashes, archive: "whole" },
-    seed: 3,
+    seed: 7,
   },
   {
     name: "segment-not-synced",
