@@ -208,6 +208,8 @@ export async function restoreMember(source: string | FetchedSource, member: NewM
   } catch (error) {
     if (isNew) rmSync(dataDir, { recursive: true, force: true });
     throw error;
+  } finally {
+    await telemetry.shutdown();
   }
 }
 

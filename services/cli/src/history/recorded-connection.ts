@@ -54,6 +54,7 @@ export async function connectToOwnServer(
   const onClose = async (): Promise<void> => {
     await listener.close(0);
     await scope.stop();
+    await telemetry.shutdown();
     await release?.();
   };
   const config = { ca: undefined, certificate: undefined, key: undefined, namespace, token };

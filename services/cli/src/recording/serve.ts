@@ -28,6 +28,7 @@ export async function createRecordingWorld(
     onFailure: (path, cause) =>
       onFailure === undefined ? telemetry.logger.log("error", path, { cause }) : onFailure(cause),
   });
+  cleanup.defer(() => telemetry.shutdown());
   cleanup.defer(() => scope.stop());
   return { clock, scope, telemetry, entropy: createNodeEntropy(), compress: compressGzip };
 }

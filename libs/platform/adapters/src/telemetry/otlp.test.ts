@@ -175,3 +175,11 @@ test("without an endpoint no module of OpenTelemetry is loaded", () => {
   const output = execFileSync(process.execPath, ["--input-type=module", "-e", script], { encoding: "utf8", env: {} });
   expect(output).toBe("false true ");
 });
+
+test("a process that creates telemetry for each task listens to standard error only once", async () => {
+  const options = { service: "test", instance: "a", level: "warn", otlpEndpoint: undefined } as const;
+  await (await createNodeTelemetry(options)).shutdown();
+  const listeners = process.stderr.listenerCount("error");
+  await (await createNodeTelemetry(options)).shutdown();
+  expect(process.stderr.listenerCount("error")).toBe(listeners);
+});

@@ -19,10 +19,12 @@ export type NodeTelemetryOptions = {
 
 export type NodeTelemetry = Telemetry & { shutdown(): Promise<void> };
 
+const ignoreError = (): void => undefined;
+
 export async function createNodeTelemetry(options: NodeTelemetryOptions): Promise<NodeTelemetry> {
   const { service, instance, level } = options;
   // A log that cannot be written (a full disk) must not end the process; Node resumes writing when there is space.
-  process.stderr.on("error", () => undefined);
+  process.stderr.off("error", ignoreError).on("error", ignoreError);
   const stderr: LoggerOptions = {
     level,
     fields: { service, instance },
