@@ -17,6 +17,8 @@ class Program {
   readonly #prng: Prng;
   #value = 0;
   #steps = 0;
+  /** The transaction that is being made has a delete with an open end. */
+  #deletesToTheEnd = false;
 
   constructor(session: Session, seed: string) {
     this.#session = session;
@@ -29,7 +31,7 @@ class Program {
       [8, () => session.call(KV.Put, this.#put())],
       [3, () => session.call(KV.DeleteRange, this.#delete())],
       [7, () => session.call(KV.Range, this.#range())],
-      [8, () => session.call(KV.Txn, this.#txn(2))],
+      [8, () => session.call(KV.Txn, this.#outerTxn())],
       [1, () => session.compact(this.#revision(), this.#oneIn(3))],
       [1, () => session.grant(this.#lease(), 600)],
       [1, () => session.call(Lease.LeaseRevoke, { ID: this.#lease() })],
@@ -146,6 +148,11 @@ class Program {
     return { target, result: this.#prng.below(4), key: this.#key(), rangeEnd: this.#end(), ...union };
   }
 
+  #outerTxn(): Init<etcdserverpb.TxnRequest> {
+    this.#deletesToTheEnd = false;
+    return this.#txn(2);
+  }
+
   #txn(depth: number): Init<etcdserverpb.TxnRequest> {
     return { compare: this.#some(2, () => this.#compare()), success: this.#ops(depth), failure: this.#ops(depth) };
   }
@@ -153,11 +160,26 @@ class Program {
   #ops(depth: number): Init<etcdserverpb.RequestOp>[] {
     return this.#some(3, () => {
       const kind = this.#prng.below(depth > 0 ? 9 : 8);
-      if (kind < 3) return { requestPut: this.#put() };
-      if (kind < 5) return { requestDeleteRange: this.#delete() };
+      if (kind < 3) return { requestPut: this.#putInTxn() };
+      if (kind < 5) return { requestDeleteRange: this.#deleteInTxn() };
       if (kind < 8) return { requestRange: { ...this.#range(), keysOnly: false } };
       return { requestTxn: this.#txn(depth - 1) };
     });
+  }
+
+  /**
+   * etcd's check for overlapping writes misses a delete with an open end. It then panics if a later put keeps the value or
+   * the lease of a deleted key. The store rejects that transaction: libs/store/etcd/test/odd-entries.test.ts.
+   */
+  #putInTxn(): Init<etcdserverpb.PutRequest> {
+    const put = this.#put();
+    return this.#deletesToTheEnd ? { ...put, ignoreValue: false, ignoreLease: false } : put;
+  }
+
+  #deleteInTxn(): Init<etcdserverpb.DeleteRangeRequest> {
+    const request = this.#delete();
+    this.#deletesToTheEnd ||= request.rangeEnd?.[0] === 0;
+    return request;
   }
 
   #some<T>(max: number, make: () => T): T[] {
