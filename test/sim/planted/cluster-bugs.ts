@@ -292,7 +292,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "creates-again",
-    seed: 1,
+    seed: 6,
     what: "a creation whose answer was lost is repeated, though its object was deleted since",
     file: "libs/store/feeds/src/etcd-client/etcd-client.ts",
     find: "state.ambiguous\n        ? lookForCreated(",
