@@ -1,11 +1,11 @@
 // Tests how often the cache asks a runtime for its events after a failure.
-import { RpcError, rpcStatus } from "@keelson/ports";
+import { RpcError, rpcStatus, type RpcStatusCode } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it } from "vitest";
-import { RuntimeCache } from "./runtime-cache.ts";
+import { RuntimeCache, type RuntimeCacheOptions } from "./runtime-cache.ts";
 
-async function callsInOneHour(status) {
+async function callsInOneHour(status: RpcStatusCode) {
   const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   const { logger } = silentTelemetry;
   const calls = { events: 0, lists: 0 };
@@ -20,9 +20,10 @@ async function callsInOneHour(status) {
       return new Map();
     },
   };
-  const metrics = { relistInterval: { record: () => undefined }, time: (_histogram, call) => call };
+  const metrics = { relistInterval: { record: () => undefined }, time: (_histogram: unknown, call: unknown) => call };
   const scope = createScope("test", { clock, onFailure: (_path, error) => expect.fail(String(error)) });
-  new RuntimeCache({ client, clock, logger, metrics, onChange: () => undefined }).start(scope);
+  const options = { client, clock, logger, metrics, onChange: () => undefined };
+  new RuntimeCache(options as unknown as RuntimeCacheOptions).start(scope);
   await new Promise((resolve) => setImmediate(resolve));
   await clock.advance(3_600_000);
   await scope.stop();
