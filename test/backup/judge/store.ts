@@ -1,6 +1,7 @@
 // A store of one member without Raft: the product's state machine and Backup service on a disk in memory. It records what it
 // held at each revision, which is what restores are compared with.
 import { createHash } from "node:crypto";
+import type { OpenedRevision, RevisionRange } from "@keelson/archive";
 import type { StoreLog } from "@keelson/backup";
 import { type Init, logIndex, must, type Prng, term, text, toHex, utf8 } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
@@ -56,6 +57,21 @@ export function settingsOf(state: StoreState, encryptionKey: string | undefined)
   return `roles ${state.auth.roles().join()}, key ${encryptionKey}`;
 }
 
+/** The part of the archive's reader that the Backup service uses. It opens one revision at a time. */
+function archiveReaderOf({ archive }: Disk) {
+  return {
+    revision: async (revision: number) => archive.get(revision),
+    open: async ({ last }: RevisionRange): Promise<Omit<OpenedRevision, "keys" | "timeMs"> | undefined> => {
+      const stored = archive.get(last);
+      if (stored === undefined) return undefined;
+      async function* events(first = 0): AsyncGenerator<mvccpb.Event> {
+        yield* stored?.events.slice(first) ?? [];
+      }
+      return { revision: last, cause: stored.cause, eventCount: stored.events.length, events };
+    },
+  };
+}
+
 export class Store {
   readonly disk: Disk;
   readonly state: StoreState;
@@ -71,7 +87,7 @@ export class Store {
     const { lineage } = this.state as Partial<StoreState>;
     if (lineage?.id === "") this.apply({ lineage: { ...lineage, id: toHex(entropy.bytes(16)) } });
     this.#record();
-    const reader = { revision: async (revision: number) => disk.archive.get(revision) };
+    const reader = archiveReaderOf(disk);
     const node = {
       state: this.state,
       barrier: { wait: async () => undefined },
