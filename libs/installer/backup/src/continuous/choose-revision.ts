@@ -114,7 +114,8 @@ async function chooseTime(
     );
     const jumps = { own: timeline.record?.clockJumps ?? [], later: laterJumps };
     const reader = new TimelineReader(repository, timeline);
-    const placement = await placeTime(reader, timeMs, { ...jumps, newest: timeline.newest?.listed });
+    const clocks = { ...jumps, newest: timeline.newest?.listed, keepMs: timeline.record?.keepMs ?? 0 };
+    const placement = await placeTime(reader, timeMs, clocks);
     if (placement.revisions.length > 0) placed.push({ timeline, ...placement });
   }
   const [only] = placed;

@@ -68,3 +68,20 @@ test("a time that a clock skipped, or showed before it was corrected, is a choic
   await expect(revisionAt(cluster, jumpMs - hourMs / 2)).rejects.toThrow(/choose --to 3 or --to 9$/);
   expect(await revisionAt(cluster, jumpMs + 1.5 * hourMs)).toBe(15);
 });
+
+test("a time that a clock showed twice stays a choice after a bucket has expired its first meaning", async () => {
+  const cluster = new TestCluster();
+  const { location } = cluster;
+  const jumpMs = await jump(cluster, -3 * 24 * hourMs);
+  const machine = await cluster.started("b");
+  for (let day = 0; day < 4; day++) {
+    cluster.clock.nowMs += 24 * hourMs;
+    await cluster.tick(machine);
+    await cluster.work(1, machine);
+    await machine.maintenance.run();
+  }
+  const files = (["base", "meta", "log0", "log1"] as const).flatMap((kind) => location.named(kind));
+  for (const { file, last } of files) if (last <= 13) await location.remove(file);
+  await expect(revisionAt(cluster, jumpMs - hourMs)).rejects.toThrow(/the clock jumped .* choose --to 29$/);
+  expect(await revisionAt(cluster, jumpMs + 12 * hourMs)).toBe(31);
+});

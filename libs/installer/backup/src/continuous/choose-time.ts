@@ -1,7 +1,7 @@
 // Finds the revision that was current at a time, in one timeline. The times in a backup are those of the shippers' wall
 // clocks. Each recorded jump of a clock begins a new period, within which times ascend.
 import type { ClockJump } from "./headers.ts";
-import { clockJumpMs, endToleranceMs } from "./limits.ts";
+import { baseEveryMs, clockJumpMs, endToleranceMs } from "./limits.ts";
 import type { ListedFile } from "./names.ts";
 import { decodePart } from "./parts.ts";
 import { cannotRestore, type TimelineReader } from "./timeline-reader.ts";
@@ -20,6 +20,8 @@ export type Clocks = {
   readonly later: readonly ClockJump[];
   /** The meta file or base that was written last. */
   readonly newest: ListedFile | undefined;
+  /** The shipper's `--keep`. */
+  readonly keepMs: number;
 };
 
 /** The store was at revision `first` when the clock showed `fromMs`, and at `last` when it showed `toMs`. */
@@ -49,10 +51,22 @@ export async function placeTime(reader: TimelineReader, timeMs: number, clocks: 
   const isByOneClock = shown.length + corrected.length === 1 && periods.some((p) => has(p, timeMs) && !isOff(p));
   const doReadingsAgree = shown.length + corrected.length > 1 && revisions.length === 1;
   const jump = [...clocks.own, ...clocks.later].at(-1);
-  if (jump === undefined || isByOneClock || doReadingsAgree)
+  if (jump === undefined || ((isByOneClock || doReadingsAgree) && !hasExpiredMeaning(timeMs, periods, clocks)))
     return { revisions, doubt: shown.find(({ doubt }) => doubt !== undefined)?.doubt };
   const [from, to] = [jump.fromMs, jump.toMs].map((ms) => new Date(ms).toISOString());
   return { revisions, doubt: `the clock jumped from ${from} to ${to}` };
+}
+
+/**
+ * Whether a clock showed the time before a jump, in a part of the timeline that retention may have removed. The start of the
+ * first period is not recorded, so that period is taken to reach as far back as the backup could at its jump.
+ */
+function hasExpiredMeaning(timeMs: number, kept: readonly Period[], { own, keepMs }: Clocks): boolean {
+  return own.some(({ fromMs: endMs }, i) => {
+    const startMs = own[i - 1]?.toMs ?? endMs - keepMs - baseEveryMs;
+    const keptFromMs = kept.find((period) => period.endsWithJump && period.toMs === endMs)?.fromMs ?? Infinity;
+    return startMs <= timeMs && timeMs <= endMs && timeMs < keptFromMs;
+  });
 }
 
 /** Whether the clock of a period disagrees with the newest. */
