@@ -104,8 +104,11 @@ export class ClusterFaults {
       case "freeze-mid-write":
         return this.#ofLeader(kind, lengthMs);
       case "freeze-mid-binding":
-        this.#freezeMidWrite(lengthMs, "/binding");
+        this.#freezeMidWrite(lengthMs, /\/binding/);
         return "the scheduler at its next binding";
+      case "lost-creation":
+        this.#loseCreation(lengthMs);
+        return "whoever creates a pod next";
       case "stale-successor":
         return this.#staleSuccessor(lengthMs);
       case "kubelet-kill":
@@ -178,7 +181,7 @@ export class ClusterFaults {
    * Pauses a machine with both the writer and its API server after the write has arrived but before it is read. It is
    * executed when the machine resumes, possibly under another leader.
    */
-  #freezeMidWrite(lengthMs: number, pathPart?: string): void {
+  #freezeMidWrite(lengthMs: number, path?: RegExp): void {
     const { context, afterNextWrite, apiservers } = this.#parts;
     afterNextWrite(
       (writer, server) =>
@@ -188,8 +191,23 @@ export class ClusterFaults {
           this.#pause(writer.process, lengthMs);
           this.#pause(apiservers.find(({ name }) => name === server)?.process, lengthMs);
         }),
-      pathPart,
+      path,
     );
+  }
+
+  /** Resets the connection at about the time that a new pod is stored, and the creator's watch does not show the pod. */
+  #loseCreation(lengthMs: number): void {
+    const { context, afterNextWrite, network, watches } = this.#parts;
+    const afterMs = this.#prng.float() * 15;
+    afterNextWrite(({ name }, server) => {
+      if (watches.isStalled(name)) return;
+      watches.set(name, true);
+      this.#later(lengthMs, () => watches.set(name, false));
+      this.#later(afterMs, () => {
+        context.story(`${name} loses its connection to ${server} ${afterMs.toFixed(1)} ms after it created a pod`);
+        network.reset(name, server);
+      });
+    }, /\/pods(\?|$)/);
   }
 
   /** The standby controller managers see no changes of pods from now until after they had time to take over. */

@@ -17,7 +17,7 @@ export class LeaderCheck {
   readonly #context: ClusterContext;
   readonly #candidates: () => readonly Candidate[];
   readonly #known = new Map<string, string>();
-  #afterNextWrite: { readonly callback: AfterWrite; readonly pathPart: string } | undefined;
+  #afterNextWrite: { readonly callback: AfterWrite; readonly path: RegExp | undefined } | undefined;
 
   constructor(context: ClusterContext, candidates: () => readonly Candidate[]) {
     this.#context = context;
@@ -29,9 +29,9 @@ export class LeaderCheck {
     return this.#candidates().filter(({ service }) => service?.leadership.leading === true);
   }
 
-  /** Calls back once, when a leader has sent its next write to a path that contains `pathPart`. */
-  afterNextWrite(callback: AfterWrite, pathPart = ""): void {
-    this.#afterNextWrite = { callback, pathPart };
+  /** Calls back once, when a leader has sent its next write to a matching path, or to any. */
+  afterNextWrite(callback: AfterWrite, path?: RegExp): void {
+    this.#afterNextWrite = { callback, path };
   }
 
   /** A client on the host `from` sends a request. */
@@ -42,7 +42,7 @@ export class LeaderCheck {
     if (/\/(leases|events)(\/|\?|$)/.test(target)) return;
     this.#look();
     const waiting = this.#afterNextWrite;
-    if (waiting !== undefined && target.includes(waiting.pathPart)) {
+    if (waiting !== undefined && waiting.path?.test(target) !== false) {
       this.#afterNextWrite = undefined;
       waiting.callback(candidate, to);
     }

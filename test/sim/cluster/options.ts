@@ -31,11 +31,15 @@ export const clusterFaultKinds = [
 ] as const;
 /** Generated separately, so that existing seeds keep their meaning. */
 export const laterFaultKinds = ["crash-between-writes", "deaf-to-store", "freeze-mid-write"] as const;
-/** `stale-successor` needs a cluster that watches, so only its preset has it. `freeze-mid-binding` is for a planted bug. */
+/**
+ * `stale-successor` needs a cluster that watches, so only its preset has it. `freeze-mid-binding` and `lost-creation` are for
+ * planted bugs.
+ */
 export type ClusterFaultKind =
   | (typeof clusterFaultKinds)[number]
   | (typeof laterFaultKinds)[number]
   | "freeze-mid-binding"
+  | "lost-creation"
   | "stale-successor";
 
 /** Typical values; the simulated disks and links vary them by a factor of two or more. */

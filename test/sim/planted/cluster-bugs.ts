@@ -6,7 +6,6 @@ import {
   held,
   lostAnswers,
   nodes,
-  shredded,
   stale,
   succession,
 } from "../cluster/corners.ts";
@@ -282,13 +281,22 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "makes-twins",
-    seed: 14,
+    seed: 1,
     what: "a creation whose answer was lost is planned again under another name before the view shows the first",
     file: "libs/kubernetes/control/src/control-loop/execute.ts",
     find: 'reason !== "AlreadyExists") return undefined;',
     replace: 'reason !== "") return undefined;',
-    // Connections break in the middle of everything.
-    narrow: { ...shredded, clusterFaults: ["reset"], faultEveryMs: 40, busChaos: 0, thinkMs: 40, users: 6 },
+    narrow: {
+      ...calm,
+      clusterFaults: ["lost-creation"],
+      faultEveryMs: 50,
+      faultMs: [500],
+      fedByLog: false,
+      delayMs: 1,
+      syncMs: 1,
+      operations: ["create deployment", "update deployment", "delete pod"],
+      users: 2,
+    },
   },
   {
     name: "creates-again",
