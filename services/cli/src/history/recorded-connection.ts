@@ -1,11 +1,9 @@
 // Serves a recording or a backup from an API server in this process, on loopback and behind a random token.
 import { randomBytes } from "node:crypto";
-import { compressGzip, createNodeHttpServer } from "@keelson/adapters/http";
-import { createNodeClock, createNodeEntropy } from "@keelson/adapters/node";
-import { createNodeTelemetry } from "@keelson/adapters/telemetry";
+import { createNodeHttpServer } from "@keelson/adapters/http";
 import type { HttpHandler } from "@keelson/ports";
-import { createScope } from "@keelson/process";
 import { createRecordedServer, type RecordedWorld, type Recording } from "@keelson/service-apiserver";
+import { createRecordingWorld } from "../recording/serve.ts";
 import { Connection } from "./connection.ts";
 
 export function connectToRecording(recording: Recording): Promise<Connection> {
@@ -36,25 +34,14 @@ export async function connectToOwnServer(
   createServer: (world: RecordedWorld, token: string) => Promise<HttpHandler>,
   { release, recording, namespace }: Contents = {},
 ): Promise<Connection> {
-  const clock = createNodeClock();
-  const telemetry = await createNodeTelemetry({
-    service: "keelson",
-    instance: "export",
-    level: "error",
-    otlpEndpoint: undefined,
-  });
-  const scope = createScope("export", {
-    clock,
-    onFailure: (path, cause) => telemetry.logger.log("error", path, { cause }),
-  });
+  await using starting = new AsyncDisposableStack();
   const token = randomBytes(16).toString("hex");
-  const world = { clock, scope, telemetry, entropy: createNodeEntropy(), compress: compressGzip };
-  const handler = await createServer(world, token);
+  const handler = await createServer(await createRecordingWorld(starting), token);
   const listener = await createNodeHttpServer().listen({ address: "127.0.0.1:0", tls: undefined }, handler);
+  starting.defer(() => listener.close(0));
+  const running = starting.move();
   const onClose = async (): Promise<void> => {
-    await listener.close(0);
-    await scope.stop();
-    await telemetry.shutdown();
+    await running.disposeAsync();
     await release?.();
   };
   const config = { ca: undefined, certificate: undefined, key: undefined, namespace, token };
