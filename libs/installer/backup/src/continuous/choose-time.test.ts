@@ -85,3 +85,19 @@ test("a time that a clock showed twice stays a choice after a bucket has expired
   await expect(revisionAt(cluster, jumpMs - hourMs)).rejects.toThrow(/the clock jumped .* choose --to 29$/);
   expect(await revisionAt(cluster, jumpMs + 12 * hourMs)).toBe(31);
 });
+
+test("a shipper that joins a new timeline does not date its revisions by those of the lost past", async () => {
+  const cluster = new TestCluster();
+  const [first, second] = [await cluster.started("a"), await cluster.started("b")];
+  await cluster.work(2, first, second);
+  await cluster.tick(first, second);
+  cluster.clock.nowMs += hourMs;
+  cluster.store.loseAfter(3);
+  await cluster.tick(first, second);
+  await first.maintenance.run();
+  const beforeMs = cluster.clock.wallMs();
+  cluster.clock.nowMs += hourMs;
+  await cluster.tick(second);
+  await cluster.work(1, second);
+  expect(await revisionAt(cluster, beforeMs + hourMs / 2)).toBe(3);
+});

@@ -69,6 +69,17 @@ export class ObservedTimes {
     this.#lastMs = timeMs;
   }
 
+  /**
+   * The timeline goes on after `revision`, which was the newest at `timeMs`. If a later one was seen before that, the samples
+   * are of a past that the store has lost, and the shipper knows no more than one that has just started.
+   */
+  resumed(revision: number, timeMs: number): void {
+    this.shipped(revision, timeMs);
+    if (this.#samples.every(({ atMs }) => atMs >= timeMs)) return;
+    this.#samples = [];
+    this.#currentAtMs = 0;
+  }
+
   /** At the start of a timeline: the samples may be of another past. */
   restart(timeMs: number): void {
     this.#samples = [];

@@ -184,7 +184,7 @@ export class Shipper {
       // No segment may follow a gap or begin a timeline before the meta file that says so.
       await this.#writeMeta(position, wallMs, gapAfter);
     } else {
-      this.#times.shipped(position.revision, position.timeMs);
+      this.#times.resumed(position.revision, position.timeMs);
       const hasGoneBack = wallMs < position.timeMs - clockJumpMs && !this.metas.hasUnwrittenJump;
       if (hasGoneBack) this.metas.noteJump({ revision: position.revision, fromMs: position.timeMs, toMs: wallMs });
     }
