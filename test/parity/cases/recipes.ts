@@ -63,6 +63,7 @@ const locks: ParityCase[] = [
       await waitForKeys(session, 2);
       await session.call(etcdserverpb.Lease.LeaseRevoke, { ID: a });
       await waiting;
+      session.lines.push(...session.lines.splice(-2).sort()); // either may be heard of first
       await look(session);
     },
   },
