@@ -65,7 +65,9 @@ export async function chooseMeta(reader: TimelineReader, request: MetaRequest): 
   if (isNewestLost && newest.manifest !== undefined && newest.listed.last < lastFile.last)
     warnings.push(`the cluster's keys are those of revision ${newest.listed.last}, and may have been replaced since`);
   const keys = newest?.manifest ?? meta?.manifest;
-  const manifest = keys && { ...keys, files: meta?.manifest?.files ?? keys.files ?? {} };
+  // An outdated encryption configuration would not open the base's objects.
+  const ofMoment = isOutdated ? (ofBase ?? meta) : meta;
+  const manifest = keys && { ...keys, files: ofMoment?.manifest?.files ?? keys.files ?? {} };
   return { auth: isOutdated ? undefined : meta.auth, manifest, warnings };
 }
 
