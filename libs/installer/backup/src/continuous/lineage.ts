@@ -14,6 +14,8 @@ export type KnownTimeline = Timeline & {
   readonly newest: ListedMeta | undefined;
   /** Undefined if only 0.5 has written to it. */
   readonly record: TimelineRecord | undefined;
+  /** The number of its last meta files that cannot be read. Each may be newer than `record`. */
+  readonly unreadableMetas: number;
 };
 
 /** Reads the newest meta files of a timeline, and the header of its newest base. Throws only errors of the location. */
@@ -29,11 +31,13 @@ export async function readTimeline(repository: Repository, timeline: Timeline): 
   };
   // Names are in the order of revisions, but at one revision only the sequence numbers inside tell the order.
   const lastRevision = lastRevisionOf(metas);
-  let found = await read([...bases.slice(-1), ...metas.filter(({ last }) => last === lastRevision)]);
+  const lastMetas = metas.filter(({ last }) => last === lastRevision);
+  let found = await read([...bases.slice(-1), ...lastMetas]);
+  const unreadableMetas = lastMetas.length - found.filter(({ listed }) => listed.kind === "meta").length;
   if (!found.some(({ listed, record }) => listed.kind === "meta" && record !== undefined))
     found = [...(await read(metas.filter(({ last }) => last < lastRevision).slice(-recordSearchMax))), ...found];
   const record = newestMeta(found.filter((meta) => meta.record !== undefined))?.record;
-  return { ...timeline, newest: newestMeta(found), record };
+  return { ...timeline, newest: newestMeta(found), record, unreadableMetas };
 }
 
 /** `readTimeline` for each, in the same order. */
@@ -60,8 +64,10 @@ export function storeIdOf({ record, store }: KnownTimeline): string {
   return record === undefined || record.storeId === "" ? store : record.storeId;
 }
 
+/** A damaged meta file counts, because it may be the only sign that an idle store's timeline was not replaced. */
 export function progressOf(timeline: KnownTimeline): Progress {
-  return { revision: lastRevisionOf(filesOf(timeline)), sequence: timeline.record?.sequence ?? 0 };
+  const sequence = (timeline.record?.sequence ?? 0) + timeline.unreadableMetas;
+  return { revision: lastRevisionOf(filesOf(timeline)), sequence };
 }
 
 /**
