@@ -115,6 +115,6 @@ test("a custom resource has all of its fields, whatever their types", () => {
     fc.property(value, (spec) =>
       linesOf("widgets.example.com", { spec } as JsonObject).every((line) => !line.includes("[object")),
     ),
-    { seed: 39, numRuns: 300 },
+    { seed: 39, numRuns: 300, examples: [[{ spec: { matchLabels: { spec: {} } } }]] },
   );
 });

@@ -104,9 +104,13 @@ export function flatten(object: JsonObject, prefix = ""): readonly Fact[] {
 /** Also checks the types, because a custom resource can have any value there. */
 function isLabelSelector(value: JsonObject): boolean {
   const { matchLabels = {}, matchExpressions = [], ...others } = value;
+  const isTexts = (list: unknown): boolean => Array.isArray(list) && list.every((one) => typeof one === "string");
   const isExpression = (one: JsonValue): boolean =>
-    /^(?:In|NotIn|Exists|DoesNotExist)$/.test(textAt(one, "operator")) && Array.isArray(fieldAt(one, "values") ?? []);
-  const hasTypes = isJsonObject(matchLabels) && Array.isArray(matchExpressions) && matchExpressions.every(isExpression);
+    /^(?:In|NotIn|Exists|DoesNotExist)$/.test(textAt(one, "operator")) &&
+    typeof fieldAt(one, "key") === "string" &&
+    isTexts(fieldAt(one, "values") ?? []);
+  const hasLabels = isJsonObject(matchLabels) && isTexts(Object.values(matchLabels));
+  const hasTypes = hasLabels && Array.isArray(matchExpressions) && matchExpressions.every(isExpression);
   return hasTypes && Object.keys(value).length > 0 && Object.keys(others).length === 0;
 }
 
