@@ -108,7 +108,7 @@ export class ClusterFaults {
         return "the scheduler at its next binding";
       case "lost-creation":
         this.#loseCreation(lengthMs);
-        return "whoever creates a pod next";
+        return "the controller manager at its next pod creation";
       case "stale-successor":
         return this.#staleSuccessor(lengthMs);
       case "kubelet-kill":
