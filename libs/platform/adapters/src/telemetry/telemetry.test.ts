@@ -81,16 +81,26 @@ test("labels name one series in any order, and their number is bounded", () => {
   expect(samples).toHaveLength(seriesMax + 1);
 });
 
-test("a blocked event loop and garbage collections show in the metrics", async () => {
+test("a blocked event loop shows in the metrics", async () => {
   const metrics = createMetrics();
   onTestFinished(registerProcessMetrics(metrics));
   await sleep(3 * eventLoopSampleMs);
-  const garbage: unknown[] = [];
-  for (const end = performance.now() + 2 * eventLoopSampleMs; performance.now() < end;)
-    garbage[0] = Array.from({ length: 10_000 }, () => ({}));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2 * eventLoopSampleMs);
   await sleep(20);
-  const text = metrics.expose();
-  const delaySeconds = Number(/^nodejs_eventloop_lag_max_seconds (.*)/m.exec(text)?.[1]);
+  const delaySeconds = Number(/^nodejs_eventloop_lag_max_seconds (.*)/m.exec(metrics.expose())?.[1]);
   expect(delaySeconds).toBeGreaterThan((0.9 * eventLoopSampleMs) / 1_000);
-  await expect.poll(() => metrics.expose()).toMatch(/^nodejs_gc_duration_seconds_count\{kind="minor"\} [1-9]/m);
+});
+
+test("garbage collections show in the metrics", async () => {
+  const metrics = createMetrics();
+  onTestFinished(registerProcessMetrics(metrics));
+  // How much garbage causes a collection depends on what the process ran before, so each attempt adds some.
+  const garbage: unknown[] = [];
+  const exposeAfterGarbage = () => {
+    for (let i = 0; i < 50; i++) garbage[0] = Array.from({ length: 10_000 }, () => ({}));
+    return metrics.expose();
+  };
+  await expect
+    .poll(exposeAfterGarbage, { timeout: 15_000 })
+    .toMatch(/^nodejs_gc_duration_seconds_count\{kind="minor"\} [1-9]/m);
 });
