@@ -157,8 +157,7 @@ class Story {
     const second = secondFaults[incident.secondFault ?? ""];
     await second?.apply(this.#operator(secondCulprit));
     await this.#pause();
-    const recording = incident.isRecordedLate === true ? new MemoryRecording(cluster.api) : undefined;
-    await recording?.start();
+    const recording = incident.isRecordedLate === true ? await this.#recordLate() : undefined;
     for (const name of incident.after) await this.#makeNoise(name);
     await this.#awaitFailure();
     await cluster.sleep(incident.lingerMs ?? 0);
@@ -187,6 +186,15 @@ class Story {
     const isDown = !this.#isServed() || this.#incident.ignoresDatabase === true;
     if (this.#incident.asksFrontEnd === true && isDown) return pathOf("deployment/front", "edge");
     return pathOf(this.#harm?.isOfService === true ? "service/web" : `${this.#incident.workload}/web`);
+  }
+
+  /** Starts a recording that has no part of the harm. The objects of a deleted namespace are removed seconds later. */
+  async #recordLate(): Promise<MemoryRecording> {
+    const isHarmComplete = (): boolean => !storedObjects(this.#cluster, "Namespace").some(isTerminating);
+    if (!(await this.#becomes(isHarmComplete, 60_000))) throw new Error("a deleted namespace is still terminating");
+    const recording = new MemoryRecording(this.#cluster.api);
+    await recording.start();
+    return recording;
   }
 
   async #explainLate(recording: MemoryRecording, path: string): Promise<Explanation> {
