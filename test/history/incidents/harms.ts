@@ -1,5 +1,5 @@
 // The harmful changes: each is one command, of a kind that outages of Kubernetes clusters are commonly traced to.
-import { textAt } from "@keelson/api";
+import { quantityMilliValue, quantityOf, textAt } from "@keelson/api";
 import {
   binding,
   certificate,
@@ -73,6 +73,17 @@ const gate = (fields: object) =>
   );
 const limits = (limit: object) => ({ spec: { limits: [{ type: "Container", ...limit }] } });
 const ofDeployment = { shape: { workload: "Deployment" } } as const;
+
+/** Creates a neighbor that leaves the CPU quota room for one more pod of the server, however far that has been scaled. */
+function fillQuota(operator: Operator): Promise<void> {
+  const quota = operator.get("ResourceQuota", "team");
+  const millicores = (part: string): number =>
+    quantityMilliValue(quantityOf(textAt(quota, "status", part, "requests.cpu")));
+  const replicas = 3;
+  const spareMillicores = 250;
+  const cpu = `${Math.floor((millicores("hard") - millicores("used") - spareMillicores) / replicas)}m`;
+  return operator.create(deployment("report", { replicas, cpu }));
+}
 const growingSet = { shape: { workload: "StatefulSet" }, needsGrowth: true, needs: "storage" } as const;
 const antiAffinity = [{ topologyKey: "pool", labelSelector: { matchLabels: { app: "web" } } }];
 
@@ -171,11 +182,7 @@ export const harms: Readonly<Record<string, Readonly<Record<string, Harm>>>> = {
       "more-quota",
     ),
     "request-beyond-quota": needing("quota", container({ resources: { requests: { cpu: "7" } } })),
-    "neighbor-uses-quota": needing(
-      "quota",
-      harm((o) => o.create(deployment("report", { replicas: 3, cpu: "1750m" })), { needsGrowth: true }),
-      "more-quota",
-    ),
+    "neighbor-uses-quota": needing("quota", harm(fillQuota, { needsGrowth: true }), "more-quota"),
     "limit-range-lowered": needing(
       "limit-range",
       harm((o) => o.patch("LimitRange", "sizes", limits({ max: { memory: "256Mi" } }))),
