@@ -1,6 +1,7 @@
 // What is compared between two clusters, read through the ordinary API and without what differs randomly: UIDs, times,
 // addresses, generated names, and the controllers' own bookkeeping.
 import { fieldAt, isTerminating, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+import { assert } from "@keelson/base";
 import { withField, withoutFields } from "@keelson/history";
 import type { Cluster } from "../cluster.ts";
 import { collectionOf, namespace, snapshotContents } from "./applications.ts";
@@ -49,8 +50,11 @@ export function volumesOf(cluster: Cluster): Promise<readonly JsonObject[]> {
   return items(cluster, "/api/v1/persistentvolumes");
 }
 
+/** The key of a volume's contents. Built-in volumes are `local`, and those of the external provisioner are `hostPath`. */
 export function directoryOf(volume: JsonObject | undefined): string {
-  return textAt(volume, "spec", "local", "path");
+  const path = textAt(volume, "spec", "local", "path") || textAt(volume, "spec", "hostPath", "path");
+  assert(volume === undefined || path !== "", "each volume has a directory");
+  return path;
 }
 
 /** Writes `mark` to each empty volume. The pods of a ReplicaSet write the same, since it is chance which one stays. */

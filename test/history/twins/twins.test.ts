@@ -43,6 +43,10 @@ test("a dependent whose other owner is gone as well is kept", { timeout: 120_000
   expect(counts.get("equal")).toBe(1);
 });
 
+test("an external volume keeps its data when another one is erased", { timeout: 120_000 }, async () => {
+  expect((await runTwins(234_528_386, { hasExternalVolumes: true })).violation).toBeUndefined();
+});
+
 test("the data of a deleted claim is a loss if the undo ends its last pods", { timeout: 120_000 }, async () => {
   const { violation, counts } = await runTwins(951_220_770);
   expect(violation).toBeUndefined();
