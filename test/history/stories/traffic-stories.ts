@@ -30,13 +30,19 @@ const selecting = (app: string) => ({ matchLabels: { app } });
 const checksPassword = 'echo "/:app:$PASSWORD" >/tmp/httpd.conf; HTTPD_FLAGS="-c /tmp/httpd.conf"';
 const database = (from: string) => backend("db", checksPassword, { env: [fromSecret("PASSWORD", from, "password")] });
 
-/** A server with two connections. One is free again when its client has not asked for 20 seconds. */
+/**
+ * A server with two connections. One is free again when its client has not asked for 20 seconds. A connection is a file that
+ * is created exclusively (`set -C`), because the pods of a scale-up ask at the same time.
+ */
 const limitsClients = `mkdir -p /www/cgi-bin /tmp/clients; cat >/www/cgi-bin/connect <<'END'
 #!/bin/sh
 cd /tmp/clients
 for one in *; do [ -e "$one" ] && [ $(($(date +%s) - $(stat -c %Y "$one"))) -gt 20 ] && rm "$one"; done
-if [ -e "$QUERY_STRING" ] || [ "$(ls | wc -l)" -lt 2 ]; then touch "$QUERY_STRING"; printf '\\r\\nok'
-else printf '\\r\\nFATAL: sorry, too many clients already'; fi
+for slot in 1 2; do
+  (set -C; echo "$QUERY_STRING" >$slot) 2>/dev/null
+  if [ "$(cat $slot)" = "$QUERY_STRING" ]; then touch $slot; printf '\\r\\nok'; exit; fi
+done
+printf '\\r\\nFATAL: sorry, too many clients already'
 END
 chmod +x /www/cgi-bin/connect`;
 const holdsConnection = `while answer=$(timeout 10 wget -q -O - "http://$DB_HOST/cgi-bin/connect?$HOSTNAME" 2>&1)
