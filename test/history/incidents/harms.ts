@@ -1,5 +1,5 @@
 // The harmful changes: each is one command, of a kind that outages of Kubernetes clusters are commonly traced to.
-import { quantityMilliValue, quantityOf, textAt } from "@keelson/api";
+import { fieldAt, textAt } from "@keelson/api";
 import {
   binding,
   certificate,
@@ -76,12 +76,12 @@ const ofDeployment = { shape: { workload: "Deployment" } } as const;
 
 /** Creates a neighbor that leaves the CPU quota room for one more pod of the server, however far that has been scaled. */
 function fillQuota(operator: Operator): Promise<void> {
-  const quota = operator.get("ResourceQuota", "team");
-  const millicores = (part: string): number =>
-    quantityMilliValue(quantityOf(textAt(quota, "status", part, "requests.cpu")));
+  const servers = Number(fieldAt(operator.get(operator.workload, "web"), "spec", "replicas"));
+  // The quota has 6 cores, a server requests 200m and the database 100m. The quota's status lags after a rollout.
+  const freeMillicores = 6_000 - 200 * servers - 100;
   const replicas = 3;
   const spareMillicores = 250;
-  const cpu = `${Math.floor((millicores("hard") - millicores("used") - spareMillicores) / replicas)}m`;
+  const cpu = `${Math.floor((freeMillicores - spareMillicores) / replicas)}m`;
   return operator.create(deployment("report", { replicas, cpu }));
 }
 const growingSet = { shape: { workload: "StatefulSet" }, needsGrowth: true, needs: "storage" } as const;
