@@ -115,7 +115,7 @@ export const webhookOriginsMax = 64;
 export const podsCheckedMax = 3_000;
 /** Interval of the quota controller. */
 export const quotaEveryMs = 1_000;
-/** Usage is not lowered this soon after a charge, because the charged write may still be in flight. */
+/** A charge is not released this soon, because the charged write may still be in flight. */
 export const quotaSettledMs = 2_000;
 /** Interval of a full recalculation of all quotas. Pods can stop counting just because time passes. */
 export const quotaRecountMs = 300_000;

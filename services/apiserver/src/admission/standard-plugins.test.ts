@@ -62,6 +62,23 @@ it("of a hundred concurrent writers, exactly as many succeed as the quota allows
   expect(await used()).toEqual({ "count/configmaps": "40", configmaps: "40" });
 });
 
+it("a quota that is charged without a pause releases deleted objects, and keeps its recent charges", async () => {
+  await post(`${core}/configmaps`, { metadata: { name: "kept" } });
+  await quota({ configmaps: "8" });
+  const controllers = [quotaControllerOf(test.server), quotaControllerOf(test.server)];
+  for (let second = 0; second < 20; second++) {
+    await clock.advance(1_000);
+    expect((await post(`${core}/configmaps`, { metadata: { name: "brief" } })).code).toBe(201);
+    await test.send({ method: "DELETE", path: `${core}/configmaps/brief` });
+    for (const controller of controllers) await controller.pass();
+  }
+  // The object that stays, and the charges of the last two seconds.
+  expect(await used()).toEqual({ configmaps: "3" });
+  await clock.advance(2_000);
+  for (const controller of controllers) await controller.pass();
+  expect(await used()).toEqual({ configmaps: "1" });
+});
+
 it("a quota counts what was there before, and gives back what is deleted or was never stored", async () => {
   await post(`${core}/configmaps`, { metadata: { name: "old" } });
   await quota({ configmaps: "3", pods: "1" });

@@ -9,8 +9,12 @@ import type { WatchCache } from "../cache/watch-cache.ts";
 import { quotaEveryMs, quotaRecountMs, quotaSettledMs } from "../limits.ts";
 import type { Modification } from "../storage/object-store.ts";
 import { countFor, quotaCause, type QuotaParts } from "./count.ts";
+import { chargesAfter, type RecentCharges, usageWithCharges } from "./recent-charges.ts";
 
 type QuotaControllerParts = QuotaParts & { readonly cache: WatchCache; readonly logger: Telemetry["logger"] };
+
+/** The time of a pass, and the charges whose writes may be in flight then. */
+type Pass = { readonly nowMs: number; readonly charges: RecentCharges | undefined };
 
 const quotas = { group: "", resource: "resourcequotas" };
 
@@ -55,10 +59,11 @@ export class QuotaController {
     const again = new Set(this.#touched);
     this.#touched.clear();
     this.#countedTo = cache.revision;
+    const pass = { nowMs, charges: chargesAfter(cache.collection("resourcequotas"), nowMs - quotaSettledMs) };
     for (const [key, { object }] of all) {
       const { namespace = "" } = object.metadata;
       if (!isChanged(namespace) && !again.has(namespace)) continue;
-      if (!(await this.#count(text(key), object as ResourceQuota, nowMs))) this.#touched.add(namespace);
+      if (!(await this.#count(text(key), object as ResourceQuota, pass))) this.#touched.add(namespace);
     }
   }
 
@@ -82,20 +87,24 @@ export class QuotaController {
   }
 
   /** False if the quota must be recalculated again soon. */
-  async #count(key: string, seen: ResourceQuota, nowMs: number): Promise<boolean> {
+  async #count(key: string, seen: ResourceQuota, { nowMs, charges }: Pass): Promise<boolean> {
     const { resourceVersion: revision = "" } = seen.metadata;
     const known = this.#seen.get(key);
     const sinceMs = known?.revision === revision ? known.sinceMs : nowMs;
     this.#seen.set(key, { revision, sinceMs });
     const total = countFor(this.#parts, seen);
-    const status = { hard: seen.spec?.hard ?? {}, used: textsOf(total) };
-    if (jsonEqual(seen.status, status)) return true;
     const before = amountsOf(seen.status?.used);
     const isLowered = [...before].some(([name, amount]) => {
       const now = total.get(name);
       return now !== undefined && compareQuantity(now, amount) < 0;
     });
-    if (isLowered && nowMs - sinceMs < quotaSettledMs) return false;
+    const isSettled = !isLowered || nowMs - sinceMs >= quotaSettledMs;
+    // A busy quota never settles, so all but its recent charges are released meanwhile, if those are known.
+    if (!isSettled && charges === undefined) return false;
+    const charged = charges?.get(key) ?? new Map();
+    const used = isSettled ? total : usageWithCharges(total, { recorded: before, charged });
+    const status = { hard: seen.spec?.hard ?? {}, used: textsOf(used) };
+    if (jsonEqual(seen.status, status)) return isSettled;
     await this.#parts.objects.modify(
       key,
       {
@@ -110,6 +119,6 @@ export class QuotaController {
           ? { kind: "write", object: { ...object, status } as KubeObject }
           : { kind: "keep" },
     );
-    return true;
+    return isSettled;
   }
 }
