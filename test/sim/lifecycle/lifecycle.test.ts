@@ -36,6 +36,7 @@ test("random commands, several at once", async () => {
 test.each([
   ["a joining control plane hears of a restore at the moment of its start", 629_775_848],
   ["a new cluster is forced on a member that the old one has removed", 629_784_647],
+  ["the only control plane is reset just before a learner is promoted", 718_298_221],
 ])("%s", async (_, seed) => {
   expect((await runLifecycleModel(seed, generateLifecycleOptions(seed))).violation).toBeUndefined();
 });

@@ -74,11 +74,27 @@ export function planReset(facts: LeaveFacts, force: boolean): Plan | Rejection {
   const wipe = { kind: "wipe" } as const;
   if (settings === undefined) return { steps: [{ kind: "stop" }, wipe] };
   const alone = (note: string): Plan => ({ steps: [...stopForGood(settings), wipe], notes: [note] });
-  if (isOnlyControlPlane(facts)) return alone("this was the only control plane: the cluster ends with it");
+  if (isOnlyControlPlane(facts)) {
+    const obstacle = obstacleToEnding(facts.store);
+    if (obstacle !== undefined && !force) return withForceHint(obstacle);
+    return alone("this was the only control plane: the cluster ends with it");
+  }
   const departure = planDeparture(settings, facts);
   if (!("reason" in departure)) return { ...departure, steps: [...departure.steps, wipe] };
   if (force) return alone(`the cluster was not told: on another control plane, run keelson leave ${settings.name}`);
-  return reject(departure.code, `${departure.reason}. Nothing was changed; --force resets this machine regardless`);
+  return withForceHint(departure);
+}
+
+function withForceHint({ code, reason }: Rejection): Rejection {
+  return reject(code, `${reason}. Nothing was changed; --force resets this machine regardless`);
+}
+
+/** A running learner is promoted without the cluster lock, also after its `keelson join` has ended. */
+function obstacleToEnding({ hasQuorum, members }: StoreFacts): Rejection | undefined {
+  const joining = members.find(({ isLearner, isUp, isStoreOnly = false }) => isLearner && isUp && !isStoreOnly);
+  if (!hasQuorum || joining === undefined) return undefined;
+  const name = nameOf(joining);
+  return reject("machine.not-now", `${name} is still joining: wait for it, or remove it (keelson leave ${name})`);
 }
 
 function planDeparture(settings: MachineSettings, facts: LeaveFacts): Plan | Rejection {
