@@ -15,16 +15,13 @@ vi.mock("fast-check", async (original) => {
   const real = await original<typeof import("fast-check")>();
   const assert = <T>(property: IRawProperty<T>, parameters: Parameters<T> = {}): unknown => {
     const run = property.run.bind(property);
-    let latest: unknown;
-    property.run = (value) => (latest = run(value));
-    const outcome = real.assert(property, {
-      ...parameters,
-      seed,
-      numRuns: (parameters.numRuns ?? defaultRuns) * runsFactor,
-      interruptAfterTimeLimit: propertyMsMax,
-    });
-    // The time limit abandons a run, which would go on during the next test.
-    return outcome instanceof Promise ? outcome.finally(() => latest) : outcome;
+    const ownRuns = parameters.numRuns ?? defaultRuns;
+    const deadlineMs = performance.now() + propertyMsMax;
+    const interruption = new real.PreconditionFailure(true);
+    let runs = 0;
+    // The time limit cuts only the additional runs, because a test may assert what its own runs have covered.
+    property.run = (value) => (runs++ < ownRuns || performance.now() < deadlineMs ? run(value) : interruption);
+    return real.assert(property, { ...parameters, seed, numRuns: ownRuns * runsFactor });
   };
   return { ...real, assert, default: { ...real.default, assert } };
 });
