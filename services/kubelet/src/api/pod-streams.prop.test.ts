@@ -157,7 +157,8 @@ test("an odd client or runtime costs one request", { timeout: 600_000 }, async (
     expect(await send(`POST /exec/d/p/c?command=true HTTP/1.1\r\nHost: k\r\n${upgrade}\r\n\r\n`)).toMatch(
       /^HTTP\/1.1 101 .*output$/s,
     );
-    await vi.waitFor(() => expect(sockets.size).toBe(0), { timeout: 20_000, interval: 2 });
+    // The kubelet waits 30 s for a runtime that does not answer, also after the client has left.
+    await vi.waitFor(() => expect(sockets.size).toBe(0), { timeout: 40_000, interval: 2 });
     expect(failures.splice(0)).toEqual([]);
   });
   await fc.assert(property, { seed: 28, numRuns: 100, endOnFailure: true });
