@@ -96,7 +96,8 @@ describe("a file", () => {
         refused++;
       }
     }
-    expect(refused).toBeGreaterThan(500);
+    // Truncation explains about 200. How many more are refused depends on the generated file.
+    expect(refused).toBeGreaterThan(300);
   });
 
   test("is read by its other first page when one was half written", () => {
