@@ -1,6 +1,6 @@
 // Disk faults of store members: full, slow, stalled, failing, and power loss.
-import { closeSync, openSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync, writeSync } from "node:fs";
-import { cp } from "node:fs/promises";
+import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { cp, type FileHandle, open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
 import type { StoreScenario, StoreStage } from "../contract.ts";
@@ -30,7 +30,7 @@ export const diskScenarios: readonly StoreScenario[] = [
           ? "store-1 still runs"
           : `store-1 ended: ${lastLine(stage.store.logFile("store-1"))}`,
       );
-      await stage.heal("space again", () => rmSync(filler));
+      await stage.heal("space again", () => rm(filler));
       await stage.store.ended("store-1", 1_000); // a write that began without space may still end it
       stage.store.start("store-1");
       await stage.store.ready(returnLimitMs, ["store-1"]);
@@ -208,19 +208,19 @@ async function losePower(stage: StoreStage): Promise<void> {
   await stage.sleep(700);
 }
 
-/** Writes until nothing more fits. */
-function fill(filler: string): void {
-  const file = openSync(filler, "w");
+/** Writes until nothing more fits. That can take seconds, so it must not block the clients, which run in this process. */
+async function fill(filler: string): Promise<void> {
+  const file = await open(filler, "w");
   try {
-    for (const size of [mebibyte, 4_096]) writeUntilFull(file, new Uint8Array(size));
+    for (const size of [mebibyte, 4_096]) await writeUntilFull(file, new Uint8Array(size));
   } finally {
-    closeSync(file);
+    await file.close();
   }
 }
 
-function writeUntilFull(file: number, chunk: Uint8Array): void {
+async function writeUntilFull(file: FileHandle, chunk: Uint8Array): Promise<void> {
   try {
-    while (writeSync(file, chunk) === chunk.length);
+    while ((await file.write(chunk)).bytesWritten === chunk.length);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
   }
