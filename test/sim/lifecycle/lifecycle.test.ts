@@ -38,6 +38,7 @@ test.each([
   ["a new cluster is forced on a member that the old one has removed", 629_784_647],
   ["the only control plane is reset just before a learner is promoted", 718_298_221],
   ["the quorum is lost after reconfigure has begun, and returns before its restart", 718_305_699],
+  ["a control plane is reset while its superseded store is still stopping", 263_545_595],
 ])("%s", async (_, seed) => {
   expect((await runLifecycleModel(seed, generateLifecycleOptions(seed))).violation).toBeUndefined();
 });

@@ -154,10 +154,14 @@ export class Operator {
     const world = this.#world;
     const { live } = world;
     const voters = live?.members.filter(({ isLearner }) => !isLearner) ?? [];
-    const { data } = machine.disk;
+    const { data, settings, delivered } = machine.disk;
     const result = attempt();
     world.observer.onChange();
     if (blame === undefined || live === undefined) return result;
+    // A member that has heard of a restore must stop anyway, even if the superseded store still has its quorum.
+    const isSuperseded =
+      settings !== undefined && lifecycle.isNewer(delivered, lifecycle.generationOf(settings.cluster));
+    if (isSuperseded && data?.store === live) return result;
     // The cluster ends with its only control plane, whatever store-only machines it has.
     const isLast = voters.every(({ id, isStoreOnly = false }) => isStoreOnly || id === data?.memberId);
     this.check(voters.length < 3 || isLast || world.acceptsWrites(live), `${blame} cost the cluster its quorum`);
