@@ -195,7 +195,8 @@ export class Inspector {
     this.#onRead = (amount) => void reads.push(amount);
     const answer = await this.#world.send({ ...request, user: this.#caller }, server);
     answer.disconnect();
-    return { code: answer.code, text: answer.text(), reads };
+    // Concurrent reads have no fixed order.
+    return { code: answer.code, text: answer.text(), reads: reads.toSorted((a, b) => a - b) };
   }
 
   #serverOver(source: HistorySource): ApiServer {

@@ -17,3 +17,7 @@ test("a few runs find no leak, and their callers get data from every route", { t
   }
   expect(stayedAtZero(commonDimensions, totals)).toEqual([]);
 });
+
+test("the same reads in another order are the same work", { timeout: 120_000 }, async () => {
+  expect((await runRights(300_418_367, defaultOptions)).violation).toBeUndefined();
+});
