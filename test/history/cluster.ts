@@ -44,6 +44,7 @@ export type Cluster = {
   readonly prng: Prng;
   send(request: UserRequest): Promise<{ readonly code: number; readonly body: JsonObject }>;
   sleep(ms: number): Promise<void>;
+  wallMs(): number;
   /** Waits until nothing but Leases and Events was written for `quietMs`. False if that takes longer than `limitMs`. */
   settle(quietMs?: number, limitMs?: number): Promise<boolean>;
   /** The node and its containers stop without notice. */
@@ -97,6 +98,7 @@ async function startCluster(context: ClusterContext, life: Life, setup: ClusterS
     prng: context.prng.fork("script"),
     send: (request) => send(api, request),
     sleep: (ms) => scope.sleep(ms),
+    wallMs: () => process.clock.wallMs(),
     settle: (quietMs = 2_000, limitMs = 120_000) => settle(cluster, quietMs, limitMs),
     powerOff: (node) => machines.get(node)?.forEach((host) => host.powerLoss()),
   };

@@ -86,6 +86,8 @@ const people = ["ada", "bob", "carol", "dave", "erin", "frank", "grace", "heidi"
 
 /** Long enough for a readiness probe to fail twice. */
 const blipMs = 8_000;
+/** A pod that has been ready for this long after a crash is not in a crash loop. */
+const recoveredMs = 30_000;
 
 export type IncidentResult = {
   readonly outcome: Outcome;
@@ -264,9 +266,11 @@ class Story {
   /** A pod is missing or not ready. A rollout whose pods all happen to be ready between two crashes does not count. */
   #isStuck(): boolean {
     const pods = this.#pods();
+    const nowMs = this.#cluster.wallMs();
     const isBetweenCrashes = pods.some(
       (pod) =>
         textAt(conditionOf(pod, "Ready"), "status") === "True" &&
+        nowMs - Date.parse(textAt(conditionOf(pod, "Ready"), "lastTransitionTime")) < recoveredMs &&
         restartsOf(pod) > (this.#restartsInBlip.get(textAt(pod, "metadata", "uid")) ?? 0),
     );
     return (
