@@ -42,6 +42,7 @@ const withContainer = (object: Manifest, shape: Shape): Manifest =>
   withPod(object, { containers: (make.template("", shape)["spec"] as JsonObject)["containers"] ?? [] });
 const anyNode = ({ prng, nodes }: Setting): string => prng.pick(nodes).metadata.name;
 const drain = (setting: Setting): Action => ({ verb: "drain", node: anyNode(setting) });
+const blockedDrain = "drain under strict budgets";
 
 export const changes: Readonly<Record<string, (setting: Setting) => Action>> = {
   "new image": ({ web }) => apply(withContainer(web, { image: "app:2", cpu: "500m" })),
@@ -113,7 +114,7 @@ export const changes: Readonly<Record<string, (setting: Setting) => Action>> = {
   "delete a claim": ({ prng }) => ({ verb: "delete", resource: "pvc", name: prng.pick(["spare", "data-db-0"]) }),
   "delete a namespace": ({ name }) => ({ verb: "delete", resource: "ns", name }),
   drain,
-  "drain again": drain,
+  [blockedDrain]: drain,
   "lose a node": (setting) => {
     const node = anyNode(setting);
     return { verb: "lose", selector: node, nodes: [node] };
@@ -128,7 +129,7 @@ export const changes: Readonly<Record<string, (setting: Setting) => Action>> = {
   },
 };
 
-/** The kinds of change take turns. */
+/** The kinds of change take turns. So do the reclaim policies, so that a large run has a retained volume with any seed. */
 export function generateCase(seed: number, index: number): Case {
   const prng = createPrng(`${seed}/${index}`);
   const name = `case-${index}`;
@@ -156,11 +157,12 @@ export function generateCase(seed: number, index: number): Case {
   const agent = make.workload("DaemonSet", "agent", {}, here());
   const setting = { name, prng, nodes, web, db, agent, here };
   const [change, actionOf] = Object.entries(changes)[index % Object.keys(changes).length] ?? ["", drain];
+  const round = Math.floor(index / Object.keys(changes).length);
   const objects = [
     manifest("v1 Namespace", name),
     ...nodes,
-    ...storage(setting),
-    ...policies(prng),
+    ...storage(name, round % 3 === 2 ? "Retain" : "Delete"),
+    ...policies(prng, { allowsEviction: change !== blockedDrain }),
     web,
     db,
     agent,
@@ -205,8 +207,7 @@ function placement(prng: Prng): JsonObject {
 }
 
 /** Three volumes for the StatefulSet, in alternating zones, and one that is claimed but not in use. */
-function storage({ name, prng }: Setting): readonly Manifest[] {
-  const policy = prng.pick(["Delete", "Delete", "Retain"]);
+function storage(name: string, policy: "Delete" | "Retain"): readonly Manifest[] {
   const shared = { accessModes: ["ReadWriteOnce"], storageClassName: name };
   const volume = (suffix: string, zone: string, spec: JsonObject = {}): Manifest => {
     const matchExpressions = [{ key: "topology.kubernetes.io/zone", operator: "In", values: [`${name}-${zone}`] }];
@@ -241,11 +242,12 @@ function storage({ name, prng }: Setting): readonly Manifest[] {
   ];
 }
 
-function policies(prng: Prng): readonly Manifest[] {
-  const budget = (name: string): Manifest[] =>
-    prng.chance(0.5)
-      ? [make.budget(name, prng.pick([{ minAvailable: 1 }, { maxUnavailable: 1 }, { minAvailable: "100%" }]))]
-      : [];
+function policies(prng: Prng, { allowsEviction }: { readonly allowsEviction: boolean }): readonly Manifest[] {
+  const strict = { minAvailable: "100%" };
+  const budget = (name: string): Manifest[] => {
+    if (!allowsEviction) return [make.budget(name, strict)];
+    return prng.chance(0.5) ? [make.budget(name, prng.pick([{ minAvailable: 1 }, { maxUnavailable: 1 }, strict]))] : [];
+  };
   const quota = prng.chance(0.3) ? [make.quota({ "requests.cpu": prng.pick(["3", "4"]) })] : [];
   return [...quota, ...budget("web"), ...budget("db"), make.service("web"), make.service("db")];
 }
