@@ -10,7 +10,9 @@ import { generate } from "../gen/main.ts";
 import { etcdserverpb, mvccpb, WireError } from "./mod.ts";
 
 const repository = join(dirname(fileURLToPath(import.meta.url)), "../../../..");
-const root = protobuf.loadSync(["kv", "auth", "rpc"].map((name) => join(repository, `proto/etcd/${name}.proto`)));
+const root = new protobuf.Root();
+root.resolvePath = (_importer, file) => join(repository, "proto", file);
+root.loadSync("etcd/rpc.proto").resolveAll();
 
 test("generated modules match proto/", () => {
   for (const [path, text] of generate()) expect(readFileSync(join(repository, path), "utf8")).toBe(text);
