@@ -25,12 +25,10 @@ export type {
   EtcdClient,
   EtcdClientOptions,
   StoreEntry,
-  StoreGuard,
   StoreRange,
   StoreRangeOptions,
-  StoreWrite,
-  StoreWriteOptions,
 } from "./etcd-client/etcd-client.ts";
+export type { StoreGuard, StoreWrite, StoreWriteOptions } from "./etcd-client/writes.ts";
 export { createEtcdClient, prefixRange } from "./etcd-client/etcd-client.ts";
 export type { StoreHistory } from "./etcd-client/store-history.ts";
 /** @deprecated Use `StoreHistory`. `HistoryClient` of `@keelson/history` is the client of the history API. */

@@ -6,13 +6,14 @@ import {
   type FailureStatus,
   internalError,
   requestEntityTooLarge,
-  serverTimeout,
   serviceUnavailable,
   timeout,
   tooManyRequests,
 } from "@keelson/api";
 import { bodyBytesMax } from "../limits.ts";
 import type { RequestContext } from "../request/request-context.ts";
+
+const mutatingVerbs: ReadonlySet<string> = new Set(["create", "update", "patch", "delete", "deletecollection"]);
 
 export function statusOf(error: unknown, { info }: RequestContext): FailureStatus {
   if (!(error instanceof AppError)) return internalError("the server had an unexpected problem");
@@ -22,7 +23,10 @@ export function statusOf(error: unknown, { info }: RequestContext): FailureStatu
     case "http.bad-encoding":
       return badRequest(error.message);
     case "store.timeout":
-      return timeout("request did not complete within the allotted timeout", 1);
+      return timeout(
+        "request did not complete within the allotted timeout",
+        mutatingVerbs.has(info.verb) ? undefined : 1,
+      );
     case "http.bad-fence":
       return badRequest(error.message);
     case "store.fenced":
@@ -30,8 +34,8 @@ export function statusOf(error: unknown, { info }: RequestContext): FailureStatu
     case "store.reset":
       return conflict(info, info.name, error.message);
     case "store.uncertain":
-      // The client must decide whether to retry. Most clients retry after a second.
-      return serverTimeout(info, info.verb, 1);
+      // No Retry-After: client-go would repeat the request by itself, even a POST.
+      return internalError(error.message);
     case "store.overloaded":
       return tooManyRequests("the store has too many requests, please try again later", 1);
     case "store.unavailable":

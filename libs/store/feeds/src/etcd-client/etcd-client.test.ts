@@ -1,5 +1,5 @@
 // Tests failover of the store client: reads and conditional writes move to the next endpoint, a write whose response
-// was lost is resolved by its compare, and a watch resumes after the last delivered revision.
+// was lost is never guessed, and a watch resumes after the last delivered revision.
 import { text, utf8 } from "@keelson/base";
 import { type RpcChannel, type RpcClient, RpcError, rpcStatus } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
@@ -51,7 +51,7 @@ describe("endpoints", () => {
 
   it.each([
     ["all of them refuse", "store.overloaded", []],
-    ["one has lost its answer before", "store.unavailable", [unavailable]],
+    ["one has lost its answer before", "store.uncertain", [unavailable]],
   ])("that are busy: where %s, the call ends as %s", async (_what, code, before) => {
     const busy = (): never => {
       throw new RpcError(rpcStatus.resourceExhausted, "etcdserver: too many requests");
@@ -168,13 +168,17 @@ describe("writes", () => {
     expect(await client.update("k", utf8("mine"), 5)).toMatchObject({ ok: false, current: { modRevision: 6 } });
   });
 
-  it("recognize their own effect when the first answer was lost", async () => {
-    const { client } = clientOver(unavailable, () => failedTxn(entry("mine", 6)));
-    expect(await client.update("k", utf8("mine"), 5)).toEqual({ ok: true, revision: 6 });
-    const other = clientOver(unavailable, () => failedTxn(entry("other", 6)));
-    expect(await other.client.update("k", utf8("mine"), 5)).toMatchObject({ ok: false });
-    const removed = clientOver(unavailable, () => failedTxn(undefined));
-    expect(await removed.client.delete("k", 5)).toMatchObject({ ok: true });
+  it("are uncertain when the compare fails after a lost response, whatever the key holds", async () => {
+    for (const current of [entry("mine", 6), entry("other", 6), undefined]) {
+      const client = () => clientOver(unavailable, () => failedTxn(current)).client;
+      await expect(client().update("k", utf8("mine"), 5)).rejects.toMatchObject({ code: "store.uncertain" });
+      await expect(client().delete("k", 5)).rejects.toMatchObject({ code: "store.uncertain" });
+    }
+  });
+
+  it("succeed when the compare holds after a lost response", async () => {
+    const { client } = clientOver(unavailable, () => ({ header, succeeded: true, responses: [] }));
+    expect(await client.update("k", utf8("mine"), 5)).toEqual({ ok: true, revision: 7 });
   });
 
   it("are not repeated when they create and an answer was lost: what they made may have been deleted since", async () => {
@@ -185,12 +189,12 @@ describe("writes", () => {
       expect(path).toMatch(/Range$/);
       return { header, kvs, count: kvs.length };
     };
-    const { client } = clientOver(lost, there([entry("mine", 6)]));
-    expect(await client.create("k", utf8("mine"))).toEqual({ ok: true, revision: 6 });
-    const other = clientOver(lost, there([entry("other", 6)]));
-    expect(await other.client.create("k", utf8("mine"))).toMatchObject({ ok: false, current: { modRevision: 6 } });
-    const gone = clientOver(lost, there([]));
-    await expect(gone.client.create("k", utf8("mine"))).rejects.toMatchObject({ code: "store.uncertain" });
+    const create = (kvs: readonly unknown[], isUnique: boolean) =>
+      clientOver(lost, there(kvs)).client.create("k", utf8("mine"), { isUnique });
+    expect(await create([entry("mine", 1)], true)).toEqual({ ok: true, revision: 1 });
+    await expect(create([entry("mine", 1)], false)).rejects.toMatchObject({ code: "store.uncertain" });
+    await expect(create([entry("other", 1)], true)).rejects.toMatchObject({ code: "store.uncertain" });
+    await expect(create([], true)).rejects.toMatchObject({ code: "store.uncertain" });
   });
 
   it("go to the next endpoint when they create and cannot have had an effect", async () => {

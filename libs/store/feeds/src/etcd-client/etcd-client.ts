@@ -1,16 +1,15 @@
 // The API server's store client: reads at a revision, writes conditional on the revision they replace, and resumable
-// watches. A write whose response was lost is retried; its compare and value show whether the lost attempt took effect.
-// A create is the exception: if the key is absent, the lost attempt may have succeeded and been deleted since, and a
-// retry would resurrect it.
-import { AppError, assert, equalBytes, must, prefixEnd, utf8 } from "@keelson/base";
+// watches. A write returns its true outcome or throws `store.uncertain`; see transactions.ts.
+import { AppError, must, prefixEnd, utf8 } from "@keelson/base";
 import type { RpcChannel, Scope, Telemetry } from "@keelson/ports";
-import { etcdserverpb, type mvccpb } from "@keelson/wire";
-import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
+import { etcdserverpb } from "@keelson/wire";
 import { autoSync } from "./auto-sync.ts";
 import { type Attempt, type ChannelRotation, Endpoints, type EndpointsOptions } from "./endpoints.ts";
 import { createStoreHistory, type StoreHistory } from "./store-history.ts";
 import { type MemberStatus, memberStatuses } from "./member-status.ts";
 import { runStoreWatch, type StoreWatchEnd, type StoreWatchHandler, type StoreWatchOptions } from "./watch.ts";
+import { createTransact, type Transact } from "./transactions.ts";
+import { type ConditionalWrites, conditionalWrites } from "./writes.ts";
 
 export type StoreEntry = {
   readonly key: Uint8Array;
@@ -40,28 +39,7 @@ export type StoreRangeOptions = {
   readonly serializable?: boolean;
 };
 
-/** `current` is the key's actual entry when the compare fails. */
-export type StoreWrite =
-  | { readonly ok: true; readonly revision: number }
-  | { readonly ok: false; readonly current: StoreEntry | undefined; readonly revision: number };
-
-/** A condition on another key that a write depends on. */
-export type StoreGuard = {
-  readonly key: string;
-  /** Mod revision at which `holds` was true, as far as the writer knows. */
-  readonly revision: number;
-  /** Whether the key as it is now allows the write. */
-  readonly holds: (entry: StoreEntry | undefined) => boolean;
-};
-
-export type StoreWriteOptions = {
-  readonly cause?: WriteCause;
-  readonly lease?: bigint;
-  /** Part of the same transaction; once it does not hold the write throws `store.fenced`. */
-  readonly guard?: StoreGuard | undefined;
-};
-
-export interface EtcdClient {
+export interface EtcdClient extends ConditionalWrites {
   get(
     key: string,
     options?: StoreRangeOptions,
@@ -70,10 +48,6 @@ export interface EtcdClient {
   range(from: Uint8Array, end: Uint8Array, options?: StoreRangeOptions): Promise<StoreRange>;
   /** The store's revision, confirmed by a quorum. */
   revision(): Promise<number>;
-  /** Throws `store.uncertain` if a response was lost and the key does not exist. */
-  create(key: string, value: Uint8Array, options?: StoreWriteOptions): Promise<StoreWrite>;
-  update(key: string, value: Uint8Array, expectedRevision: number, options?: StoreWriteOptions): Promise<StoreWrite>;
-  delete(key: string, expectedRevision: number, options?: StoreWriteOptions): Promise<StoreWrite>;
   /** Compacts the history before `revision`. Succeeds if it is already compacted. */
   compact(revision: number): Promise<void>;
   /** Grants a lease. Its keys are deleted when it expires. */
@@ -97,6 +71,8 @@ export interface EtcdClient {
 
 /** A client connected to a real store, as opposed to an in-memory implementation. */
 export interface ConnectedEtcdClient extends EtcdClient {
+  /** Applies a transaction at most once. Throws `store.uncertain` if its outcome is unknown. */
+  readonly transact: Transact;
   /** Sends any other request, with failover. */
   call<T>(attempt: (channel: RpcChannel, state: Attempt) => Promise<T>): Promise<T>;
   /** Also uses the client URLs of the store's voting members, listed every `intervalMs` until the scope stops. */
@@ -116,29 +92,24 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
   };
   const range = (from: Uint8Array, end: Uint8Array, how: StoreRangeOptions = {}): Promise<StoreRange> =>
     endpoints.call((channel, state) => readRange(channel, state, from, end, how));
-  const create: EtcdClient["create"] = (key, value, how) =>
-    endpoints.call((channel, state) =>
-      state.ambiguous
-        ? lookForCreated(channel, state, key, value)
-        : write(channel, state, { key, value, expected: 0, how }),
-    );
+  const get: EtcdClient["get"] = async (key, how = {}) => {
+    const answer = await range(utf8(key), none, { ...how, limit: 1 });
+    return { entry: answer.entries[0], revision: answer.revision };
+  };
+  const transact = createTransact(endpoints);
+  const writes = conditionalWrites(transact, get);
   return {
-    history: createStoreHistory(endpoints, async (key, value, cause) => (await create(key, value, { cause })).ok),
+    ...writes,
+    transact,
+    get,
+    history: createStoreHistory(
+      endpoints,
+      async (key, value, cause) => (await writes.create(key, value, { cause })).ok,
+    ),
     call: (attempt) => endpoints.call(attempt),
     autoSync: (intervalMs, scope) => autoSync(endpoints, { intervalMs, logger: options.telemetry.logger }, scope),
     range,
-    get: async (key, how = {}) => {
-      const answer = await range(utf8(key), none, { ...how, limit: 1 });
-      return { entry: answer.entries[0], revision: answer.revision };
-    },
     revision: async () => (await range(healthKey, none, { keysOnly: true, limit: 1 })).revision,
-    create,
-    update: (key, value, expected, how) => {
-      assert(expected > 0, "an update replaces a revision", { expected });
-      return endpoints.call((channel, state) => write(channel, state, { key, value, expected, how }));
-    },
-    delete: (key, expected, how) =>
-      endpoints.call((channel, state) => write(channel, state, { key, value: undefined, expected, how })),
     compact: async (revision) => {
       try {
         await endpoints.call((channel, { timeoutMs }) =>
@@ -173,8 +144,6 @@ export function prefixRange(prefix: string): { readonly from: Uint8Array; readon
   return { from, end: prefixEnd(from) };
 }
 
-/** A Lease is renewed every few seconds, so a write rarely races with more than one renewal. */
-const guardTriesMax = 8;
 const none = new Uint8Array(0);
 const healthKey = utf8("/registry/health");
 
@@ -214,77 +183,3 @@ async function renewLease(channel: RpcChannel, id: bigint, timeoutMs: number): P
   }
   return false;
 }
-
-type GuardedWrite = {
-  readonly key: string;
-  /** Undefined deletes. */
-  readonly value: Uint8Array | undefined;
-  /** The mod revision that the key must have; 0 if it must not exist. */
-  readonly expected: number;
-  readonly how: StoreWriteOptions | undefined;
-};
-
-async function write(channel: RpcChannel, state: Attempt, request: GuardedWrite): Promise<StoreWrite> {
-  const { expected, how } = request;
-  let guard = how?.guard;
-  for (let tries = 1; ; tries++) {
-    const answer = await channel.unary(etcdserverpb.KV.Txn, transactionOf(request, guard), {
-      timeoutMs: state.timeoutMs,
-      ...(how?.cause === undefined ? {} : { metadata: { [causeMetadata]: encodeCause(how.cause) } }),
-    });
-    const revision = must(answer.header, "a response has a header").revision;
-    if (answer.succeeded) return { ok: true, revision };
-    const [current, guarding] = answer.responses.map(({ responseRange }) => responseRange?.kvs[0]);
-    if (guard === undefined || (current?.modRevision ?? 0) !== expected) {
-      const done = state.ambiguous && tookEffect(request, current);
-      return done ? { ok: true, revision: current?.modRevision ?? revision } : { ok: false, current, revision };
-    }
-    // Only the guard key has changed.
-    if (!guard.holds(guarding))
-      throw new AppError("store.fenced", `the guard condition on ${guard.key} no longer holds`);
-    if (tries >= guardTriesMax)
-      throw new AppError("store.overloaded", `the guard key ${guard.key} keeps being modified`);
-    guard = { ...guard, revision: guarding?.modRevision ?? 0 };
-  }
-}
-
-function transactionOf({ key: name, value, expected, how }: GuardedWrite, guard: StoreGuard | undefined) {
-  const key = utf8(name);
-  const is = (of: Uint8Array, modRevision: number) => ({ result: equal, target: modTarget, key: of, modRevision });
-  const read = (of: Uint8Array) => ({ requestRange: { key: of, limit: 1 } });
-  const guardKey = guard === undefined ? undefined : utf8(guard.key);
-  return {
-    compare: [is(key, expected), ...(guardKey === undefined ? [] : [is(guardKey, guard?.revision ?? 0)])],
-    success: [
-      value === undefined
-        ? { requestDeleteRange: { key } }
-        : { requestPut: { key, value, ...(how?.lease === undefined ? {} : { lease: how.lease }) } },
-    ],
-    failure: [read(key), ...(guardKey === undefined ? [] : [read(guardKey)])],
-  };
-}
-
-/** After a create whose response was lost, reads the key to find out what happened. */
-async function lookForCreated(
-  channel: RpcChannel,
-  state: Attempt,
-  key: string,
-  value: Uint8Array,
-): Promise<StoreWrite> {
-  const { entries, revision } = await readRange(channel, state, utf8(key), none, { limit: 1 });
-  const current = entries[0];
-  if (current === undefined)
-    throw new AppError("store.uncertain", `the response was lost, so it is unknown whether ${key} was created`);
-  return equalBytes(current.value, value)
-    ? { ok: true, revision: current.modRevision }
-    : { ok: false, current, revision };
-}
-
-/** After a lost response, checks whether the key is in the state that our earlier attempt would have left. */
-function tookEffect(request: GuardedWrite, current: mvccpb.KeyValue | undefined): boolean {
-  if (request.value === undefined) return current === undefined;
-  return current !== undefined && current.modRevision > request.expected && equalBytes(current.value, request.value);
-}
-
-const equal = etcdserverpb.CompareResult.EQUAL;
-const modTarget = etcdserverpb.CompareTarget.MOD;
