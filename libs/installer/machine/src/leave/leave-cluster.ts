@@ -13,8 +13,16 @@ export function leaveCluster(files: MachineFiles, say: Say, name?: string): Prom
   return leave(lifecyclePorts(files, { say }), name?.toLowerCase());
 }
 
-/** Leaves, and removes everything that `init` or `join` brought. `isForced`: also when the cluster cannot be told. */
-export async function resetMachine(files: MachineFiles, say: Say, isForced = false): Promise<void> {
+/**
+ * Leaves, and removes everything that `init` or `join` brought. With `isForced` it does so also when the cluster cannot be
+ * told. The data of volumes stays, unless `deletesData` is set.
+ */
+export async function resetMachine(
+  files: MachineFiles,
+  say: Say,
+  isForced = false,
+  { deletesData = false }: { readonly deletesData?: boolean } = {},
+): Promise<void> {
   try {
     findSettings(files.settings);
   } catch (error) {
@@ -23,5 +31,5 @@ export async function resetMachine(files: MachineFiles, say: Say, isForced = fal
       throw new AppError("machine.bad-settings", `${messageOf(error)}; --force resets this machine regardless`);
     rmSync(files.settings);
   }
-  await reset(lifecyclePorts(files, { say }), isForced);
+  await reset(lifecyclePorts(files, { say, deletesData }), isForced);
 }

@@ -12,8 +12,10 @@ import type { FileContents } from "../flag-files/find-files.ts";
 import { installFiles, putBackFiles } from "../flag-files/install-files.ts";
 import { entriesOf, removeIfEmpty } from "../host/empty-folders.ts";
 import { removeDropIns } from "../host/protection.ts";
+import { unmountAll } from "../host/remove-containers.ts";
 import { removePodLogs, removePods } from "../host/remove-pods.ts";
 import { hasSystemd, removeService } from "../host/service.ts";
+import { deletedVolumesFolders, describeVolumes, volumesFolder } from "../host/volume-data.ts";
 import { apiServersFile } from "../load-balancer/api-server-tracker.ts";
 import { loadSettings, saveSettings } from "../settings/machine-settings.ts";
 
@@ -43,8 +45,13 @@ function peerFiles(files: MachineFiles): readonly string[] {
   return [apiServersFile(files), peerAddressesFile(files), generationFile(files)];
 }
 
-function dataEntries({ layout, kubelet }: MachineFiles): readonly string[] {
-  return [layout.data(""), kubelet].flatMap(entriesOf);
+function dataEntries(files: MachineFiles): readonly string[] {
+  return [...entriesOf(files.layout.data("")), ...kubeletEntries(files)];
+}
+
+/** Returns what the kubelet's directory holds besides the data of volumes. */
+function kubeletEntries(files: MachineFiles): readonly string[] {
+  return entriesOf(files.kubelet).filter((path) => path !== volumesFolder(files));
 }
 
 export function writeCheckpoint(files: MachineFiles, name: string): void {
@@ -111,16 +118,30 @@ function putBack(copy: string, path: string): void {
   if (existsSync(copy)) cpSync(copy, path, { recursive: true, verbatimSymlinks: true });
 }
 
-/** Everything that `init` or `join` brought, also if half of it is missing. */
-export async function wipe(files: MachineFiles, say: Say): Promise<void> {
+/** Removes everything that `init` or `join` brought, also if half of it is missing. Volumes go only with `deletesData`. */
+export async function wipe(files: MachineFiles, say: Say, deletesData = false): Promise<void> {
   await removePods(files, say);
   removePodLogs(files);
   await uninstallService(files);
-  const folders = [files.layout.dataDir, files.kubelet, files.runtime, kubernetesFolder(files)];
+  wipeKubelet(files, say, deletesData);
+  const folders = [files.layout.dataDir, files.runtime, kubernetesFolder(files)];
   for (const path of folders) removePath(path);
   for (const path of ["run/keelson-pod-network", "var/cache/keelson"]) removePath(join(files.root, path));
   for (const path of [dirname(files.runtime), files.clusterManifests]) removeIfEmpty(path);
   removeSettings(files);
+}
+
+function wipeKubelet(files: MachineFiles, say: Say, deletesData: boolean): void {
+  const folder = volumesFolder(files);
+  const volumes = describeVolumes(files);
+  if (deletesData) unmountAll(folder);
+  const erased = deletesData ? entriesOf(folder) : deletedVolumesFolders(files);
+  for (const path of [...kubeletEntries(files), ...erased]) rmSync(path, everything);
+  removeIfEmpty(folder);
+  if (entriesOf(files.kubelet).length === 0) removePath(files.kubelet);
+  for (const volume of volumes) say(`${deletesData ? "deleted" : "kept"} ${volume}`);
+  if (volumes.length > 0 && !deletesData)
+    say("pods get this data back when the machine joins again under its name; keelson reset --delete-data erases it");
 }
 
 /** The manifests folder stays, and so do the paths in `kept`: they are the user's, and may have been there before. */

@@ -64,7 +64,7 @@ const progress: Partial<Record<Step["kind"], string>> = {
   "await-node-ready": "waiting for the Node to be Ready",
   restart: "restarting; containers keep running",
   "roll-back": "rolling back",
-  wipe: "removing containers, certificates and data",
+  wipe: "removing containers, certificates and Keelson's own data",
 };
 
 export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): LifecyclePorts {

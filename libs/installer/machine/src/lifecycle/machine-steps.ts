@@ -14,6 +14,8 @@ import { activateStagedStore, checkpointFolder, rollBack, stagedStore, wipe, wri
 
 export type MachineInputs = {
   readonly say: (text: string) => void;
+  /** A reset also erases the data of volumes. */
+  readonly deletesData?: boolean;
   readonly writeCredentials?: (settings: MachineSettings) => Promise<void>;
   readonly installFiles?: () => void;
   readonly putBackFiles?: () => void;
@@ -76,7 +78,7 @@ async function perform(files: MachineFiles, inputs: MachineInputs, step: Machine
     case "save-rollback-point":
       return saveRollbackPoint(files, step.point);
     case "wipe":
-      return wipe(files, inputs.say);
+      return wipe(files, inputs.say, inputs.deletesData);
   }
 }
 

@@ -17,6 +17,11 @@ import { createProgress } from "../../progress.ts";
 const resetFlags = {
   ...rootFlag,
   force: { kind: "bool", default: false, help: "reset even if the cluster is unreachable or would lose its quorum" },
+  "delete-data": {
+    kind: "bool",
+    default: false,
+    help: "also erase the data of the local-path volumes on this machine",
+  },
 } as const satisfies FlagSpec;
 
 /** Measured from the last time a process became ready, so a slow machine that makes progress does not time out. */
@@ -89,11 +94,13 @@ address as NAME. Without NAME, this machine leaves the cluster and stops; keelso
 export const resetCommand: Command = {
   name: "reset",
   summary: "undo keelson init or keelson join on this machine",
-  help: `keelson reset: leave the cluster, stop everything and delete all of Keelson's files, including the volumes on this machine.\n\n${flagsHelp(resetFlags)}`,
+  help: `keelson reset: leave the cluster, stop everything and delete all of Keelson's files. The data of volumes stays, and is listed.\n\n${flagsHelp(resetFlags)}`,
   flags: resetFlags,
   run: async (argv, context) => {
     const { values } = readWords(resetFlags, argv, 0);
-    await resetMachine(machineFiles(values.root), (text) => context.out(`[reset] ${text}\n`), values.force);
+    await resetMachine(machineFiles(values.root), (text) => context.out(`[reset] ${text}\n`), values.force, {
+      deletesData: values["delete-data"],
+    });
     return 0;
   },
 };

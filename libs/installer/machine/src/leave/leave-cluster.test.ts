@@ -1,0 +1,48 @@
+// Proves that a reset erases the data of volumes only when it is asked to.
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { type MachineFiles, machineFiles } from "../files.ts";
+import { resetMachine } from "./leave-cluster.ts";
+
+const volume = "local-volumes/pvc-1_shop_data-db-0";
+
+function machineWith(paths: readonly string[], linked?: string): MachineFiles {
+  const files = machineFiles(mkdtempSync(join(tmpdir(), "keelson-reset-")));
+  onTestFinished(() => rmSync(files.root, { recursive: true, force: true }));
+  if (linked !== undefined) {
+    const link = join(files.kubelet, linked);
+    for (const folder of [dirname(link), join(files.root, "disk")]) mkdirSync(folder, { recursive: true });
+    symlinkSync(join(files.root, "disk"), link);
+  }
+  for (const path of paths.map((one) => join(files.kubelet, one))) {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, "1");
+  }
+  return files;
+}
+
+test.each([
+  ["a directory", undefined],
+  ["a link to another disk", "local-volumes"],
+  ["below a link to another disk", "."],
+])("a forced reset keeps and names the volumes, and a flag erases them: their folder is %s", async (_, linked) => {
+  const files = machineWith([`${volume}/rows`, "local-volumes/.deleted/5_pvc-2/rows", "pki/key"], linked);
+  const said: string[] = [];
+  await resetMachine(files, (text) => said.push(text), true);
+  expect(readdirSync(files.kubelet)).toEqual(["local-volumes"]);
+  expect(readdirSync(join(files.kubelet, "local-volumes"))).toHaveLength(1);
+  expect(readdirSync(join(files.kubelet, volume))).toEqual(["rows"]);
+  expect(said).toContain(`kept the volume of claim shop/data-db-0 in ${join(files.kubelet, volume)}`);
+
+  await resetMachine(files, (text) => said.push(text), false, { deletesData: true });
+  expect(readdirSync(files.root, { recursive: true }).join()).not.toContain("pvc-");
+  expect(said.at(-1)).toContain("deleted the volume of claim shop/data-db-0");
+});
+
+test("a machine without volumes keeps nothing", async () => {
+  const files = machineWith(["local-volumes/.deleted/5_pvc-2/rows", "pki/key"]);
+  await resetMachine(files, () => undefined);
+  expect(existsSync(files.kubelet)).toBe(false);
+});
