@@ -162,6 +162,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
         compactedRevision: compacted,
         archivedFrom,
         hasArchive: true,
+        lineageId: "0",
         thinnedRevision: Math.max(0, ...thinned),
       }),
       range: async (from, end, options) => ({

@@ -77,6 +77,7 @@ export function createRecordedStore(recording: Recording): EtcdClient {
         currentRevision: latest,
         compactedRevision: recording.revision,
         hasArchive: false,
+        lineageId: "",
         archivedFrom: recording.revision,
         thinnedRevision: 0,
       }),

@@ -205,6 +205,7 @@ async function scan(call: Call, request: storepb.ScanRequest): Promise<Init<stor
       archivedFrom,
       thinnedRevision: archive?.thinnedRevision ?? 0,
       hasArchive: call.node.archive !== undefined,
+      lineageId: state.lineage.id,
     };
     const range = { after: Math.max(after, archivedFrom), last: Math.min(until, state.retainedRevision) };
     if (range.after >= until) return { ...positions, revisions: [] };

@@ -1004,6 +1004,7 @@ export type ScanResponse = {
   readonly archivedFrom: number;
   readonly thinnedRevision: number;
   readonly hasArchive: boolean;
+  readonly lineageId: string;
 };
 
 export const ScanResponse = {
@@ -1039,6 +1040,10 @@ export const ScanResponse = {
       w.uint32(48);
       w.bool(m.hasArchive);
     }
+    if (m.lineageId !== undefined && m.lineageId !== "") {
+      w.uint32(58);
+      w.string(m.lineageId);
+    }
   },
   encode(message: Init<ScanResponse>): Uint8Array {
     const w = new ByteWriter();
@@ -1052,6 +1057,7 @@ export const ScanResponse = {
     let archivedFrom: number = 0;
     let thinnedRevision: number = 0;
     let hasArchive: boolean = false;
+    let lineageId: string = "";
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -1079,11 +1085,15 @@ export const ScanResponse = {
           hasArchive = r.bool();
           break;
         }
+        case 58: {
+          lineageId = r.string();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { revisions, currentRevision, compactedRevision, archivedFrom, thinnedRevision, hasArchive };
+    return { revisions, currentRevision, compactedRevision, archivedFrom, thinnedRevision, hasArchive, lineageId };
   },
   decode(bytes: Uint8Array): ScanResponse {
     return ScanResponse.read(new ByteReader(bytes));
