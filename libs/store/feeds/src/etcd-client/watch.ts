@@ -22,6 +22,8 @@ export type StoreWatchHandler = {
   readonly events: (events: readonly mvccpb.Event[]) => void | Promise<void>;
   /** The store has shown that nothing before this revision is missing. */
   readonly progress?: (revision: number) => void;
+  /** Awaited before the watch is opened again. If it rejects, the watch ends with that error. */
+  readonly reopening?: () => Promise<void>;
 };
 
 export type StoreWatchEnd = { readonly kind: "compacted"; readonly revision: number } | { readonly kind: "stopped" };
@@ -82,6 +84,7 @@ export async function runStoreWatch(
     endpoints.leave(index);
     await owner.scope.sleep(backoff);
     backoff = nextBackoffMs(backoff, backoffMinMs, backoffMaxMs);
+    if (handler.reopening !== undefined && !owner.scope.stopped) await handler.reopening();
   }
   return { kind: "stopped" };
 }
