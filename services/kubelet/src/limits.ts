@@ -166,3 +166,6 @@ export const credentialProviders = {
   /** Characters of its error output that are logged. */
   errorLengthMax: 1_000,
 } as const;
+
+/** A new volume's annotation competes with the binder's writes. After this many conflicts the mount fails, and is repeated. */
+export const directoryRecordAttemptsMax = 4;

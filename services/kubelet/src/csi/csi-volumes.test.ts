@@ -61,7 +61,13 @@ async function setUp(driverSpec: CSIDriverSpec = { attachRequired: false }, volu
       allocatable: () => ({}),
       clusterDomain: "",
     };
-    const volumes = new DiskVolumes({ ...world, ...quiet, csi, objects: new UsedObjects(world) });
+    const volumes = new DiskVolumes({
+      ...world,
+      ...quiet,
+      disk: { syncDirectory: () => Promise.resolve() },
+      csi,
+      objects: new UsedObjects(world),
+    });
     const registry = new PluginRegistry({ ...world, handlers: new Map([["CSIPlugin", csi.drivers]]) });
     world.scope.run("plug-ins", (own) => registry.follow(own));
     world.scope.run("csi", (own) => csi.follow(own));

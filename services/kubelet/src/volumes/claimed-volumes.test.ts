@@ -7,6 +7,7 @@ import {
   resources,
   restoredVolume,
   type Volume,
+  volumeAnnotations,
   type VolumeMount,
 } from "@keelson/api";
 import { AppError, createPrng, utf8 } from "@keelson/base";
@@ -26,7 +27,10 @@ const server = { server: "files.example", path: "/export" };
 const claim = { name: "data", persistentVolumeClaim: { claimName: "mine" } };
 const directory = "/var/volume";
 const provisioned: PersistentVolume = {
-  metadata: { name: "pv", annotations: { [localPath.createAnnotation]: "true" } },
+  metadata: {
+    name: "pv",
+    annotations: { [localPath.createAnnotation]: "true", [volumeAnnotations.provisionedBy]: localPath.provisioner },
+  },
   spec: { local: { path: directory } },
 };
 
@@ -54,6 +58,7 @@ class TestNode {
       assert.deepEqual([failures, this.unsafeCalls], [[], []]);
     });
     return new DiskVolumes({
+      disk: { syncDirectory: () => Promise.resolve() },
       ...world,
       objects: new UsedObjects(world),
       csi: new CsiVolumes({ ...world, ...withoutPlugins }),
@@ -159,6 +164,23 @@ test("a provisioned volume is created, is in the pod's directory for backup tool
     [],
     ["rows"],
   ]);
+});
+
+test.each([
+  ["local", provisioned],
+  ["hostPath", { ...provisioned, spec: { hostPath: { path: directory, type: "DirectoryOrCreate" } } }],
+])("no container starts on a %s volume whose directory has vanished, until it is back", async (_, volume) => {
+  const node = new TestNode();
+  const { files } = node.machine;
+  await node.bind(volume);
+  const volumes = node.start();
+  await node.run(volumes, podWith([claim]));
+  await files.rename(directory, "/var/elsewhere");
+  const missing = { message: expect.stringContaining("the data of PersistentVolume pv is missing") };
+  expect(await volumes.prepare(podWith([claim]))).toEqual(missing);
+  expect(await node.start().prepare(podWith([claim], { uid: "next" }))).toEqual(missing);
+  await files.rename("/var/elsewhere", directory);
+  expect(await volumes.prepare(podWith([claim]))).toBeUndefined();
 });
 
 test("a volume that undo restores is never created empty", async () => {

@@ -29,6 +29,8 @@ export type Place = LabelledPlace & {
   readonly isRemote?: boolean;
   /** The export of an `nfs` volume, as `server:/path`. */
   readonly nfsExport?: string;
+  /** It is the path of a `local` or `hostPath` PersistentVolume. */
+  readonly isPersistentPath?: boolean;
 };
 type Part = { readonly container: string; readonly place: Place; readonly plan: MountPlan };
 

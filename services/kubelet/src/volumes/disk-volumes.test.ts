@@ -39,6 +39,7 @@ async function setUp() {
     const scope = createScope("test", { clock, onFailure: (_, error) => problems.push(String(error)) });
     const world = { client, clock, prng: createPrng("volumes"), logger: silentTelemetry.logger, scope };
     const volumes = new DiskVolumes({
+      disk: { syncDirectory: () => Promise.resolve() },
       ...world,
       ...machine,
       objects: new UsedObjects(world),

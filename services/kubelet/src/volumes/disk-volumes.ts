@@ -26,6 +26,7 @@ import { setupOfClaim } from "./claims.ts";
 import type { ContainerMounts, ContainerMountsRequest, PodVolumes, VolumeProblem } from "./contract.ts";
 import { mountsAndDevices, type Place } from "./cri-mounts.ts";
 import { makeDirectories } from "./directories.ts";
+import { type DirectoryRecordWorld, recordDirectory } from "./directory-record.ts";
 import { readEnvFile } from "./env-files.ts";
 import { checkHostPath } from "./host-path.ts";
 import { mountLocalVolume } from "./local-mount.ts";
@@ -38,6 +39,7 @@ import { PodTokens } from "./pod-tokens.ts";
 import { TrustBundles } from "./trust-bundles.ts";
 
 export type DiskVolumesWorld = PodCertificatesWorld & {
+  readonly disk: DirectoryRecordWorld["disk"];
   readonly files: FileTree;
   readonly programs: Programs;
   readonly client: ApiClient;
@@ -95,11 +97,22 @@ export class DiskVolumes implements PodVolumes {
     return known.turns.withPermit(async () => {
       // Volumes are kept up to date once ready, but an ephemeral container may use one that no other container does.
       const isPlaced = ({ name, image }: Volume): boolean => image !== undefined || known.places.has(name);
-      if (known.ready && usedVolumes(pod).every(isPlaced) && (await this.#nfs.areMounted(uidOf(pod)))) return undefined;
+      if (known.ready && usedVolumes(pod).every(isPlaced) && (await this.#areInPlace(known))) return undefined;
       const problem = await this.#setUpAll(known);
       known.ready ||= problem === undefined;
       return problem;
     });
+  }
+
+  /** A runtime creates a host path that is missing, so a container would restart on an empty directory. */
+  async #areInPlace({ pod, places }: Known): Promise<boolean> {
+    for (const { path, isPersistentPath = false, isRemote = false } of places.values()) {
+      if (!isPersistentPath || isRemote) continue;
+      // The setup that follows reports why the path cannot be read.
+      const found = await this.#world.files.look(path, { follow: true }).catch(() => undefined);
+      if (found === undefined) return false;
+    }
+    return await this.#nfs.areMounted(uidOf(pod));
   }
 
   usesFileServer(uid: string): boolean {
@@ -318,13 +331,15 @@ export class DiskVolumes implements PodVolumes {
       return `the file server of ${setup.path} does not answer`;
     const problem = await checkHostPath(this.#world.files, setup);
     if (problem !== undefined) return problem;
+    if (setup.provisionedVolume !== undefined && setup.type === "DirectoryOrCreate")
+      await recordDirectory(this.#world, setup.provisionedVolume, setup.path);
     if (setup.localVolume !== undefined && !places.has(volume.name)) {
       const podPath = await this.#pathOf(uidOf(pod));
       const mayChangeOwner = !isReadOnlyClaim(pod, volume) && !known.isAdopting;
       const use = { pod, podPath, name: setup.localVolume, path: setup.path, mayChangeOwner };
       await mountLocalVolume({ ...this.#world, mounts: this.#mounts }, use);
     }
-    places.set(volume.name, { ...setup, isRemote });
+    places.set(volume.name, { ...setup, isRemote, isPersistentPath: volume.hostPath === undefined });
     return undefined;
   }
 

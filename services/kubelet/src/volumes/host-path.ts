@@ -16,7 +16,7 @@ const demands: Readonly<Record<string, { readonly kind: FileKind; readonly words
 /** Creates the path for the `…OrCreate` types. Returns an error message, or undefined on success. */
 export async function checkHostPath(
   files: FileTree,
-  { path, type, mode = 0o755 }: VolumeSetup & { readonly kind: "path" },
+  { path, type, mode = 0o755, provisionedVolume }: VolumeSetup & { readonly kind: "path" },
 ): Promise<string | undefined> {
   if (type === "") return undefined; // runtimes make a missing directory
   const demand = demands[type];
@@ -31,5 +31,7 @@ export async function checkHostPath(
     else await files.write(path, new Uint8Array(0), 0o644);
     facts = await files.look(path, { follow: true });
   }
+  if (facts === undefined && provisionedVolume !== undefined)
+    return `the data of PersistentVolume ${provisionedVolume} is missing: ${path} is not a directory. Put the data back, or create the directory to go on with an empty volume`;
   return facts?.kind === demand.kind ? undefined : `hostPath type check failed: ${path} is not ${demand.words}`;
 }

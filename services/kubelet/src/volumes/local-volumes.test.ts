@@ -321,3 +321,15 @@ test("after a power cut at any step, a deletion, a restore and an expiry each fi
     expect(hasKeptData(volume, await node.node())).toBe(false);
   }
 });
+
+test("a bound volume that no pod mounts is annotated if its directory exists", async () => {
+  const node = await TestNode.create();
+  for (const name of ["used", "new"]) await node.add(name);
+  await node.files.remove(`${directory}/new`);
+  for (const name of ["used", "new"])
+    await node.api.patch(volumes, name, { status: { phase: "Bound" } }, { type: "merge", subresource: "status" });
+  await node.clock.advance(2 * minuteMs);
+  const annotation = ["object", "metadata", "annotations", localPath.createdAnnotation];
+  expect(await node.api.get(volumes, "used")).toHaveProperty(annotation, "true");
+  expect(await node.api.get(volumes, "new")).not.toHaveProperty(annotation);
+});

@@ -9,6 +9,7 @@ import { untilStopped } from "@keelson/process";
 import { keptVolumesEveryMs, keptVolumesMax, localVolumePauseMs } from "../limits.ts";
 import { Semaphore } from "../pods/semaphore.ts";
 import { parentOf } from "./directories.ts";
+import { isDirectoryRecorded, recordDirectory } from "./directory-record.ts";
 import { KeptDataCollector, type KeptDataCollectorWorld } from "./kept-data-collector.ts";
 import { KeptData, type KeptDataWorld } from "./kept-data.ts";
 
@@ -68,7 +69,18 @@ export class LocalVolumes {
         await this.#attempt("expire the data of deleted volumes", () => this.collector.giveUpExpired(existsAgain));
       await this.#attempt("report the data of deleted volumes", () => this.#publish({ isForced: false }));
       await this.#attempt("erase the data of deleted volumes", () => this.collector.erase());
+      await this.#attempt("record the directories of volumes", () => this.#recordDirectories(volumes.list()));
       await scope.sleep(keptVolumesEveryMs);
+    }
+  }
+
+  /** Covers volumes from earlier releases, which no pod may mount for a long time. */
+  async #recordDirectories(volumes: readonly PersistentVolume[]): Promise<void> {
+    for (const volume of volumes) {
+      const path = this.#pathOf(volume);
+      if (path === undefined || volume.status?.phase !== "Bound" || isDirectoryRecorded(volume)) continue;
+      if ((await this.#world.files.look(path)) !== undefined)
+        await recordDirectory(this.#world, volume.metadata.name ?? "", path);
     }
   }
 

@@ -85,7 +85,7 @@ function* localVolumes({ settings, nodes, volumes, exists }: RestoredCluster): I
   }
   const missingHere = claimsByHost.get(ownHost);
   if (missingHere !== undefined)
-    yield `The data of these claims are not in the backup, and not on this machine: ${listed(missingHere)}. Copy them to the paths of their PersistentVolumes before their pods start, or the pods find them empty or missing.`;
+    yield `The data of these claims are not in the backup, and not on this machine: ${listed(missingHere)}. Move them to the paths of their PersistentVolumes. A pod waits for the directory of a local volume, but may find a hostPath volume empty.`;
   claimsByHost.delete(ownHost);
   const elsewhere = [...claimsByHost].map(([host, claims]) => `${listed(claims)} on ${host}`);
   if (elsewhere.length > 0)

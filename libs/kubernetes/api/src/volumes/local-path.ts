@@ -9,6 +9,8 @@ export const localPath = {
   typeAnnotation: "keelson.dev/local-volume-type",
   /** On a `local` volume: "true" if its node is to create the directory where it is missing. */
   createAnnotation: "keelson.dev/create-directory",
+  /** On a volume: "true" once its directory has existed. A missing directory then means lost data, and is not created again. */
+  createdAnnotation: "keelson.dev/directory-created",
   /** On a volume: the name of its node, which selects its volumes by this label. */
   nodeLabel: "keelson.dev/node",
   /** On a volume: the node has not cleaned up its data yet. */

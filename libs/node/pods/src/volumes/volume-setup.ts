@@ -38,6 +38,8 @@ export type VolumeSetup =
       readonly isBlock?: boolean;
       /** It is the directory of the `local` PersistentVolume with this name. */
       readonly localVolume?: string;
+      /** The local-path provisioner made the PersistentVolume with this name. */
+      readonly provisionedVolume?: string;
     }
   | { readonly kind: "nfs"; readonly source: NfsSource }
   | { readonly kind: "claim"; readonly name: string; readonly ephemeral: boolean }
@@ -92,16 +94,20 @@ export function persistentVolumeSetup(volume: PersistentVolume, readOnly = false
       kind: "refused",
       message: `volumeMode Block of PersistentVolume ${metadata?.name} is not supported by this node`,
     };
+  const name = metadata?.name ?? "";
+  const annotations = metadata?.annotations ?? {};
+  const isProvisioned = annotations[volumeAnnotations.provisionedBy] === localPath.provisioner;
+  const wasCreated = annotations[localPath.createdAnnotation] === "true";
   if (spec?.hostPath !== undefined) {
     const setup = hostPathSetup(spec.hostPath);
+    if (!isProvisioned || setup.kind !== "path") return setup;
     // A newly provisioned volume is writable by any user.
-    const isNew = metadata?.annotations?.[volumeAnnotations.provisionedBy] === localPath.provisioner;
-    return isNew && setup.kind === "path" ? { ...setup, mode: 0o777 } : setup;
+    return { ...setup, type: wasCreated ? "Directory" : setup.type, mode: 0o777, provisionedVolume: name };
   }
-  const name = metadata?.name ?? "";
   if (spec?.local !== undefined) {
-    const type = metadata?.annotations?.[localPath.createAnnotation] === "true" ? "DirectoryOrCreate" : "Directory";
-    return { kind: "path", path: spec.local.path, type, owned: true, mode: 0o777, localVolume: name };
+    const type = annotations[localPath.createAnnotation] === "true" && !wasCreated ? "DirectoryOrCreate" : "Directory";
+    const origin = isProvisioned ? { provisionedVolume: name } : {};
+    return { kind: "path", path: spec.local.path, type, owned: true, mode: 0o777, localVolume: name, ...origin };
   }
   if (spec?.nfs !== undefined) return nfsSetup(spec.nfs, { name, readOnly, mountOptions: spec.mountOptions ?? [] });
   const general = ["accessModes", "capacity", "claimRef", "mountOptions", "nodeAffinity", "persistentVolumeReclaimPolicy", "storageClassName", "volumeAttributesClassName", "volumeMode"]; // prettier-ignore
