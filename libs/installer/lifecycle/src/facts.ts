@@ -8,6 +8,8 @@ export type MachineFacts = {
   readonly isRunning: boolean;
   /** Names of the processes that should run and are not ready, if the agent says. */
   readonly failing?: readonly string[];
+  /** It is a worker whose kubelet has no client certificate that is valid now. */
+  readonly needsCertificate?: boolean;
   /** Of the store member whose data are on this machine. */
   readonly memberId: string | undefined;
   /** Addresses of the other control planes, as last known here. */

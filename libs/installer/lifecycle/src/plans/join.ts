@@ -35,6 +35,7 @@ export function planJoin(facts: JoinFacts): Plan | Rejection {
   const conflict = present === undefined ? undefined : conflictWith(present, facts);
   if (conflict !== undefined) return conflict;
   if (present !== undefined && present.operation === undefined) {
+    if (machine.needsCertificate === true) return planRenewal(present, facts);
     return { steps: [{ kind: "start" }, awaitReady(wanted)], notes: ["this machine had already joined"] };
   }
   if (wanted.role === "store")
@@ -59,6 +60,25 @@ export function planJoin(facts: JoinFacts): Plan | Rejection {
   };
 }
 
+/** A worker gets a new certificate with the token, and keeps its settings, pods and volumes. It has no valid one to lose. */
+function planRenewal(present: MachineSettings, { wanted, node }: JoinFacts): Plan | Rejection {
+  const { name, address } = present;
+  if (node?.isControlPlane === true || (node?.isReady === true && node.address !== address))
+    return nameTaken(`the Node ${name} is now the machine at ${node.address ?? "another address"}`);
+  // The control planes that it knew may have been replaced while it was off.
+  const settings = { ...present, apiServers: [...new Set([...wanted.apiServers, ...present.apiServers])] };
+  return {
+    steps: [
+      { kind: "stop" },
+      save(settings),
+      { kind: "write-credentials", settings },
+      { kind: "start" },
+      awaitReady(settings),
+    ],
+    notes: ["this machine has a new certificate; its settings and volumes are unchanged"],
+  };
+}
+
 /** Undefined when this is the join that made `present`, finished or not. */
 function conflictWith(present: MachineSettings, { machine, wanted }: JoinFacts): Rejection | undefined {
   const { operation } = present;
@@ -69,15 +89,21 @@ function conflictWith(present: MachineSettings, { machine, wanted }: JoinFacts):
   if (isOutdated || isSuperseded(machine)) return superseded;
   const fixed = ["name", "role", "address"] as const;
   const inEffect = ["apiPort", "runtime", "criSocket", "labels", "taints", "extraArgs"] as const;
-  const changed = [...fixed, ...(operation === undefined ? inEffect : [])].find(
+  // A renewal needs only the printed line, and not the flags of the first join.
+  const compared = inEffect.filter((field) => machine.needsCertificate !== true || !isEmpty(wanted[field]));
+  const changed = [...fixed, ...(operation === undefined ? compared : [])].find(
     (field) => JSON.stringify(present[field]) !== JSON.stringify(wanted[field]),
   );
   if (changed === undefined) return undefined;
-  const advice = changed === "extraArgs" ? "use keelson reconfigure" : "run keelson reset first";
+  const advice = changed === "extraArgs" ? "use keelson reconfigure" : "give that one, or run keelson reset first";
   return reject(
     "machine.preflight",
     `this machine is in the cluster with another ${changed} (${JSON.stringify(present[changed])}): ${advice}`,
   );
+}
+
+function isEmpty(value: object | string | number | undefined): boolean {
+  return value === undefined || (typeof value === "object" && Object.keys(value).length === 0);
 }
 
 /** For a control plane, and for a store-only machine. */

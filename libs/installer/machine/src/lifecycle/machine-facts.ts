@@ -3,12 +3,14 @@ import { existsSync, readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { join } from "node:path";
 import { firstGeneration, type MachineFacts, type MachineSettings } from "@keelson/lifecycle";
+import { validityOf } from "@keelson/pki";
 import { identityFile } from "@keelson/service-store/member";
 import { otherHostsOf } from "../api/server-addresses.ts";
 import { loadGenerationRecord } from "../discovery/generation-record.ts";
 import type { MachineFiles } from "../files.ts";
 import { isServiceRunning, processStates } from "../host/service.ts";
 import { knownApiServers } from "../load-balancer/api-server-tracker.ts";
+import { readKubeletPair } from "../pki/worker-certificates.ts";
 import { findSettings } from "../settings/machine-settings.ts";
 
 export async function machineFacts(files: MachineFiles): Promise<MachineFacts> {
@@ -19,6 +21,7 @@ export async function machineFacts(files: MachineFiles): Promise<MachineFacts> {
     settings,
     isRunning,
     failing: states.filter(({ ready, stopped }) => !ready && !stopped).map(({ name }) => name),
+    needsCertificate: settings?.role === "worker" && !hasValidCertificate(files),
     memberId: memberIdOf(files),
     otherControlPlanes: settings === undefined ? [] : otherControlPlanes(files, settings),
     newestGeneration: loadGenerationRecord(files) ?? firstGeneration,
@@ -31,6 +34,12 @@ export function otherControlPlanes(files: MachineFiles, settings: MachineSetting
   const former = operation?.kind === "restore" ? (cluster.formerControlPlanes ?? []) : [];
   const known = otherHostsOf(knownApiServers(files, settings), address).filter((host) => isIPv4(host));
   return [...new Set([...known, ...former])];
+}
+
+function hasValidCertificate(files: MachineFiles): boolean {
+  const validity = validityOf(readKubeletPair(files, "kubelet-client") ?? "");
+  if (validity === undefined || !existsSync(files.kubeconfig("kubelet"))) return false;
+  return validity.fromMs <= Date.now() && Date.now() < validity.toMs;
 }
 
 function memberIdOf({ layout }: MachineFiles): string | undefined {

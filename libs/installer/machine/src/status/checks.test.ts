@@ -27,7 +27,7 @@ test.each<[Partial<DiskFacts>, RegExp]>([
 test.each([
   [2031, /^$/],
   [1970, /says 1970-01-01, which is before the cluster's CA[^]*set-ntp/],
-  [2034, /certificate has expired \(2032-01-01.*join again/],
+  [2034, /certificate has expired \(2032-01-01.*renew it with keelson join/],
   [2050, /CA has expired/],
 ])("a worker's clock says %d", (year, expected) => {
   const between = (from: number, to: number) => ({ fromMs: Date.UTC(from, 0), toMs: Date.UTC(to, 0) });

@@ -62,7 +62,11 @@ export function checkValidity({ nowMs, role, authorities, own }: ClockFacts, set
       "If that date is right, run keelson certs rotate-ca. ",
     );
   if (own === undefined || (own.fromMs <= nowMs && nowMs <= own.toMs)) return [];
-  const renew = role === "control-plane" ? "the agent renews it within a minute" : "run keelson reset and join again";
+  const renew = {
+    "control-plane": "the agent renews it within a minute",
+    worker: "renew it with keelson join, as keelson token create --print-join-command prints it on a control plane",
+    store: "run keelson reset and join again",
+  }[role];
   const what =
     nowMs < own.fromMs
       ? `before this machine's certificate is valid (${timeOf(own.fromMs)})`
