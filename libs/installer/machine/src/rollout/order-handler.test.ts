@@ -8,7 +8,7 @@ import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/ht
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { utf8 } from "@keelson/base";
 import { bundleOf, createCa, crossSign, issueCertificate, type KeyPair } from "@keelson/pki";
-import { createSupervisor } from "@keelson/supervisor";
+import { createSupervisor, type ProcessSpec } from "@keelson/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { machineFiles } from "../files.ts";
 import { releasesFolder } from "../releases/selection.ts";
@@ -33,13 +33,27 @@ async function startAgent(...trustedAtFirst: readonly KeyPair[]) {
   trust(ca, ...trustedAtFirst);
   writeWhole(files.settings, '{"format":1}', { sync: false });
   pinCas(files, serving.certificate);
-  const supervisor = createSupervisor([], files.layout.processesFile);
+  const specs = (["store", "apiserver"] as const).map((kind): ProcessSpec => ({
+    name: kind,
+    kind,
+    command: "sleep",
+    args: ["60"],
+    env: { PATH: process.env["PATH"] ?? "" },
+    address: "",
+    logFile: join(files.root, `${kind}.log`),
+    probe: { kind: "socket", path: join(files.root, "none") },
+    metricsPort: undefined,
+    stage: 0,
+    isOnDemand: true,
+  }));
+  const supervisor = createSupervisor(specs, files.layout.processesFile);
   const listener = await createNodeHttpServer().listen(
     { address: `${machine.address}:0`, tls: { ...serving, ca: ca.certificate } },
-    orderHandler({ files, supervisor, name: machine.name }),
+    orderHandler({ files, supervisor, describe: () => expect.unreachable(), name: machine.name }),
   );
   onTestFinished(async () => {
     await listener.close(0);
+    await supervisor.stop();
     rmSync(files.root, { recursive: true, force: true });
   });
   const port = Number(listener.address.split(":")[1]);
@@ -51,7 +65,7 @@ async function startAgent(...trustedAtFirst: readonly KeyPair[]) {
   });
   const inspect = (by: KeyPair, crossSigned?: readonly string[]) =>
     callAgent(signer(by, crossSigned), machine, paths.inspect, message);
-  return { files, trust, signer, inspect, url: `https://${listener.address}` };
+  return { files, supervisor, trust, signer, inspect, url: `https://${listener.address}` };
 }
 
 test("the CA's key is accepted, and the key of a certificate that it has issued is not", async () => {
@@ -63,6 +77,24 @@ test("the CA's key is accepted, and the key of a certificate that it has issued 
     usage: ["client"],
   });
   await expect(inspect(admin, [admin.certificate])).rejects.toThrow(notSigned);
+});
+
+test("only the CA's key kills a process, only one that can lead, and not its restarted successor", async () => {
+  const { signer, supervisor } = await startAgent();
+  await supervisor.act("start", "apiserver");
+  await supervisor.act("start", "store");
+  const pids = () => supervisor.states().map(({ pid }) => pid);
+  const [store, apiserver] = pids();
+  const kill = (by: KeyPair, pid: unknown) => callAgent(signer(by), machine, paths.kill, messageOfOrder({ pid }));
+
+  for (const stranger of [serving, second]) await expect(kill(stranger, store)).rejects.toThrow(notSigned);
+  await expect(callAgent(signer(serving), machine, paths.processes, message)).rejects.toThrow(notSigned);
+  for (const pid of [apiserver, undefined, `${store}`]) await expect(kill(ca, pid)).rejects.toThrow("no store member");
+  expect(pids()).toEqual([store, apiserver]);
+
+  await kill(ca, store);
+  await expect.poll(() => supervisor.states()[0], { timeout: 30_000 }).toMatchObject({ alive: true, restarts: 1 });
+  await expect(kill(ca, store)).rejects.toThrow("no store member");
 });
 
 test("a CA that only appears in ca.crt is not accepted, before or after the pin", async () => {

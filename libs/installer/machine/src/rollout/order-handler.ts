@@ -12,10 +12,11 @@ import { crossSignedCasMax, filesMessageBytesMax, messageBytesMax } from "./limi
 import { receiveFiles } from "./order-files.ts";
 import { inspect, prepare } from "./own-orders.ts";
 import { acceptedCas, followCrossSigned, pinnedCasFile } from "./pinned-cas.ts";
+import { killProcess, listProcesses } from "./process-orders.ts";
 import { digestHeader, digestOf, isSignedClaim, paths, signatureHeader } from "./signed-requests.ts";
 import { unpackPackage } from "./unpack-package.ts";
 
-export type OrderContext = Pick<AgentContext, "files" | "supervisor"> & {
+export type OrderContext = Pick<AgentContext, "files" | "supervisor" | "describe"> & {
   readonly name: string;
   /** The files that flags name, as they were when the agent started. */
   readonly loadedFiles?: readonly FileDigest[];
@@ -77,6 +78,7 @@ export function orderHandler(context: OrderContext): HttpHandler {
 type Message = {
   readonly order: Order;
   readonly attempt?: string;
+  readonly pid?: number;
   readonly flags?: readonly string[];
   /** In base64, by path. */
   readonly contents?: Readonly<Record<string, string>>;
@@ -101,6 +103,11 @@ async function route(context: OrderContext, path: string, message: Message): Pro
       return prepare(context.files, order);
     case paths.start:
       await startJob(context.files, order, attempt);
+      return {};
+    case paths.processes:
+      return listProcesses(context);
+    case paths.kill:
+      await killProcess(context, message.pid);
       return {};
     default:
       throw new AppError("control.unknown", `no such request: ${path}`);

@@ -37,7 +37,8 @@ test("a call outlasts a renewal, and new connections get the new certificate", {
   writeWhole(files.pki("ca.crt"), ca.certificate, { sync: false });
   await issue("first");
   const settings = { name: "third", role: "store", cluster: {}, address: agent.host } as AgentContext["settings"];
-  const task = serveRollouts({ files, settings, supervisor: createSupervisor([], files.layout.processesFile) });
+  const supervisor = createSupervisor([], files.layout.processesFile);
+  const task = serveRollouts({ files, settings, supervisor, describe: () => expect.unreachable() });
   onTestFinished(async () => {
     await task.stop();
     rmSync(files.root, { recursive: true, force: true });

@@ -14,15 +14,15 @@ import { reloadEveryMs } from "./limits.ts";
 import { orderHandler } from "./order-handler.ts";
 import { pinCas } from "./pinned-cas.ts";
 
-type Context = Pick<AgentContext, "files" | "settings" | "supervisor">;
+type Context = Pick<AgentContext, "files" | "settings" | "supervisor" | "describe">;
 type Pair = { readonly certificate: string; readonly key: string };
 
 const firstCertificatePollMs = 500;
 
 export function serveRollouts(context: Context): RunningTask {
-  const { files, settings, supervisor } = context;
+  const { files, settings, supervisor, describe } = context;
   const loadedFiles = digestsOf(findFlagFiles(settings.cluster.extraArgs));
-  const handler = orderHandler({ files, supervisor, name: settings.name, loadedFiles });
+  const handler = orderHandler({ files, supervisor, describe, name: settings.name, loadedFiles });
   let serving: { readonly tls: LivePair; readonly listener: HttpListener } | undefined;
   const close = async (): Promise<void> => {
     const listener = serving?.listener;

@@ -17,6 +17,10 @@ export const paths = {
   package: "/v1/package",
   prepare: "/v1/prepare",
   start: "/v1/start",
+  /** Lists the machine's processes with their roles. */
+  processes: "/v1/processes",
+  /** Kills one of them. */
+  kill: "/v1/kill",
 } as const;
 
 /** `digest`: the SHA-256 of the body. */
