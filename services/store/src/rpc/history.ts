@@ -52,9 +52,10 @@ export function historyService(node: StoreNode): RpcRegistration[] {
     }),
     unary(storepb.History.Scan, (request, context) => read(() => scan(callOf(request, context), request))),
     unary(storepb.History.Range, (request) => read(() => pastRange(node, request))),
-    unary(storepb.History.Status, async () =>
-      archive === undefined ? { archivedFrom: Math.max(state.compactedRevision, 0) } : archiveStatus(archive),
-    ),
+    unary(storepb.History.Status, async () => ({
+      ...(archive === undefined ? { archivedFrom: Math.max(state.compactedRevision, 0) } : archiveStatus(archive)),
+      lineageId: state.lineage.id,
+    })),
   ];
 }
 

@@ -1399,6 +1399,7 @@ export type HistoryStatusResponse = {
   readonly isCutBySize: boolean;
   readonly warnings: readonly string[];
   readonly jumps: readonly RevisionSpan[];
+  readonly lineageId: string;
 };
 
 export const HistoryStatusResponse = {
@@ -1460,6 +1461,10 @@ export const HistoryStatusResponse = {
       };
       }
     }
+    if (m.lineageId !== undefined && m.lineageId !== "") {
+      w.uint32(106);
+      w.string(m.lineageId);
+    }
   },
   encode(message: Init<HistoryStatusResponse>): Uint8Array {
     const w = new ByteWriter();
@@ -1479,6 +1484,7 @@ export const HistoryStatusResponse = {
     let isCutBySize: boolean = false;
     let warnings: string[] = [];
     let jumps: RevisionSpan[] = [];
+    let lineageId: string = "";
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -1530,11 +1536,15 @@ export const HistoryStatusResponse = {
           jumps.push(RevisionSpan.read(r.nested()));
           break;
         }
+        case 106: {
+          lineageId = r.string();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { hasArchive, archivedFrom, oldestTimeMs, archivedRevision, thinnedRevision, bytes, bytesMax, retentionMs, secretRetentionMs, isCutBySize, warnings, jumps };
+    return { hasArchive, archivedFrom, oldestTimeMs, archivedRevision, thinnedRevision, bytes, bytesMax, retentionMs, secretRetentionMs, isCutBySize, warnings, jumps, lineageId };
   },
   decode(bytes: Uint8Array): HistoryStatusResponse {
     return HistoryStatusResponse.read(new ByteReader(bytes));

@@ -5,7 +5,9 @@ import type { storepb } from "@keelson/wire";
 import type { CatchUp } from "./catch-up.ts";
 import type { MemberArchive } from "./member-archive.ts";
 
-export function archiveStatus(member: MemberArchive): storepb.HistoryStatusResponse {
+type ArchiveStatus = Omit<storepb.HistoryStatusResponse, "lineageId">;
+
+export function archiveStatus(member: MemberArchive): ArchiveStatus {
   const { archive, settings } = member.parts;
   const { horizon } = archive;
   const stated = (limit: number): number => (limit === Infinity ? 0 : Math.round(limit));
@@ -48,7 +50,7 @@ function holeWarning(catchUp: CatchUp, hole: RevisionRange): string | undefined 
 }
 
 export function registerArchiveMetrics(metrics: Metrics, member: MemberArchive): () => void {
-  const gauge = (name: string, help: string, read: (status: storepb.HistoryStatusResponse) => number) => ({
+  const gauge = (name: string, help: string, read: (status: ArchiveStatus) => number) => ({
     instrument: metrics.gauge(name, help),
     read,
   });
