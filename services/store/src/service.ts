@@ -58,6 +58,7 @@ import { kvService } from "./rpc/kv.ts";
 import { leaseService } from "./rpc/lease.ts";
 import { lockService } from "./rpc/lock.ts";
 import { maintenanceService } from "./rpc/maintenance.ts";
+import { sessionsService } from "./rpc/sessions.ts";
 import { StopSignal } from "./rpc/stop-signal.ts";
 import { watchService } from "./rpc/watch.ts";
 
@@ -254,6 +255,7 @@ function webHandlers(
 function services(node: StoreNode, stop: StopSignal, secrets: Secrets): RpcRegistration[] {
   return [
     ...kvService(node),
+    ...sessionsService(node),
     ...watchService(node, stop),
     ...leaseService(node, stop),
     ...clusterService(node),

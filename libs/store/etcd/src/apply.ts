@@ -12,6 +12,7 @@ import { encodeLease } from "./lease-store.ts";
 import { decodeProposal } from "./proposal.ts";
 import { revisionError } from "./range-request.ts";
 import { checkDeleteRange, checkLeaseGrant, checkPut, checkTxn } from "./request-checks.ts";
+import { resultsOf } from "./sessions/txn-outcome.ts";
 import type { StateInstance } from "./state-instance.ts";
 import { checkPath, checkPutState, decidePath, hasRanges, TxnRun } from "./txn.ts";
 
@@ -101,7 +102,11 @@ function* applyProposal(context: Context, proposal: storepb.Proposal): Steps<Out
   }
   if (proposal.put !== undefined) return applyPut(context, proposal.put);
   if (proposal.deleteRange !== undefined) return yield* applyDeleteRange(context, proposal.deleteRange);
-  if (proposal.txn !== undefined) return yield* applyTxn(context, proposal.txn);
+  if (proposal.txn !== undefined) {
+    const outcome = yield* applyTxn(context, proposal.txn);
+    if (proposal.sessionWrite !== undefined) recordOutcome(context, proposal.sessionWrite, outcome);
+    return outcome;
+  }
   if (proposal.compaction !== undefined) return applyCompaction(context, proposal.compaction);
   if (proposal.leaseGrant !== undefined) return applyLeaseGrant(context, proposal.leaseGrant);
   if (proposal.leaseRevoke !== undefined) return yield* applyLeaseRevoke(context, proposal.leaseRevoke);
@@ -110,6 +115,8 @@ function* applyProposal(context: Context, proposal: storepb.Proposal): Steps<Out
   if (proposal.alarm !== undefined) return applyAlarm(context, proposal.alarm);
   if (proposal.auth !== undefined) return applyAuth(context, proposal.auth);
   if (proposal.downgrade !== undefined) return applyDowngrade(context, proposal.downgrade);
+  if (proposal.withheld !== undefined) return answer({ op: "withheld", reason: proposal.withheld });
+  if (proposal.openSession !== undefined) context.state.sessions.open(proposal.openSession, context.clusterTimeMs);
   if (proposal.lineage !== undefined) context.state.lineage.set(proposal.lineage);
   return answer({ op: "none" });
 }
@@ -198,6 +205,16 @@ function* applyTxn(context: Context, request: etcdserverpb.TxnRequest): Steps<Ou
   const options = { mayPause: hasRanges(request) };
   const result = yield* transact(context, options, (txn) => runOf(context, txn).run(request, path));
   return answer({ op: "txn", message: result });
+}
+
+/** A transaction that its user was denied is not recorded, so that it can be repeated with a new token. */
+function recordOutcome({ state }: Context, write: storepb.SessionWrite, outcome: Outcome<ApplyResponse>): void {
+  state.sessions.record(write, {
+    sequence: write.sequence,
+    revision: state.store.revision,
+    results: outcome.ok && outcome.value.op === "txn" ? resultsOf(outcome.value.message) : [],
+    failure: outcome.ok ? undefined : outcome.error,
+  });
 }
 
 function applyCompaction(context: Context, request: etcdserverpb.CompactionRequest): Outcome<ApplyResponse> {

@@ -19,6 +19,7 @@ import type {
 import type { authpb, etcdserverpb, mvccpb, storepb } from "@keelson/wire";
 import type { DataFormat } from "./data-format.ts";
 import type { Permissions } from "./permissions.ts";
+import type { SessionView } from "./sessions/session-table.ts";
 
 /** An etcd error: the gRPC status and the full message text. */
 export interface EtcdError {
@@ -65,6 +66,8 @@ export type ApplyResponse =
   | { readonly op: "alarm"; readonly message: Init<etcdserverpb.AlarmResponse> }
   /** `event` is for the token provider. */
   | { readonly op: "auth"; readonly event: AuthEvent | undefined }
+  /** The leader kept a session's transaction out of the log; `reason` is a storepb.WithheldReason. */
+  | { readonly op: "withheld"; readonly reason: number }
   /** Time marks and entries that are not commands. */
   | { readonly op: "none" };
 
@@ -262,6 +265,7 @@ export interface StoreState {
   readonly leases: LeaseView;
   readonly alarms: readonly etcdserverpb.AlarmMember[];
   readonly auth: AuthView;
+  readonly sessions: SessionView;
   /** The version that the cluster prepares to be downgraded to. */
   readonly downgradeTarget: string | undefined;
   /** Which store this is, and which it was restored from. Its ID is empty until a proposal sets one. */

@@ -27,6 +27,7 @@ import { storepb } from "@keelson/wire";
 import type { StateDump } from "./contract.ts";
 import { allKeys } from "./key-range.ts";
 import { dumpPieceBytes } from "./limits.ts";
+import { isSessionRow } from "./sessions/session-table.ts";
 import type { StateInstance } from "./state-instance.ts";
 
 /** Version of the stream; a loader refuses others. */
@@ -56,7 +57,9 @@ export function dumpState(
       .map((lease) => ({ id: lease.id, ttlSeconds: lease.grantedTtlSeconds, deadlineMs: lease.deadlineMs })),
     heads: [...state.store.heads].map(([resource, at]) => ({ resource, revision: at })),
     alarms: state.alarms.all,
-    settings: [...state.store.tables.settings.range(emptyBytes, undefined)],
+    settings: [...state.store.tables.settings.range(emptyBytes, undefined)]
+      .filter((row) => !isSessionRow(row))
+      .concat(state.sessions.rows()),
   };
   const release = state.store.hold();
   const view = state.store.viewAt(meta.revision);

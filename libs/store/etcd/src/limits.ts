@@ -40,3 +40,9 @@ export const convertStepBytes = 8 * 1024 * 1024;
 
 /** A store's lineage names this many of the stores that it was restored from. */
 export const ancestorsMax = 100;
+
+/** A client session expires this long after it was opened, in cluster time. Clients open a new one much sooner. */
+export const sessionLifetimeMs = 300_000;
+/** Beyond this many sessions, or results of all their open transactions, the oldest sessions are dropped. */
+export const sessionsMax = 16_384;
+export const sessionResultsMax = 65_536;

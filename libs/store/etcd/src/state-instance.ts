@@ -1,4 +1,4 @@
-// One complete state: the MVCC, lease, alarm, auth, downgrade and lineage stores on one set of tables. The state machine owns
+// One complete state: the MVCC, lease, alarm, auth, downgrade, lineage and session stores on one set of tables. The state machine owns
 // the current one, and a loader fills a second one beside it.
 import type { OrderedStorage } from "@keelson/ports";
 import {
@@ -15,6 +15,7 @@ import { AuthStore } from "./auth-store.ts";
 import { DowngradeStore } from "./downgrade-store.ts";
 import { LeaseStore } from "./lease-store.ts";
 import { LineageStore } from "./lineage-store.ts";
+import { SessionTable } from "./sessions/session-table.ts";
 
 export interface StateInstance {
   readonly generation: Generation;
@@ -24,6 +25,7 @@ export interface StateInstance {
   readonly auth: AuthStore;
   readonly downgrade: DowngradeStore;
   readonly lineage: LineageStore;
+  readonly sessions: SessionTable;
 }
 
 export interface StateOptions {
@@ -44,6 +46,7 @@ export function openState(storage: OrderedStorage, generation: Generation, optio
     auth: new AuthStore(tables),
     downgrade: new DowngradeStore(tables),
     lineage: new LineageStore(tables),
+    sessions: new SessionTable(store),
   };
 }
 

@@ -58,6 +58,7 @@ import { hashSteps } from "./hash-kv.ts";
 import { convertStepBytes } from "./limits.ts";
 import { Pin, readTxnSteps } from "./pinned-revision.ts";
 import { answerRange, queryOf, revisionError } from "./range-request.ts";
+import type { SessionView } from "./sessions/session-table.ts";
 import { clearState, openState, otherGeneration, type StateInstance } from "./state-instance.ts";
 
 export interface StoreStateOptions {
@@ -142,6 +143,10 @@ class StateMachine implements StoreState, DeferredChanges {
     return this.#state.auth;
   }
 
+  get sessions(): SessionView {
+    return this.#state.sessions;
+  }
+
   get downgradeTarget(): string | undefined {
     return this.#state.downgrade.target;
   }
@@ -163,6 +168,7 @@ class StateMachine implements StoreState, DeferredChanges {
   settle(): void {
     assert(this.#broken === undefined, "no write failed before", { failure: this.#broken });
     this.#state.store.settle();
+    this.#state.sessions.settle();
   }
 
   applyStep(entries: readonly StateEntry[]): ApplyResult[] {

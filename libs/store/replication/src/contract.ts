@@ -11,7 +11,7 @@ export interface CommittedEntry {
   readonly index: LogIndex;
   readonly term: Term;
   readonly kind: "command" | "noop" | "membership";
-  /** What was proposed, followed by what the leader's `proposalStamp` returned. */
+  /** What the leader's `proposalFilter` made of the proposal, followed by what its `proposalStamp` returned. */
   readonly payload: Uint8Array;
   /** Whether this process proposed it, and so may wait for its outcome. */
   readonly own: boolean;
@@ -133,6 +133,8 @@ export interface RaftGroupOptions {
    * `onStatus` has reported that term.
    */
   readonly proposalStamp?: (term: number) => Uint8Array;
+  /** Returns the payload to append at `index` instead. Runs with `proposalStamp`; the append may still be refused. */
+  readonly proposalFilter?: (payload: Uint8Array, term: number, index: number) => Uint8Array;
   /** The disk failed, or the log is damaged: the process must exit, nothing may be retried. */
   readonly onFatal: (error: unknown) => void;
   /** The hash of the state machine at a revision, for peers' corruption checks; undefined when unavailable. */

@@ -350,8 +350,10 @@ export class RaftMember {
       const data = encodeProposal(mark, sequence, proposal.payload);
       result = this.raft.propose({ kind: "membership", data, change: toConfChange(change) });
     } else {
-      const stamp = this.#parts.options.proposalStamp?.(term);
-      result = this.raft.propose({ kind: "command", data: encodeProposal(mark, sequence, proposal.payload, stamp) });
+      const { proposalFilter, proposalStamp } = this.#parts.options;
+      const payload = proposalFilter?.(proposal.payload, term, this.raft.view().lastIndex + 1) ?? proposal.payload;
+      const stamp = proposalStamp?.(term);
+      result = this.raft.propose({ kind: "command", data: encodeProposal(mark, sequence, payload, stamp) });
     }
     switch (result.kind) {
       case "appended":

@@ -110,3 +110,6 @@ export const leaseRoundWaitMs = 100;
 
 /** How often a member of a store without an ID looks for a leader, to propose one. */
 export const lineageIdRetryMs = 50;
+
+/** How often a member offers a session's transaction to a leader that cannot decide on it yet. Then the client retries. */
+export const sessionOffersMax = 4;

@@ -2,6 +2,7 @@
 // else. Start order: the state, the loops that the state machine calls, the Raft group, then whatever needs the group.
 // `stop` transfers leadership before it closes anything.
 import { clusterTimeStamp, openStoreState, type DataFormat, type ApplyResult, type StoreState } from "@keelson/etcd";
+import { DuplicateFilter } from "@keelson/etcd/internal";
 import type { HistoryIndexKind, StepSize } from "@keelson/mvcc";
 import type { Clock, Compression, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
 import type { Init } from "@keelson/base";
@@ -194,6 +195,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       for (const listener of appliedListeners) listener();
     },
   });
+  const duplicates = new DuplicateFilter(state);
   const group = await createRaftGroup({
     clock,
     scope,
@@ -204,6 +206,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     transport: options.transport,
     config: raft,
     proposalStamp: (leads) => clusterTimeStamp(time.stamp(leads)),
+    proposalFilter: (payload, leads, index) => duplicates.filter(payload, leads, index),
     onFatal: options.onFatal,
     stateHash: (revision) => state.openRevision(revision)?.stateHash,
     ...(options.onRemoved === undefined ? {} : { onRemoved: options.onRemoved }),

@@ -13,10 +13,11 @@ import { isReadOnlyTxn } from "@keelson/etcd";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import type { LaneTicket } from "../member/admission/fair-lane.ts";
 import type { StoreNode } from "../member/store-node.ts";
-import { etcdserverpb, v3electionpb, v3lockpb } from "@keelson/wire";
+import { etcdserverpb, storepb, v3electionpb, v3lockpb } from "@keelson/wire";
 
 import { isDenial, isRead, authorizedMessages, serveAuthorized } from "./authorization.ts";
 import { RpcMetrics } from "./rpc-metrics.ts";
+import { sessionTxnOf } from "./sessions.ts";
 import { SlowRequests } from "./slow-requests.ts";
 
 /** RPCs that a learner answers; everything else is refused on it. */
@@ -36,7 +37,10 @@ const { Campaign, Proclaim, Resign } = v3electionpb.Election;
 const corruptPaths: ReadonlySet<string> = new Set(
   [KV.Put, KV.DeleteRange, KV.Txn, KV.Compact, Lease.LeaseGrant, Lease.LeaseRevoke, Campaign, Proclaim, Resign]
     .map(({ path }) => path)
-    .concat(Object.values(v3lockpb.Lock).map(({ path }) => path)),
+    .concat(
+      Object.values(v3lockpb.Lock).map(({ path }) => path),
+      storepb.Sessions.Txn.path,
+    ),
 );
 
 export type GuardOptions = {
@@ -148,6 +152,7 @@ function awaitedLeader(node: StoreNode, { metadata }: RpcCallContext): Promise<v
 }
 
 function isReadOnly(path: string, request: unknown): boolean {
+  if (path === storepb.Sessions.Txn.path) return isReadOnlyTxn(sessionTxnOf(request as storepb.SessionTxnRequest));
   return path === KV.Txn.path && isReadOnlyTxn(request as etcdserverpb.TxnRequest);
 }
 

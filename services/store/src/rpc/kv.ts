@@ -61,16 +61,7 @@ export function kvService(node: StoreNode): RpcRegistration[] {
     }),
     unary(KV.Txn, async (request, context) => {
       refuse(checkTxn(request, limits));
-      if (isReadOnlyTxn(request)) {
-        if (!isSerializableTxn(request)) await node.barrier.wait();
-        const header = node.headers.at();
-        const steps = state.readTxnSteps(request);
-        let step = steps.next();
-        for (; step.done !== true; step = steps.next()) await admission.turns.next();
-        const message = valueOf(step.value);
-        refuseOutdated(node, context);
-        return TxnResponse.encode({ ...message, header });
-      }
+      if (isReadOnlyTxn(request)) return readTxn(node, request, context);
       const actor = node.tokens.of(context);
       const result = await traced(node, context, "store.txn", (cause) =>
         txnGrows(request)
@@ -95,14 +86,30 @@ export function kvService(node: StoreNode): RpcRegistration[] {
   ];
 }
 
+/** The encoded response to a transaction without writes. */
+export async function readTxn(
+  node: StoreNode,
+  request: etcdserverpb.TxnRequest,
+  context: RpcCallContext,
+): Promise<Uint8Array> {
+  if (!isSerializableTxn(request)) await node.barrier.wait();
+  const header = node.headers.at();
+  const steps = node.state.readTxnSteps(request);
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) await node.admission.turns.next();
+  const message = valueOf(step.value);
+  refuseOutdated(node, context);
+  return TxnResponse.encode({ ...message, header });
+}
+
 /** Discards a read during which users or roles changed, because it may now be forbidden. */
-function refuseOutdated(node: StoreNode, context: RpcCallContext): void {
+export function refuseOutdated(node: StoreNode, context: RpcCallContext): void {
   const { auth } = node.state;
   if (auth.enabled && node.tokens.of(context).revision !== auth.revision) refuse(etcdErrors.authOldRevision);
 }
 
 /** Runs a write under a span of the trace it belongs to, with its cause. */
-function traced<T>(
+export function traced<T>(
   node: StoreNode,
   context: RpcCallContext,
   name: string,
@@ -131,7 +138,7 @@ async function inSpan<T>(
 }
 
 /** True when any branch puts. A transaction that only deletes is allowed when the quota is exceeded. */
-function txnGrows(txn: etcdserverpb.TxnRequest): boolean {
+export function txnGrows(txn: etcdserverpb.TxnRequest): boolean {
   return txn.success.some(grows) || txn.failure.some(grows);
 }
 

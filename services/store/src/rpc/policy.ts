@@ -16,6 +16,7 @@ import {
 import type { RpcMethod } from "@keelson/ports";
 import { etcdserverpb, healthpb, storepb, v3electionpb, v3lockpb } from "@keelson/wire";
 import { claimRange } from "./recipe.ts";
+import { sessionTxnOf } from "./sessions.ts";
 
 export type Policy =
   /** No authentication required. */
@@ -57,7 +58,7 @@ function checked<Request, Response>(
 }
 
 fixed(open, Auth.AuthStatus, Auth.Authenticate, healthpb.Health.Check, healthpb.Health.Watch);
-fixed(user, Maintenance.Status, Cluster.MemberList, Lease.LeaseGrant);
+fixed(user, Maintenance.Status, Cluster.MemberList, Lease.LeaseGrant, storepb.Sessions.Open);
 fixed(root, Cluster.MemberAdd, Cluster.MemberRemove, Cluster.MemberUpdate, Cluster.MemberPromote, KV.Compact);
 fixed(root, Maintenance.Defragment, Maintenance.Hash, Maintenance.HashKV, Maintenance.Snapshot);
 fixed(root, Maintenance.MoveLeader, Maintenance.Downgrade);
@@ -73,6 +74,7 @@ checked(KV.RangeStream, "read", mayRead);
 checked(KV.Put, "write", mayPut);
 checked(KV.DeleteRange, "write", mayDelete);
 checked(KV.Txn, "write", mayTransact);
+checked(storepb.Sessions.Txn, "write", (authContext, request) => mayTransact(authContext, sessionTxnOf(request)));
 checked(Lease.LeaseRevoke, "write", (authContext, { ID }) => mayUseLease(authContext, ID));
 checked(Lease.LeaseKeepAlive, "write", (authContext, { ID }) => mayUseLease(authContext, ID));
 checked(Lease.LeaseTimeToLive, "read", (authContext, { ID, keys }) =>

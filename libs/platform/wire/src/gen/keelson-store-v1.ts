@@ -4,7 +4,7 @@ import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import { Event, KeyValue } from "./mvccpb.ts";
-import { AlarmMember, AlarmRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserDeleteRequest, AuthUserGrantRoleRequest, AuthUserRevokeRoleRequest, CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, TxnRequest } from "./etcdserverpb.ts";
+import { AlarmMember, AlarmRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserDeleteRequest, AuthUserGrantRoleRequest, AuthUserRevokeRoleRequest, CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, TxnRequest, TxnResponse } from "./etcdserverpb.ts";
 import { Permission } from "./authpb.ts";
 
 export type SegmentListRequest = {
@@ -1599,10 +1599,274 @@ export const RevisionSpan = {
 };
 
 
+export type OpenSessionRequest = {
+
+};
+
+export const OpenSessionRequest = {
+  write(_m: Init<OpenSessionRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<OpenSessionRequest>): Uint8Array {
+    const w = new ByteWriter();
+    OpenSessionRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): OpenSessionRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): OpenSessionRequest {
+    return OpenSessionRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type OpenSessionResponse = {
+  readonly session: number;
+};
+
+export const OpenSessionResponse = {
+  write(m: Init<OpenSessionResponse>, w: ByteWriter): void {
+    if (m.session !== undefined && m.session !== 0) {
+      w.uint32(8);
+      w.int64(m.session);
+    }
+  },
+  encode(message: Init<OpenSessionResponse>): Uint8Array {
+    const w = new ByteWriter();
+    OpenSessionResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): OpenSessionResponse {
+    let session: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          session = r.uint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { session };
+  },
+  decode(bytes: Uint8Array): OpenSessionResponse {
+    return OpenSessionResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SessionTxnRequest = {
+  readonly session: number;
+  readonly sequence: number;
+  readonly lowestOpen: number;
+  readonly txn: TxnRequest | undefined;
+};
+
+export const SessionTxnRequest = {
+  write(m: Init<SessionTxnRequest>, w: ByteWriter): void {
+    if (m.session !== undefined && m.session !== 0) {
+      w.uint32(8);
+      w.int64(m.session);
+    }
+    if (m.sequence !== undefined && m.sequence !== 0) {
+      w.uint32(16);
+      w.int64(m.sequence);
+    }
+    if (m.lowestOpen !== undefined && m.lowestOpen !== 0) {
+      w.uint32(24);
+      w.int64(m.lowestOpen);
+    }
+    if (m.txn !== undefined) {
+      w.uint32(34);
+      if (m.txn instanceof Uint8Array) w.bytes(m.txn);
+      else {
+        const start = w.open();
+        TxnRequest.write(m.txn, w);
+        w.close(start);
+      };
+    }
+  },
+  encode(message: Init<SessionTxnRequest>): Uint8Array {
+    const w = new ByteWriter();
+    SessionTxnRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SessionTxnRequest {
+    let session: number = 0;
+    let sequence: number = 0;
+    let lowestOpen: number = 0;
+    let txn: TxnRequest | undefined = undefined;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          session = r.uint64();
+          break;
+        }
+        case 16: {
+          sequence = r.uint64();
+          break;
+        }
+        case 24: {
+          lowestOpen = r.uint64();
+          break;
+        }
+        case 34: {
+          txn = TxnRequest.read(r.nested());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { session, sequence, lowestOpen, txn };
+  },
+  decode(bytes: Uint8Array): SessionTxnRequest {
+    return SessionTxnRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SessionTxnResponse = {
+  readonly txn: TxnResponse | undefined;
+  readonly failure: TxnFailure | undefined;
+  readonly forgotten: boolean | undefined;
+};
+
+export const SessionTxnResponse = {
+  write(m: Init<SessionTxnResponse>, w: ByteWriter): void {
+    if (m.txn !== undefined) {
+      w.uint32(10);
+      if (m.txn instanceof Uint8Array) w.bytes(m.txn);
+      else {
+        const start = w.open();
+        TxnResponse.write(m.txn, w);
+        w.close(start);
+      };
+    }
+    if (m.failure !== undefined) {
+      w.uint32(18);
+      if (m.failure instanceof Uint8Array) w.bytes(m.failure);
+      else {
+        const start = w.open();
+        TxnFailure.write(m.failure, w);
+        w.close(start);
+      };
+    }
+    if (m.forgotten !== undefined) {
+      w.uint32(24);
+      w.bool(m.forgotten);
+    }
+  },
+  encode(message: Init<SessionTxnResponse>): Uint8Array {
+    const w = new ByteWriter();
+    SessionTxnResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SessionTxnResponse {
+    let txn: TxnResponse | undefined = undefined;
+    let failure: TxnFailure | undefined = undefined;
+    let forgotten: boolean | undefined = undefined;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          txn = TxnResponse.read(r.nested());
+          failure = undefined;
+          forgotten = undefined;
+          break;
+        }
+        case 18: {
+          failure = TxnFailure.read(r.nested());
+          txn = undefined;
+          forgotten = undefined;
+          break;
+        }
+        case 24: {
+          forgotten = r.bool();
+          txn = undefined;
+          failure = undefined;
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { txn, failure, forgotten };
+  },
+  decode(bytes: Uint8Array): SessionTxnResponse {
+    return SessionTxnResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type TxnFailure = {
+  readonly code: number;
+  readonly text: string;
+};
+
+export const TxnFailure = {
+  write(m: Init<TxnFailure>, w: ByteWriter): void {
+    if (m.code !== undefined && m.code !== 0) {
+      w.uint32(8);
+      w.uint32(m.code);
+    }
+    if (m.text !== undefined && m.text !== "") {
+      w.uint32(18);
+      w.string(m.text);
+    }
+  },
+  encode(message: Init<TxnFailure>): Uint8Array {
+    const w = new ByteWriter();
+    TxnFailure.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): TxnFailure {
+    let code: number = 0;
+    let text: string = "";
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          code = r.uint32();
+          break;
+        }
+        case 18: {
+          text = r.string();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { code, text };
+  },
+  decode(bytes: Uint8Array): TxnFailure {
+    return TxnFailure.read(new ByteReader(bytes));
+  },
+};
+
+
 export type Proposal = {
   readonly clusterTimeMs: number;
   readonly cause: Uint8Array;
   readonly actor: Actor | undefined;
+  readonly sessionWrite: SessionWrite | undefined;
+  readonly offer: SessionOffer | undefined;
+  readonly withheld: number | undefined;
+  readonly openSession: SessionOwner | undefined;
   readonly put: PutRequest | undefined;
   readonly deleteRange: DeleteRangeRequest | undefined;
   readonly txn: TxnRequest | undefined;
@@ -1634,6 +1898,37 @@ export const Proposal = {
       else {
         const start = w.open();
         Actor.write(m.actor, w);
+        w.close(start);
+      };
+    }
+    if (m.sessionWrite !== undefined) {
+      w.uint32(42);
+      if (m.sessionWrite instanceof Uint8Array) w.bytes(m.sessionWrite);
+      else {
+        const start = w.open();
+        SessionWrite.write(m.sessionWrite, w);
+        w.close(start);
+      };
+    }
+    if (m.offer !== undefined) {
+      w.uint32(50);
+      if (m.offer instanceof Uint8Array) w.bytes(m.offer);
+      else {
+        const start = w.open();
+        SessionOffer.write(m.offer, w);
+        w.close(start);
+      };
+    }
+    if (m.withheld !== undefined) {
+      w.uint32(56);
+      w.int32(m.withheld);
+    }
+    if (m.openSession !== undefined) {
+      w.uint32(66);
+      if (m.openSession instanceof Uint8Array) w.bytes(m.openSession);
+      else {
+        const start = w.open();
+        SessionOwner.write(m.openSession, w);
         w.close(start);
       };
     }
@@ -1764,6 +2059,10 @@ export const Proposal = {
     let clusterTimeMs: number = 0;
     let cause: Uint8Array = emptyBytes;
     let actor: Actor | undefined = undefined;
+    let sessionWrite: SessionWrite | undefined = undefined;
+    let offer: SessionOffer | undefined = undefined;
+    let withheld: number | undefined = undefined;
+    let openSession: SessionOwner | undefined = undefined;
     let put: PutRequest | undefined = undefined;
     let deleteRange: DeleteRangeRequest | undefined = undefined;
     let txn: TxnRequest | undefined = undefined;
@@ -1792,8 +2091,72 @@ export const Proposal = {
           actor = Actor.read(r.nested());
           break;
         }
+        case 42: {
+          sessionWrite = SessionWrite.read(r.nested());
+          break;
+        }
+        case 50: {
+          offer = SessionOffer.read(r.nested());
+          withheld = undefined;
+          openSession = undefined;
+          put = undefined;
+          deleteRange = undefined;
+          txn = undefined;
+          compaction = undefined;
+          leaseGrant = undefined;
+          leaseRevoke = undefined;
+          leaseRenew = undefined;
+          leaseExpire = undefined;
+          alarm = undefined;
+          timeMark = undefined;
+          auth = undefined;
+          downgrade = undefined;
+          lineage = undefined;
+          break;
+        }
+        case 56: {
+          withheld = r.int32();
+          offer = undefined;
+          openSession = undefined;
+          put = undefined;
+          deleteRange = undefined;
+          txn = undefined;
+          compaction = undefined;
+          leaseGrant = undefined;
+          leaseRevoke = undefined;
+          leaseRenew = undefined;
+          leaseExpire = undefined;
+          alarm = undefined;
+          timeMark = undefined;
+          auth = undefined;
+          downgrade = undefined;
+          lineage = undefined;
+          break;
+        }
+        case 66: {
+          openSession = SessionOwner.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          put = undefined;
+          deleteRange = undefined;
+          txn = undefined;
+          compaction = undefined;
+          leaseGrant = undefined;
+          leaseRevoke = undefined;
+          leaseRenew = undefined;
+          leaseExpire = undefined;
+          alarm = undefined;
+          timeMark = undefined;
+          auth = undefined;
+          downgrade = undefined;
+          lineage = undefined;
+          break;
+        }
         case 82: {
           put = PutRequest.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           deleteRange = undefined;
           txn = undefined;
           compaction = undefined;
@@ -1810,6 +2173,9 @@ export const Proposal = {
         }
         case 90: {
           deleteRange = DeleteRangeRequest.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           txn = undefined;
           compaction = undefined;
@@ -1826,6 +2192,9 @@ export const Proposal = {
         }
         case 98: {
           txn = TxnRequest.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           compaction = undefined;
@@ -1842,6 +2211,9 @@ export const Proposal = {
         }
         case 106: {
           compaction = CompactionRequest.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -1858,6 +2230,9 @@ export const Proposal = {
         }
         case 114: {
           leaseGrant = LeaseGrantRequest.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -1874,6 +2249,9 @@ export const Proposal = {
         }
         case 122: {
           leaseRevoke = LeaseRevokeRequest.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -1890,6 +2268,9 @@ export const Proposal = {
         }
         case 130: {
           leaseRenew = LeaseRenew.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -1906,6 +2287,9 @@ export const Proposal = {
         }
         case 138: {
           leaseExpire = LeaseExpire.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -1922,6 +2306,9 @@ export const Proposal = {
         }
         case 146: {
           alarm = AlarmRequest.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -1938,6 +2325,9 @@ export const Proposal = {
         }
         case 154: {
           timeMark = TimeMark.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -1954,6 +2344,9 @@ export const Proposal = {
         }
         case 162: {
           auth = AuthChange.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -1970,6 +2363,9 @@ export const Proposal = {
         }
         case 170: {
           downgrade = DowngradeChange.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -1986,6 +2382,9 @@ export const Proposal = {
         }
         case 178: {
           lineage = Lineage.read(r.nested());
+          offer = undefined;
+          withheld = undefined;
+          openSession = undefined;
           put = undefined;
           deleteRange = undefined;
           txn = undefined;
@@ -2004,10 +2403,346 @@ export const Proposal = {
           r.skip(key);
       }
     }
-    return { clusterTimeMs, cause, actor, put, deleteRange, txn, compaction, leaseGrant, leaseRevoke, leaseRenew, leaseExpire, alarm, timeMark, auth, downgrade, lineage };
+    return { clusterTimeMs, cause, actor, sessionWrite, offer, withheld, openSession, put, deleteRange, txn, compaction, leaseGrant, leaseRevoke, leaseRenew, leaseExpire, alarm, timeMark, auth, downgrade, lineage };
   },
   decode(bytes: Uint8Array): Proposal {
     return Proposal.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SessionOwner = {
+  readonly id: number;
+  readonly user: string;
+};
+
+export const SessionOwner = {
+  write(m: Init<SessionOwner>, w: ByteWriter): void {
+    if (m.id !== undefined && m.id !== 0) {
+      w.uint32(8);
+      w.int64(m.id);
+    }
+    if (m.user !== undefined && m.user !== "") {
+      w.uint32(18);
+      w.string(m.user);
+    }
+  },
+  encode(message: Init<SessionOwner>): Uint8Array {
+    const w = new ByteWriter();
+    SessionOwner.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SessionOwner {
+    let id: number = 0;
+    let user: string = "";
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          id = r.uint64();
+          break;
+        }
+        case 18: {
+          user = r.string();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { id, user };
+  },
+  decode(bytes: Uint8Array): SessionOwner {
+    return SessionOwner.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SessionWrite = {
+  readonly session: number;
+  readonly sequence: number;
+  readonly lowestOpen: number;
+  readonly user: string;
+};
+
+export const SessionWrite = {
+  write(m: Init<SessionWrite>, w: ByteWriter): void {
+    if (m.session !== undefined && m.session !== 0) {
+      w.uint32(8);
+      w.int64(m.session);
+    }
+    if (m.sequence !== undefined && m.sequence !== 0) {
+      w.uint32(16);
+      w.int64(m.sequence);
+    }
+    if (m.lowestOpen !== undefined && m.lowestOpen !== 0) {
+      w.uint32(24);
+      w.int64(m.lowestOpen);
+    }
+    if (m.user !== undefined && m.user !== "") {
+      w.uint32(34);
+      w.string(m.user);
+    }
+  },
+  encode(message: Init<SessionWrite>): Uint8Array {
+    const w = new ByteWriter();
+    SessionWrite.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SessionWrite {
+    let session: number = 0;
+    let sequence: number = 0;
+    let lowestOpen: number = 0;
+    let user: string = "";
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          session = r.uint64();
+          break;
+        }
+        case 16: {
+          sequence = r.uint64();
+          break;
+        }
+        case 24: {
+          lowestOpen = r.uint64();
+          break;
+        }
+        case 34: {
+          user = r.string();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { session, sequence, lowestOpen, user };
+  },
+  decode(bytes: Uint8Array): SessionWrite {
+    return SessionWrite.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SessionOffer = {
+  readonly write: SessionWrite | undefined;
+  readonly proposal: Uint8Array;
+};
+
+export const SessionOffer = {
+  write(m: Init<SessionOffer>, w: ByteWriter): void {
+    if (m.write !== undefined) {
+      w.uint32(10);
+      if (m.write instanceof Uint8Array) w.bytes(m.write);
+      else {
+        const start = w.open();
+        SessionWrite.write(m.write, w);
+        w.close(start);
+      };
+    }
+    if (m.proposal !== undefined && m.proposal.length > 0) {
+      w.uint32(18);
+      w.bytes(m.proposal);
+    }
+  },
+  encode(message: Init<SessionOffer>): Uint8Array {
+    const w = new ByteWriter();
+    SessionOffer.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SessionOffer {
+    let write: SessionWrite | undefined = undefined;
+    let proposal: Uint8Array = emptyBytes;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          write = SessionWrite.read(r.nested());
+          break;
+        }
+        case 18: {
+          proposal = r.bytes();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { write, proposal };
+  },
+  decode(bytes: Uint8Array): SessionOffer {
+    return SessionOffer.read(new ByteReader(bytes));
+  },
+};
+
+
+export const WithheldReason = {
+  LEADER_BEHIND: 0,
+  DUPLICATE: 1,
+  FORGOTTEN: 2,
+} as const;
+
+
+export type SessionRow = {
+  readonly id: number;
+  readonly user: string;
+  readonly openedMs: number;
+  readonly lowestOpen: number;
+  readonly outcomes: readonly TxnOutcome[];
+};
+
+export const SessionRow = {
+  write(m: Init<SessionRow>, w: ByteWriter): void {
+    if (m.id !== undefined && m.id !== 0) {
+      w.uint32(8);
+      w.int64(m.id);
+    }
+    if (m.user !== undefined && m.user !== "") {
+      w.uint32(18);
+      w.string(m.user);
+    }
+    if (m.openedMs !== undefined && m.openedMs !== 0) {
+      w.uint32(24);
+      w.int64(m.openedMs);
+    }
+    if (m.lowestOpen !== undefined && m.lowestOpen !== 0) {
+      w.uint32(32);
+      w.int64(m.lowestOpen);
+    }
+    if (m.outcomes !== undefined) {
+      for (const item of m.outcomes) {
+        w.uint32(42);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        TxnOutcome.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<SessionRow>): Uint8Array {
+    const w = new ByteWriter();
+    SessionRow.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SessionRow {
+    let id: number = 0;
+    let user: string = "";
+    let openedMs: number = 0;
+    let lowestOpen: number = 0;
+    let outcomes: TxnOutcome[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          id = r.uint64();
+          break;
+        }
+        case 18: {
+          user = r.string();
+          break;
+        }
+        case 24: {
+          openedMs = r.int64();
+          break;
+        }
+        case 32: {
+          lowestOpen = r.uint64();
+          break;
+        }
+        case 42: {
+          outcomes.push(TxnOutcome.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { id, user, openedMs, lowestOpen, outcomes };
+  },
+  decode(bytes: Uint8Array): SessionRow {
+    return SessionRow.read(new ByteReader(bytes));
+  },
+};
+
+
+export type TxnOutcome = {
+  readonly sequence: number;
+  readonly revision: number;
+  readonly results: readonly number[];
+  readonly failure: TxnFailure | undefined;
+};
+
+export const TxnOutcome = {
+  write(m: Init<TxnOutcome>, w: ByteWriter): void {
+    if (m.sequence !== undefined && m.sequence !== 0) {
+      w.uint32(8);
+      w.int64(m.sequence);
+    }
+    if (m.revision !== undefined && m.revision !== 0) {
+      w.uint32(16);
+      w.int64(m.revision);
+    }
+    if (m.results !== undefined && m.results.length > 0) {
+      w.uint32(26);
+      const packed = w.open();
+      for (const item of m.results) w.int64(item);
+      w.close(packed);
+    }
+    if (m.failure !== undefined) {
+      w.uint32(34);
+      if (m.failure instanceof Uint8Array) w.bytes(m.failure);
+      else {
+        const start = w.open();
+        TxnFailure.write(m.failure, w);
+        w.close(start);
+      };
+    }
+  },
+  encode(message: Init<TxnOutcome>): Uint8Array {
+    const w = new ByteWriter();
+    TxnOutcome.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): TxnOutcome {
+    let sequence: number = 0;
+    let revision: number = 0;
+    let results: number[] = [];
+    let failure: TxnFailure | undefined = undefined;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          sequence = r.uint64();
+          break;
+        }
+        case 16: {
+          revision = r.int64();
+          break;
+        }
+        case 24: {
+          results.push(r.uint64());
+          break;
+        }
+        case 26: {
+          const packed = r.nested();
+          while (!packed.done) results.push(packed.uint64());
+          break;
+        }
+        case 34: {
+          failure = TxnFailure.read(r.nested());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { sequence, revision, results, failure };
+  },
+  decode(bytes: Uint8Array): TxnOutcome {
+    return TxnOutcome.read(new ByteReader(bytes));
   },
 };
 
@@ -3453,4 +4188,26 @@ export const History = {
     encodeResponse: HistoryStatusResponse.encode,
     decodeResponse: HistoryStatusResponse.decode,
   } satisfies RpcMethod<HistoryStatusRequest, HistoryStatusResponse> as RpcMethod<HistoryStatusRequest, HistoryStatusResponse>,
+};
+
+
+export const Sessions = {
+  Open: {
+    path: "/keelson.store.v1.Sessions/Open",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: OpenSessionRequest.encode,
+    decodeRequest: OpenSessionRequest.decode,
+    encodeResponse: OpenSessionResponse.encode,
+    decodeResponse: OpenSessionResponse.decode,
+  } satisfies RpcMethod<OpenSessionRequest, OpenSessionResponse> as RpcMethod<OpenSessionRequest, OpenSessionResponse>,
+  Txn: {
+    path: "/keelson.store.v1.Sessions/Txn",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: SessionTxnRequest.encode,
+    decodeRequest: SessionTxnRequest.decode,
+    encodeResponse: SessionTxnResponse.encode,
+    decodeResponse: SessionTxnResponse.decode,
+  } satisfies RpcMethod<SessionTxnRequest, SessionTxnResponse> as RpcMethod<SessionTxnRequest, SessionTxnResponse>,
 };

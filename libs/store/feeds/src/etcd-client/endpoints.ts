@@ -1,7 +1,7 @@
 // Failover between the endpoints of one store. A call goes to the current endpoint, and moves to the next if that one
 // is unavailable or stuck, until its time budget is spent. The first endpoint is the nearest, and is preferred again
-// once it recovers. Reads can always be retried; the caller must make writes idempotent through their compare.
-import { AppError, messageOf, must, nextBackoffMs } from "@keelson/base";
+// once it recovers. A call that is safe to repeat does not wait that long: it also goes to a member that responds.
+import { AppError, DecayingPeak, messageOf, must, nextBackoffMs } from "@keelson/base";
 import {
   type Clock,
   type NetProbe,
@@ -10,12 +10,23 @@ import {
   RpcError,
   rpcStatus,
   type Telemetry,
+  type Timer,
   type TlsMaterial,
 } from "@keelson/ports";
 import { MemberHealth } from "../members/member-health.ts";
 import { commits, serves } from "../members/serves.ts";
 import { FailureDetector, type MemberFailure } from "./failure-detector.ts";
-import { backoffMaxMs, backoffMinMs, callBudgetMs, callTimeoutMs } from "./limits.ts";
+import { HedgedCall } from "./hedged-call.ts";
+import {
+  backoffMaxMs,
+  backoffMinMs,
+  bypassMarginMs,
+  callBudgetMs,
+  callTimeoutMs,
+  latencyHalfLifeMs,
+  resendMs,
+  stuckLatencyFactor,
+} from "./limits.ts";
 
 export type EndpointsOptions = {
   readonly rpcClient: RpcClient;
@@ -51,6 +62,10 @@ export class Endpoints {
   #members: readonly Member[];
   /** Health of the first endpoint. */
   readonly #health = new MemberHealth();
+  /** The pending repeatable calls, each with the channel of its latest attempt. */
+  readonly #repeatable = new Map<Pick<HedgedCall<unknown>, "sendCopy">, RpcChannel>();
+  /** The latency of the attempts that decided repeatable writes. */
+  readonly #writeLatency = new DecayingPeak(latencyHalfLifeMs);
   #current = 0;
   #closed = false;
 
@@ -118,8 +133,10 @@ export class Endpoints {
   }
 
   /** Retries `attempt` until it succeeds; throws AppError `store.*`. */
-  async call<T>(attempt: (channel: RpcChannel, state: Attempt) => Promise<T>): Promise<T> {
-    const calledMs = this.#clock.monoMs();
+  async call<T>(
+    attempt: (channel: RpcChannel, state: Attempt) => Promise<T>,
+    calledMs = this.#clock.monoMs(),
+  ): Promise<T> {
     const deadline = calledMs + callBudgetMs;
     let ambiguous = false;
     let backoff = backoffMinMs;
@@ -152,6 +169,66 @@ export class Endpoints {
     }
   }
 
+  /**
+   * Like `call`, but attempts may overlap, and `ambiguous` does not cover them all. Another one starts when the member
+   * is bypassed, and for a write also when its response is overdue. A read may be slow just because it is large.
+   */
+  async callRepeatable<T>(
+    attempt: (channel: RpcChannel, state: Attempt) => Promise<T>,
+    kind: "read" | "write",
+  ): Promise<T> {
+    const clock = this.#clock;
+    const calledMs = clock.monoMs();
+    let timer: Timer | undefined;
+    let overdueMs = Math.max(resendMs, stuckLatencyFactor * this.#writeLatency.at(calledMs));
+    const resend = (): void => {
+      overdueMs *= 2;
+      hedged.sendCopy();
+    };
+    const tracked = async (channel: RpcChannel, state: Attempt): Promise<T> => {
+      if (hedged.isSettled) throw new AppError("store.failed", "another attempt has ended the call");
+      this.#repeatable.set(hedged, channel);
+      // Each attempt restarts the timer, so a store that refuses requests does not get more of them.
+      timer?.cancel();
+      if (kind === "write") timer = clock.after(overdueMs, resend);
+      const sentMs = clock.monoMs();
+      const response = await attempt(channel, state);
+      const nowMs = clock.monoMs();
+      if (kind === "write" && !hedged.isSettled) this.#writeLatency.record(nowMs - sentMs, nowMs);
+      return response;
+    };
+    const hedged: HedgedCall<T> = new HedgedCall(() => this.call(tracked, calledMs), kind);
+    hedged.sendCopy();
+    try {
+      return await hedged.result;
+    } finally {
+      timer?.cancel();
+      this.#repeatable.delete(hedged);
+    }
+  }
+
+  /**
+   * If another member serves and the silent one does not, sends new and repeatable calls there. The connection stays
+   * open, so other writes keep waiting for their outcome.
+   */
+  async #bypass(silent: Member): Promise<void> {
+    const { channel } = silent;
+    const waiting = () => [...this.#repeatable].filter(([, sentTo]) => sentTo === channel);
+    const others = this.#members.filter((other) => other !== silent);
+    if (others.length === 0 || waiting().length === 0) return;
+    const own = serves(channel);
+    const serving = await firstServing(others);
+    if (serving === undefined) return;
+    const margin = new Promise<boolean>((resolve) => void this.#clock.after(bypassMarginMs, () => resolve(false)));
+    if ((await Promise.race([own, margin])) || this.#closed || !this.#members.includes(serving)) return;
+    if (this.#at(this.#current) === silent) {
+      this.#tell("bypassed a store endpoint that does not respond", silent);
+      this.leave(this.#current);
+      this.#current = this.#members.indexOf(serving);
+    }
+    for (const [call] of waiting()) call.sendCopy();
+  }
+
   #at(index: number): Member {
     return must(this.#members[index], "the endpoint exists");
   }
@@ -162,6 +239,7 @@ export class Endpoints {
       clock: this.#clock,
       isReachable: async (timeoutMs) => (await probe?.probe(bareAddress(endpoint), timeoutMs)) !== "silent",
       isAnotherBetter: (latencyMs) => this.#isAnotherBetter(member, latencyMs),
+      onSilence: () => void this.#bypass(member),
       onFailure: (failure) => this.#cut(member, failure),
     });
     const member: Member = { endpoint, channel: this.#connect(endpoint), detector };
@@ -202,6 +280,15 @@ export class Endpoints {
   }
 }
 
+function firstServing(members: readonly Member[]): Promise<Member | undefined> {
+  return new Promise((resolve) => {
+    const probes = members.map(async (member) => {
+      if (await serves(member.channel)) resolve(member);
+    });
+    void Promise.all(probes).then(() => resolve(undefined));
+  });
+}
+
 /** etcd's errors for compacted and future revisions, which differ only in their text on the wire. */
 export const compactedText = "etcdserver: mvcc: required revision has been compacted";
 export const futureRevisionText = "etcdserver: mvcc: required revision is a future revision";
@@ -223,6 +310,10 @@ function asAmbiguous(failure: AppError): AppError {
 /** False if the request was never sent, or was rejected before anything was proposed. */
 export function mayHaveEffect(error: unknown): boolean {
   return !(error instanceof RpcError && (error.unsent || refusedTexts.has(error.message) || isTooLarge(error)));
+}
+
+export function isUnimplemented(error: unknown): boolean {
+  return error instanceof RpcError && error.status === rpcStatus.unimplemented;
 }
 
 /** gRPC reports a request beyond the server's message limit with the status that otherwise means overload. */

@@ -18,7 +18,7 @@ const unavailable = (): never => {
 
 type Answer = (path: string, request: Record<string, unknown>) => unknown;
 
-/** One fake member per answer function. */
+/** One fake member per answer function. Like etcd, they have no client sessions. */
 function clientOver(...members: readonly Answer[]) {
   return clientKnowing(members.length, members);
 }
@@ -31,6 +31,7 @@ function clientKnowing(count: number, members: readonly Answer[]) {
     connect: (address) =>
       ({
         unary: async (method: { path: string }, request: Record<string, unknown>) => {
+          if (method.path.includes("Sessions")) throw new RpcError(rpcStatus.unimplemented, "unknown service");
           asked.push(address);
           return members[Number(address.split(":")[1])]?.(method.path, request);
         },

@@ -91,12 +91,12 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
     return minor > 5 || (minor === 5 && patch >= 13) || (minor === 4 && patch >= 31);
   };
   const range = (from: Uint8Array, end: Uint8Array, how: StoreRangeOptions = {}): Promise<StoreRange> =>
-    endpoints.call((channel, state) => readRange(channel, state, from, end, how));
+    endpoints.callRepeatable((channel, state) => readRange(channel, state, from, end, how), "read");
   const get: EtcdClient["get"] = async (key, how = {}) => {
     const answer = await range(utf8(key), none, { ...how, limit: 1 });
     return { entry: answer.entries[0], revision: answer.revision };
   };
-  const transact = createTransact(endpoints);
+  const transact = createTransact(endpoints, options.clock);
   const writes = conditionalWrites(transact, get);
   return {
     ...writes,
@@ -119,11 +119,12 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
         if (!(error instanceof AppError) || error.code !== "store.compacted") throw error;
       }
     },
+    // A lease that is granted twice has no keys, and expires.
     grantLease: (ttlSeconds) =>
-      endpoints.call(async (channel, { timeoutMs }) => {
+      endpoints.callRepeatable(async (channel, { timeoutMs }) => {
         const granted = await channel.unary(etcdserverpb.Lease.LeaseGrant, { TTL: ttlSeconds }, { timeoutMs });
         return granted.ID;
-      }),
+      }, "write"),
     renewLease: (id) => endpoints.call((channel, { timeoutMs }) => renewLease(channel, id, timeoutMs)),
     watch: (how, handler, scope) =>
       runStoreWatch(endpoints, how, handler, { scope, telemetry: options.telemetry, clock: options.clock }),

@@ -16,6 +16,8 @@ export type FailureDetectorOptions = {
   readonly isReachable: (timeoutMs: number) => Promise<boolean>;
   /** Whether another member commits writes and this one does not serve. `latencyMs` is that of recent calls. */
   readonly isAnotherBetter: (latencyMs: number) => Promise<boolean>;
+  /** Called again and again while calls are pending and none is answered. */
+  readonly onSilence: () => void;
   readonly onFailure: (failure: MemberFailure) => void;
 };
 
@@ -70,6 +72,7 @@ export class FailureDetector {
   async #diagnose(silenceMs: number): Promise<MemberFailure | undefined> {
     const { clock, isAnotherBetter } = this.#options;
     if (silenceMs < silentMs) return undefined;
+    this.#options.onSilence();
     if (!(await this.#isReachable())) return "unreachable";
     const latencyMs = this.#latency.at(clock.monoMs());
     if (silenceMs < Math.max(stuckMs, stuckLatencyFactor * latencyMs)) return undefined;

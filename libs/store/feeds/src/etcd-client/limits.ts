@@ -18,3 +18,15 @@ export const probeFactorMax = 8;
 export const stuckMs = 3_000;
 export const stuckLatencyFactor = 2;
 export const latencyHalfLifeMs = 10_000;
+/** A silent member is bypassed if it takes this much longer than another to answer a read. */
+export const bypassMarginMs = 100;
+/** A repeatable write is sent again after this long, or after `stuckLatencyFactor` times the peak latency. It doubles. */
+export const resendMs = 1_000;
+/** The most copies of one call that are in flight. */
+export const hedgedCopiesMax = 4;
+/** A client session takes new transactions for this long. The store keeps it for five times as long. */
+export const sessionUsedMs = 60_000;
+/** A store that gave no session is asked again after this long. */
+export const sessionRetryMs = 10_000;
+/** A transaction goes without a session once the store has forgotten this many under it. */
+export const sessionsPerTransactionMax = 2;

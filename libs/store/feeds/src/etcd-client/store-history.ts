@@ -1,9 +1,8 @@
 // The store's history beyond the etcd API: causes of revisions, holds and erasures. Only Keelson's store serves it.
 import { AppError, concatBytes, utf8 } from "@keelson/base";
-import { RpcError, rpcStatus } from "@keelson/ports";
 import { erasuresPrefix, etcdserverpb, storepb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
-import { compactedText, type Endpoints } from "./endpoints.ts";
+import { compactedText, type Endpoints, isUnimplemented } from "./endpoints.ts";
 import type { StoreEntry, StoreRange, StoreRangeOptions } from "./etcd-client.ts";
 
 /** With `archived`, a read continues beyond the compacted revision. A store without an archive ignores it. */
@@ -93,10 +92,6 @@ async function readArchived(
       return { entries, count: entries.length + (more ? 1 : 0), isUncounted: true, revision };
     key = concatBytes([last.key, Uint8Array.of(0)]);
   }
-}
-
-function isUnimplemented(error: unknown): boolean {
-  return error instanceof RpcError && error.status === rpcStatus.unimplemented;
 }
 
 function explainUnimplemented(error: unknown): never {

@@ -51,6 +51,11 @@ export class Admission {
     this.#gates = new Map<string, Gate>([
       [KV.Put.path, { lane: writes, costOf: putCost }],
       [KV.Txn.path, { lane: writes, costOf: txnCost }],
+      [storepb.Sessions.Open.path, { lane: writes, costOf: baseCost }],
+      [
+        storepb.Sessions.Txn.path,
+        { lane: writes, costOf: ({ txn }: storepb.SessionTxnRequest) => (txn ? txnCost(txn) : baseCost()) },
+      ],
       [KV.DeleteRange.path, { lane: writes, costOf: baseCost }],
       [KV.Compact.path, { lane: writes, costOf: baseCost }],
       [KV.Range.path, { lane: reads, costOf: baseCost }],

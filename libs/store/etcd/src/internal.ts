@@ -1,0 +1,3 @@
+// Names that only Keelson's own packages use. No release promises them.
+export { DuplicateFilter } from "./sessions/duplicate-filter.ts";
+export { rebuildResponse } from "./sessions/txn-outcome.ts";

@@ -1,0 +1,97 @@
+// keelson.store.v1.Sessions: transactions that a client may repeat at any member. The leader lets one attempt into the
+// log (duplicate-filter.ts in @keelson/etcd). The others are answered from the session table.
+import { emptyBytes, type Init } from "@keelson/base";
+import { checkTxn, encodeProposal, isReadOnlyTxn } from "@keelson/etcd";
+import { rebuildResponse } from "@keelson/etcd/internal";
+import { type RpcCallContext, RpcError, type RpcRegistration, rpcStatus, unary } from "@keelson/ports";
+import { etcdserverpb, storepb } from "@keelson/wire";
+import { sessionOffersMax } from "../member/limits.ts";
+import { loopErrors, toRpcError } from "../member/store-errors.ts";
+import type { StoreNode } from "../member/store-node.ts";
+import { readTxn, refuseOutdated, traced, txnGrows } from "./kv.ts";
+import { refuse, valueOf } from "./outcome.ts";
+
+const { Sessions, WithheldReason } = storepb;
+const emptyTxn = etcdserverpb.TxnRequest.decode(emptyBytes);
+
+type Response = Init<storepb.SessionTxnResponse>;
+type Attempt = { readonly request: storepb.SessionTxnRequest; readonly context: RpcCallContext };
+
+/** An absent transaction is an empty one, as everywhere in protobuf. */
+export function sessionTxnOf(request: storepb.SessionTxnRequest): etcdserverpb.TxnRequest {
+  return request.txn ?? emptyTxn;
+}
+
+export function sessionsService(node: StoreNode): RpcRegistration[] {
+  const { metrics } = node.options.telemetry;
+  const sessions = metrics.gauge("keelson_store_client_sessions", "Client sessions in this member's table.");
+  metrics.onCollect(() => sessions.set(node.state.sessions.count));
+  const duplicates = metrics.counter(
+    "keelson_store_duplicate_transactions_total",
+    "Repeated transactions that this member answered with their first outcome.",
+  );
+
+  const write = async ({ request, context }: Attempt, cause: Uint8Array | undefined): Promise<Response> => {
+    const txn = sessionTxnOf(request);
+    const actor = node.tokens.of(context);
+    const { session, sequence, lowestOpen } = request;
+    const sessionWrite = { session, sequence, lowestOpen, user: actor.user };
+    const offer = { write: sessionWrite, proposal: encodeProposal({ txn, cause, actor, sessionWrite }) };
+    for (let offers = 0; offers < sessionOffersMax; offers++) {
+      const result = await (txnGrows(txn) ? node.proposeGrowth({ offer }) : node.proposer.propose({ offer }));
+      const applied = result.outcome.ok ? result.outcome.value : undefined;
+      if (applied?.op === "txn") {
+        const { succeeded, responses } = applied.message;
+        return { txn: { header: node.headers.at(result.revision), succeeded, responses } };
+      }
+      const recorded = node.state.sessions.outcomeOf(sessionWrite);
+      if (typeof recorded !== "string") {
+        if (applied !== undefined) duplicates.add(1);
+        return recordedResponse(node, { request, context }, recorded);
+      }
+      const withheld = valueOf(result.outcome);
+      if (withheld.op !== "withheld") throw new RpcError(rpcStatus.unimplemented, "the leader has no client sessions");
+      if (withheld.reason === WithheldReason.FORGOTTEN) return { forgotten: true };
+      // This member was upgraded after the session was opened. Another member knows the outcome.
+      if (withheld.reason === WithheldReason.DUPLICATE && recorded === "forgotten")
+        throw toRpcError(loopErrors.timeout);
+      // The leader was new, or the earlier attempt was denied or never appended.
+    }
+    throw toRpcError(loopErrors.noLeader);
+  };
+
+  return [
+    unary(Sessions.Open, async (_request, context) => {
+      // 53 random bits, so that a restored store does not give out an ID that a client still holds.
+      const id = (node.random32() >>> 11) * 2 ** 32 + node.random32();
+      await node.proposeGrowth({ openSession: { id, user: node.tokens.of(context).user } });
+      return { session: id };
+    }),
+    unary(Sessions.Txn, async (request, context) => {
+      const txn = sessionTxnOf(request);
+      refuse(checkTxn(txn, node.options));
+      const { session, sequence, lowestOpen } = request;
+      if (!Number.isSafeInteger(session) || !Number.isSafeInteger(sequence) || lowestOpen > sequence)
+        throw new RpcError(
+          rpcStatus.invalidArgument,
+          "session and sequence must be below 2^53, and lowest_open at most sequence",
+        );
+      if (isReadOnlyTxn(txn)) return { txn: await readTxn(node, txn, context) };
+      return traced(node, context, "store.txn", (cause) => write({ request, context }, cause));
+    }),
+  ];
+}
+
+async function recordedResponse(
+  node: StoreNode,
+  { request, context }: Attempt,
+  outcome: storepb.TxnOutcome,
+): Promise<Response> {
+  if (outcome.failure !== undefined) return { failure: outcome.failure };
+  const steps = rebuildResponse(node.state, sessionTxnOf(request), outcome);
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) await node.admission.turns.next();
+  refuseOutdated(node, context);
+  if (step.value === undefined) return { forgotten: true };
+  return { txn: { ...step.value, header: node.headers.at(outcome.revision) } };
+}
