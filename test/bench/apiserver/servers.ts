@@ -7,7 +7,7 @@ import { apiserverNodeFlags, heapFlags } from "@keelson/components";
 import { createAuthority, createSigningKey, issueCertificate, renderKubeconfig } from "@keelson/pki";
 import { endProcess } from "../../harness/end-process.ts";
 import { cpuSeconds, residentMb } from "../../harness/process-usage.ts";
-import { type BenchCluster, startCluster } from "../store/cluster.ts";
+import { startCluster } from "../store/cluster.ts";
 import { type ApiClient, type ClientKeys, connect } from "./client.ts";
 
 export type ServerKind = "kubernetes" | "keelson";
@@ -49,7 +49,8 @@ export async function startServer(
   });
   const port = portBase + 10;
   const keys = await makeKeys(directory, port);
-  const flags = render({ ...usualFlags(directory, port, store), ...more });
+  const storeUrl = `http://127.0.0.1:${store.members[0]?.clientPort}`;
+  const flags = render({ ...usualFlags(directory, port, [storeUrl]), ...more });
   const profile = profileTo === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${profileTo}`];
   const [command, ...args] =
     kind === "keelson"
@@ -75,7 +76,7 @@ export async function startServer(
     kind,
     kubeconfig: join(directory, "kubeconfig"),
     client,
-    storeUrl: `http://127.0.0.1:${store.members[0]?.clientPort}`,
+    storeUrl,
     pids,
     cpu: () => cpuSeconds(pids.server) + cpuSeconds(pids.store),
     memoryMb: () => residentMb(child.pid as number),
@@ -89,10 +90,11 @@ export function render(flags: Flags): readonly string[] {
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }
 
-function usualFlags(directory: string, port: number, store: BenchCluster): Flags {
+/** `directory` has the files of `makeKeys`. */
+export function usualFlags(directory: string, port: number, storeUrls: readonly string[]): Flags {
   const at = (name: string): string => join(directory, name);
   return {
-    "etcd-servers": `http://127.0.0.1:${store.members[0]?.clientPort}`,
+    "etcd-servers": storeUrls.join(","),
     "bind-address": "127.0.0.1",
     "advertise-address": "127.0.0.1",
     "secure-port": port,
@@ -109,7 +111,8 @@ function usualFlags(directory: string, port: number, store: BenchCluster): Flags
   };
 }
 
-async function makeKeys(directory: string, port: number): Promise<ClientKeys> {
+/** Writes the certificates, the keys and an administrator's `kubeconfig`. */
+export async function makeKeys(directory: string, port: number): Promise<ClientKeys> {
   const authority = await createAuthority("bench");
   const server = await issueCertificate(authority, {
     commonName: "server",
@@ -140,7 +143,8 @@ async function makeKeys(directory: string, port: number): Promise<ClientKeys> {
   return { ca: authority.certificate, cert: admin.certificate, key: admin.key };
 }
 
-async function answering(client: ApiClient, child: ChildProcess, log: string): Promise<void> {
+/** Waits until the server is ready. Rejects with the end of its log otherwise. */
+export async function answering(client: ApiClient, child: ChildProcess, log: string): Promise<void> {
   const until = performance.now() + readyMs;
   while (performance.now() < until && child.exitCode === null) {
     const answer = await client.ask("GET", "/readyz").catch(() => undefined);
