@@ -1,24 +1,23 @@
 // Runs scenarios one after another, round by round, and gives each run a verdict. A run that missed an objective while
-// other programs used the machine is repeated once, and does not count as a failure if that happens again. Violations
-// always count.
+// other programs used the machine is repeated once, and is inconclusive if that happens again. Violations always count.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { join } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
-import { runApplicationScenario } from "./application-run.ts";
-import { ApplicationCluster } from "./cluster/application-cluster.ts";
-import { runClusterScenario } from "./cluster-run.ts";
+import { findProgram } from "@keelson/supervisor";
 import type { Scenario } from "./contract.ts";
 import { htmlReport } from "./html/run-page.ts";
 import { jsonReport, type RunContext, textReport } from "./report.ts";
-import { runMachinesScenario } from "./machines-run.ts";
-import { missedObjectives, type RunOptions, type RunResult } from "./result.ts";
-import { measureStarvation, starved, describeStarvation, type Starvation } from "./starvation.ts";
-import { runNodesScenario } from "./nodes-run.ts";
-import { runStoreScenario } from "./store-run.ts";
+import type { RunOptions, RunResult } from "./result.ts";
+import { measureStarvation, describeStarvation, type Starvation } from "./starvation.ts";
+import { judge, outcomes, type Verdict } from "./verdict.ts";
 
-/** `starved`: the objective was missed while others used the machine, twice. `skipped`: a tool is not installed. */
-export type Verdict = "passed" | "violation" | "missed" | "broken" | "starved" | "skipped";
+export type Runner = {
+  /** Starts the scenario's cluster, injects its faults and runs the checkers. */
+  readonly run: (scenario: Scenario, options: RunOptions) => Promise<RunResult>;
+  /** Stops the cluster that consecutive scenarios with an application share. */
+  readonly stopSharedCluster?: () => Promise<void>;
+};
 
 export type Run = {
   readonly scenario: Scenario;
@@ -38,6 +37,7 @@ export type Run = {
 export type Job = { readonly scenario: Scenario; readonly seconds: number; readonly faults?: number | undefined };
 
 export type CampaignOptions = {
+  readonly runner: Runner;
   readonly jobs: readonly Job[];
   readonly rounds: number;
   /** The seed of the first round. Each later round adds one. */
@@ -54,16 +54,11 @@ export type CampaignOptions = {
   readonly onStart: (stop: () => Promise<void>) => void;
 };
 
-/** Whether a verdict fails the campaign. */
-export function fails(verdict: Verdict): boolean {
-  return verdict === "violation" || verdict === "missed" || verdict === "broken";
-}
-
 export async function runCampaign(options: CampaignOptions): Promise<Run[]> {
   try {
     return await runRounds(options);
   } finally {
-    await ApplicationCluster.stop();
+    await options.runner.stopSharedCluster?.();
   }
 }
 
@@ -89,7 +84,7 @@ async function runRounds(options: CampaignOptions): Promise<Run[]> {
       const run = again ? await attempt(options, job, { round, repeated: true }) : first;
       known.set(job.scenario.name, run.tookMs);
       runs.push(run);
-      if (options.stopAtFailure && fails(run.verdict)) return runs;
+      if (options.stopAtFailure && outcomes[run.verdict] === "fail") return runs;
     }
   }
   return runs;
@@ -104,13 +99,14 @@ async function attempt(
   const seed = options.seed + round - 1;
   const context = { seed, seconds, machine: machine(), date: new Date().toISOString(), load: loadavg()[0] ?? 0 };
   options.say(`${scenario.name}: ${scenario.fault} (seed ${seed})`);
-  if (scenario.starts !== "application") await ApplicationCluster.stop();
+  if (scenario.starts !== "application") await options.runner.stopSharedCluster?.();
   const fromMs = performance.now();
   const measured = measureStarvation(scenario.starts !== "machines" && scenario.starts !== "application");
   let result: RunResult | undefined;
   let problem: AppError | Error | undefined;
   try {
-    result = await runScenario(scenario, { ...options, seed, seconds, faults: job.faults });
+    requireNeeds(scenario);
+    result = await options.runner.run(scenario, { ...options, seed, seconds, faults: job.faults });
   } catch (error) {
     problem = error instanceof Error ? error : new Error(messageOf(error));
   }
@@ -130,34 +126,18 @@ async function attempt(
   return run;
 }
 
-function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult> {
-  switch (scenario.starts) {
-    case "store":
-      return runStoreScenario(scenario, options);
-    case "cluster":
-      return runClusterScenario(scenario, options);
-    case "nodes":
-      return runNodesScenario(scenario, options);
-    case "machines":
-      return runMachinesScenario(scenario, options);
-    case "application":
-      return runApplicationScenario(scenario, options);
-  }
-}
-
-function judge(result: RunResult | undefined, problem: Error | undefined, starvation: Starvation): Verdict {
-  if (problem instanceof AppError && problem.code === "chaos.tool-missing") return "skipped";
-  if (result === undefined) return "broken"; // a busy machine causes delay, but does not prevent recovery
-  if (result.violations.length > 0) return "violation";
-  if (missedObjectives(result).length === 0) return "passed";
-  return starved(starvation) ? "starved" : "missed";
+/** Without what it needs, a scenario would break, or would inject no fault and pass. */
+function requireNeeds({ needs }: Scenario): void {
+  if (needs === "root" && process.getuid?.() !== 0) throw new AppError("chaos.tool-missing", "it needs root");
+  if (needs === "nats-server" && findProgram(needs) === undefined)
+    throw new AppError("chaos.tool-missing", "nats-server is not installed (Debian: apt-get install nats-server)");
 }
 
 function publish(options: CampaignOptions, run: Run, context: RunContext): void {
   const { scenario, result, starvation, verdict } = run;
   if (result === undefined) {
-    const what = verdict === "skipped" ? "SKIP" : "FAIL";
-    const text = `${what}  ${scenario.name}: the run did not come to its end: ${run.problem}\n`;
+    const what = verdict === "skipped" ? "skipped" : "the run did not come to its end";
+    const text = `${outcomes[verdict].toUpperCase()}  ${scenario.name}: ${what}: ${run.problem}\n`;
     options.print(run, text, { scenario: scenario.name, passed: false, verdict, problem: run.problem, starvation });
     return;
   }
@@ -173,6 +153,7 @@ function publish(options: CampaignOptions, run: Run, context: RunContext): void 
   mkdirSync(options.reportDir, { recursive: true });
   writeFileSync(join(options.reportDir, run.page), htmlReport(result, context, verdict));
   writeFileSync(join(options.reportDir, run.page.replace(/html$/, "json")), `${JSON.stringify(json, null, 1)}\n`);
+  options.say(`report: ${join(options.reportDir, run.page)}`);
 }
 
 function reportPathOf(scenario: Scenario, round: number): string {

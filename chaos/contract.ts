@@ -106,6 +106,8 @@ type Described = {
   readonly medianObjectiveMs?: number;
   /** What the objective counts, for the list. */
   readonly objective: string;
+  /** Without this, the scenario is skipped. An installed copy leaves out those that need root or a checkout. */
+  readonly needs?: "root" | "checkout" | "nats-server";
   /** Fault phase when `--seconds` is not given. */
   readonly seconds: number;
 };

@@ -2,7 +2,7 @@
 // runs on a quiet machine, in less than twelve minutes.
 import { must } from "@keelson/base";
 import type { Job } from "./campaign.ts";
-import { scenarios } from "./scenarios/catalogue.ts";
+import { oneMachineScenarios } from "./scenarios/catalogue.ts";
 
 const faults: Readonly<Record<string, number>> = {
   "leader-kill": 20,
@@ -22,7 +22,7 @@ const faults: Readonly<Record<string, number>> = {
 export function objectiveJobs(): Job[] {
   return Object.entries(faults).map(([name, count]) => {
     const scenario = must(
-      scenarios.find((each) => each.name === name),
+      oneMachineScenarios.find((each) => each.name === name),
       `there is a scenario ${name}`,
     );
     return { scenario, seconds: scenario.seconds, faults: count };

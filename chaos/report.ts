@@ -1,5 +1,6 @@
 // The report of a run as text for the terminal and as one JSON object. html/ has the page.
 import { missedObjectives, timesOf, type RunResult } from "./result.ts";
+import { inconclusiveReasons, outcomes, type Verdict } from "./verdict.ts";
 
 export type RunContext = {
   readonly seed: number;
@@ -10,20 +11,21 @@ export type RunContext = {
   readonly load: number;
 };
 
-export function passed(result: RunResult): boolean {
+function passed(result: RunResult): boolean {
   return result.violations.length === 0 && missedObjectives(result).length === 0;
 }
 
 /** `verdict` is the campaign's, and says whether a missed objective counts. */
-export function textReport(result: RunResult, verdict: string): string {
+export function textReport(result: RunResult, verdict: Verdict): string {
   const times = timesOf(result.recoveries);
-  const word = passed(result) ? "PASS" : verdict === "starved" ? "STARVED" : "FAIL";
+  const word = outcomes[verdict].toUpperCase();
   const lines = [`${word}  ${result.scenario.name}: ${result.scenario.fault}`];
   lines.push(
     `      ${Object.entries(result.counts)
       .map(([name, count]) => `${count} ${name}`)
       .join(", ")}`,
   );
+  if (result.violations.length === 0) lines.push(`      no violation: ${result.checkers.join(", ")}`);
   if (times !== undefined) {
     lines.push(
       `      recovery: median ${ms(times.median)}, worst ${ms(times.worst)} of ${times.count} (${result.scenario.objective})`,
@@ -31,6 +33,8 @@ export function textReport(result: RunResult, verdict: string): string {
   }
   if (result.scenario.starts === "application") lines.push(...pathLines(result));
   for (const missed of missedObjectives(result)) lines.push(`      objective missed: ${missed}`);
+  const reason = inconclusiveReasons[verdict];
+  if (reason !== undefined) lines.push(`      ${reason}`);
   for (const { checker, text } of result.violations) lines.push(`      violation (${checker}): ${text}`);
   return `${lines.join("\n")}\n`;
 }

@@ -31,9 +31,6 @@ export type RunResult = {
   readonly counts: Readonly<Record<string, number>>;
 };
 
-/** The minimum number of recoveries for checking the median. */
-export const medianOfMin = 5;
-
 export type Times = { readonly median: number; readonly worst: number; readonly count: number };
 
 export function timesOf(recoveries: readonly Recovery[]): Times | undefined {
@@ -45,7 +42,7 @@ export function timesOf(recoveries: readonly Recovery[]): Times | undefined {
 
 /** The recovery objectives that a run missed, as sentences. */
 export function missedObjectives(result: RunResult): string[] {
-  const { objectiveMs, medianObjectiveMs } = result.scenario;
+  const { objectiveMs } = result.scenario;
   const times = timesOf(result.recoveries);
   const missed: string[] = [];
   const { writesGapMs } = result;
@@ -59,8 +56,12 @@ export function missedObjectives(result: RunResult): string[] {
     const worst = timesOf(recoveries)?.worst ?? 0;
     if (worst > limitMs) missed.push(`worst ${Math.round(worst)} ms, objective ${limitMs} ms`);
   }
-  if (medianObjectiveMs !== undefined && times.count >= medianOfMin && times.median > medianObjectiveMs) {
-    missed.push(`median ${Math.round(times.median)} ms, objective ${medianObjectiveMs} ms`);
-  }
-  return missed;
+  return [...missed, ...missedMedian(result)];
+}
+
+/** The part of `missedObjectives` that is about the median. */
+export function missedMedian({ scenario: { medianObjectiveMs }, recoveries }: RunResult): string[] {
+  const median = timesOf(recoveries)?.median;
+  if (medianObjectiveMs === undefined || median === undefined || median <= medianObjectiveMs) return [];
+  return [`median ${Math.round(median)} ms, objective ${medianObjectiveMs} ms`];
 }

@@ -1,223 +1,35 @@
-// `keelson chaos` and `npm run chaos`: lists or runs scenarios, measures the recovery objectives, or tests the
-// checkers, and writes the reports. Exits with 1 when an invariant was violated, or an objective was missed on a
-// machine that was not overloaded.
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { AppError, messageOf } from "@keelson/base";
-import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
-import { fails, type Job, type Run, runCampaign } from "./campaign.ts";
-import type { Scenario } from "./contract.ts";
-import { objectiveJobs } from "./objectives.ts";
-import { provePlanted } from "./planted/prove.ts";
-import { scenarios } from "./scenarios/catalogue.ts";
+// `npm run chaos`, and `keelson chaos` in a checkout: all scenarios, including those that need root and the labs of test/.
+// An installed copy runs main.ts instead.
+import { runApplicationScenario } from "./application-run.ts";
+import { ApplicationCluster } from "./cluster/application-cluster.ts";
+import { runClusterScenario } from "./cluster-run.ts";
+import { runChaosCommand } from "./command.ts";
+import { runMachinesScenario } from "./machines-run.ts";
+import { runNodesScenario } from "./nodes-run.ts";
+import { applicationScenarios } from "./scenarios/application.ts";
+import { oneMachineScenarios } from "./scenarios/catalogue.ts";
+import { machineScenarios } from "./scenarios/machines.ts";
+import { nodeScenarios } from "./scenarios/nodes.ts";
+import { overloadScenario } from "./scenarios/overload.ts";
 import { soak } from "./soak.ts";
-import { summaryHtml, summaryJson, summaryMarkdown, summaryText } from "./summary.ts";
+import { runStoreScenario } from "./store-run.ts";
 
-const flags = {
-  seed: {
-    kind: "int",
-    default: 1,
-    min: 0,
-    max: 0xffff_ffff,
-    help: "seed of the random choices: client calls, fault targets, durations",
+await runChaosCommand({
+  scenarios: [...oneMachineScenarios, ...nodeScenarios, ...applicationScenarios, overloadScenario, ...machineScenarios],
+  soak,
+  stopSharedCluster: () => ApplicationCluster.stop(),
+  run: (scenario, options) => {
+    switch (scenario.starts) {
+      case "store":
+        return runStoreScenario(scenario, options);
+      case "cluster":
+        return runClusterScenario(scenario, options);
+      case "nodes":
+        return runNodesScenario(scenario, options);
+      case "machines":
+        return runMachinesScenario(scenario, options);
+      case "application":
+        return runApplicationScenario(scenario, options);
+    }
   },
-  seconds: { kind: "int", default: 0, min: 0, max: 86_400, help: "length of the fault phase; 0: the scenario's own" },
-  faults: { kind: "int", default: 0, min: 0, max: 10_000, help: "number of rounds of the fault, instead of --seconds" },
-  rounds: {
-    kind: "int",
-    default: 1,
-    min: 1,
-    max: 1_000,
-    help: "repeat the selected scenarios this many times, with seeds N, N+1, …",
-  },
-  "fail-fast": { kind: "bool", default: false, help: "stop at the first failure" },
-  "port-base": { kind: "int", default: 30_400, min: 1_024, max: 65_000, help: "use only ports N … N+199" },
-  "report-dir": {
-    kind: "string",
-    default: undefined,
-    help: "directory for the HTML and JSON report of every run, and index.html",
-  },
-  etcd: { kind: "string", default: undefined, help: "run scenarios of the store on this etcd program, for comparison" },
-  "extra-args": {
-    kind: "list",
-    default: [],
-    help: "scenarios with an application: flags for every machine, such as kube-proxy.proxy-mode=iptables",
-  },
-  "pod-encryption": {
-    kind: "string",
-    default: "none",
-    oneOf: ["none", "wireguard"],
-    help: "scenarios with an application: as for keelson init",
-  },
-  checkout: {
-    kind: "string",
-    default: undefined,
-    help: "scenarios with an application: the machines run this checkout, for comparison",
-  },
-  minutes: { kind: "int", default: 60, min: 1, max: 10_000, help: "length of the soak" },
-  json: { kind: "bool", default: false, help: "print one JSON object per run, and one at the end, instead of text" },
-} as const satisfies FlagSpec;
-
-const help = `keelson chaos list             every scenario with its invariant and recovery objective
-keelson chaos SCENARIO…|all    injects each fault into a cluster of its own and checks the invariants; exit 1 on a violation
-keelson chaos store|cluster|nodes|machines   all scenarios of the store alone, of whole clusters, of nodes with real containers,
-                               of clusters on several machines
-keelson chaos application      all scenarios that measure how long an application's clients see failures
-keelson chaos objectives       measures every promised recovery time and prints the table
-keelson chaos soak             pods come and go on real nodes; counts what the nodes hold at the start and at the end
-keelson chaos planted [NAME…]  tests the checkers: no finding without a fault, and every planted violation is found
-
-${flagsHelp(flags)}`;
-
-async function main(argv: readonly string[]): Promise<number> {
-  if (argv.some((word) => /^--?(help|h)$/.test(word))) return say(help);
-  const parsed = parseFlags(flags, { argv, env: {} });
-  if (!parsed.ok) return fail(parsed.problems.join("; "));
-  const { values, positional } = parsed;
-  const [wanted] = positional;
-  if (wanted === undefined) return say(help);
-  const unknown = positional.find((word) => !scenarios.some(({ name }) => name === word));
-  if (positional.length > 1 && wanted !== "planted" && unknown !== undefined)
-    return fail(`no scenario named ${unknown}; see: keelson chaos list`);
-  if (wanted === "list") return say(values.json ? JSON.stringify(scenarios.map(described), null, 2) : list());
-  const isForEtcd = (word: string): boolean => scenarios.some((one) => one.name === word && runsOnEtcd(one));
-  if (values.etcd !== undefined && !positional.every(isForEtcd))
-    return fail(
-      `--etcd needs one of: ${scenarios
-        .filter(runsOnEtcd)
-        .map(({ name }) => name)
-        .join(", ")}`,
-    );
-  const onStart = (stop: () => Promise<void>): void => {
-    if (abandoned) throw new AppError("chaos.abandoned", "nothing more is started");
-    stopCurrent = stop;
-  };
-  if (wanted === "planted")
-    return await provePlanted({
-      portBase: values["port-base"],
-      seed: values.seed,
-      only: positional.slice(1),
-      json: values.json,
-      onStart,
-    });
-  if (wanted === "soak") {
-    const left = await soak({ minutes: values.minutes, seed: values.seed, say: (line) => void say(line), onStart });
-    return left.length === 0 ? 0 : fail(`more than at the start: ${left.join("; ")}`);
-  }
-  const jobs = positional
-    .flatMap((word) => jobsOf(word, values.seconds, values.faults))
-    .map((job) => onEtcd(job, values.etcd));
-  if (jobs.length === 0) return fail(`no scenario named ${wanted}; see: keelson chaos list`);
-  const { "extra-args": extraArgs, "pod-encryption": podEncryption, checkout } = values;
-  const hasMachineFlags = extraArgs.length > 0 || podEncryption !== "none" || checkout !== undefined;
-  if (hasMachineFlags && jobs.some(({ scenario }) => scenario.starts !== "application"))
-    return fail("--extra-args, --pod-encryption and --checkout are only for scenarios with an application");
-  const runs = await runCampaign({
-    application: { extraArgs, podEncryption, checkout: checkout === undefined ? undefined : resolve(checkout) },
-    jobs,
-    rounds: values.rounds,
-    seed: values.seed,
-    portBase: values["port-base"],
-    reportDir: values["report-dir"],
-    repeatStarved: jobs.length > 1,
-    stopAtFailure: values["fail-fast"],
-    say: (line) => void process.stderr.write(`${line}\n`),
-    print: (_run, text, json) => void process.stdout.write(values.json ? `${JSON.stringify(json)}\n` : text),
-    onStart,
-  });
-  if (jobs.length * values.rounds > 1) conclude(runs, wanted, { json: values.json, reportDir: values["report-dir"] });
-  const isEmpty = runs.every(({ verdict }) => verdict === "skipped");
-  return isEmpty || runs.some(({ verdict }) => fails(verdict)) ? 1 : 0;
-}
-
-function jobsOf(wanted: string, seconds: number, faults: number): Job[] {
-  if (wanted === "objectives") return objectiveJobs();
-  const chosen = scenarios.filter(({ name, starts }) => [name, starts, "all"].includes(wanted));
-  return chosen.map((scenario) => ({
-    scenario,
-    seconds: seconds === 0 ? scenario.seconds : seconds,
-    faults: faults === 0 ? undefined : faults,
-  }));
-}
-
-/** Scenarios that set flags or change releases are Keelson's own. */
-function runsOnEtcd(scenario: Scenario): boolean {
-  return scenario.starts === "store" && scenario.store?.flags === undefined && scenario.store?.fromOther !== true;
-}
-
-function onEtcd(job: Job, etcd: string | undefined): Job {
-  const { scenario } = job;
-  if (etcd === undefined || scenario.starts !== "store") return job;
-  return { ...job, scenario: { ...scenario, store: { ...scenario.store, etcd } } };
-}
-
-function conclude(
-  runs: readonly Run[],
-  wanted: string,
-  output: { readonly json: boolean; readonly reportDir: string | undefined },
-): void {
-  if (output.json) process.stdout.write(`${JSON.stringify(summaryJson(runs))}\n`);
-  else process.stdout.write(`\n${summaryText(runs)}${wanted === "objectives" ? `\n${summaryMarkdown(runs)}` : ""}`);
-  if (output.reportDir === undefined) return;
-  mkdirSync(output.reportDir, { recursive: true });
-  writeFileSync(join(output.reportDir, "index.html"), summaryHtml(runs));
-  writeFileSync(join(output.reportDir, "summary.json"), `${JSON.stringify(summaryJson(runs), null, 1)}\n`);
-  writeFileSync(join(output.reportDir, "summary.txt"), summaryText(runs));
-}
-
-function described({ name, starts, fault, invariant, objective, objectiveMs, seconds }: Scenario): unknown {
-  return { name, starts, fault, invariant, objective, objectiveMs, seconds };
-}
-
-function list(): string {
-  return scenarios
-    .map(({ name, starts, fault, invariant, objectiveMs, objective }) =>
-      [
-        `${name}  (${starts})`,
-        `  fault      ${fault}`,
-        `  invariant  ${invariant}`,
-        `  objective  ${objectiveMs === undefined ? "" : `≤ ${objectiveMs} ms: `}${objective}`,
-      ].join("\n"),
-    )
-    .join("\n");
-}
-
-function say(text: string): number {
-  process.stdout.write(`${text}\n`);
-  return 0;
-}
-
-function fail(problem: string): number {
-  process.stderr.write(`keelson chaos: ${problem}\n`);
-  return 1;
-}
-
-// The gRPC library uses an IP address as the TLS server name, which would warn in every run.
-process.noDeprecation = true;
-
-let abandoned = false;
-/** Ends what the run in progress has started. */
-let stopCurrent: () => Promise<void> = () => Promise.resolve();
-
-/** Cleans up and exits with code 1. Errors during the cleanup are caused by it. */
-function abandon(why: string): void {
-  if (abandoned) return;
-  abandoned = true;
-  process.stderr.write(`keelson chaos: ${why}, cleaning up\n`);
-  void stopCurrent().then(
-    () => process.exit(1),
-    (error: unknown) => {
-      process.stderr.write(`keelson chaos: could not clean up: ${messageOf(error)}\n`);
-      process.exit(1);
-    },
-  );
-}
-
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => abandon("interrupted"));
-process.on("uncaughtException", (error) => abandon(error.stack ?? error.message));
-process.on("unhandledRejection", (error) =>
-  abandon(error instanceof Error ? (error.stack ?? error.message) : String(error)),
-);
-
-const code = await main(process.argv.slice(2));
-if (!abandoned) process.exit(code);
+});

@@ -1,6 +1,6 @@
 // Measures how much CPU a run was denied: use by other programs, hypervisor steal time, and this process's run queue
 // wait. The recovery times of a starved run are meaningless, but its safety violations still count.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { cpus } from "node:os";
 
 export type Starvation = {
@@ -15,7 +15,7 @@ export type Starvation = {
   readonly waitedShare: number;
 };
 
-/** Above any of these a missed objective does not count as a failure. */
+/** Above any of these a missed objective is inconclusive. */
 const othersShareMax = 0.12;
 const stolenShareMax = 0.05;
 
@@ -30,7 +30,7 @@ export function measureStarvation(knowsOwn: boolean): () => Starvation {
     const capacity = seconds * ticksPerSecond * cpus().length;
     const share = (ticks: number): number => Math.min(1, Math.max(0, ticks / capacity));
     return {
-      othersShare: knowsOwn ? share(after.busy - before.busy - (after.own - before.own)) : undefined,
+      othersShare: knowsOwn && after.busy > 0 ? share(after.busy - before.busy - (after.own - before.own)) : undefined,
       stolenShare: share(after.stolen - before.stolen),
       waitedShare: Math.min(1, (after.waitedMs - before.waitedMs) / (seconds * 1000)),
     };
@@ -59,14 +59,14 @@ type Sample = {
 
 function sample(): Sample {
   const [user = 0, nice = 0, system = 0, , , interrupts = 0, softInterrupts = 0, stolen = 0] = numbers(
-    readFileSync("/proc/stat", "utf8")
+    readStatistics("/proc/stat")
       .split("\n")[0]
       ?.replace(/^cpu\s+/, "") ?? "",
   );
   // Fields count from behind the name in brackets, which may hold anything.
-  const fields = numbers(readFileSync("/proc/self/stat", "utf8").replace(/^.*\)\s+\S+\s+/, ""));
+  const fields = numbers(readStatistics("/proc/self/stat").replace(/^.*\)\s+\S+\s+/, ""));
   const [ownUser = 0, ownSystem = 0, childrenUser = 0, childrenSystem = 0] = fields.slice(10, 14);
-  const [, waitedNs = 0] = numbers(readFileSync("/proc/self/schedstat", "utf8"));
+  const [, waitedNs = 0] = numbers(readStatistics("/proc/self/schedstat"));
   return {
     atMs: performance.now(),
     busy: user + nice + system + interrupts + softInterrupts,
@@ -74,6 +74,11 @@ function sample(): Sample {
     own: ownUser + ownSystem + childrenUser + childrenSystem,
     waitedMs: waitedNs / 1e6,
   };
+}
+
+/** The text is empty on a system that lacks the file, such as macOS. */
+function readStatistics(path: string): string {
+  return existsSync(path) ? readFileSync(path, "utf8") : "";
 }
 
 function numbers(text: string): number[] {

@@ -1,9 +1,10 @@
 // Summarizes many runs as text, HTML and JSON: one line per scenario with its invariant, objective, median and worst
 // recovery, and overall verdict.
-import { fails, machine, minutes, type Run, type Verdict } from "./campaign.ts";
+import { machine, minutes, type Run } from "./campaign.ts";
 import type { Scenario } from "./contract.ts";
 import { badge, markup, page, table } from "./html/page.ts";
 import { timesOf, type Times } from "./result.ts";
+import { outcomes, overallOutcome, type Verdict } from "./verdict.ts";
 
 export type Line = {
   readonly scenario: Scenario;
@@ -14,7 +15,7 @@ export type Line = {
 };
 
 /** Verdicts, most severe first. */
-const severity: readonly Verdict[] = ["violation", "broken", "missed", "starved", "skipped", "passed"];
+const severity: readonly Verdict[] = ["violation", "broken", "missed", "starved", "undersampled", "skipped", "passed"];
 
 export function linesOf(runs: readonly Run[]): Line[] {
   const scenarios = [...new Set(runs.map(({ scenario }) => scenario))];
@@ -54,7 +55,8 @@ export function summaryJson(runs: readonly Run[]): unknown {
   return {
     machine: machine(),
     date: new Date().toISOString(),
-    passed: !runs.some(({ verdict }) => fails(verdict)),
+    passed: overallOutcome(runs) === "pass",
+    outcome: overallOutcome(runs),
     scenarios: linesOf(runs).map(({ scenario, times, verdict, repeated, runs: own }) => ({
       scenario: scenario.name,
       invariant: scenario.invariant,
@@ -85,7 +87,7 @@ export function summaryHtml(runs: readonly Run[]): string {
       scenario.invariant,
       objectiveOf(scenario),
       times === undefined ? "" : `${Math.round(times.median)} / ${Math.round(times.worst)} of ${times.count}`,
-      ["skipped", "starved"].includes(line.verdict) ? verdictOf(line) : badge(!fails(line.verdict), verdictOf(line)),
+      outcomes[line.verdict] === "inconclusive" ? verdictOf(line) : badge(line.verdict === "passed", verdictOf(line)),
       line.runs.map((run) => (run.page === undefined ? "" : markup`<a href="${run.page}">${run.round}</a> `)),
     ];
   });
@@ -124,5 +126,5 @@ function countsOf(runs: readonly Run[]): string {
     .map((verdict) => [verdict, runs.filter((run) => run.verdict === verdict).length] as const)
     .filter(([, count]) => count > 0);
   const told = counts.map(([verdict, count]) => `${count} ${verdict}`).join(", ");
-  return `${runs.length} runs in ${minutes(runs.reduce((sum, { tookMs }) => sum + tookMs, 0))}: ${told}.`;
+  return `${overallOutcome(runs).toUpperCase()}  ${runs.length} runs in ${minutes(runs.reduce((sum, { tookMs }) => sum + tookMs, 0))}: ${told}.`;
 }

@@ -9,7 +9,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, must } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
-import { type MemberUrls, storeMainIn, StoreMembers, thisCheckout } from "../../test/harness/store-members.ts";
+import { compileCache, mainOf, portIsFree } from "@keelson/supervisor";
+import { type MemberUrls, storeMainIn, StoreMembers } from "../../test/harness/store-members.ts";
 import { LoopDisk } from "../faults/loop-disk.ts";
 import { PacketNetwork } from "../faults/packet-network.ts";
 import { PeerProxies } from "../faults/peer-proxy.ts";
@@ -17,8 +18,6 @@ import { SyncFaults } from "../faults/syscalls.ts";
 import { otherCheckout } from "./other-checkout.ts";
 import { StoreCertificates } from "./certificates.ts";
 
-/** The compile cache that the supervisor also uses. */
-const compileCache = join(thisCheckout, "node_modules", ".cache", "node");
 /** Generous: on a machine full of other work a start takes half a minute. */
 const readyLimitMs = 60_000;
 const faketimeLibraries = [
@@ -147,9 +146,10 @@ export class StoreCluster {
 
   start(name: string): void {
     if (this.#stopped || this.running(name)) return;
-    const { checkout = thisCheckout, joins = false } = this.#launches.get(name) ?? {};
+    const { checkout, joins = false } = this.#launches.get(name) ?? {};
     const { etcd } = this.#options;
-    const program = etcd === undefined ? [process.execPath, storeMainIn(checkout)] : [etcd];
+    const main = checkout === undefined ? mainOf("store") : storeMainIn(checkout);
+    const program = etcd === undefined ? [process.execPath, main] : [etcd];
     this.#members.spawn(name, {
       cluster: this.names,
       state: joins ? "existing" : "new",
@@ -284,6 +284,13 @@ export class StoreCluster {
 
   async #prepare(): Promise<void> {
     const { disks, tlsMs } = this.#options;
+    if (this.#options.proxied && process.platform !== "linux")
+      throw new AppError("chaos.tool-missing", "the proxies between members need Linux");
+    // Otherwise the traffic could reach a store that is not this run's.
+    for (const port of this.names.flatMap((name) => portKinds.map((kind) => this.#port(name, kind)))) {
+      if (!(await portIsFree(port)))
+        throw new AppError("chaos.port-in-use", `port ${port} is in use: choose another --port-base`);
+    }
     this.packets?.create();
     await this.certificates?.issue(tlsMs ?? certificatesLastMs);
     for (const name of this.names) {

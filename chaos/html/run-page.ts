@@ -1,17 +1,20 @@
 // The report of one run as a self-contained HTML page.
-import { passed, type RunContext } from "../report.ts";
-import { medianOfMin, missedObjectives, type RunResult, timesOf } from "../result.ts";
+import type { RunContext } from "../report.ts";
+import { missedObjectives, type RunResult, timesOf } from "../result.ts";
+import { inconclusiveReasons, type Verdict } from "../verdict.ts";
 import { chart } from "./chart.ts";
 import { badge, markup, type Markup, page, table } from "./page.ts";
 
 /** `verdict` is the campaign's, and says whether a missed objective counts. */
-export function htmlReport(result: RunResult, context: RunContext, verdict: string): string {
+export function htmlReport(result: RunResult, context: RunContext, verdict: Verdict): string {
   const { name, fault, invariant } = result.scenario;
-  const word = passed(result) ? "passed" : verdict === "starved" ? "too slow, on an overloaded machine" : "failed";
+  const reason = inconclusiveReasons[verdict];
+  const word = verdict === "passed" ? "passed" : reason === undefined ? "failed" : "inconclusive";
   const recoveries = result.recoveries.map(({ label, ms }) => [label, milliseconds(ms)]);
   return page(
     `Chaos: ${name}`,
-    markup`<h1>${name} ${badge(passed(result), word)}</h1>
+    markup`<h1>${name} ${badge(verdict === "passed", word)}</h1>
+${reason === undefined ? "" : markup`<p>Inconclusive: ${reason}.</p>`}
 <p>Fault: ${fault}.</p>
 <p>Invariant: ${invariant}.</p>
 <p class="dim">Seed ${context.seed} · ${context.machine} · load ${context.load.toFixed(1)} · ${context.date}</p>
@@ -40,9 +43,7 @@ function verdicts(result: RunResult): Markup {
     return [name, badge(found.length === 0, found.length === 0 ? "passed" : "violated"), found];
   });
   const missed = missedObjectives(result);
-  const isFew = scenario.medianObjectiveMs !== undefined && result.recoveries.length < medianOfMin;
-  const unjudged = isFew ? [`the median is not judged with fewer than ${medianOfMin} recoveries`] : [];
-  const details = [scenario.objective, ...missed, ...unjudged].map((text) => markup`<div>${text}</div>`);
+  const details = [scenario.objective, ...missed].map((text) => markup`<div>${text}</div>`);
   const limit = scenario.objectiveMs === undefined ? "" : ` (≤ ${scenario.objectiveMs} ms)`;
   const objective = [
     `recovery objective${limit}`,

@@ -360,6 +360,7 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
   },
   {
     name: "cluster-upgrade",
+    needs: "checkout",
     starts: "cluster",
     measures: "objects",
     fault: "every service restarted from another checkout, one process after another, clients of the API in pairs",

@@ -13,6 +13,7 @@ const endLimitMs = 3_000;
 export const diskScenarios: readonly StoreScenario[] = [
   {
     name: "disk-full",
+    needs: "root",
     starts: "store",
     store: { disks: { bytes: 512 * mebibyte, of: "first" } }, // many times what is written in a run
     fault: "the file system of one member (a small ext4 on a loop device) is full; later there is space again",
@@ -39,6 +40,7 @@ export const diskScenarios: readonly StoreScenario[] = [
   },
   {
     name: "fsync-error",
+    needs: "root",
     starts: "store",
     fault: "every sync of the leader's files fails with EIO",
     invariant: "it exits at once with an error, without retrying; after its restart it has all it acknowledged",
@@ -52,6 +54,7 @@ export const diskScenarios: readonly StoreScenario[] = [
   },
   {
     name: "disk-slow",
+    needs: "root",
     starts: "store",
     fault: "every sync of the leader takes 300 ms",
     invariant: "no endless elections; writes continue under this leader or another",
@@ -68,6 +71,7 @@ export const diskScenarios: readonly StoreScenario[] = [
   },
   {
     name: "disk-stall",
+    needs: "root",
     starts: "store",
     fault: "no sync of the leader returns for 5 s",
     invariant: "a leader that cannot write steps down and acknowledges nothing meanwhile",
@@ -97,6 +101,7 @@ export const diskScenarios: readonly StoreScenario[] = [
   },
   {
     name: "power-loss",
+    needs: "root",
     starts: "store",
     store: { disks: { bytes: 256 * mebibyte, of: "all" } },
     fault: "all members lose their power at once under full write load: what was not synced is gone",

@@ -31,6 +31,7 @@ function outage(options: {
 
 const common = {
   starts: "cluster",
+  needs: "nats-server",
   measures: "replica sets",
   invariant: "no store write fails or waits; every follower sees every revision once, in order",
   objectiveMs: 1_000,

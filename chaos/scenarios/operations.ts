@@ -49,6 +49,7 @@ export const operationScenarios: readonly StoreScenario[] = [
   },
   {
     name: "rolling-upgrade",
+    needs: "checkout",
     starts: "store",
     store: { fromOther: true },
     fault: "every member of a store that runs from another checkout is restarted from this one, one by one",

@@ -6,7 +6,7 @@ import type { StoreScenario, StoreStage } from "../contract.ts";
 
 const gapOfWrites = "longest time without an acknowledged write";
 const store = { namespaces: true } as const;
-const common = { starts: "store", store, objectiveMs: 1_500, objective: gapOfWrites } as const;
+const common = { starts: "store", needs: "root", store, objectiveMs: 1_500, objective: gapOfWrites } as const;
 
 type Ends = { readonly leader: string; readonly others: readonly string[] };
 

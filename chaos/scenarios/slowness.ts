@@ -14,6 +14,7 @@ const returnLimitMs = 45_000;
 export const slownessScenarios: readonly Scenario[] = [
   {
     name: "all-disks-slow",
+    needs: "root",
     starts: "store",
     fault: "every sync of every member takes 2.5 s",
     invariant: staysAndSucceeds,
@@ -30,6 +31,7 @@ export const slownessScenarios: readonly Scenario[] = [
   },
   {
     name: "all-disks-stall",
+    needs: "root",
     starts: "store",
     fault: "no sync of any member returns for 10 s",
     invariant: staysAndSucceeds,
@@ -72,6 +74,7 @@ export const slownessScenarios: readonly Scenario[] = [
   },
   {
     name: "slow-disks-leader-kill",
+    needs: "root",
     starts: "store",
     fault: "kill -9 of the leader, again and again, while every sync takes 600 ms",
     invariant: "a new leader is elected at the disks' speed, and no acknowledged write is lost",
@@ -83,6 +86,7 @@ export const slownessScenarios: readonly Scenario[] = [
   },
   {
     name: "cluster-disks-slow",
+    needs: "root",
     starts: "cluster",
     measures: "replica sets",
     fault: "every sync of every store member takes 2.5 s, and once none returns for 10 s",

@@ -1,7 +1,16 @@
 // Proves that the package which `npm pack` makes runs by itself: the command, each program it brings, and the client. And the
 // same of Debian's package, whose units systemd accepts, and of the container images.
 import { execFileSync, spawn } from "node:child_process";
-import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  copyFileSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { productVersion } from "@keelson/base";
@@ -67,6 +76,25 @@ test("the package file installs without warnings, within its size, and with ever
   expect(loaded).toBe("function,function,function");
   expect(await loadLateModules(join(packageFolder, "dist/programs"))).toContain("bcrypt");
   expect(globSync("**/{agnhost,*.map,run.cjs}", { cwd: packageFolder })).toEqual([]);
+}, 180_000);
+
+test("the installed command kills a store's leader and writes the report, without root", async () => {
+  // Another user has no access to this checkout's Node.js.
+  const place = join(home, "chaos");
+  mkdirSync(place);
+  copyFileSync(process.execPath, join(place, "node"));
+  chmodSync(home, 0o755);
+  chmodSync(place, 0o777);
+  const user = process.getuid?.() === 0 ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : [];
+  const env = ["-i", "-C", place, `HOME=${place}`, `TMPDIR=${place}`, `PATH=${place}:/usr/bin:/bin`];
+  const chaos = (...words: string[]) =>
+    runCommand("env", [...env, ...user, join(prefix, "bin/keelson"), "chaos", ...words]);
+
+  const { out, err } = await chaos("leader-kill", "--faults=1", "--port-base=30740", "--report-dir=.");
+  // The verdict also depends on the recovery time, and so on the machine's load.
+  expect(out, err).toMatch(/ [1-9]\d* leader changes.*\n +no violation: linearizability/);
+  expect(readFileSync(join(place, "leader-kill.html"), "utf8")).toContain("kill -9 store-");
+  expect((await chaos("power-loss")).err).toContain("need root or a checkout");
 }, 180_000);
 
 test("the types of the package's libraries are complete", async () => {

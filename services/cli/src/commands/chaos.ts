@@ -1,29 +1,26 @@
-// `keelson chaos`: fault injection on a temporary cluster. The scenarios are in chaos/ and are not shipped; this runs
-// them.
+// `keelson chaos`: fault injection on a temporary cluster. The scenarios are a program of their own, in chaos/.
 import { spawn } from "node:child_process";
-import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { AppError } from "@keelson/base";
+import { sourceEnding } from "@keelson/supervisor";
 import type { Command } from "../command.ts";
 
-const chaosMain = fileURLToPath(new URL("../../../../chaos/run.ts", import.meta.url));
+/** A checkout has all scenarios, and an installed copy has those that need no root. */
+const entry = sourceEnding === ".ts" ? "run.ts" : "main.js";
+const chaosMain = fileURLToPath(new URL(`../../../../chaos/${entry}`, import.meta.url));
 
 export const chaosCommand: Command = {
   name: "chaos",
   summary: "inject faults into a temporary cluster and check its invariants",
-  help: `keelson chaos SCENARIO|all|list: run fault-injection scenarios. They are only in the source repository: see chaos/README.md.
-To test an operator of your own, see keelson chaos operator --help.`,
+  help: `keelson chaos SCENARIO|all|list: inject a fault, such as leader-kill, into a temporary cluster, and check what its clients saw.
+The exit code is 0 if every run passed, 1 if one failed, and 2 if one was inconclusive.
+keelson chaos --help explains the flags, such as --faults, --seconds, --seed, --report-dir, --etcd, --port-base and --json.`,
   flags: {},
-  words: ["operator", "list", "all", "store", "cluster", "nodes", "objectives", "soak", "planted"],
+  words: ["operator", "leader-kill", "list", "all", "store", "cluster", "nodes", "objectives", "soak", "planted"],
   // The scenario runner prints its own help.
-  isTool: () => existsSync(chaosMain),
+  isTool: () => true,
   run: (argv) =>
     new Promise((resolve, reject) => {
-      if (!existsSync(chaosMain))
-        throw new AppError(
-          "cli.usage",
-          "the scenarios are in the source repository; run it there, or try keelson chaos operator",
-        );
       const child = spawn(process.execPath, [chaosMain, ...argv], { stdio: "inherit" });
       // The terminal sends Ctrl-C to the child too; this process waits until the child has cleaned up.
       const wait = (): void => undefined;

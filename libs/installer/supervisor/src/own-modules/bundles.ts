@@ -27,6 +27,8 @@ export type BundleRecord = {
 const otherPrograms: ReadonlyMap<string, string> = new Map([
   ["envtest", "libs/testing/envtest/src"],
   ["plan", "libs/history/plan/src"],
+  // A checkout runs its chaos scenarios from their sources.
+  ...(isInstalled ? [["chaos", "chaos"] as const] : []),
 ]);
 
 /** Those, and the folders of services/ that have a main module. The dashboard has none: it runs within other programs. */

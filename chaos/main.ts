@@ -1,0 +1,15 @@
+// `keelson chaos` in an installed copy: the scenarios that need neither root nor a checkout. A checkout runs run.ts instead.
+import { assert } from "@keelson/base";
+import { runClusterScenario } from "./cluster-run.ts";
+import { runChaosCommand } from "./command.ts";
+import { oneMachineScenarios } from "./scenarios/catalogue.ts";
+import { runStoreScenario } from "./store-run.ts";
+
+await runChaosCommand({
+  scenarios: oneMachineScenarios.filter(({ needs }) => needs !== "root" && needs !== "checkout"),
+  run: (scenario, options) => {
+    if (scenario.starts === "store") return runStoreScenario(scenario, options);
+    assert(scenario.starts === "cluster", "an installed scenario starts a store or a local cluster");
+    return runClusterScenario(scenario, options);
+  },
+});
