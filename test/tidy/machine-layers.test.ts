@@ -14,7 +14,7 @@ const layers: FolderLayers = [
   ["rollout"],
   ["init", "join", "leave", "store-only", "upgrade"],
   ["agent", "restore"],
-  ["mod.ts"],
+  ["internal.ts", "mod.ts"],
 ];
 
 test("imports between a machine's folders point down", () => {

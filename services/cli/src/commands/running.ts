@@ -27,7 +27,8 @@ export const downCommand: Command = {
   help: `keelson down: stop every process that was started for a data directory. The data is kept.\n\n${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
   run: async (argv, context) => {
-    const { dataDir } = readDataDir(argv, 0);
+    const { dataDir, names } = readDataDir(argv);
+    if (names.length > 0) throw usage(["no arguments expected"]);
     const layout = layoutOf(dataDir);
     try {
       await askControl(layout.controlSocket, "POST", "/down");
@@ -104,24 +105,32 @@ const effects: Readonly<Record<ProcessAction, string>> = {
   resume: " that was paused",
 };
 
+const leaderHelp = `
+keelson kill leader kills the store's leader and names its successor. Add scheduler or controller-manager for their leaders.
+On machines, run it as root on any control plane.`;
+
 /** One command per action on a single process. */
 export const processCommands: readonly Command[] = processActions.map((action) => ({
   name: action,
-  summary: `${action} one process, by its name in keelson status`,
-  help: `keelson ${action} NAME: ${action} one process${effects[action]}. NAME is as shown by keelson status.\n\n${flagsHelp(dataDirFlag)}`,
+  summary: `${action} ${action === "kill" ? "the leader, or " : ""}one process, by its name in keelson status`,
+  help: `keelson ${action} NAME: ${action} one process${effects[action]}. NAME is as shown by keelson status.${action === "kill" ? leaderHelp : ""}\n\n${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
-  run: async (argv) => {
-    const { dataDir, names } = readDataDir(argv, 1);
+  run: async (argv, context) => {
+    const { dataDir, names } = readDataDir(argv);
+    if (action === "kill" && names[0] === "leader") {
+      const { killLeader } = await import("../drill/kill-leader.ts");
+      await killLeader(dataDir, names.slice(1), context);
+      return 0;
+    }
+    if (names.length !== 1) throw usage(["one process name expected"]);
     await askControl(layoutOf(dataDir).controlSocket, "POST", `/${action}/${names[0]}`);
     return 0;
   },
 }));
 
-function readDataDir(argv: readonly string[], count: number): { dataDir: string; names: readonly string[] } {
+function readDataDir(argv: readonly string[]): { dataDir: string; names: readonly string[] } {
   const parsed = parseFlags(dataDirFlag, { argv });
   if (!parsed.ok) throw usage(parsed.problems);
-  if (parsed.positional.length !== count)
-    throw usage([count === 0 ? "no arguments expected" : "one process name expected"]);
   return { dataDir: resolve(parsed.values["data-dir"]), names: parsed.positional };
 }
 

@@ -1,0 +1,8 @@
+// Names that only Keelson's own packages use. No release promises them.
+export {
+  type ClusterProcess,
+  type ControlPlaneProcesses,
+  controlPlaneProcesses,
+  type ProcessSurvey,
+} from "./rollout/control-plane-processes.ts";
+export { type ElectedKind, electedKinds } from "./rollout/process-orders.ts";
