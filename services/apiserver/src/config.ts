@@ -4,6 +4,7 @@ import { ipFamily } from "@keelson/api";
 import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
+import { type EventLogAccess, eventLogAccessOf, eventLogFlags } from "@keelson/process/internal";
 import {
   type AdmissionConfig,
   admissionConfigOf,
@@ -157,17 +158,7 @@ const spec = {
     default: undefined,
     help: "private key of the client certificate for kubelets",
   },
-  "event-log-servers": {
-    kind: "list",
-    default: [],
-    help: "NATS servers of the event log; if unset, changes are read from the store's watch",
-  },
-  "event-log-ca-file": {
-    kind: "string",
-    default: undefined,
-    help: "CA that the NATS servers' certificates are verified against",
-  },
-  "event-log-nkey-seed-file": { kind: "string", default: undefined, help: "NKEY seed of the API server's NATS user" },
+  ...eventLogFlags("NATS servers of the event log; if unset, changes are read from the store's watch"),
   ...logStoreFlags,
   ...nodeProxyFlags,
   ...defaultTolerationFlags,
@@ -273,11 +264,7 @@ export type ApiserverConfig = {
   readonly defaultTolerations: DefaultTolerations;
   readonly logStore: LogStoreConfig;
   readonly nodeProxyAddress?: string | undefined;
-  readonly eventLog: {
-    readonly servers: readonly string[];
-    readonly caFile: string | undefined;
-    readonly seedFile: string | undefined;
-  };
+  readonly eventLog: EventLogAccess;
 };
 
 export const apiserverHelp = `keelson-apiserver: the Kubernetes API over an etcd v3 store.
@@ -407,11 +394,7 @@ function configOf(
     defaultTolerations: defaultTolerationsOf(values),
     logStore: logStoreOf(values, []),
     nodeProxyAddress: values["node-proxy-address"],
-    eventLog: {
-      servers: values["event-log-servers"],
-      caFile: values["event-log-ca-file"],
-      seedFile: values["event-log-nkey-seed-file"],
-    },
+    eventLog: eventLogAccessOf(values),
   };
 }
 

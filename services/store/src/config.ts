@@ -5,6 +5,7 @@ import type { HistoryIndexKind } from "@keelson/mvcc";
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
 import { flagsHelp, parseFlags, type FlagSpec, type FlagValues, type TlsFiles } from "@keelson/process";
+import { type EventLogAccess, eventLogAccessOf } from "@keelson/process/internal";
 import type { StoreUrl } from "@keelson/replication";
 import { archiveSettings } from "./archive-config.ts";
 import { type BootstrapConfig, bootstrapConfig } from "./bootstrap/bootstrap-config.ts";
@@ -31,9 +32,7 @@ export type AuthTokenConfig =
       readonly ttlMs: number;
     };
 
-export type EventLogConfig = {
-  readonly servers: readonly string[];
-  readonly caFile: string | undefined;
+export type EventLogConfig = Omit<EventLogAccess, "seedFile"> & {
   readonly nkeySeedFile: string | undefined;
   /** False when the NATS servers keep no revisions for replay. */
   readonly isCaptured?: boolean;
@@ -316,12 +315,7 @@ function autoCompaction(values: Values, { problems, warnings }: Findings): AutoC
 }
 
 function eventLog(values: Values): EventLogConfig | undefined {
-  const servers = values["event-log-servers"];
-  if (servers.length === 0) return undefined;
-  return {
-    servers,
-    caFile: values["event-log-ca-file"],
-    nkeySeedFile: values["event-log-nkey-seed-file"],
-    isCaptured: values["event-log-capture"],
-  };
+  const { seedFile, ...access } = eventLogAccessOf(values);
+  if (access.servers.length === 0) return undefined;
+  return { ...access, nkeySeedFile: seedFile, isCaptured: values["event-log-capture"] };
 }

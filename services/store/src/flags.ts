@@ -3,6 +3,7 @@
 import { txnOpsMaxDefault } from "@keelson/etcd";
 import { bcryptCosts } from "@keelson/ports";
 import type { Flag, FlagSpec } from "@keelson/process";
+import { eventLogFlags } from "@keelson/process/internal";
 
 const text = (help: string, value: string): Flag & { kind: "string"; default: string } => ({
   kind: "string",
@@ -234,12 +235,10 @@ export const storeFlags = {
     help: "older name of --warning-unary-request-duration",
   },
   "config-file": path("YAML file with settings by flag name; the command line and ETCD_* variables take precedence"),
-  "event-log-servers": { kind: "list", default: [], help: "NATS servers that revisions are published to" },
+  ...eventLogFlags("NATS servers that revisions are published to"),
   "event-log-capture": {
     kind: "bool",
     default: true,
     help: "keep recent revisions in NATS JetStream for replay; if false, consumers fetch missed ones from the store",
   },
-  "event-log-ca-file": path("CA of the NATS servers (PEM)"),
-  "event-log-nkey-seed-file": path("NKey seed file for authenticating to the NATS servers"),
 } as const satisfies FlagSpec;

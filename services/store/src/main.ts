@@ -75,9 +75,9 @@ await runMain({
         httpServer: createNodeHttpServer(),
         openStorage: async (directory) =>
           openLmdbStorage({ directory, onCommit: (seconds) => commits.record(seconds) }),
-        openEventBus: async ({ servers, caFile, nkeySeedFile: seedFile }) => {
+        openEventBus: async ({ nkeySeedFile: seedFile, ...access }) => {
           const { openEventBus } = await import("@keelson/adapters/nats");
-          return must(openEventBus(world, { servers, caFile, seedFile }, "store"), "event log servers are configured");
+          return must(openEventBus(world, { ...access, seedFile }, "store"), "event log servers are configured");
         },
         removed: () => {
           logger.log(

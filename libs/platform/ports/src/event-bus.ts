@@ -45,6 +45,8 @@ export interface ReplayMessage extends BusMessage {
 
 export interface EventBus {
   readonly connected: boolean;
+  /** Why the servers cannot be reached, or what they reject, in words for an operator. */
+  readonly problem?: string | undefined;
   /** The server's maximum payload size; 0 before the first connection. */
   readonly maxPayloadBytes: number;
   /** Called on every change of `connected`. */
@@ -61,6 +63,7 @@ export interface EventBus {
   streamState(name: string, timeoutMs: number): Promise<StreamState | undefined>;
   /** The captured message at a sequence; undefined when there is none. Rejects like `streamState`. */
   readMessage(name: string, sequence: number, timeoutMs: number): Promise<Uint8Array | undefined>;
+  /** Rejects with AppError `bus.refused` and the detail `isOverLimit` if `maxBytes` is more than the servers allow. */
   createStream(config: StreamConfig): Promise<void>;
   deleteStream(name: string): Promise<void>;
   /** Removes messages with a sequence below `sequence`. */

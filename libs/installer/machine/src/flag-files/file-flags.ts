@@ -31,7 +31,10 @@ function each(rule: FileRule, ...flags: readonly string[]): Readonly<Record<stri
 }
 
 const signers = ["", "kube-apiserver-client-", "kubelet-client-", "kubelet-serving-", "legacy-unknown-"];
-const ofEventLog = each(shared, "event-log-ca-file", "event-log-nkey-seed-file");
+const ofEventLog = {
+  ...each(shared, "event-log-ca-file", "event-log-nkey-seed-file", "event-log-creds-file"),
+  ...each(perMachine, "event-log-cert-file", "event-log-key-file"),
+};
 
 /** The rules by process and flag. */
 export const fileFlags: Readonly<Record<string, Readonly<Record<string, FileRule>>>> = {

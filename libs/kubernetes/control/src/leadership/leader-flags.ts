@@ -1,5 +1,6 @@
 // Flags of leader-elected services: upstream's leader election flags, plus those of the event log.
 import type { FlagSpec, FlagValues } from "@keelson/process";
+import { type EventLogAccess, eventLogAccessOf, eventLogFlags } from "@keelson/process/internal";
 import { clientFlags, parseClientFlags } from "../client/client-flags.ts";
 import { defaultLeadershipTerms, type LeadershipOptions } from "./contract.ts";
 
@@ -8,11 +9,7 @@ export type LeaderConfig = {
   readonly kubeconfigFile: string;
   readonly leaderElect: boolean;
   readonly lease: Omit<LeadershipOptions, "identity" | "releaseOnCancel">;
-  readonly eventLog: {
-    readonly servers: readonly string[];
-    readonly caFile: string | undefined;
-    readonly seedFile: string | undefined;
-  };
+  readonly eventLog: EventLogAccess;
 };
 
 /** Flags for a service described as `who` in help texts, whose Lease is named `leaseName`. */
@@ -47,17 +44,7 @@ export function leaderFlags(who: string, leaseName: string) {
     },
     "leader-elect-resource-namespace": { kind: "string", default: "kube-system", help: "namespace of the Lease" },
     "leader-elect-resource-name": { kind: "string", default: leaseName, help: "name of the Lease" },
-    "event-log-servers": {
-      kind: "list",
-      default: [],
-      help: "NATS servers of the event log; without them changes come from the API server's watch",
-    },
-    "event-log-ca-file": {
-      kind: "string",
-      default: undefined,
-      help: "CA that the NATS servers' certificates are verified against",
-    },
-    "event-log-nkey-seed-file": { kind: "string", default: undefined, help: `NKEY seed of the ${who}'s NATS user` },
+    ...eventLogFlags("NATS servers of the event log; without them changes come from the API server's watch"),
   } as const satisfies FlagSpec;
 }
 
@@ -109,11 +96,7 @@ export function parseLeaderFlags<const Spec extends LeaderFlags & FlagSpec>(
         renewDeadlineMs,
         retryPeriodMs,
       },
-      eventLog: {
-        servers: values["event-log-servers"],
-        caFile: values["event-log-ca-file"],
-        seedFile: values["event-log-nkey-seed-file"],
-      },
+      eventLog: eventLogAccessOf(values),
     },
   };
 }

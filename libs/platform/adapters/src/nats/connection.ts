@@ -1,37 +1,19 @@
-// One NATS connection that reconnects forever. If the library's client ends anyway (an authentication error, a failed
-// reader), a new one replaces it with the same subscriptions. Handlers never throw into the library, whose reader would
-// stop silently.
+// One NATS connection that reconnects forever, with the same subscriptions. Each attempt uses a new client of the
+// library, whose own reconnecting would hide why an attempt failed. Handlers never throw into the library, whose reader
+// would stop silently.
 import { randomInt } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "@keelson/base";
-import type { BusSubscription, Logger } from "@keelson/ports";
-import type { ConnectionOptions, Msg, NatsConnection, Subscription } from "nats";
-import { connect, Events, usernamePasswordAuthenticator } from "nats";
+import type { BusSubscription } from "@keelson/ports";
+import type { Msg, NatsConnection, Subscription } from "nats";
+import { connect, Events } from "nats";
+import { connectionOptions, type NatsOptions } from "./connection-options.ts";
 import { natsLimits } from "./limits.ts";
-import { natsAuthenticator } from "./nkey.ts";
+import { LinkProblems } from "./link-problems.ts";
+import { parseServerUrl, type ServerUrl } from "./server-url.ts";
 import { UnconfirmedBytes } from "./unconfirmed-bytes.ts";
 
-export type NatsCredentials =
-  | { readonly kind: "none" }
-  /** Seed of an NKEY user, `SU…`. */
-  | { readonly kind: "nkey"; readonly seed: string }
-  | { readonly kind: "password"; readonly user: string; readonly password: string };
-
-export interface NatsOptions {
-  /** `nats://host:port` or `host:port`, all of them. */
-  readonly servers: readonly string[];
-  /** Service name: connection name and inbox prefix `_INBOX_<service>`. */
-  readonly service: string;
-  readonly credentials: NatsCredentials;
-  /** PEM. Undefined: no TLS. */
-  readonly tls:
-    | ((
-        | { readonly ca: string }
-        /** Read for each connection. */
-        | { readonly caFile: string }
-      ) & { readonly certificate?: string; readonly key?: string })
-    | undefined;
-  readonly logger: Logger;
-}
+export type { NatsCredentials, NatsOptions } from "./connection-options.ts";
 
 interface Wanted {
   readonly subject: string;
@@ -42,10 +24,12 @@ interface Wanted {
 export class NatsLink {
   readonly inboxPrefix: string;
   readonly #options: NatsOptions;
+  readonly #problems: LinkProblems;
   readonly #wanted = new Set<Wanted>();
   readonly #listeners: ((connected: boolean) => void)[] = [];
   #client: NatsConnection | undefined;
   #unconfirmed = new UnconfirmedBytes();
+  #maxPayloadBytes = 0;
   #up = false;
   #closed = false;
   #ended: Promise<void>;
@@ -53,7 +37,8 @@ export class NatsLink {
   constructor(options: NatsOptions) {
     this.#options = options;
     this.inboxPrefix = `_INBOX_${options.service}`;
-    this.#ended = this.#run();
+    this.#problems = new LinkProblems(options.logger);
+    this.#ended = this.#run(options.servers.map(parseServerUrl));
   }
 
   /** Undefined while not connected. */
@@ -62,7 +47,12 @@ export class NatsLink {
   }
 
   get maxPayloadBytes(): number {
-    return this.#client?.info?.max_payload ?? 0;
+    return this.#client?.info?.max_payload ?? this.#maxPayloadBytes;
+  }
+
+  /** Why NATS cannot be reached, or what it rejects. It never contains credentials. */
+  get problem(): string | undefined {
+    return this.#problems.current;
   }
 
   /** For the current connection. */
@@ -89,33 +79,45 @@ export class NatsLink {
   async close(): Promise<void> {
     this.#closed = true;
     const client = this.#client;
-    // The first connection is retried forever; if it succeeds later, `#run` closes it.
+    // If an attempt is under way and succeeds, `#serve` closes its connection.
     if (client === undefined || client.isClosed()) return;
     const drained = this.#up ? client.drain() : client.close();
     const limit = new Promise<void>((resolve) => setTimeout(resolve, natsLimits.drainTimeoutMs).unref());
     await Promise.race([drained.catch(() => client.close()).then(() => this.#ended), limit]);
   }
 
-  async #run(): Promise<void> {
+  /** Tries the servers in turn, from a random one on, and waits after each round. */
+  async #run(servers: readonly ServerUrl[]): Promise<void> {
+    const { reconnectWaitMinMs, reconnectWaitMaxMs, rejectedWaitMs } = natsLimits;
+    const first = randomInt(Math.max(1, servers.length));
+    const round = [...servers.slice(first), ...servers.slice(0, first)];
     while (!this.#closed) {
-      try {
-        const client = await connect(connectionOptions(this.#options, this.inboxPrefix));
-        if (this.#closed) {
-          await client.close();
-          return;
+      const startedMs = performance.now();
+      let roundMs = randomInt(reconnectWaitMinMs, reconnectWaitMaxMs);
+      for (const server of round) {
+        try {
+          await this.#serve(await connect(connectionOptions(this.#options, server, this.inboxPrefix)));
+        } catch (error) {
+          if (this.#problems.failed(server.address, error)) roundMs = rejectedWaitMs;
         }
-        this.#client = client;
-        for (const wanted of this.#wanted) this.#activate(client, wanted);
-        this.#setUp(true);
-        void this.#watchStatus(client);
-        const error = await client.closed();
-        if (!this.#closed) this.#log("warn", "connection ended", error);
-      } catch (error) {
-        this.#log("debug", "cannot connect", error);
+        this.#setUp(false);
+        if (this.#closed) return;
       }
-      this.#setUp(false);
-      if (!this.#closed) await new Promise<void>((resolve) => setTimeout(resolve, natsLimits.restartWaitMs));
+      await sleep(Math.max(0, startedMs + roundMs - performance.now()));
     }
+  }
+
+  /** Resolves when the connection has ended. */
+  async #serve(client: NatsConnection): Promise<void> {
+    if (this.#closed) return client.close();
+    this.#client = client;
+    this.#maxPayloadBytes = client.info?.max_payload ?? 0;
+    this.#problems.connected();
+    for (const wanted of this.#wanted) this.#activate(client, wanted);
+    this.#setUp(true);
+    void this.#watchStatus(client);
+    const error = await client.closed();
+    if (!this.#closed && error instanceof Error) this.#log("info", "connection ended", error);
   }
 
   /** Not awaited when its client ends, because the library does not always end the iterator. */
@@ -123,7 +125,7 @@ export class NatsLink {
     for await (const status of client.status()) {
       if (client !== this.#client) return;
       if (status.type === Events.Disconnect) this.#setUp(false);
-      else if (status.type === Events.Reconnect) this.#setUp(true);
+      else if (status.permissionContext !== undefined) this.#problems.denied(status.permissionContext);
       else if (status.type === Events.Error) this.#log("warn", "server error", status.data);
     }
   }
@@ -164,38 +166,4 @@ function guarded(call: () => void): void {
       throw error;
     });
   }
-}
-
-function connectionOptions(options: NatsOptions, inboxPrefix: string): ConnectionOptions {
-  const { credentials, servers, service, tls } = options;
-  const { reconnectWaitMinMs, reconnectWaitMaxMs } = natsLimits;
-  const authenticator =
-    credentials.kind === "nkey"
-      ? natsAuthenticator(credentials.seed)
-      : credentials.kind === "password"
-        ? usernamePasswordAuthenticator(credentials.user, credentials.password)
-        : undefined;
-  return {
-    servers: servers.map((server) => server.replace(/^(nats|tls):\/\//, "")),
-    name: `keelson-${service}`,
-    inboxPrefix,
-    ...(authenticator === undefined ? {} : { authenticator }),
-    tls:
-      tls === undefined
-        ? null
-        : {
-            ...("ca" in tls ? { ca: tls.ca } : { caFile: tls.caFile }),
-            ...(tls.certificate === undefined ? {} : { cert: tls.certificate }),
-            ...(tls.key === undefined ? {} : { key: tls.key }),
-          },
-    timeout: natsLimits.connectTimeoutMs,
-    waitOnFirstConnect: true,
-    maxReconnectAttempts: -1,
-    reconnectDelayHandler: () => randomInt(reconnectWaitMinMs, reconnectWaitMaxMs),
-    pingInterval: servers.length > 1 ? natsLimits.pingIntervalMs : natsLimits.soleServerPingIntervalMs,
-    maxPingOut: natsLimits.pingsUnansweredMax,
-    ignoreAuthErrorAbort: true,
-    ignoreClusterUpdates: true,
-    noAsyncTraces: true,
-  };
 }

@@ -28,25 +28,36 @@ import {
   textOf,
 } from "./message.ts";
 
+type BusOptions = NatsOptions & {
+  /** With it, NATS sees the subject `S` as `PREFIX.S` and the stream `N` as `N_PREFIX`. Inboxes keep their names. */
+  readonly prefix?: string | undefined;
+};
+
 /** Connects in the background and for ever; until then `connected` is false and requests are rejected. */
-export function createNatsEventBus(options: NatsOptions): EventBus {
+export function createNatsEventBus(options: BusOptions): EventBus {
   return new NatsEventBus(options);
 }
 
 const streamNotFound = 10059;
+/** JetStream's codes for a stream that is larger than the account or the server allows. */
+const overLimitCodes: ReadonlySet<number> = new Set([10002, 10023, 10047, 10122]);
 const nothing = new Uint8Array(0);
 
 class NatsEventBus implements EventBus {
   readonly #link: NatsLink;
-  readonly #options: NatsOptions;
+  readonly #options: BusOptions;
 
-  constructor(options: NatsOptions) {
+  constructor(options: BusOptions) {
     this.#options = options;
     this.#link = new NatsLink(options);
   }
 
   get connected(): boolean {
     return this.#link.client !== undefined;
+  }
+
+  get problem(): string | undefined {
+    return this.#link.problem;
   }
 
   get maxPayloadBytes(): number {
@@ -66,7 +77,7 @@ class NatsEventBus implements EventBus {
     if (client === undefined) return; // the library would buffer without limit; the bus may lose anything
     const headers = options.headers === undefined ? undefined : toHeaders(options.headers);
     try {
-      client.publish(subject, data, {
+      client.publish(this.#subject(subject), data, {
         ...(headers === undefined ? {} : { headers }),
         ...(options.reply === undefined ? {} : { reply: options.reply }),
       });
@@ -82,7 +93,7 @@ class NatsEventBus implements EventBus {
   }
 
   subscribe(subject: string, onMessage: (message: BusMessage) => void): BusSubscription {
-    return this.#link.subscribe(subject, (message) => onMessage(new NatsMessage(message)));
+    return this.#link.subscribe(this.#subject(subject), (message) => onMessage(new NatsMessage(message)));
   }
 
   newInbox(): string {
@@ -94,7 +105,7 @@ class NatsEventBus implements EventBus {
   }
 
   async streamState(name: string, timeoutMs: number): Promise<StreamState | undefined> {
-    const answer = await this.#api(`STREAM.INFO.${name}`, undefined, timeoutMs);
+    const answer = await this.#api(`STREAM.INFO.${this.#stream(name)}`, undefined, timeoutMs);
     if (answer.errorCode === streamNotFound) return undefined;
     const state = objectOf(this.#checked(answer)["state"]);
     const config = objectOf(answer.body["config"]);
@@ -107,7 +118,7 @@ class NatsEventBus implements EventBus {
 
   async readMessage(name: string, sequence: number, timeoutMs: number): Promise<Uint8Array | undefined> {
     const request = encodeJson({ seq: sequence });
-    const answer = new NatsMessage(await this.#request(`$JS.API.DIRECT.GET.${name}`, request, timeoutMs));
+    const answer = new NatsMessage(await this.#request(`$JS.API.DIRECT.GET.${this.#stream(name)}`, request, timeoutMs));
     const status = answer.headers[statusHeader];
     if (status === "404") return undefined;
     if (status !== undefined)
@@ -117,8 +128,8 @@ class NatsEventBus implements EventBus {
 
   async createStream(config: StreamConfig): Promise<void> {
     const body = {
-      name: config.name,
-      subjects: config.subjects,
+      name: this.#stream(config.name),
+      subjects: config.subjects.map((subject) => this.#subject(subject)),
       description: config.description,
       retention: "limits",
       discard: "old",
@@ -134,20 +145,23 @@ class NatsEventBus implements EventBus {
       deny_purge: false,
       allow_direct: true,
     };
-    this.#checked(await this.#api(`STREAM.CREATE.${config.name}`, body, natsLimits.streamChangeTimeoutMs));
+    this.#checked(await this.#api(`STREAM.CREATE.${body.name}`, body, natsLimits.streamChangeTimeoutMs));
   }
 
   async deleteStream(name: string): Promise<void> {
-    const answer = await this.#api(`STREAM.DELETE.${name}`, undefined, natsLimits.streamChangeTimeoutMs);
+    const answer = await this.#api(`STREAM.DELETE.${this.#stream(name)}`, undefined, natsLimits.streamChangeTimeoutMs);
     if (answer.errorCode !== streamNotFound) this.#checked(answer);
   }
 
   async purgeStream(name: string, sequence: number): Promise<void> {
-    this.#checked(await this.#api(`STREAM.PURGE.${name}`, { seq: sequence }, natsLimits.streamChangeTimeoutMs));
+    this.#checked(
+      await this.#api(`STREAM.PURGE.${this.#stream(name)}`, { seq: sequence }, natsLimits.streamChangeTimeoutMs),
+    );
   }
 
   async replay(options: ReplayOptions, onMessage: (message: ReplayMessage) => void): Promise<BusSubscription> {
-    const { stream, filterSubject, startSequence } = options;
+    const stream = this.#stream(options.stream);
+    const filterSubject = this.#subject(options.filterSubject);
     const inbox = this.newInbox();
     const name = `${this.#options.service}-${randomBytes(9).toString("base64url")}`;
     const subscription = this.#link.subscribe(inbox, (message) => this.#replayed(message, onMessage));
@@ -159,7 +173,7 @@ class NatsEventBus implements EventBus {
       name,
       deliver_subject: inbox,
       deliver_policy: "by_start_sequence",
-      opt_start_seq: startSequence,
+      opt_start_seq: options.startSequence,
       ack_policy: "none",
       max_deliver: 1,
       replay_policy: "instant",
@@ -183,6 +197,17 @@ class NatsEventBus implements EventBus {
 
   close(): Promise<void> {
     return this.#link.close();
+  }
+
+  #subject(subject: string): string {
+    const { prefix } = this.#options;
+    if (prefix === undefined || subject.startsWith("$JS.") || subject.startsWith(this.#link.inboxPrefix))
+      return subject;
+    return `${prefix}.${subject}`;
+  }
+
+  #stream(name: string): string {
+    return this.#options.prefix === undefined ? name : `${name}_${this.#options.prefix}`;
   }
 
   #replayed(message: Msg, onMessage: (message: ReplayMessage) => void): void {
@@ -220,7 +245,9 @@ class NatsEventBus implements EventBus {
 
   #checked(answer: ApiAnswer): Readonly<Record<string, unknown>> {
     if (answer.errorCode === 0) return answer.body;
-    const details = { code: answer.errorCode };
+    // A NATS cluster has one code for every failed placement, and gives the reason only in words.
+    const isOverLimit = overLimitCodes.has(answer.errorCode) || answer.description.includes("insufficient storage");
+    const details = { code: answer.errorCode, isOverLimit };
     throw new AppError("bus.refused", `stream request refused: ${answer.description}`, { retryable: true, details });
   }
 
@@ -231,7 +258,8 @@ class NatsEventBus implements EventBus {
       return await client.request(subject, data, { timeout: timeoutMs });
     } catch (error) {
       const code = error instanceof NatsError && error.code === "TIMEOUT" ? "bus.timeout" : "bus.unavailable";
-      throw new AppError(code, `${subject}: ${messageOf(error)}`, { retryable: true, cause: error });
+      const reason = error instanceof NatsError && error.code === "503" ? "JetStream is not running" : messageOf(error);
+      throw new AppError(code, `${subject}: ${reason}`, { retryable: true, cause: error });
     }
   }
 }

@@ -10,8 +10,14 @@ export const natsLimits = {
   /** With one server, noticing sooner would gain nothing: there is no other to connect to. */
   soleServerPingIntervalMs: 5_000,
   pingsUnansweredMax: 2,
-  /** Between attempts to set up the client again after the library gave up. */
-  restartWaitMs: 500,
+  /** The wait before the next attempt when a server has rejected the connection. */
+  rejectedWaitMs: 500,
+  /** Servers are reported as unreachable after this long. */
+  unreachableReportMs: 10_000,
+  /** A denied publish is reported for this long. */
+  deniedPublishReportMs: 30_000,
+  /** Different problems that are logged from one connection to the next. Later ones show only in the status. */
+  loggedProblemsMax: 32,
   /** Published bytes after which the server is asked to confirm them. Far below what a publisher may have outstanding. */
   confirmEveryBytes: 256 * 1024,
   streamChangeTimeoutMs: 10_000,

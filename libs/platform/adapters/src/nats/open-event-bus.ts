@@ -1,36 +1,23 @@
 // The event bus as the flags of a service describe it.
-import type { EventBus, Telemetry } from "@keelson/ports";
+import { AppError } from "@keelson/base";
+import type { EventBus } from "@keelson/ports";
+import type { EventLogAccess } from "@keelson/process/internal";
+import { type AccessWorld, natsOptionsOf } from "./access.ts";
 import { createNatsEventBus } from "./event-bus.ts";
 
-export type EventLogFlags = {
-  readonly servers: readonly string[];
-  readonly caFile: string | undefined;
-  readonly seedFile: string | undefined;
-};
+export type EventLogFlags = EventLogAccess;
 
-type World = { readonly telemetry: Pick<Telemetry, "logger">; readFile(path: string): string };
+/** One token that is also valid in a stream's name. `ev` and `evctl` begin the subjects of a log without a prefix. */
+const validPrefix = /^(?!(ev|evctl)$)[a-z0-9][a-z0-9_-]{0,62}$/;
 
-/** Undefined without servers. `service` is the name that the servers see. */
-export function openEventBus(
-  world: World,
-  { servers, caFile, seedFile }: EventLogFlags,
-  service: string,
-): EventBus | undefined {
+/** Undefined without servers. `service` is the name that the servers see. Throws like `natsOptionsOf`. */
+export function openEventBus(world: AccessWorld, flags: EventLogFlags, service: string): EventBus | undefined {
+  const { servers, prefix } = flags;
   if (servers.length === 0) return undefined;
-  return createNatsEventBus({
-    servers,
-    service,
-    credentials: seedFile === undefined ? { kind: "none" } : { kind: "nkey", seed: world.readFile(seedFile).trim() },
-    tls: caFile === undefined ? undefined : caReader(caFile, world),
-    logger: world.telemetry.logger,
-  });
-}
-
-/**
- * Read again for each connection, since the CA bundle may change at run time. Throws AppError `file.unreadable` if the
- * first read fails.
- */
-function caReader(caFile: string, world: Pick<World, "readFile">): { readonly caFile: string } {
-  world.readFile(caFile);
-  return { caFile };
+  if (prefix !== undefined && !validPrefix.test(prefix))
+    throw new AppError(
+      "bus.bad-settings",
+      "--event-log-prefix must be up to 63 lower-case letters, digits, - and _, and neither ev nor evctl",
+    );
+  return createNatsEventBus({ ...natsOptionsOf(world, flags, service), prefix });
 }

@@ -1,0 +1,2 @@
+// Names that only Keelson's own packages share. No release promises them.
+export { type EventLogAccess, eventLogAccessOf, eventLogFlags, type NatsAccess } from "./nats-flags.ts";
