@@ -84,7 +84,8 @@ function allThreadsStopped(pid: number): boolean {
   return readdirSync(threads).every((id) => /^State:\s+T/m.test(readFileSync(`${threads}/${id}/status`, "utf8")));
 }
 
-async function reachable(port: number): Promise<void> {
+/** Waits until a server listens on this port of loopback. */
+export async function reachable(port: number): Promise<void> {
   const deadline = Date.now() + 5_000;
   while (Date.now() < deadline) {
     const open = await new Promise<boolean>((resolve) => {

@@ -46,7 +46,7 @@ export async function describeCluster(described: Described): Promise<ClusterRepo
     })),
     nodes,
     ...(sample === undefined ? {} : { sample }),
-    warnings,
+    warnings: [...warnings, ...processes.flatMap((process) => process.warnings ?? [])],
     backup: described.backup,
   };
 }

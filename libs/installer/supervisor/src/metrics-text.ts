@@ -11,3 +11,13 @@ export function sampleOf(text: string, name: string, label?: string): number | u
   }
   return undefined;
 }
+
+/** The values of `label` in the series of `name`, which has no other label. */
+export function labelValuesOf(text: string, name: string, label: string): string[] {
+  const head = `${name}{${label}="`;
+  return text
+    .split("\n")
+    .filter((line) => line.startsWith(head))
+    .map((line) => line.slice(head.length, line.lastIndexOf('"}')))
+    .map((value) => value.replaceAll(/\\(.)/g, (_, escaped: string) => (escaped === "n" ? " " : escaped)));
+}

@@ -1,6 +1,6 @@
 // What a supervisor reports on its control socket: the contract of `keelson up --json` and `keelson status --json`.
 // Roles and revisions come from each process' own metrics.
-import { sampleOf } from "./metrics-text.ts";
+import { labelValuesOf, sampleOf } from "./metrics-text.ts";
 import { httpGet } from "./probes.ts";
 import type { ProcessSpec, ProcessState } from "./process-spec.ts";
 
@@ -10,6 +10,8 @@ export type ProcessReport = ProcessState & {
   readonly role: Role;
   /** The store revision that the process has reached, if it follows the store. */
   readonly revision: number | undefined;
+  /** What the process finds wrong. Each begins with the name of the process. */
+  readonly warnings?: readonly string[];
 };
 
 export type ClusterReport = {
@@ -62,7 +64,9 @@ export async function reportOf(state: ProcessState, spec: ProcessSpec | undefine
       ? undefined
       : await httpGet({ host: spec.host, port: spec.metricsPort, path: "/metrics" });
   if (metrics === undefined) return { ...state, role: "", revision: undefined };
-  return { ...state, role: roleOf(state.kind, metrics), revision: revisionOf(metrics) };
+  const problems = labelValuesOf(metrics, "keelson_eventlog_problem", "message");
+  const warnings = problems.map((problem) => `${state.name}: event log: ${problem}`);
+  return { ...state, role: roleOf(state.kind, metrics), revision: revisionOf(metrics), warnings };
 }
 
 function roleOf(kind: ProcessState["kind"], metrics: string): Role {

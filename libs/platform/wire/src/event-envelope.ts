@@ -43,6 +43,8 @@ export interface RevisionRecord {
 export interface Envelope {
   /** Store cluster id, 16 lower-case hex digits. */
   readonly clusterId: string;
+  /** The ID of the store's lineage. Releases up to 0.6 neither send nor read it. */
+  readonly lineage?: string | undefined;
   /** Generation of the capture stream, "" while the publisher does not know it. */
   readonly generation: string;
   /** True when `record.events` was left out. */
@@ -53,6 +55,7 @@ export interface Envelope {
 /** How far the log goes; published every 100 ms by the leader. */
 export interface Beacon {
   readonly clusterId: string;
+  readonly lineage?: string | undefined;
   readonly generation: string;
   /** Stream sequence s holds revision base + s; undefined while unknown. */
   readonly base: number | undefined;
@@ -85,6 +88,7 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
     ["term", record.term],
     ["prev", sorted(record.prev)],
   ]);
+  if (envelope.lineage !== undefined) fields.set("lin", envelope.lineage);
   if (envelope.reference) fields.set("ref", true);
   else fields.set("ev", record.events.map(eventFields));
   if (record.cause !== undefined) fields.set("cause", record.cause);
@@ -115,7 +119,7 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope | undefined {
   if (prev === undefined || events === undefined || revision === undefined) return undefined;
   if (cause !== undefined && !(cause instanceof Uint8Array)) return undefined;
   const record: RevisionRecord = { revision, term, prev, events, cause: cause && plainBytes(cause) };
-  return { clusterId, generation, reference, record };
+  return withLineage<Envelope>({ clusterId, generation, reference, record }, fields.get("lin"));
 }
 
 export function encodeBeacon(beacon: Beacon): Uint8Array {
@@ -127,6 +131,7 @@ export function encodeBeacon(beacon: Beacon): Uint8Array {
     ["head", beacon.head],
     ["compact", beacon.compact],
   ]);
+  if (beacon.lineage !== undefined) fields.set("lin", beacon.lineage);
   if (beacon.base !== undefined) fields.set("base", beacon.base);
   if (beacon.heads !== undefined) fields.set("heads", sorted(beacon.heads));
   return plainBytes(packr.pack(fields));
@@ -147,7 +152,12 @@ export function decodeBeacon(bytes: Uint8Array): Beacon | undefined {
   if (!isCount(term) || !isCount(head) || !isCount(compact)) return undefined;
   if (base !== undefined && !isCount(base)) return undefined;
   if (fields.has("heads") && heads === undefined) return undefined;
-  return { clusterId, generation, base, term, head, compact, heads };
+  return withLineage<Beacon>({ clusterId, generation, base, term, head, compact, heads }, fields.get("lin"));
+}
+
+function withLineage<Message extends object>(message: Message, lineage: unknown): Message | undefined {
+  if (lineage === undefined) return message;
+  return typeof lineage === "string" ? Object.assign(message, { lineage }) : undefined;
 }
 
 function withPrefix(revision: number, body: Uint8Array): Uint8Array {

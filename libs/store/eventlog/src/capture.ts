@@ -2,60 +2,19 @@
 // A resync reads the stream's last message, checks that the stream is still ours, backfills in windows and switches to
 // live in one synchronous turn. Errors, timeouts and reconnects all lead to the same resync. Invariants: only
 // acknowledgements of the current epoch count, and during a resync live messages carry a fence that cannot match, so
-// only the backfill appends to the stream.
-import { backoffMs } from "@keelson/base";
+// only the backfill appends to the stream. A stream that no store has created, or whose store runs, is never changed.
+import { backoffMs, equalBytes } from "@keelson/base";
 import type { PublishAck, StreamState } from "@keelson/ports";
-import type { RevisionRecord } from "@keelson/wire";
-import { decodeEnvelope } from "@keelson/wire";
+import type { Beacon, Envelope, RevisionRecord } from "@keelson/wire";
+import { decodeEnvelope, encodeEnvelope } from "@keelson/wire";
+import type { CaptureEffect, CaptureSource, Mode, StreamProblem } from "./capture-states.ts";
 import type { EventLogLimits } from "./limits.ts";
+import { StreamClaim } from "./stream-claim.ts";
 import type { StreamIdentity } from "./stream-identity.ts";
-import { describeStream, parseStreamDescription } from "./stream-identity.ts";
+import { creatorOf, describeStream, parseStreamDescription } from "./stream-identity.ts";
 
 /** No stream ever has this last sequence. */
 export const unmatchableFence = Number.MAX_SAFE_INTEGER;
-
-export type CaptureEffect =
-  | { readonly kind: "ask-stream"; readonly request: number }
-  | { readonly kind: "read-message"; readonly request: number; readonly sequence: number }
-  /** Ask a quorum whether this member leads, and wait until everything committed is applied. */
-  | { readonly kind: "confirm"; readonly request: number }
-  /** Create the stream, after deleting what is there. */
-  | { readonly kind: "replace"; readonly request: number; readonly remove: boolean; readonly description: string }
-  | { readonly kind: "purge"; readonly sequence: number };
-
-/** Why the stream cannot be continued. */
-type StreamProblem =
-  | { readonly kind: "missing" | "foreign" | "content" }
-  | { readonly kind: "ahead"; readonly last: number }
-  | { readonly kind: "behind" };
-
-type Mode =
-  | { readonly kind: "off" }
-  | { readonly kind: "waiting"; readonly untilMs: number }
-  | { readonly kind: "asking"; readonly request: number; readonly deadline: number }
-  | {
-      readonly kind: "reading";
-      readonly request: number;
-      readonly deadline: number;
-      readonly identity: StreamIdentity;
-      readonly last: number;
-    }
-  | {
-      readonly kind: "confirming";
-      readonly request: number;
-      readonly deadline: number;
-      readonly problem: StreamProblem;
-    }
-  | { readonly kind: "replacing"; readonly request: number; readonly deadline: number }
-  | { readonly kind: "filling"; next: number }
-  | { readonly kind: "capturing" };
-
-interface CaptureSource {
-  readonly clusterId: string;
-  appliedRevision(): number;
-  compactRevision(): number;
-  readRevision(revision: number): RevisionRecord | undefined;
-}
 
 export class Capture {
   readonly counts = {
@@ -78,6 +37,11 @@ export class Capture {
   #acked = 0;
   #probe: { readonly request: number; readonly watermark: number } | undefined;
   #probeDueAt = 0;
+  /** Set while the stream is another store's. */
+  #claim: StreamClaim | undefined;
+  #isUsersStream = false;
+  /** The generation that this process created last. At a store's first start, its lineage ID may change afterwards. */
+  #created: string | undefined;
 
   constructor(options: { readonly source: CaptureSource; readonly enabled: boolean; readonly limits: EventLogLimits }) {
     this.#source = options.source;
@@ -114,6 +78,24 @@ export class Capture {
   /** Highest revision the stream acknowledged. */
   get acked(): number {
     return this.#acked;
+  }
+
+  /** Who holds the stream's name, so that this store cannot capture. */
+  get blockedBy(): "user" | "store" | undefined {
+    if (this.#isUsersStream) return "user";
+    return this.#claim?.isContested === true ? "store" : undefined;
+  }
+
+  /** True while `heard` needs the beacons on the bus. */
+  get wantsBeacons(): boolean {
+    return this.#claim !== undefined;
+  }
+
+  /** Takes a beacon from the bus, this publisher's own included. */
+  heard(beacon: Beacon, now: number): void {
+    const isOwn = beacon.clusterId === this.#source.clusterId && beacon.lineage === this.#source.lineage?.().id;
+    if (isOwn) this.#claim?.heardOwn(now);
+    else this.#claim?.heardOther(beacon);
   }
 
   takeEffects(): readonly CaptureEffect[] {
@@ -243,18 +225,16 @@ export class Capture {
       return;
     }
     const { identity, last } = mode;
-    if (payload !== "missing") {
-      const envelope = decodeEnvelope(payload);
-      const right =
-        envelope?.clusterId === identity.clusterId &&
-        envelope.generation === identity.generation &&
-        envelope.record.revision === last;
-      if (!right) {
-        this.#confirm({ kind: "content" }, now);
-        return;
-      }
-    }
-    this.#adopt(identity, last);
+    const envelope = payload === "missing" ? undefined : decodeEnvelope(payload);
+    const isInPlace =
+      envelope?.clusterId === identity.clusterId &&
+      envelope.generation === identity.generation &&
+      envelope.record.revision === last;
+    if (this.#ownerOf(identity) === "us") {
+      if (isInPlace || payload === "missing") this.#adopt(identity, last);
+      else this.#confirm({ kind: "content" }, now);
+    } else if (isInPlace && this.#isOwnRevision(envelope)) this.#adopt(identity, last);
+    else this.#awaitSilence(identity, now);
   }
 
   confirmed(request: number, leader: boolean, now: number): void {
@@ -267,10 +247,12 @@ export class Capture {
     }
     this.#generations++;
     this.counts.generations++;
+    const lineage = this.#source.lineage?.().id;
+    this.#created = `${this.#term}.${this.#generations}${lineage === undefined ? "" : `@${lineage}`}`;
     const description = describeStream({
       clusterId: this.#source.clusterId,
-      generation: `${this.#term}.${this.#generations}`,
-      base: Math.max(2, this.#source.compactRevision()) - 1,
+      generation: this.#created,
+      base: this.#firstReadable() - 1,
     });
     const replacing = this.#nextRequest++;
     this.#mode = { kind: "replacing", request: replacing, deadline: now + 2 * this.#limits.streamCreateMs };
@@ -298,14 +280,22 @@ export class Capture {
 
   #checkStream(state: StreamState, now: number): void {
     const identity = parseStreamDescription(state.description);
-    if (identity === undefined || identity.clusterId !== this.#source.clusterId) {
-      this.#confirm({ kind: "foreign" }, now);
+    this.#isUsersStream = identity === undefined;
+    if (identity === undefined) {
+      this.#claim = undefined;
+      this.#standBy(now);
       return;
     }
+    const owner = this.#ownerOf(identity);
     const last = identity.base + state.lastSequence;
-    if (last > this.#source.appliedRevision()) this.#confirm({ kind: "ahead", last }, now);
-    else if (last + 1 < this.#source.compactRevision()) this.#confirm({ kind: "behind" }, now);
-    else if (state.lastSequence === 0 || state.firstSequence > state.lastSequence) this.#adopt(identity, last);
+    const isAhead = last > this.#source.appliedRevision();
+    const isBehind = last + 1 < this.#firstReadable();
+    const isEmpty = state.lastSequence === 0 || state.firstSequence > state.lastSequence;
+    const isUnproven = owner === "unknown" && (isAhead || isBehind || isEmpty);
+    if (owner === "other" || isUnproven) this.#awaitSilence(identity, now);
+    else if (isAhead) this.#confirm({ kind: "ahead", last }, now);
+    else if (isBehind) this.#confirm({ kind: "behind" }, now);
+    else if (isEmpty) this.#adopt(identity, last);
     else {
       const request = this.#nextRequest++;
       this.#mode = { kind: "reading", request, deadline: now + this.#limits.streamTimeoutMs, identity, last };
@@ -313,13 +303,55 @@ export class Capture {
     }
   }
 
+  /** A stream of release 0.6 or earlier names no lineage, so only its last message can show that it is ours. */
+  #ownerOf(stream: StreamIdentity): "us" | "other" | "unknown" {
+    if (stream.clusterId !== this.#source.clusterId) return "other";
+    if (creatorOf(stream) === this.#source.lineage?.().id) return "us";
+    return creatorOf(stream) === undefined ? "unknown" : "other";
+  }
+
+  #isOwnRevision(envelope: Envelope): boolean {
+    if (envelope.lineage !== undefined) return envelope.lineage === this.#source.lineage?.().id;
+    const record = this.#source.readRevision(envelope.record.revision);
+    return record !== undefined && equalBytes(encodeEnvelope(envelope), encodeEnvelope({ ...envelope, record }));
+  }
+
+  /** A restore that raises the revision leaves a compacted revision that was never made. */
+  #firstReadable(): number {
+    const compacted = this.#source.compactRevision();
+    if (compacted < 2) return 2;
+    return this.#source.readRevision(compacted) === undefined ? compacted + 1 : compacted;
+  }
+
+  /** Replaces another store's stream if that store is gone. */
+  #awaitSilence(stream: StreamIdentity, now: number): void {
+    if (this.#claim === undefined || describeStream(this.#claim.stream) !== describeStream(stream)) {
+      const { id, ancestors = [] } = this.#source.lineage?.() ?? {};
+      const isRelated = [id, ...ancestors].includes(creatorOf(stream));
+      const isInherited = isRelated || this.#ownerOf(stream) === "unknown" || stream.generation === this.#created;
+      this.#claim = new StreamClaim(stream, { isInherited, limits: this.#limits });
+    }
+    if (this.#claim.isAbandoned) this.#confirm({ kind: "foreign" }, now);
+    else this.#standBy(now);
+  }
+
+  /** Looks at the stream again later. Meanwhile beacons name no stream, so followers fill their gaps from the store. */
+  #standBy(now: number): void {
+    this.#identity = undefined;
+    this.#acked = 0;
+    this.#mode = { kind: "waiting", untilMs: now + this.#limits.streamRetryMaxMs };
+  }
+
   #confirm(problem: StreamProblem, now: number): void {
+    this.#claim = undefined;
+    this.#isUsersStream = false;
     const request = this.#nextRequest++;
     this.#mode = { kind: "confirming", request, deadline: now + this.#limits.streamCreateMs, problem };
     this.#effects.push({ kind: "confirm", request });
   }
 
   #adopt(identity: StreamIdentity, last: number): void {
+    this.#claim = undefined;
     this.#identity = identity;
     this.#acked = last;
     this.#outstanding = 0;
@@ -340,7 +372,7 @@ export class Capture {
     if (answer === "failed" || identity === undefined || !this.capturing) return;
     const found = answer === "missing" ? undefined : parseStreamDescription(answer.description);
     const same = found !== undefined && describeStream(found) === describeStream(identity);
-    if (answer === "missing" || !same) {
+    if (answer === "missing" || !same || this.#ownerOf(identity) === "other") {
       this.resync(now);
       return;
     }

@@ -19,7 +19,8 @@ export type FollowerEffect =
   | { readonly kind: "close"; readonly id: number }
   /** The state must be read again at one revision, which is then passed to `start`. */
   | { readonly kind: "snapshot"; readonly resource: string; readonly reason: string }
-  | { readonly kind: "ask-status" };
+  | { readonly kind: "ask-status" }
+  | { readonly kind: "ask-lineage" };
 
 export interface FollowerOptions {
   /** Undefined: every revision. */
@@ -30,6 +31,8 @@ export interface FollowerOptions {
   readonly replay: boolean;
   /** `ask-status` will be answered. */
   readonly status: boolean;
+  /** `ask-lineage` will be answered, and only messages of that lineage count. */
+  readonly lineage?: boolean;
   readonly prng: Prng;
   readonly now: number;
   readonly limits?: Partial<EventLogLimits>;

@@ -314,7 +314,6 @@ test("a change of several resources is fetched for each of them", () => {
   machine.start("minions", 10, 0);
   machine.beacon(beacon(10, { heads: new Map() }), 0);
   machine.live(message(record(11, { pods: 3, minions: 4, secrets: 5 }), { reference: true }), 1);
-  machine.tick(2);
   expect(decided(machine)).toEqual(["watch pods after 10", "watch minions after 10"]);
   machine.repaired(1, record(11, { pods: 3 }), 3);
   machine.repaired(2, record(11, { minions: 4 }), 3);

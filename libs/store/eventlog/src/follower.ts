@@ -10,6 +10,7 @@ import type { FollowerEffect, FollowerOptions } from "./follower-effects.ts";
 import { noFollowerCounts, wholeLog } from "./follower-effects.ts";
 import type { EventLogLimits } from "./limits.ts";
 import { eventLogLimits } from "./limits.ts";
+import { LineageFilter } from "./lineage-filter.ts";
 import { Reader } from "./reader.ts";
 
 export class EventFollower {
@@ -20,6 +21,7 @@ export class EventFollower {
   readonly #byResource: ReadonlyMap<string, Reader>;
   readonly #full: Reader | undefined;
   readonly #bus: BusHealth;
+  readonly #lineage: LineageFilter | undefined;
   #effects: FollowerEffect[] = [];
   #nextId = 1;
   #isPressed = false;
@@ -31,6 +33,7 @@ export class EventFollower {
     this.#options = options;
     this.#limits = { ...eventLogLimits, ...options.limits };
     this.#bus = new BusHealth({ present: options.bus, now: options.now, limits: this.#limits });
+    this.#lineage = options.lineage === true ? new LineageFilter(this.#limits) : undefined;
     this.#readers = (options.resources ?? [wholeLog]).map((resource) => new Reader(resource));
     this.#byResource = new Map(this.#readers.map((reader) => [reader.resource, reader]));
     this.#full = options.resources === undefined ? this.#readers[0] : undefined;
@@ -111,7 +114,7 @@ export class EventFollower {
       this.counts.undecodable++;
       return;
     }
-    if (!this.#ours(envelope.clusterId, now)) return;
+    if (!this.#ours(envelope, now)) return;
     this.#bus.sawTerm(envelope.record.term, now);
     if (this.#full !== undefined) this.#offer(this.#full, envelope, bytes.length, now);
     else
@@ -119,6 +122,9 @@ export class EventFollower {
         const reader = this.#byResource.get(resource);
         if (reader !== undefined) this.#offer(reader, envelope, bytes.length, now);
       }
+    // No later message can bring the values that a reference leaves out, so the repair does not wait for a tick.
+    if (envelope.reference)
+      for (const reader of this.#readers) if (reader.wanted > reader.chain.last) this.#supervise(reader, now);
   }
 
   beacon(bytes: Uint8Array, now: number): void {
@@ -127,7 +133,7 @@ export class EventFollower {
       this.counts.undecodable++;
       return;
     }
-    if (!this.#ours(beacon.clusterId, now)) return;
+    if (!this.#ours(beacon, now)) return;
     if (this.#bus.accept(beacon, now)) this.#mark(beacon);
     else this.counts.staleBeacons++;
   }
@@ -146,6 +152,11 @@ export class EventFollower {
     }
     this.#clusterId = store.clusterId;
     this.#bus.storeIsAt(store.revision, now);
+  }
+
+  /** Answer to `ask-lineage`. */
+  lineage(id: string, now: number): void {
+    if (this.#lineage?.answered(id) === true) this.#restart(undefined, now);
   }
 
   /** A record from the watch `id`. */
@@ -196,7 +207,7 @@ export class EventFollower {
     if (reader === undefined || reader.way.kind !== "js") return;
     const envelope = decodeEnvelope(message.data);
     const isNext = message.consumerSequence === reader.way.consumerSequence + 1;
-    const isOurs = envelope?.clusterId === this.#clusterId;
+    const isOurs = envelope?.clusterId === this.#clusterId && this.#lineage?.admits(envelope?.lineage) !== false;
     if (envelope === undefined || !isNext || !isOurs || !this.#bus.isAt(envelope, message.streamSequence)) {
       this.replayFailed(id, now);
       return;
@@ -231,6 +242,7 @@ export class EventFollower {
       reader.chain.settle();
       this.#supervise(reader, now);
     }
+    if (this.#lineage?.takeQuestion(now) === true) this.#effects.push({ kind: "ask-lineage" });
     if (this.#options.status && now >= this.#statusDueAt) {
       this.#statusDueAt = now + this.#limits.crossCheckMs;
       this.#effects.push({ kind: "ask-status" });
@@ -310,7 +322,7 @@ export class EventFollower {
         return;
       case "live":
         if (this.#bus.down(now)) this.#openWatch(reader, now);
-        else if (this.#gapIsDue(reader, now)) this.#catchUp(reader, now);
+        else if (reader.isGapDue(this.#target(reader), now, this.#limits.tailLagMs)) this.#catchUp(reader, now);
         return;
       case "pause":
         if (this.#canGoLive(reader, now)) reader.way = { kind: "live" };
@@ -327,17 +339,6 @@ export class EventFollower {
           this.#pause(reader, now);
         }
     }
-  }
-
-  #gapIsDue(reader: Reader, now: number): boolean {
-    if (reader.wanted > reader.chain.last) return true;
-    if (reader.catchUpAt !== undefined && now >= reader.catchUpAt) return true;
-    if (this.#target(reader) <= reader.chain.last) {
-      reader.behindSince = undefined;
-      return false;
-    }
-    reader.behindSince ??= now;
-    return now - reader.behindSince > this.#limits.tailLagMs;
   }
 
   /** The highest revision of this chain that is known to exist. */
@@ -392,11 +393,7 @@ export class EventFollower {
 
   #toLive(reader: Reader): void {
     this.#close(reader);
-    reader.way = { kind: "live" };
-    reader.failures = 0;
-    reader.avoidReplay = false;
-    reader.catchUpAt = undefined;
-    reader.behindSince = undefined;
+    reader.goLive();
   }
 
   #close(reader: Reader): void {
@@ -417,7 +414,11 @@ export class EventFollower {
   }
 
   /** Drops messages of another cluster and asks the store for the current cluster id, so that histories never mix. */
-  #ours(clusterId: string, now: number): boolean {
+  #ours({ clusterId, lineage }: Envelope | Beacon, now: number): boolean {
+    if (this.#lineage?.admits(lineage) === false) {
+      this.counts.foreign++;
+      return false;
+    }
     if (this.#clusterId === undefined) this.#clusterId = clusterId;
     if (clusterId === this.#clusterId) return true;
     this.counts.foreign++;
@@ -428,7 +429,7 @@ export class EventFollower {
     return false;
   }
 
-  #restart(clusterId: string, now: number): void {
+  #restart(clusterId: string | undefined, now: number): void {
     this.#clusterId = clusterId;
     this.#bus.forget();
     this.#foreignDueAt = now + this.#limits.crossCheckMs;

@@ -62,6 +62,10 @@ export const eventLogLimits = {
   streamCreateMs: 10_000,
   streamRetryMinMs: 150,
   streamRetryMaxMs: 2_000,
+  /** Another store's stream counts as abandoned when that store has sent no beacon for this long. */
+  abandonedStreamMs: 60_000,
+  /** The same for the stream of what is probably this store, before a restore or an upgrade. */
+  inheritedStreamMs: 1_500,
   /** How often the stream is compared with what it acknowledged. */
   rewindProbeMs: 2_000,
   /** Space reserved in a message for headers and subject. */

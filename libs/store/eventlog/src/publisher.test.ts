@@ -207,8 +207,6 @@ test("without compaction the stream is trimmed to what a replay is good for, now
 
 test.each([
   ["is missing", "missing", false],
-  ["belongs to another cluster", { firstSequence: 1, lastSequence: 0, description: "cid=ff;gen=1.1;base=1" }, true],
-  ["has no description", { firstSequence: 1, lastSequence: 0, description: "" }, true],
   ["holds more than was ever applied", { firstSequence: 1, lastSequence: 50, description: identity }, true],
 ] as const)("a stream that %s is replaced, but only by a confirmed leader", (_what, answer, remove) => {
   commit(5);

@@ -6,7 +6,7 @@ import { assert } from "@keelson/base";
 import type { PublishAck, StreamState } from "@keelson/ports";
 import type { RevisionRecord } from "@keelson/wire";
 import { encodeBeacon, encodeEnvelope } from "@keelson/wire";
-import type { CaptureEffect } from "./capture.ts";
+import type { CaptureEffect, StoreLineage } from "./capture-states.ts";
 import { Capture, unmatchableFence } from "./capture.ts";
 import type { EventLogLimits } from "./limits.ts";
 import { eventLogLimits } from "./limits.ts";
@@ -21,6 +21,7 @@ export interface PublishedRevision extends RevisionRecord {
 /** The applied state, read synchronously. */
 export interface PublisherSource {
   readonly clusterId: string;
+  lineage?(): StoreLineage;
   appliedRevision(): number;
   compactRevision(): number;
   heads(): ReadonlyMap<string, number>;
@@ -212,7 +213,11 @@ export class EventPublisher {
     const { outerKeys } = record;
     const isMulti = outerKeys !== undefined && record.prev.size > 1;
     const tail = isMulti ? multiTail : subjectTail(outerKeys ?? record.events.map((event) => event.key));
-    const common = { clusterId: this.#source.clusterId, generation: this.capture.generation };
+    const common = {
+      clusterId: this.#source.clusterId,
+      lineage: this.#source.lineage?.().id,
+      generation: this.capture.generation,
+    };
     let reference = isMultiTail(tail) || outerKeys !== undefined;
     let payload = encodeEnvelope({ ...common, reference, record });
     if (payload.length > connection.maxPayloadBytes - this.#limits.messageOverheadBytes && !reference) {
@@ -253,6 +258,7 @@ export class EventPublisher {
     this.counts.beacons++;
     const payload = encodeBeacon({
       clusterId: this.#source.clusterId,
+      lineage: this.#source.lineage?.().id,
       generation: this.capture.generation,
       base: this.capture.base,
       term: this.#term,

@@ -43,6 +43,27 @@ export class Reader {
     return this.chain.heldCount === 0 && target <= this.chain.last;
   }
 
+  /** True when a catch-up must begin. The chain may lag behind `target` for `lagMs`, while messages are on their way. */
+  isGapDue(target: number, now: number, lagMs: number): boolean {
+    if (this.wanted > this.chain.last) return true;
+    if (this.catchUpAt !== undefined && now >= this.catchUpAt) return true;
+    if (target <= this.chain.last) {
+      this.behindSince = undefined;
+      return false;
+    }
+    this.behindSince ??= now;
+    return now - this.behindSince > lagMs;
+  }
+
+  /** Ends a catch-up. */
+  goLive(): void {
+    this.way = { kind: "live" };
+    this.failures = 0;
+    this.avoidReplay = false;
+    this.catchUpAt = undefined;
+    this.behindSince = undefined;
+  }
+
   /** Forgets everything but the name. */
   reset(): void {
     this.chain.reset();

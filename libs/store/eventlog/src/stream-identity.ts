@@ -4,7 +4,10 @@
 export interface StreamIdentity {
   /** 16 lower-case hex digits. */
   readonly clusterId: string;
-  /** `<raft term>.<counter>`, unique because a term has one leader. */
+  /**
+   * `<raft term>.<counter>@<lineage ID>`, unique because a term has one leader. Releases up to 0.6 write no lineage, and
+   * would replace a stream whose description had another field.
+   */
   readonly generation: string;
   /** Sequence s holds revision base + s. */
   readonly base: number;
@@ -21,4 +24,9 @@ export function parseStreamDescription(description: string): StreamIdentity | un
   if (clusterId === undefined || generation === undefined || base === undefined) return undefined;
   const value = Number(base);
   return Number.isSafeInteger(value) ? { clusterId, generation, base: value } : undefined;
+}
+
+/** The lineage of the store that created the stream; undefined if its release did not say. */
+export function creatorOf({ generation }: StreamIdentity): string | undefined {
+  return generation.split("@")[1];
 }

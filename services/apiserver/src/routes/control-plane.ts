@@ -6,7 +6,7 @@ import type { TlsFiles } from "../tls-files.ts";
 import type { ApiserverWorld, HostFiles } from "../world.ts";
 
 export type ControlPlaneParts = {
-  readonly store: Pick<EtcdClient, "members">;
+  readonly store: Pick<EtcdClient, "members" | "history">;
   readonly config: {
     readonly advertiseAddress: string;
     readonly serving: TlsFiles;

@@ -59,6 +59,11 @@ export async function servePath(parts: NonResourceParts, context: RequestContext
       return answerObject(versionDocument(await parts.world.build));
     case "/controlplane":
       return answerObject(await controlPlaneStatus(parts));
+    case "/controlplane/lineage": {
+      // With it, readers of the event log tell this store's messages from another's. etcd has no lineage.
+      const status = await parts.store.history?.status?.();
+      return status === undefined ? answerFailure(pathNotFound()) : answerObject({ id: status.lineageId });
+    }
     case "/metrics":
       return {
         kind: "bytes",

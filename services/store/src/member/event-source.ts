@@ -11,16 +11,27 @@ export type EventSourceOptions = {
   readonly clusterId: bigint;
   readonly state: Pick<
     StoreState,
-    "revision" | "compactedRevision" | "heads" | "readRevision" | "openRevision" | "stepSize"
+    "revision" | "compactedRevision" | "heads" | "readRevision" | "openRevision" | "stepSize" | "lineage"
   >;
   readonly group: Pick<RaftGroup, "status" | "onStatus" | "isConfirmedLeader" | "linearizable">;
   /** Registers a callback that runs after each applied batch. */
   readonly onApplied: (callback: () => void) => void;
 };
 
-export function createEventSource(options: EventSourceOptions): EventSource {
+export type MemberEventSource = EventSource & {
+  /** What the publisher finds wrong with the event log. */
+  problems(): readonly string[];
+};
+
+export function createEventSource(options: EventSourceOptions): MemberEventSource {
   const { state, group } = options;
+  let readProblems = (): readonly string[] => [];
   return {
+    problems: () => readProblems(),
+    showProblems: (read) => {
+      readProblems = read;
+    },
+    lineage: () => state.lineage,
     clusterId: options.clusterId.toString(16).padStart(16, "0"),
     appliedRevision: () => state.revision,
     compactRevision: () => Math.max(0, state.compactedRevision),

@@ -7,7 +7,6 @@ import type { HistoryIndexKind, StepSize } from "@keelson/mvcc";
 import type { Clock, Compression, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
 import type { Init } from "@keelson/base";
 import { etcdserverpb, type storepb } from "@keelson/wire";
-import type { EventSource } from "@keelson/feeds";
 import {
   type PeerChannels,
   type PeerTransport,
@@ -28,7 +27,7 @@ import { runAutoCompaction, type AutoCompactionPolicy } from "./auto-compaction.
 import { ClusterClock } from "./cluster-clock.ts";
 import { runCorruptionCheck } from "./corruption-check.ts";
 import { DiskAlarm, type DiskSpace } from "./disk-alarm.ts";
-import { createEventSource } from "./event-source.ts";
+import { createEventSource, type MemberEventSource } from "./event-source.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { runLeaseLoop } from "./lease-loop.ts";
 import { LeaseRenewals } from "./lease-renewals.ts";
@@ -94,7 +93,7 @@ export interface StoreNode {
   readonly leaderWatch: LeaderWatch;
   readonly tokens: AuthTokens;
   readonly headers: ResponseHeaders;
-  readonly events: EventSource;
+  readonly events: MemberEventSource;
   /** Admission control. */
   readonly admission: Admission;
   /** How long a request may wait, in ms. */

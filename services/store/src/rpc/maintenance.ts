@@ -96,6 +96,7 @@ function status(node: StoreNode): Parameters<typeof etcdserverpb.StatusResponse.
     return `memberID:${memberID} alarm:${name} `;
   });
   if (node.diskFull()) errors.push(`memberID:${raft.memberId} the disk is full`);
+  errors.push(...node.events.problems().map((problem) => `event log: ${problem}`));
   if (raft.leader === undefined) errors.unshift(loopErrors.noLeader.text);
   return {
     header: node.headers.at(),

@@ -49,6 +49,8 @@ const userRoles: readonly BootstrapRole[] = [
   },
   // The history API shows only the objects that its caller may get.
   { name: "system:history-reader", rules: [on("get list watch", "history.keelson.io", "*")] },
+  // Readers of the event log need the random ID of the store.
+  { name: "system:lineage-reader", rules: [paths("/controlplane/lineage")] },
   // The logs API requires pods/log of its readers, and takes from a node only the logs of its own pods.
   { name: "system:log-reader", rules: [on("list", "logs.keelson.io", "lines")] },
   { name: "system:log-shipper", rules: [on("create", "logs.keelson.io", "nodes/chunks")] },
@@ -364,6 +366,7 @@ export const bootstrapClusterRoleBindings: readonly BootstrapBinding[] = [
   { name: "system:monitoring", role: "system:monitoring", subjects: [group("system:monitoring")] },
   { name: "system:discovery", role: "system:discovery", subjects: everybody },
   { name: "system:basic-user", role: "system:basic-user", subjects: everybody },
+  { name: "system:lineage-reader", role: "system:lineage-reader", subjects: everybody },
   { name: "system:history-reader", role: "system:history-reader", subjects: everybody },
   { name: "system:log-reader", role: "system:log-reader", subjects: everybody },
   { name: "system:log-shipper", role: "system:log-shipper", subjects: [group("system:nodes")] },

@@ -43,7 +43,7 @@ export function permissionsOf(user: NatsUserClass): SubjectPermissions | undefin
           "$JS.API.STREAM.DELETE.EVLOG",
           "$JS.API.DIRECT.GET.EVLOG",
         ],
-        subscribe: ["_INBOX_store.>", "ctl.store.>", "$SRV.>"],
+        subscribe: ["_INBOX_store.>", "evctl.beacon", "ctl.store.>", "$SRV.>"],
       };
     case "apiserver":
       return {

@@ -27,6 +27,14 @@ export async function describeMachine(view: MachineView): Promise<MachineReport>
   const hasMember = hasStoreMember(settings);
   const hasNode = runtime !== "none";
   const ofNode = states.filter(({ kind }) => ["runtime", "network", "proxy", "node"].includes(kind));
+  const processes = await Promise.all(
+    states.map((state) =>
+      reportOf(
+        state,
+        specs.find((spec) => spec.name === state.name),
+      ),
+    ),
+  );
   return {
     dataDir: files.layout.dataDir,
     kubeconfig: hasNode ? files.kubeconfig(hasMember ? "admin" : "kubelet") : undefined,
@@ -39,14 +47,7 @@ export async function describeMachine(view: MachineView): Promise<MachineReport>
       key: hasMember ? files.pki("etcd/healthcheck-client.key") : undefined,
     },
     nats: { servers: specs.filter(({ kind }) => kind === "nats").map((spec) => `nats://${spec.address}`) },
-    processes: await Promise.all(
-      states.map((state) =>
-        reportOf(
-          state,
-          specs.find((spec) => spec.name === state.name),
-        ),
-      ),
-    ),
+    processes,
     members: hasMember
       ? [
           {
@@ -61,7 +62,7 @@ export async function describeMachine(view: MachineView): Promise<MachineReport>
     nodes: hasNode
       ? [{ name, runtime, on: true, ready: !isHalted && ofNode.every(({ ready }) => ready), address, enter: [] }]
       : [],
-    warnings,
+    warnings: [...warnings, ...processes.flatMap((process) => process.warnings ?? [])],
     backup: view.backup,
     problems,
     isHalted,

@@ -9,7 +9,7 @@ import {
   type ObjectLike,
   type ResourceType,
 } from "@keelson/api";
-import { emptyBytes, must, startsWithBytes, text, utf8 } from "@keelson/base";
+import { AppError, emptyBytes, must, startsWithBytes, text, utf8 } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
 import type { RevisionEvent } from "@keelson/wire";
 import { type RepairSink, type RepairSource, type ResourceEvent, traceOfCause } from "@keelson/feeds";
@@ -68,6 +68,11 @@ export function apiRepairSource(
   open: Set<WatchFollower>,
 ): RepairSource {
   return {
+    lineage: async () => {
+      const answer = await world.client.read("/controlplane/lineage");
+      if (!answer.ok) throw new AppError("bus.unavailable", answer.status.message);
+      return (answer.object as { readonly id: string }).id;
+    },
     open: ({ resource, after }, sink) => {
       const type = must(types.get(resource), "the feed repairs only declared resources");
       const revisions = new RevisionBatcher(world.clock, sink);

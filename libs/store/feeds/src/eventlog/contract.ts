@@ -17,6 +17,8 @@ import type { RevisionRecord } from "@keelson/wire";
 export interface EventSource {
   /** Store cluster id as 16 lower-case hex digits. */
   readonly clusterId: string;
+  /** The store's random ID, and those of the stores that it was restored from. Nothing is published while it is empty. */
+  lineage?(): { readonly id: string; readonly ancestors: readonly string[] };
   /** Highest applied revision, 1 in an empty store. */
   appliedRevision(): number;
   /** 0 if never compacted. Revisions ≥ this one (and ≥ 2) are readable. */
@@ -36,6 +38,8 @@ export interface EventSource {
    * committed at that moment (a ReadIndex that was waited for). False or rejection: do nothing irrevocable.
    */
   confirmedLeader(): Promise<boolean>;
+  /** Lets the member's status show what is wrong with the event log. */
+  showProblems?(read: () => readonly string[]): void;
 }
 
 /** Where a reader's revisions come from at the moment. */
@@ -76,6 +80,11 @@ export interface RepairSource {
   open(request: { readonly resource: string; readonly after: number }, sink: RepairSink): { close(): void };
   /** Identity and newest revision of the store, by a linearizable read. Leave out where there is no way to know. */
   status?(): Promise<{ readonly clusterId: string; readonly revision: number }>;
+  /**
+   * The ID of the store's lineage, or "" if its release does not say. The reader ignores the bus until it has an answer,
+   * and then every message of another lineage. Leave it out only if no other store can publish on the bus.
+   */
+  lineage?(): Promise<string>;
 }
 
 /** State of a reader, for status pages. */

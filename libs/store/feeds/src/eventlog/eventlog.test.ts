@@ -1,10 +1,10 @@
 // Proves the loops on a virtual clock and an in-memory bus: followers get every revision once and in order from live,
 // from replay and from repair; a bus that is missing or down changes nothing but the source; histories do not mix.
-import { createPrng, utf8 } from "@keelson/base";
+import { createPrng, must, utf8 } from "@keelson/base";
 import type { BusMessage, EventBus, StreamConfig, StreamState } from "@keelson/ports";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { resourceOfKey, type RevisionRecord } from "@keelson/wire";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test } from "vitest";
 import { createScope } from "@keelson/process";
 import type { EventSource, RepairSource, ResourceEvent } from "./contract.ts";
 import { everyResource } from "./contract.ts";
@@ -117,14 +117,16 @@ function matches(filter: string, subject: string): boolean {
   return wanted.every((token, i) => (token === ">" ? given.length > i : token === "*" || token === given[i]));
 }
 
+const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
+
 class World {
-  readonly clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
+  readonly clock = clock;
   readonly failures: unknown[] = [];
   readonly scope = createScope("test", {
     clock: this.clock,
     onFailure: (_path, error) => void this.failures.push(error),
   });
-  readonly hub = new Hub();
+  readonly hub: Hub;
   readonly records: RevisionRecord[] = [];
   readonly heads = new Map<string, number>();
   readonly base = {
@@ -134,13 +136,21 @@ class World {
     telemetry: silentTelemetry,
   };
   clusterId = "00000000000000aa";
+  lineage: { id: string; ancestors: string[] } = { id: "a1", ancestors: [] };
   compacted = 0;
   #applied: () => void = () => undefined;
   readonly source: EventSource;
   readonly repair: RepairSource;
 
-  constructor() {
+  problems = (): readonly string[] => [];
+
+  constructor(hub = new Hub()) {
+    this.hub = hub;
     this.source = {
+      lineage: () => this.lineage,
+      showProblems: (read) => {
+        this.problems = read;
+      },
       appliedRevision: () => this.revision(),
       compactRevision: () => this.compacted,
       heads: () => this.heads,
@@ -153,6 +163,7 @@ class World {
     };
     Object.defineProperty(this.source, "clusterId", { get: () => this.clusterId });
     this.repair = {
+      lineage: () => Promise.resolve(this.lineage.id),
       status: () => Promise.resolve({ clusterId: this.clusterId, revision: this.revision() }),
       open: ({ resource, after }, sink) => {
         let next = after + 1;
@@ -435,5 +446,114 @@ describe("a resource feed", () => {
     feed.startAfter("pods", 90);
     await world.clock.advance(100);
     expect(feed.watermark()).toBe(101);
+  });
+});
+
+describe("on a shared bus", () => {
+  /** A second store with the same cluster ID. */
+  function neighbour(lineage: World["lineage"] = { id: "b2", ancestors: [] }): World {
+    const other = new World(world.hub);
+    other.lineage = lineage;
+    onTestFinished(() => other.scope.stop());
+    return other;
+  }
+
+  /** Makes a store behave as release 0.6 did. */
+  function withoutLineage(store: World): World {
+    delete store.source.lineage;
+    store.repair.lineage = () => Promise.resolve("");
+    return store;
+  }
+
+  async function publishSome(store: World): Promise<NonNullable<Hub["stream"]>> {
+    store.publish();
+    await store.traffic(5);
+    await clock.advance(1_000);
+    return must(store.hub.stream, "the store has created its stream");
+  }
+
+  test.each(["answers", "fails"])(
+    "a follower whose question for the lineage %s gets only its own store",
+    async (how) => {
+      if (how === "fails") world.repair.lineage = () => Promise.reject(new Error("forbidden"));
+      const other = neighbour();
+      other.publish();
+      world.publish();
+      const { follower, seen } = world.follow(new MemoryBus(world.hub));
+      await follower.start();
+      for (let i = 0; i < 20; i++) {
+        other.commit(`/registry/secrets/theirs/${i}`);
+        await clock.advance(50);
+        world.commit(`/registry/secrets/ours/${i}`);
+        await clock.advance(50);
+      }
+      expect(seen.map(({ events }) => events)).toEqual(world.records.map(({ events }) => events));
+      expect(follower.status()).toMatchObject({ source: how === "fails" ? "watch" : "live", snapshots: 0 });
+    },
+  );
+
+  test.each([
+    ["with the same cluster ID", () => neighbour()],
+    ["with another cluster ID", () => Object.assign(neighbour(), { clusterId: "00000000000000bb" })],
+    ["of an earlier release", () => withoutLineage(neighbour())],
+    ["whose backup this one was restored from", () => neighbour({ id: "parent", ancestors: [] })],
+  ])("the stream of a store %s is replaced only when that store is gone", async (_what, create) => {
+    world.lineage.ancestors = ["parent"];
+    const other = create();
+    const stream = await publishSome(other);
+    for (let i = 0; i < 9; i++) world.commit("/registry/secrets/ours/a");
+    const publisher = world.publish();
+    await clock.advance(65_000);
+    expect(world.hub.stream).toBe(stream);
+    expect(stream.messages).toHaveLength(5);
+    expect(world.problems()).toEqual([expect.stringContaining("belongs to another store")]);
+    await other.scope.stop();
+    world.hub.up = false;
+    await clock.advance(65_000);
+    world.hub.up = true;
+    await clock.advance(50_000);
+    expect(world.hub.stream, "an outage of the bus is not silence").toBe(stream);
+    await clock.advance(15_000);
+    expect([publisher.status().captured, world.problems()]).toEqual([10, []]);
+  });
+
+  test("an upgraded store continues its stream", async () => {
+    const before = withoutLineage(neighbour());
+    const { follower, seen } = before.follow(new MemoryBus(world.hub));
+    await follower.start();
+    const stream = await publishSome(before);
+    expect([follower.status().source, seen.length]).toEqual(["live", 5]);
+    await before.scope.stop();
+    world.records.push(...before.records);
+    expect(await publishSome(world)).toBe(stream);
+    expect(stream.messages).toHaveLength(10);
+  });
+
+  test("a restore that raises the revision resets followers, and is captured at once", async () => {
+    const publisher = world.publish();
+    const { follower } = world.follow(new MemoryBus(world.hub));
+    await follower.start();
+    await world.traffic(5);
+    world.lineage = { id: "a2", ancestors: ["a1"] };
+    world.records.length = 999;
+    world.compacted = 1_000;
+    await world.traffic(3);
+    await clock.advance(6_000);
+    expect(publisher.status()).toMatchObject({ captured: 1_003, generations: 2 });
+    expect(follower.status()).toMatchObject({ source: "live", revision: 1_003 });
+  });
+
+  test("a restore that lowers the revision resets followers", async () => {
+    const before = neighbour(world.lineage);
+    const { follower } = world.follow(new MemoryBus(world.hub));
+    await follower.start();
+    await publishSome(before);
+    await before.scope.stop();
+    expect(follower.revision()).toBe(6);
+    world.lineage = { id: "a2", ancestors: ["a1"] };
+    world.commit("/registry/pods/a/b");
+    world.publish();
+    await clock.advance(1_000);
+    expect(follower.status()).toMatchObject({ source: "live", revision: 2, snapshots: 1 });
   });
 });

@@ -16,6 +16,10 @@ import type { BusSubscription, Clock, Entropy, EventBus, Scope, Telemetry, Timer
 import type { RevisionRecord } from "@keelson/wire";
 import { undelivered } from "../undelivered.ts";
 import type { FollowerStatus, RepairSink, RepairSource } from "./contract.ts";
+import { measureProblems } from "./problem-metric.ts";
+
+/** A lineage that is still unknown after this many questions is a problem. The first ones may meet a starting server. */
+const lineageFailuresMax = 8;
 
 export interface FollowerLoopOptions {
   readonly clock: Clock;
@@ -45,6 +49,9 @@ export class FollowerLoop {
   #running = false;
   #stopped = false;
   #asking = false;
+  #isAskingLineage = false;
+  #lineageFailures = 0;
+  #lineageProblem: string | undefined;
   #source = "none";
   #timer: Timer | undefined;
   #tickAtMs = Number.POSITIVE_INFINITY;
@@ -58,6 +65,7 @@ export class FollowerLoop {
       bus: bus !== undefined,
       replay: options.replay && bus !== undefined,
       status: repair.status !== undefined,
+      lineage: repair.lineage !== undefined && bus !== undefined,
       prng: createPrng(toHex(entropy.bytes(8))),
       now: clock.monoMs(),
     });
@@ -103,6 +111,7 @@ export class FollowerLoop {
       bus.subscribe(beaconSubject, ({ data }) => this.#tick((now) => this.machine.beacon(data, now))),
     );
     bus.onStatus((connected) => this.#tick((now) => this.machine.connection(connected, now)));
+    measureProblems(this.#options.telemetry.metrics, () => [bus.problem ?? [], this.#lineageProblem ?? []].flat());
   }
 
   /** Beacons drive the ticks. The timer only matters when they stop or when work is in progress. */
@@ -174,6 +183,9 @@ export class FollowerLoop {
         return;
       case "ask-status":
         this.#options.scope.run("eventlog.status", () => this.#askStatus());
+        return;
+      case "ask-lineage":
+        this.#options.scope.run("eventlog.lineage", () => this.#askLineage());
     }
   }
 
@@ -232,6 +244,24 @@ export class FollowerLoop {
       telemetry.logger.log("debug", "event log: the store did not answer", { error: messageOf(error) });
     } finally {
       this.#asking = false;
+    }
+  }
+
+  async #askLineage(): Promise<void> {
+    const { repair, telemetry } = this.#options;
+    if (this.#isAskingLineage || repair.lineage === undefined) return;
+    this.#isAskingLineage = true;
+    try {
+      const lineage = await repair.lineage();
+      this.#lineageFailures = 0;
+      this.#lineageProblem = undefined;
+      this.#tick((now) => this.machine.lineage(lineage, now));
+    } catch (error) {
+      if (++this.#lineageFailures !== lineageFailuresMax) return;
+      this.#lineageProblem = `messages are ignored, because the store's lineage cannot be read: ${messageOf(error)}`;
+      telemetry.logger.log("warn", `event log: ${this.#lineageProblem}`);
+    } finally {
+      this.#isAskingLineage = false;
     }
   }
 

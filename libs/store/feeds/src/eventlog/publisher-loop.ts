@@ -1,18 +1,20 @@
 // The loop around the pure publisher: runs in the store process of the Raft leader, turns applied revisions into
 // messages and never makes a write wait. Callbacks only schedule; one turn does everything that is due.
-import { messageOf, toHex } from "@keelson/base";
+import { AppError, messageOf, toHex } from "@keelson/base";
 import type { PublisherEffect } from "@keelson/eventlog";
 import { beaconSubject, captureWildcard, eventLogLimits, EventPublisher, streamName } from "@keelson/eventlog";
-import type { Clock, Entropy, EventBus, LogLevel, Scope, Telemetry, Timer } from "@keelson/ports";
+import type { BusSubscription, Clock, Entropy, EventBus, Scope, Telemetry, Timer } from "@keelson/ports";
+import { decodeBeacon } from "@keelson/wire";
 import { traceOfCause } from "../cause.ts";
 import type { EventSource } from "./contract.ts";
+import { measureProblems } from "./problem-metric.ts";
 
 export interface EventPublisherConfig {
   /** `jetstream`: the stream captures what is published, for replay. `store`: live and beacon only. */
   readonly replay: "jetstream" | "store";
   /** Copies of the stream; 1 with a single server, else 3. */
   readonly replicas: number;
-  /** The stream's size limit. Compaction normally trims it earlier. */
+  /** The stream's size limit, if NATS allows that much. Compaction normally trims it earlier. */
   readonly maxBytes: number;
 }
 
@@ -49,12 +51,25 @@ export function createEventPublisher(options: EventPublisherOptions): { status()
  * from the store.
  */
 const maxMessageBytes = 4 * 1024 * 1024;
+/** JetStream reserves a stream's whole size. Large steps down leave most of a limited account to its other streams. */
+const streamShrinkFactor = 16;
+/** Failures of JetStream are a problem once they have lasted this long. The election of a stream's leader is shorter. */
+const captureFailureReportMs = 10_000;
+
+const blockedTexts = {
+  user: "its stream's name is taken by a stream that Keelson did not create; choose another with --event-log-prefix",
+  store: "its stream belongs to another store; give each control plane its own --event-log-prefix",
+} as const;
 
 class PublisherLoop {
   readonly #options: EventPublisherOptions;
   readonly #machine: EventPublisher;
   readonly #inbox: string;
   #scheduled = false;
+  #beacons: BusSubscription | undefined;
+  /** The latest failure of JetStream since it last worked. */
+  #failure: { readonly text: string; readonly reportAtMs: number } | undefined;
+  #loggedProblem: string | undefined;
   #timer: Timer | undefined;
 
   constructor(options: EventPublisherOptions) {
@@ -64,7 +79,10 @@ class PublisherLoop {
     this.#inbox = `${bus.newInbox()}.${toHex(options.entropy.bytes(4))}`;
     const answers = bus.subscribe(`${this.#inbox}.*.*`, (message) => {
       const [epoch, revision] = message.subject.slice(this.#inbox.length + 1).split(".");
-      this.#machine.acked(Number(epoch), Number(revision), { ack: bus.parseAck(message), now: clock.monoMs() });
+      const ack = bus.parseAck(message);
+      if (ack.kind === "refused") this.#failed(`JetStream rejects messages: ${ack.description}`);
+      else this.#failure = undefined;
+      this.#machine.acked(Number(epoch), Number(revision), { ack, now: clock.monoMs() });
       this.#schedule();
     });
     source.onApplied(() => this.#schedule());
@@ -72,8 +90,12 @@ class PublisherLoop {
     bus.onStatus(() => this.#schedule());
     scope.onStop(() => {
       answers.close();
+      this.#beacons?.close();
       this.#timer?.cancel();
     });
+    const problems = (): string[] => [bus.problem ?? [], this.#captureProblem() ?? []].flat();
+    source.showProblems?.(problems);
+    measureProblems(options.telemetry.metrics, problems);
     this.#measure();
     this.#turn();
   }
@@ -105,15 +127,54 @@ class PublisherLoop {
     if (scope.stopped) return;
     const now = clock.monoMs();
     const { leader, term } = source.isLeader();
-    if (leader) this.#machine.lead(term, now);
+    if (leader && source.lineage?.().id !== "") this.#machine.lead(term, now);
     else this.#machine.resign();
     const { connected, outboundBytes } = bus;
     const maxPayloadBytes = Math.min(bus.maxPayloadBytes, maxMessageBytes);
     const more = this.#machine.step({ connected, outboundBytes, maxPayloadBytes }, now);
     for (const effect of this.#machine.takeEffects()) this.#execute(effect);
+    this.#followBeacons();
+    this.#reviewCapture();
     this.#timer?.cancel();
     if (more) this.#schedule();
     else this.#timer = clock.after(this.#machine.restMs(now), () => this.#turn());
+  }
+
+  /** Subscribes only while the stream is another store's, so a store that has NATS to itself needs no such permission. */
+  #followBeacons(): void {
+    const { bus, clock } = this.#options;
+    const { capture, leading } = this.#machine;
+    if (leading && capture.wantsBeacons) {
+      this.#beacons ??= bus.subscribe(beaconSubject, ({ data }) => {
+        const beacon = decodeBeacon(data);
+        if (beacon !== undefined) capture.heard(beacon, clock.monoMs());
+      });
+    } else {
+      this.#beacons?.close();
+      this.#beacons = undefined;
+    }
+  }
+
+  #failed(text: string, graceMs = captureFailureReportMs): void {
+    const reportAtMs = Math.min(this.#failure?.reportAtMs ?? Infinity, this.#options.clock.monoMs() + graceMs);
+    this.#failure = { text, reportAtMs };
+  }
+
+  /** Forgets a failure that is over, and logs a problem when it begins. */
+  #reviewCapture(): void {
+    if (this.#machine.capture.isQuiet) this.#failure = undefined;
+    const problem = this.#captureProblem();
+    if (problem !== undefined && problem !== this.#loggedProblem)
+      this.#options.telemetry.logger.log("warn", `event log: ${problem}`);
+    this.#loggedProblem = problem;
+  }
+
+  #captureProblem(): string | undefined {
+    const { blockedBy, state } = this.#machine.capture;
+    if (state === "off") return undefined;
+    if (blockedBy !== undefined) return `nothing is kept for replay: ${blockedTexts[blockedBy]}`;
+    if (this.#failure === undefined || this.#options.clock.monoMs() < this.#failure.reportAtMs) return undefined;
+    return `nothing is kept for replay: ${this.#failure.text}`;
   }
 
   #execute(effect: PublisherEffect): void {
@@ -165,7 +226,7 @@ class PublisherLoop {
         break;
       }
       case "replace": {
-        const done = await this.#attempt(() => this.#replace(effect), "warn");
+        const done = await this.#attempt(() => this.#replace(effect), 0);
         this.#machine.replaced(effect.request, done === true, clock.monoMs());
         break;
       }
@@ -177,25 +238,27 @@ class PublisherLoop {
 
   async #replace({ remove, description }: { readonly remove: boolean; readonly description: string }): Promise<true> {
     const { bus, config, telemetry } = this.#options;
-    telemetry.logger.log("info", "event log: new capture stream", { description, remove });
     if (remove) await bus.deleteStream(streamName);
-    await bus.createStream({
-      name: streamName,
-      subjects: [captureWildcard],
-      replicas: config.replicas,
-      maxBytes: config.maxBytes,
-      maxMessageBytes,
-      description,
-    });
-    return true;
+    const stream = { name: streamName, subjects: [captureWildcard], replicas: config.replicas, maxMessageBytes };
+    for (let { maxBytes } = config; ; maxBytes = Math.floor(maxBytes / streamShrinkFactor)) {
+      try {
+        await bus.createStream({ ...stream, maxBytes, description });
+        telemetry.logger.log("info", "event log: new capture stream", { description, remove, maxBytes });
+        return true;
+      } catch (error) {
+        const isOverLimit = error instanceof AppError && error.details["isOverLimit"] === true;
+        if (!isOverLimit || maxBytes / streamShrinkFactor < maxMessageBytes) throw error;
+      }
+    }
   }
 
   /** Returns undefined on failure. The caller then resyncs from the stream's state. */
-  async #attempt<T>(request: () => Promise<T>, level: LogLevel = "debug"): Promise<T | undefined> {
+  async #attempt<T>(request: () => Promise<T>, graceMs?: number): Promise<T | undefined> {
     try {
       return await request();
     } catch (error) {
-      this.#options.telemetry.logger.log(level, "event log: request failed", { error: messageOf(error) });
+      this.#options.telemetry.logger.log("debug", "event log: request failed", { error: messageOf(error) });
+      this.#failed(messageOf(error), graceMs);
       return undefined;
     }
   }

@@ -4,7 +4,7 @@
 import { AppError } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import type { mvccpb, RevisionEvent, RevisionRecord } from "@keelson/wire";
-import { etcdserverpb } from "@keelson/wire";
+import { etcdserverpb, storepb } from "@keelson/wire";
 import { mvccpb as mvcc } from "@keelson/wire";
 import type { ChannelRotation } from "../etcd-client/endpoints.ts";
 import type { RepairSink, RepairSource } from "./contract.ts";
@@ -26,6 +26,7 @@ export function createStoreRepairSource({ rotation }: StoreRepairOptions): Repai
       if (header === undefined) throw new AppError("store.bad-answer", "the store's response has no header");
       return { clusterId: header.clusterId.toString(16).padStart(16, "0"), revision: header.revision };
     },
+    lineage: async () => (await toAsk().unary(storepb.History.Status, {}, { timeoutMs: statusTimeoutMs })).lineageId,
   };
 }
 
