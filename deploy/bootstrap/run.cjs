@@ -49,7 +49,10 @@ const commands = {
       if (result.status !== 0) fail(`${command} ${args.join(" ")} found problems`);
     }
   },
-  gen: () => handOver(nodeBinary(), [join(root, "libs/platform/wire/gen/main.ts")], { env: environment(), cwd: root }),
+  gen: () => {
+    if (!ensureTool("protoc", "protobuf-compiler")) fail("protoc is missing: install it and run again");
+    handOver(nodeBinary(), [join(root, "libs/platform/wire/gen/main.ts")], { env: environment(), cwd: root });
+  },
   docs: () => handOver(nodeBinary(), [join(root, "test/docs/main.ts")], { env: environment(), cwd: root }),
   e2e: (args) =>
     handOver("vitest", ["run", "--config", "test/e2e/vitest.config.ts", ...args], { env: compiledOnce(), cwd: root }),

@@ -3,7 +3,16 @@
 
 const { spawnSync } = require("node:child_process");
 const { existsSync } = require("node:fs");
-const { ensureNodePrograms, ensureTools, environment, fail, onPath, say, toolsFolder } = require("./toolchain.cjs");
+const {
+  ensureNodePrograms,
+  ensureTools,
+  environment,
+  fail,
+  install,
+  onPath,
+  say,
+  toolsFolder,
+} = require("./toolchain.cjs");
 
 /** Commands and their Debian packages: what `npm test` needs. */
 const quick = {
@@ -27,6 +36,7 @@ const complete = {
   git: "git",
   "mkfs.ext4": "e2fsprogs",
   openssl: "openssl",
+  protoc: "protobuf-compiler",
   strace: "strace",
   sysctl: "procps",
   "systemd-analyze": "systemd",
@@ -51,6 +61,7 @@ const virtualMachines = {
 const condaForge = {
   // Debian 12 has Go 1.19, and the `go.mod` files below test/ ask for 1.26.
   go: "go-nocgo=1.26",
+  grpcurl: "grpcurl=1.9",
   helm: "kubernetes-helm=4.2",
   "kube-apiserver": "kubernetes-server=1.34",
   kubelet: "kubernetes-node=1.34",
@@ -64,6 +75,8 @@ function ensureTestPrograms(isComplete) {
   if (!isComplete) return;
   ensureNodePrograms();
   ensureFromCondaForge("weed");
+  ensureFromCondaForge("grpcurl");
+  ensurePythonGrpc();
 }
 
 function ensureNightlyPrograms() {
@@ -80,6 +93,13 @@ function ensureVmPrograms() {
   const missing = ensureTools(virtualMachines);
   if (missing.length > 0) fail(`missing programs: ${missing.join(", ")}`);
   ensureFromCondaForge("kubelet");
+}
+
+/** These packages have no command that `ensureTools` could look for. */
+function ensurePythonGrpc() {
+  if (spawnSync("/usr/bin/python3", ["-c", "import grpc, grpc_tools.protoc"]).status === 0) return;
+  if (!install(["python3-grpcio", "python3-grpc-tools", "python3-protobuf", "python3-pkg-resources"]))
+    say("Python's gRPC tools are missing; their test will be skipped");
 }
 
 /** Neither Debian 12 nor conda-forge packages it. */

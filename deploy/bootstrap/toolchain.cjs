@@ -181,6 +181,7 @@ module.exports = {
   ensureTools,
   environment,
   fail,
+  install,
   isCheckout,
   nodeBinary,
   onPath,

@@ -59,6 +59,7 @@ import { leaseService } from "./rpc/lease.ts";
 import { lockService } from "./rpc/lock.ts";
 import { maintenanceService } from "./rpc/maintenance.ts";
 import { sessionsService } from "./rpc/sessions.ts";
+import { withReflection } from "./rpc/reflection.ts";
 import { StopSignal } from "./rpc/stop-signal.ts";
 import { watchService } from "./rpc/watch.ts";
 
@@ -155,7 +156,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       world.simulation?.observe(started);
       await announced(started.group, config.advertiseClientUrls, { clock: world.clock, scope: started.options.scope });
       if (stop.stopped) return;
-      const registrations = guarded(started, services(started, stop, world.secrets), {
+      const registrations = guarded(started, withReflection(services(started, stop, world.secrets), stop), {
         slowMs: config.slowRequestMs,
         timed: config.extensiveMetrics,
       });

@@ -1,11 +1,11 @@
-// The text of src/gen/descriptors.ts: the APIs of external programs in the JSON form that protobufjs loads at run time. As a
+// The text of src/gen/descriptors.ts and etcd-descriptors.ts: APIs in the JSON form that protobufjs loads at run time. As a
 // module it is part of every bundle and package, which a .proto file read by path would not be.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import protobuf from "protobufjs";
 
 /** Files below proto/ whose services are called with @grpc/grpc-js. */
-const externalFiles = [
+export const externalFiles = [
   "cri/v1.proto",
   "etcd/health.proto",
   "kms/v2.proto",
@@ -16,12 +16,16 @@ const externalFiles = [
   "plugins/registration.proto",
 ];
 
-export function emitDescriptors(protoDirectory: string): string {
+/** The files of the etcd API, which chaos scenarios call with @grpc/grpc-js. */
+export const etcdFiles = ["etcd/auth.proto", "etcd/kv.proto", "etcd/rpc.proto"];
+
+/** Emits a module that exports the definitions of `files` as `name`. */
+export function emitDescriptors(protoDirectory: string, name: string, files: readonly string[]): string {
   const root = new protobuf.Root();
-  for (const file of externalFiles) protobuf.parse(readFileSync(join(protoDirectory, file), "utf8"), root);
+  for (const file of files) protobuf.parse(readFileSync(join(protoDirectory, file), "utf8"), root);
   root.resolveAll();
-  return `// Generated from proto/ (${externalFiles.join(", ")}) by libs/platform/wire/gen. Do not edit; run \`npm run gen\`.
-export const externalApis: object = ${emitNamespace(root.toJSON(), "")};
+  return `// Generated from proto/ (${files.join(", ")}) by libs/platform/wire/gen. Do not edit; run \`npm run gen\`.
+export const ${name}: object = ${emitNamespace(root.toJSON(), "")};
 `;
 }
 

@@ -5,17 +5,19 @@ import { readdirSync, readFileSync, writeFileSync, mkdirSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import protobuf from "protobufjs";
-import { emitDescriptors } from "./emit-descriptors.ts";
+import { emitDescriptors, etcdFiles, externalFiles } from "./emit-descriptors.ts";
+import { emitFileDescriptors } from "./emit-file-descriptors.ts";
 import { emitJsonTable } from "./emit-json.ts";
 import { emitPackage } from "./emit.ts";
 
 const repository = join(dirname(fileURLToPath(import.meta.url)), "../../../..");
+const protoDirectory = join(repository, "proto");
 
-/** Generated file names and texts, relative to the repository. */
+/** Generated file names and texts, relative to the repository, except for the file that needs protoc. */
 export function generate(): Map<string, string> {
   const packages = new Map<string, protobuf.NamespaceBase[]>();
   const root = new protobuf.Root();
-  for (const file of protoFiles(join(repository, "proto"))) {
+  for (const file of protoFiles(protoDirectory)) {
     protobuf.parse(readFileSync(file, "utf8"), root, { keepCase: true });
   }
   root.resolveAll();
@@ -25,7 +27,11 @@ export function generate(): Map<string, string> {
     files.set(`libs/platform/wire/src/gen/${moduleOf(name)}.ts`, emitPackage(name, namespaces, moduleOf));
   }
   files.set("libs/platform/wire/src/gen/json-table.ts", emitJsonTable(packages));
-  files.set("libs/platform/wire/src/gen/descriptors.ts", emitDescriptors(join(repository, "proto")));
+  files.set(
+    "libs/platform/wire/src/gen/descriptors.ts",
+    emitDescriptors(protoDirectory, "externalApis", externalFiles),
+  );
+  files.set("libs/platform/wire/src/gen/etcd-descriptors.ts", emitDescriptors(protoDirectory, "etcdApi", etcdFiles));
   return files;
 }
 
@@ -54,7 +60,8 @@ function isPlainNamespace(item: protobuf.ReflectionObject): boolean {
 }
 
 if (import.meta.main) {
-  for (const [path, text] of generate()) {
+  const files = generate().set("libs/platform/wire/src/gen/file-descriptors.ts", emitFileDescriptors(protoDirectory));
+  for (const [path, text] of files) {
     const target = join(repository, path);
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, text);

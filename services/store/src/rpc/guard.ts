@@ -16,6 +16,7 @@ import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb, storepb, v3electionpb, v3lockpb } from "@keelson/wire";
 
 import { isDenial, isRead, authorizedMessages, serveAuthorized } from "./authorization.ts";
+import { reflectionMethods } from "./reflection.ts";
 import { RpcMetrics } from "./rpc-metrics.ts";
 import { sessionTxnOf } from "./sessions.ts";
 import { SlowRequests } from "./slow-requests.ts";
@@ -27,6 +28,7 @@ const learnerPaths: ReadonlySet<string> = new Set([
   etcdserverpb.KV.Range.path,
   "/grpc.health.v1.Health/Check",
   "/grpc.health.v1.Health/Watch",
+  ...reflectionMethods.map(({ path }) => path),
 ]);
 
 const { KV, Lease } = etcdserverpb;

@@ -17,6 +17,7 @@ import type { RpcMethod } from "@keelson/ports";
 import { etcdserverpb, healthpb, storepb, v3electionpb, v3lockpb } from "@keelson/wire";
 import { claimRange } from "./recipe.ts";
 import { sessionTxnOf } from "./sessions.ts";
+import { reflectionMethods } from "./reflection.ts";
 
 export type Policy =
   /** No authentication required. */
@@ -57,6 +58,8 @@ function checked<Request, Response>(
   policies.set(method.path, policy);
 }
 
+// A tool needs the definition of Authenticate before it can log in.
+fixed(open, ...reflectionMethods);
 fixed(open, Auth.AuthStatus, Auth.Authenticate, healthpb.Health.Check, healthpb.Health.Watch);
 fixed(user, Maintenance.Status, Cluster.MemberList, Lease.LeaseGrant, storepb.Sessions.Open);
 fixed(root, Cluster.MemberAdd, Cluster.MemberRemove, Cluster.MemberUpdate, Cluster.MemberPromote, KV.Compact);

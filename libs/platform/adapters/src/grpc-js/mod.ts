@@ -7,10 +7,13 @@ import { ProtoDefinitions } from "./definitions.ts";
 
 export { createGrpcJsServer } from "./server.ts";
 
-/** A client for CRI, KMS v2 and gRPC health checks. A call names its method by path; protobufjs encodes its messages. */
-export function createExternalGrpcClient(): RpcClient {
+/**
+ * A client for `apis`, by default CRI, KMS v2 and gRPC health checks. A call names its method by path; protobufjs encodes its
+ * messages.
+ */
+export function createExternalGrpcClient(apis: object = externalApis): RpcClient {
   const client = createGrpcJsClient();
-  const definitions = new ProtoDefinitions(externalApis);
+  const definitions = new ProtoDefinitions(apis);
   const defined = <Request, Response>({ path }: RpcMethod<Request, Response>): RpcMethod<Request, Response> =>
     definitions.method(path);
   return {
