@@ -1,32 +1,92 @@
-// A watch as an async iterator with backpressure, so that a slow reader slows only its own stream.
-import { AppError, text } from "@keelson/base";
-import type { Clock } from "@keelson/ports";
-import { createScope } from "@keelson/process";
-import type { EtcdClient } from "@keelson/feeds";
-import { mvccpb } from "@keelson/wire";
+// A watch as an async iterator with backpressure, so that a slow reader slows only its own stream. Its first revision is
+// fixed when it is created, and its stream is opened when the loop begins.
+import { AppError, must } from "@keelson/base";
+import { etcdserverpb, mvccpb } from "@keelson/wire";
+import { type CallOptions, type Connection, isTransient } from "./connection.ts";
+import {
+  type Data,
+  type Decoded,
+  type Encoding,
+  entryDecoder,
+  type KeyRange,
+  keysWithPrefix,
+  type ReadOptions,
+} from "./entries.ts";
+import { headerRevision } from "./transaction.ts";
 
-export type Change =
-  | { readonly kind: "put"; readonly key: string; readonly value: string; readonly revision: number }
-  | { readonly kind: "delete"; readonly key: string; readonly revision: number };
+export type Change<T extends Data = string> =
+  | { readonly kind: "put"; readonly key: T; readonly value: T; readonly revision: number }
+  | { readonly kind: "delete"; readonly key: T; readonly revision: number };
+
+export type WatchOptions<E extends Encoding = "utf8"> = ReadOptions<E> & {
+  /** The first revision to deliver. By default it is the next one. */
+  readonly fromRevision?: number;
+};
+
+/** The loop throws `store.compacted` when changes that it has not seen yet are gone from history. */
+export interface Watch<T extends Data = string> extends AsyncIterable<Change<T>> {
+  /** Once this has resolved, no write by any client is missed. This client's own writes wait for it by themselves. */
+  readonly ready: Promise<void>;
+}
 
 type Batch = readonly mvccpb.Event[];
 
-/** Throws `store.compacted` when changes that were not seen yet are gone from history. */
-export async function* changesOf(
-  client: Pick<EtcdClient, "revision" | "watch">,
-  [key, rangeEnd]: readonly [from: Uint8Array, end: Uint8Array],
-  fromRevision: number | undefined,
-  clock: Clock,
-): AsyncGenerator<Change> {
-  const startRevision = fromRevision ?? (await client.revision()) + 1;
-  const scope = createScope("watch", { clock, onFailure: () => undefined });
+export function watchPrefix<E extends Encoding>(
+  connection: Connection,
+  prefix: Data,
+  { fromRevision = 0, encoding, signal }: WatchOptions<E> = {},
+): Watch<Decoded<E>> {
+  const decode = entryDecoder(encoding);
+  const range = keysWithPrefix(prefix);
+  const start = currentRevision(connection, range, { signal }).then((now) =>
+    fromRevision > 0 ? fromRevision : now + 1,
+  );
+  const ready = start.then(() => undefined);
+  connection.delayWritesUntil(ready);
+  async function* changes(): AsyncGenerator<Change<Decoded<E>>> {
+    try {
+      for await (const batch of batches(connection, range, { startRevision: await start, signal })) {
+        for (const { type, kv } of batch) {
+          signal?.throwIfAborted();
+          const { key, value, revision } = decode(must(kv, "an event has a key"));
+          yield type === mvccpb.EventType.DELETE
+            ? { kind: "delete", key, revision }
+            : { kind: "put", key, value, revision };
+        }
+      }
+    } catch (error) {
+      if (!connection.isClosed) throw error;
+    }
+    signal?.throwIfAborted();
+  }
+  return Object.assign(changes(), { ready });
+}
+
+/** Reading the watched range itself also checks the user's permission for it, and replaces an expired token. */
+async function currentRevision(connection: Connection, range: KeyRange, options: CallOptions): Promise<number> {
+  return headerRevision(await connection.repeat(etcdserverpb.KV.Range, { ...range, countOnly: true }, options));
+}
+
+async function* batches(
+  connection: Connection,
+  range: KeyRange,
+  { startRevision, signal }: CallOptions & { readonly startRevision: number },
+): AsyncGenerator<Batch> {
+  const scope = connection.scope("watch", signal);
   let arrived = Promise.withResolvers<Batch | undefined>();
   let taken = Promise.withResolvers<void>();
   const events = (batch: Batch): Promise<void> => {
     arrived.resolve(batch);
     return taken.promise;
   };
-  const ended = client.watch({ key, rangeEnd, startRevision }, { events }, scope);
+  const reopening = async (): Promise<void> => {
+    try {
+      await currentRevision(connection, range, { signal });
+    } catch (error) {
+      if (!isTransient(error)) throw error;
+    }
+  };
+  const ended = connection.watch({ ...range, startRevision }, { events, reopening }, scope);
   let over = false;
   const close = (): void => {
     over = true;
@@ -35,7 +95,7 @@ export async function* changesOf(
   ended.then(close, close);
   try {
     for (let batch = await arrived.promise; batch !== undefined; batch = await arrived.promise) {
-      for (const event of batch) yield changeOf(event);
+      yield batch;
       arrived = Promise.withResolvers();
       if (over) arrived.resolve(undefined);
       const { resolve } = taken;
@@ -48,12 +108,4 @@ export async function* changesOf(
     taken.resolve();
     await scope.stop();
   }
-}
-
-function changeOf({ type, kv }: mvccpb.Event): Change {
-  const key = text(kv?.key ?? new Uint8Array(0));
-  const revision = kv?.modRevision ?? 0;
-  return type === mvccpb.EventType.DELETE
-    ? { kind: "delete", key, revision }
-    : { kind: "put", key, value: text(kv?.value ?? new Uint8Array(0)), revision };
 }

@@ -1,4 +1,11 @@
 // `keelson/client`: the client library of the store.
 export { etcdserverpb as api } from "@keelson/wire";
-export type { Change } from "./changes.ts";
-export { connect, type Entry, type PutOptions, type StoreClient, type StoreOptions } from "./store-client.ts";
+export type { Change, Watch, WatchOptions } from "./changes.ts";
+export type { CallOptions, StoreOptions } from "./connection.ts";
+export type { Leader, Leadership } from "./election.ts";
+export type { Data, Encoding, Entry, ReadOptions } from "./entries.ts";
+export type { GetOptions, Guard, ListOptions, PutOptions, Range, WriteOptions } from "./key-values.ts";
+export type { Lease, LeaseOptions } from "./lease.ts";
+export type { Lock } from "./lock.ts";
+export { connect, type StoreClient } from "./store-client.ts";
+export type { Comparison, Operation, OperationResult, Transaction, TransactionResult } from "./transaction.ts";

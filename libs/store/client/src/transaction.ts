@@ -1,0 +1,135 @@
+// Transactions as callers write them, and their translation to etcd's Txn. A field that is misspelt or undefined is
+// rejected, because leaving it out could make a conditional write unconditional.
+import { type Init, must } from "@keelson/base";
+import { etcdserverpb } from "@keelson/wire";
+import type { Connection } from "./connection.ts";
+import {
+  type Data,
+  type Decoded,
+  type Encoding,
+  type Entry,
+  entryDecoder,
+  keysWithPrefix,
+  type ReadOptions,
+  toBytes,
+} from "./entries.ts";
+
+/** Compares one property of a key. For a missing key the numbers are 0, and every comparison of `value` is false. */
+export type Comparison = { readonly key: Data; readonly operator?: "=" | "!=" | "<" | ">" } & (
+  | { readonly revision: number }
+  | { readonly createRevision: number }
+  | { readonly version: number }
+  | { readonly lease: bigint }
+  | { readonly value: Data }
+);
+
+export type Operation =
+  | { readonly get: Data }
+  | { readonly list: Data }
+  | { readonly put: Data; readonly value: Data; readonly lease?: bigint }
+  | { readonly delete: Data }
+  | { readonly deletePrefix: Data };
+
+/** Runs `success` if all comparisons hold, and otherwise `failure`, atomically. */
+export type Transaction = {
+  readonly compare?: readonly Comparison[];
+  readonly success?: readonly Operation[];
+  readonly failure?: readonly Operation[];
+};
+
+export type OperationResult<T extends Data = string> = {
+  /** What a `get` or `list` found. */
+  readonly entries: readonly Entry<T>[];
+  /** The number of keys that a `delete` or `deletePrefix` removed. */
+  readonly deleted: number;
+};
+
+export type TransactionResult<T extends Data = string> = {
+  readonly succeeded: boolean;
+  /** The store's revision after the transaction. */
+  readonly revision: number;
+  /** One result for each operation of the branch that ran. */
+  readonly results: readonly OperationResult<T>[];
+};
+
+const { CompareResult, CompareTarget } = etcdserverpb;
+const operators = new Map([
+  ["=", CompareResult.EQUAL],
+  ["!=", CompareResult.NOT_EQUAL],
+  ["<", CompareResult.LESS],
+  [">", CompareResult.GREATER],
+]);
+
+export async function runTransaction<E extends Encoding>(
+  connection: Connection,
+  transaction: Transaction,
+  options: ReadOptions<E> = {},
+): Promise<TransactionResult<Decoded<E>>> {
+  allowOnly(transaction, ["compare", "success", "failure"]);
+  const { compare = [], success = [], failure = [] } = transaction;
+  const decode = entryDecoder(options.encoding);
+  const response = await connection.transact(
+    { compare: compare.map(toCompare), success: success.map(toRequestOp), failure: failure.map(toRequestOp) },
+    options,
+  );
+  const results = response.responses.map(({ responseRange, responseDeleteRange }) => ({
+    entries: responseRange?.kvs.map(decode) ?? [],
+    deleted: responseDeleteRange?.deleted ?? 0,
+  }));
+  return { succeeded: response.succeeded, revision: headerRevision(response), results };
+}
+
+export function headerRevision({ header }: { readonly header: etcdserverpb.ResponseHeader | undefined }): number {
+  return must(header, "a response has a header").revision;
+}
+
+export function toCompare(comparison: Comparison): Init<etcdserverpb.Compare> {
+  const { key, operator = "=", ...property } = comparison;
+  const result = operators.get(operator);
+  if (result === undefined) throw new TypeError(`the operator must be =, !=, < or >, not ${operator}`);
+  const common = { key: toBytes(key), result };
+  const names = Object.keys(property);
+  if (names.length === 1) {
+    if ("revision" in property)
+      return { ...common, target: CompareTarget.MOD, modRevision: integer(property.revision) };
+    if ("createRevision" in property)
+      return { ...common, target: CompareTarget.CREATE, createRevision: integer(property.createRevision) };
+    if ("version" in property) return { ...common, target: CompareTarget.VERSION, version: integer(property.version) };
+    if ("lease" in property) return { ...common, target: CompareTarget.LEASE, lease: BigInt(property.lease) };
+    if ("value" in property) return { ...common, target: CompareTarget.VALUE, value: toBytes(property.value) };
+  }
+  throw new TypeError(
+    `a comparison needs one of revision, createRevision, version, lease and value, not [${names.join(", ")}]`,
+  );
+}
+
+export function toRequestOp(operation: Operation): Init<etcdserverpb.RequestOp> {
+  if ("put" in operation) {
+    allowOnly(operation, ["put", "value", "lease"]);
+    return {
+      requestPut: {
+        key: toBytes(operation.put),
+        value: toBytes(operation.value),
+        lease: BigInt(operation.lease ?? 0n),
+      },
+    };
+  }
+  const names = Object.keys(operation);
+  if (names.length === 1) {
+    if ("get" in operation) return { requestRange: { key: toBytes(operation.get) } };
+    if ("list" in operation) return { requestRange: keysWithPrefix(operation.list) };
+    if ("delete" in operation) return { requestDeleteRange: { key: toBytes(operation.delete) } };
+    if ("deletePrefix" in operation) return { requestDeleteRange: keysWithPrefix(operation.deletePrefix) };
+  }
+  throw new TypeError(`an operation needs one of get, list, put, delete and deletePrefix, not [${names.join(", ")}]`);
+}
+
+export function allowOnly(object: object, fields: readonly string[]): void {
+  const unknown = Object.keys(object).find((name) => !fields.includes(name));
+  if (unknown !== undefined) throw new TypeError(`unknown field "${unknown}": expected ${fields.join(", ")}`);
+}
+
+function integer(value: number): number {
+  if (!Number.isSafeInteger(value)) throw new TypeError(`a revision or version must be an integer, not ${value}`);
+  return value;
+}
