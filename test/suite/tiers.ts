@@ -25,7 +25,7 @@ export const groups: readonly Group[] = [
     include: [
       "test/e2e/machines-*.test.ts",
       "test/e2e/projects/*.test.ts",
-      "test/e2e/{archived-history,chaos,chaos-operator,continuous-backup,fresh-clone,local-ca-rotation,move-manual,operator,plan,record-many-resources,scheduled-backup,secret-marker,store-abuse,store-fairness,test-cluster-long,undo}.test.ts",
+      "test/e2e/{archived-history,chaos,chaos-operator,continuous-backup,fresh-clone,local-ca-rotation,lock-handovers,move-manual,operator,plan,record-many-resources,scheduled-backup,secret-marker,store-abuse,store-fairness,test-cluster-long,undo}.test.ts",
     ],
   },
   {
