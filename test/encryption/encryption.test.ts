@@ -237,3 +237,16 @@ it("the history of an encrypted Secret can be read and undone", async () => {
   expect((await test.send({ path: `${secrets}/s` })).json()["data"]).toEqual(secret.data);
   expect(text((await rawOf(test)).subarray(0, 8))).toBe("k8s:enc:");
 });
+
+it("a quota is encrypted when it is charged, and its batches need no second attempt", async () => {
+  const test = await start(configOf(`[{aesgcm: {keys: [${named("key1", 1)}]}}]`, "[secrets, resourcequotas]"));
+  const quota = { metadata: { name: "q" }, spec: { hard: { secrets: "10" } } };
+  await test.send({ method: "POST", path: "/api/v1/namespaces/default/resourcequotas", body: quota });
+  const before = test.store.causes.length;
+  const body = { metadata: { generateName: "s-" } };
+  const answers = await Promise.all(
+    Array.from({ length: 12 }, () => test.send({ method: "POST", path: secrets, body })),
+  );
+  expect([answers.filter(({ code }) => code === 201).length, test.store.causes.length - before]).toEqual([10, 10]);
+  expect(text(await rawOf(test, "/registry/resourcequotas/default/q"))).toMatch(/^k8s:enc:aesgcm:/);
+});

@@ -6,7 +6,7 @@ import type { EtcdClient } from "@keelson/feeds";
 import { createAdmission } from "./admission/admission.ts";
 import { admissionPlugins } from "./admission/plugins.ts";
 import { createAggregation } from "./aggregation/aggregation.ts";
-import { IpAddresses } from "./allocation/ip-addresses.ts";
+import { Reservations } from "./allocation/reservations.ts";
 import { ServiceAllocator } from "./allocation/service-allocator.ts";
 import { serviceRanges } from "./allocation/service-cidrs.ts";
 import { createAuditor } from "./audit/auditor.ts";
@@ -57,7 +57,7 @@ export function assemble(
   const transformer = createTransformer(world, config.encryption);
   const encrypted = transformer === undefined ? undefined : createEncryptedStore(rawStore, transformer);
   const store = encrypted?.store ?? rawStore;
-  const objects = new ObjectStore(store, cache, () => clock.monoMs(), encrypted, config.eventTtlSeconds);
+  const objects = new ObjectStore(store, cache, clock, encrypted, config.eventTtlSeconds);
   const lookup = createLookup(cache, objects);
   const sleep = (ms: number): Promise<void> => world.scope.sleep(ms);
   const steps = authorizerSteps(world, config);
@@ -86,12 +86,11 @@ export function assemble(
   let bootstrapped = false;
   const admission = createAdmission(admissionPlugins({ world, config, lookup, objects, authorizer, kinds }));
   const idle = (): number => admission.waiting();
+  const reservations = new Reservations({ objects, world });
   const services = new ServiceAllocator({
-    store,
-    cache,
+    objects,
     entropy,
-    telemetry,
-    addresses: new IpAddresses({ objects, world }),
+    reservations,
     ipRanges: () => serviceRanges(objects, config.serviceIpRanges),
     families: config.serviceIpRanges.map(({ family }) => `IPv${family}`),
     nodePorts: config.nodePorts,
@@ -130,8 +129,7 @@ export function assemble(
       : createInFlightLimits(config.fairness, idle),
     nodeLeaseBatches: new NodeLeaseBatches(clock),
     auditor: createAuditor(world, config.audit),
-    services,
-    hooksOf: createHooks({ config, objects, services, tokens }),
+    hooksOf: createHooks({ config, objects, reservations, services, tokens }),
     aggregation,
     draining: () => draining,
     stopping: () => draining || isStopping,

@@ -89,11 +89,17 @@ export const allocationRepairMs = 180_000;
 /** How soon a deleted IPAddress or default ServiceCIDR is created again, and how many repairs are written concurrently. */
 export const allocationCheckMs = 5_000;
 export const allocationRepairsAtOnce = 64;
+/** New node ports of a Service that are compared one by one; for more, one compare covers the whole range. */
+export const nodePortComparesMax = 16;
+/** Reservations that one write makes and releases. More new ones are refused with 413; the repair loop releases the rest. */
+export const reservationsPerWriteMax = 3_900;
 /** Objects per conversion webhook request, and the request's timeout. */
 export const conversionObjectsMax = 500;
 export const conversionTimeoutMs = 30_000;
 /** Delay before retrying a CRD that failed to reconcile or whose objects are still being deleted. */
 export const definitionRetryMs = 250;
+/** Of the CRDs that compete for a name, its acceptance is conditional on this many, the oldest, which get it first. */
+export const definitionRivalsMax = 64;
 /** Lifetime of Event objects. */
 export const eventTtlSeconds = 3_600;
 /** Bodies from this size on are compressed when the client accepts gzip (bytes). */
@@ -115,7 +121,11 @@ export const webhookOriginsMax = 64;
 export const podsCheckedMax = 3_000;
 /** Interval of the quota controller. */
 export const quotaEveryMs = 1_000;
-/** A charge is not released this soon, because the charged write may still be in flight. */
+/** Writes under one namespace's quotas that are sent together. Conflicts shrink the batch; other writes wait. */
+export const quotaBatch = { sizeMin: 4, sizeMax: 64 } as const;
+/** Batches in which a write may lose against other API servers; then 429 with Retry-After. */
+export const quotaAttemptsMax = 1_000;
+/** A charge is not released this soon, because an API server up to 0.6.0 stores the object only after it. */
 export const quotaSettledMs = 2_000;
 /** Interval of a full recalculation of all quotas. Pods can stop counting just because time passes. */
 export const quotaRecountMs = 300_000;

@@ -4,7 +4,6 @@ import type { EtcdClient } from "@keelson/feeds";
 import type { History, RecordingStatus } from "@keelson/history";
 import type { Admission } from "./admission/admission.ts";
 import type { Aggregation } from "./aggregation/aggregation.ts";
-import type { ServiceAllocator } from "./allocation/service-allocator.ts";
 import type { Auditor } from "./audit/auditor.ts";
 import type { AuthenticatorOptions } from "./auth/authenticate.ts";
 import type { Authorizer } from "./auth/authorizer.ts";
@@ -50,7 +49,6 @@ export type ApiServer = {
   readonly auditor: Auditor | undefined;
   /** For the Metrics API. */
   readonly nodeSummaries: NodeSummaries;
-  readonly services: ServiceAllocator;
   readonly hooksOf: HooksOf;
   /** Aggregated API servers. */
   readonly aggregation: Aggregation;

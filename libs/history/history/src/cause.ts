@@ -7,6 +7,7 @@ const textFields = [
   "impersonator",
   "agent",
   "request",
+  "trace",
   "why",
   "session",
   "command",
@@ -31,6 +32,26 @@ export function parseCause(bytes: Uint8Array): WriteCause {
   cause.authorFrom = authorFrom;
   for (const field of ["isByComponent", "isLate"] as const) if (stored[field] === true) cause[field] = true;
   return cause;
+}
+
+/** What the API server changes together with a request's object, by key prefix. */
+const bookkeeping: readonly (readonly [prefix: string, cause: WriteCause])[] = [
+  ["/registry/resourcequotas/", { why: "updates quota usage", subresource: "status" }],
+  ["/registry/poddisruptionbudgets/", { why: "counts an eviction", subresource: "status" }],
+  ["/registry/ipaddresses/", { agent: "keelson-apiserver/ip-allocator" }],
+];
+
+/**
+ * The cause of the change at `position` in a revision. A request's own object comes first. What follows is the API
+ * server's doing: it is not part of the user's command, undo leaves it alone, and its readers do not learn who the user was.
+ */
+export function causeOfKey(cause: WriteCause, key: string, position: number): WriteCause {
+  const { request, at } = cause;
+  if (position === 0 || request === undefined) return cause;
+  const own = bookkeeping.find(([prefix]) => key.startsWith(prefix))?.[1];
+  return own === undefined
+    ? cause
+    : { ...own, actor: "system:apiserver", request, ...(at === undefined ? {} : { at }) };
 }
 
 /** The latest time that a Date can hold. */

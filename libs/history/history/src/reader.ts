@@ -6,7 +6,7 @@ import { prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
 import { mvccpb, type storepb } from "@keelson/wire";
 import { Access, type Authorize } from "./access.ts";
 import { Budget } from "./budget.ts";
-import { isUnordered, parseCause } from "./cause.ts";
+import { causeOfKey, isUnordered, parseCause } from "./cause.ts";
 import type { HistorySource } from "./history.ts";
 import { withField } from "./json.ts";
 import { namespacesMax, readBatch } from "./limits.ts";
@@ -256,7 +256,8 @@ function changeIn(record: storepb.StoredRevision | undefined, row: Row): LoadedC
   if (record === undefined || event === undefined) return undefined;
   const { kv, prevKv } = event;
   const after = kv === undefined || event.type === mvccpb.EventType.DELETE ? undefined : objectIn(kv);
-  return { row, cause: parseCause(record.cause), before: prevKv && objectIn(prevKv), after, bytes: sizeOf(event) };
+  const cause = causeOfKey(parseCause(record.cause), row.key, record.events.indexOf(event));
+  return { row, cause, before: prevKv && objectIn(prevKv), after, bytes: sizeOf(event) };
 }
 
 function sizeOf({ kv, prevKv }: mvccpb.Event): number {

@@ -4,7 +4,7 @@
 import { fnv32Offset, fnv32Text, text } from "@keelson/base";
 import type { WriteCause } from "@keelson/feeds";
 import type { storepb } from "@keelson/wire";
-import { commandOf, isByComponent, mayBeReaction, parseCause } from "./cause.ts";
+import { causeOfKey, commandOf, isByComponent, mayBeReaction, parseCause } from "./cause.ts";
 import { type Collection, Collections } from "./index/collections.ts";
 import { pageIds } from "./index/row-page.ts";
 import { type Place, RowTable } from "./index/row-table.ts";
@@ -122,7 +122,10 @@ export class RevisionIndex {
       if (revision <= this.#revision) continue;
       const parsed = parseCause(cause);
       this.#timeMs = parsed.at ?? this.#timeMs;
-      for (const { key, version } of keys) this.#append(revision, text(key), version, parsed);
+      for (const [position, { key: bytes, version }] of keys.entries()) {
+        const key = text(bytes);
+        this.#append(revision, key, version, causeOfKey(parsed, key, position));
+      }
       this.#revision = revision;
     }
     if (revisions.length === 0) this.#revision = Math.max(this.#revision, currentRevision);

@@ -4,6 +4,7 @@ import { Reinvocation } from "@keelson/admission";
 import type { FailureStatus, JsonObject, Kind, KubeObject } from "@keelson/api";
 import type { UserInfo } from "@keelson/rest";
 import type { Outcome } from "../outcome.ts";
+import type { Transaction } from "../storage/transaction.ts";
 
 /** Plugins that are enabled by default, by upstream's names. */
 const standardPlugins = [
@@ -64,6 +65,7 @@ export type AdmissionRequest = {
   /** Empty while a generated name is not known yet. */
   readonly name: string;
   readonly user: UserInfo;
+  readonly auditId?: string;
   readonly dryRun: boolean;
   /** CreateOptions, UpdateOptions, … as sent by the client. */
   readonly options: JsonObject;
@@ -76,6 +78,8 @@ export type AdmissionRequest = {
   /** The object as it would be stored; for a delete the stored one. */
   readonly object: KubeObject;
   readonly old: KubeObject | undefined;
+  /** The transaction that will store the object. Set for a create or update of a stored object. */
+  readonly transaction?: Transaction;
   /** Set during the mutating phase. */
   readonly reinvocation?: Reinvocation;
 };

@@ -1,5 +1,5 @@
 // NamespaceLifecycle: rejects creation in a missing or terminating namespace, and deletion of system namespaces.
-import { type FailureStatus, forbidden, notFound, stringAt } from "@keelson/api";
+import { type FailureStatus, forbidden, type KubeObject, notFound, stringAt } from "@keelson/api";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore } from "./admission.ts";
 
@@ -22,7 +22,13 @@ export function namespaceLifecycle(lookup: Lookup): AdmissionPlugin {
 
 async function check(request: AdmissionRequest, lookup: Lookup): Promise<FailureStatus | undefined> {
   if (request.operation !== "CREATE" || request.namespace === "" || !request.kind.namespaced) return undefined;
-  const namespace = await lookup.get(`/registry/namespaces/${request.namespace}`);
+  const key = `/registry/namespaces/${request.namespace}`;
+  if (request.transaction === undefined) return refusalIn(await lookup.get(key), request);
+  // Without the guard, a slow create could arrive after the namespace was emptied, and its object would stay for ever.
+  return request.transaction.guard(key, (namespace) => refusalIn(namespace, request));
+}
+
+function refusalIn(namespace: KubeObject | undefined, request: AdmissionRequest): FailureStatus | undefined {
   if (namespace === undefined) return notFound({ group: "", resource: "namespaces" }, request.namespace);
   // An access review creates nothing, so it is allowed in a terminating namespace.
   if (request.kind.kind === "LocalSubjectAccessReview" || stringAt(namespace, "status", "phase") !== "Terminating")

@@ -23,7 +23,7 @@ export function namespaceAutoProvision(parts: SystemWriteParts, lookup: Lookup):
         dnsLabelProblems(name).length === 0 &&
         (await lacksNamespace(request, lookup))
       )
-        await ensure(parts, `/registry/namespaces/${name}`, namespaceObject(name));
+        await ensure(parts, `/registry/namespaces/${name}`, namespaceObject(name), request.auditId);
       return unchanged(request);
     },
   };

@@ -133,7 +133,7 @@ export function admissionPlugins({
     resourceQuota({ objects, clock, charger: new QuotaCharger({ objects, kinds, clock }) }),
     alwaysDeny,
   ];
-  // These checks run regardless of the flags, and before any quota is charged.
+  // These checks run regardless of the flags.
   const always = [
     ...(config.allowPrivileged ? [] : [denyPrivilegedContainers]),
     rbacEscalation(authorizer),

@@ -39,7 +39,7 @@ export function podPreset(parts: SystemWriteParts): AdmissionPlugin {
       if (result.ok && malformed.length === 0) return { ok: true, value: result.pod };
       const message = `no PodPreset was applied: ${[...malformed, ...(result.ok ? [] : result.conflicts)].join("; ")}`;
       if (!request.warnings.includes(message)) request.warnings.push(message);
-      if (!request.dryRun) for (const preset of matching) await recordEvent(parts, preset, message);
+      if (!request.dryRun) for (const preset of matching) await recordEvent(parts, preset, message, request.auditId);
       return unchanged(request);
     },
   };
@@ -62,11 +62,11 @@ function defaulted({ kind }: AdmissionRequest, preset: KubeObject): KubeObject |
 }
 
 /** On the preset, because the pod may have no name yet. One Event per message, however many pods have the conflict. */
-function recordEvent(parts: SystemWriteParts, preset: KubeObject, message: string): Promise<void> {
+function recordEvent(parts: SystemWriteParts, preset: KubeObject, message: string, auditId?: string): Promise<void> {
   const { namespace = "", name = "", uid = "" } = preset.metadata;
   const eventName = `podpreset.${crc32c(utf8(`${uid} ${message}`)).toString(16)}`;
   const now = formatTime(parts.world.clock.wallMs());
-  return ensure(parts, `/registry/events/${namespace}/${eventName}`, {
+  const event = {
     apiVersion: "v1",
     kind: "Event",
     metadata: { namespace, name: eventName },
@@ -78,5 +78,6 @@ function recordEvent(parts: SystemWriteParts, preset: KubeObject, message: strin
     count: 1,
     firstTimestamp: now,
     lastTimestamp: now,
-  });
+  };
+  return ensure(parts, `/registry/events/${namespace}/${eventName}`, event, auditId);
 }

@@ -67,8 +67,10 @@ export async function checkPolicies(parts: PolicyStatusParts): Promise<void> {
           observedGeneration: generation,
           typeChecking,
         };
-        const isSame = stored.metadata.generation === generation && !jsonEqual(status, stored["status"]);
-        return isSame ? { kind: "write", object: { ...stored, status } as KubeObject } : { kind: "keep" };
+        const isSame = stored.metadata.uid === policy.metadata.uid && stored.metadata.generation === generation;
+        return isSame && !jsonEqual(status, stored["status"])
+          ? { kind: "write", object: { ...stored, status } as KubeObject }
+          : { kind: "keep" };
       },
     );
   }

@@ -7,7 +7,7 @@ import type { AdmissionRequest } from "./admission.ts";
 
 export type RequestAttributes = Pick<
   AdmissionRequest,
-  "user" | "dryRun" | "options" | "warnings" | "annotations" | "deadlineMs"
+  "user" | "auditId" | "dryRun" | "options" | "warnings" | "annotations" | "deadlineMs"
 >;
 
 type RequestOptions = {
@@ -35,6 +35,7 @@ export function requestAttributesOf(context: RequestContext, kind: string, given
   const { user, warnings, annotations, startedMonoMs } = context;
   return {
     user,
+    auditId: context.auditId,
     dryRun: given.dryRun,
     options,
     warnings,

@@ -1,9 +1,10 @@
-// ResourceQuota: the usage that a request adds must fit every matching quota in its namespace. It runs last, so that a
-// request rejected by another plugin is not charged.
+// ResourceQuota: the usage that a request adds must fit every matching quota in its namespace. The usage is checked
+// and charged when the object is stored, in the same transaction.
 import { type Amounts, isInScopes, missingAmounts, subtractAmounts, usageOf } from "@keelson/admission";
 import { forbidden, type ResourceQuota, zeroQuantity } from "@keelson/api";
+import { must } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import type { QuotaCharger } from "../quota/charger.ts";
+import type { Charge, QuotaCharger } from "../quota/charger.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore } from "./admission.ts";
 
@@ -20,18 +21,23 @@ export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlug
       const { kind, name, namespace, object, dryRun } = request;
       if (!isCounted(request)) return undefined;
       const prefix = `/registry/resourcequotas/${namespace}/`;
-      const quotas = (objects.cachedBelow(prefix) as readonly ResourceQuota[]).filter((quota) =>
-        isInScopes(quota, kind, object),
-      );
+      // A quota is not charged for an attempt to create it again, since a transaction can write a key only once.
+      const appliesTo = (quota: ResourceQuota): boolean =>
+        isInScopes(quota, kind, object) && !(isCore(request, "resourcequotas") && quota.metadata.name === name);
+      const quotas = (objects.cachedBelow(prefix) as readonly ResourceQuota[]).filter(appliesTo);
       if (quotas.length === 0) return undefined;
       if (isCore(request, "pods") && request.operation === "CREATE") {
         const silent = quotas.map((quota) => missingAmounts(quota, object)).find((problem) => problem !== undefined);
         if (silent !== undefined) return forbidden(kind, name, silent);
       }
       const delta = addedBy(request, clock.wallMs());
-      const due = quotas.map((quota) => ({ key: `${prefix}${quota.metadata.name ?? ""}`, delta }));
-      const problem = await charger.charge(due, dryRun);
-      return problem === undefined ? undefined : forbidden(kind, name, problem);
+      if ([...delta.values()].every(({ nanos }) => nanos === 0n)) return undefined;
+      const charge: Charge = { prefix, delta, appliesTo, refusal: (problem) => forbidden(kind, name, problem) };
+      if (dryRun) return charger.check(charge);
+      must(request.transaction, "a counted request stores an object").sendThrough((send) =>
+        charger.commit(charge, send),
+      );
+      return undefined;
     },
   };
 }

@@ -79,19 +79,18 @@ it("a quota that is charged without a pause releases deleted objects, and keeps 
   expect(await used()).toEqual({ configmaps: "1" });
 });
 
-it("a quota counts what was there before, and gives back what is deleted or was never stored", async () => {
+it("a quota counts what was there before, and gives back what is deleted", async () => {
   await post(`${core}/configmaps`, { metadata: { name: "old" } });
   await quota({ configmaps: "3", pods: "1" });
   const keeper = quotaControllerOf(test.server);
   await keeper.pass();
   expect(await used()).toEqual({ configmaps: "1", pods: "0" });
-  // The create is charged before the name conflict is detected.
   expect((await post(`${core}/configmaps`, { metadata: { name: "old" } })).code).toBe(409);
-  expect(await used()).toEqual({ configmaps: "2", pods: "0" });
+  expect(await used()).toEqual({ configmaps: "1", pods: "0" });
   await test.send({ method: "DELETE", path: `${core}/configmaps/old` });
   await keeper.pass();
-  // Usage is not lowered immediately, because a charged write may still be in flight.
-  expect(await used()).toEqual({ configmaps: "2", pods: "0" });
+  // Usage is not lowered immediately, because an earlier release's charged write may still be in flight.
+  expect(await used()).toEqual({ configmaps: "1", pods: "0" });
   await clock.advance(3_000);
   await keeper.pass();
   expect(await used()).toEqual({ configmaps: "0", pods: "0" });

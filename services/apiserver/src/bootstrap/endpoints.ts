@@ -8,7 +8,7 @@ import { withField } from "@keelson/rest";
 import { resourceOfKey } from "@keelson/wire";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
-import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
+import { ensure, systemCause, systemCauseNow, type SystemWriteParts } from "../storage/system-writes.ts";
 import type { ApiserverWorld } from "../world.ts";
 
 export type EndpointsParts = SystemWriteParts & {
@@ -101,7 +101,7 @@ async function withdraw(parts: EndpointsParts): Promise<boolean> {
   const { store } = parts;
   for (const address of ownAddresses(parts)) {
     const { entry } = await store.get(prefix + address);
-    if (entry !== undefined) await store.delete(prefix + address, entry.modRevision, { cause: systemCause });
+    if (entry !== undefined) await store.delete(prefix + address, entry.modRevision, { cause: systemCauseNow(parts) });
   }
   const others = await announced(parts);
   await writeEndpoints(parts, others);
@@ -113,8 +113,8 @@ async function announce(parts: EndpointsParts, lease: bigint): Promise<void> {
   for (const address of ownAddresses(parts)) {
     const [key, value] = [prefix + address, utf8(JSON.stringify({ address }))];
     const { entry } = await store.get(key);
-    if (entry === undefined) await store.create(key, value, { lease, cause: systemCause });
-    else await store.update(key, value, entry.modRevision, { lease, cause: systemCause });
+    if (entry === undefined) await store.create(key, value, { lease, cause: systemCauseNow(parts) });
+    else await store.update(key, value, entry.modRevision, { lease, cause: systemCauseNow(parts) });
   }
 }
 
@@ -175,7 +175,7 @@ async function deleteOtherSlices(parts: EndpointsParts, wanted: ReadonlySet<stri
   for (const [key, { object, revision }] of [...parts.cache.collection("endpointslices").objects.range(from, end)]) {
     const { name = "", labels } = object.metadata;
     const isOurs = /^kubernetes-\d+$/.test(name) && labels?.["kubernetes.io/service-name"] === "kubernetes";
-    if (isOurs && !wanted.has(name)) await parts.store.delete(text(key), revision, { cause: systemCause });
+    if (isOurs && !wanted.has(name)) await parts.store.delete(text(key), revision, { cause: systemCauseNow(parts) });
   }
 }
 

@@ -40,5 +40,8 @@ export async function reconcileStorageClass(parts: SystemWriteParts, isEnabled: 
 }
 
 async function remove({ objects }: SystemWriteParts, key: string): Promise<void> {
-  await objects.modify(key, systemWrite("object"), () => ({ kind: "remove" }));
+  const uid = objects.cached(key)?.object.metadata.uid;
+  await objects.modify(key, systemWrite("object"), ({ object }) => ({
+    kind: object.metadata.uid === uid ? "remove" : "keep",
+  }));
 }

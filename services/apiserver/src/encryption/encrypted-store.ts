@@ -31,6 +31,28 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
       guard.holds(entry && { ...entry, value: decryptNow(transformer, entry) });
     return { ...how, guard: { ...guard, holds } };
   };
+  // Encryption is randomized, so a condition on a value must use the ciphertext with which that value was written.
+  const ciphertexts = new WeakMap<Uint8Array, ReturnType<Transformer["encrypt"]>>();
+  const encryptOnce = async (key: string, value: Uint8Array): Promise<Uint8Array> => {
+    const ciphertext = ciphertexts.get(value) ?? transformer.encrypt(utf8(key), value);
+    ciphertexts.set(value, ciphertext);
+    return ciphertext;
+  };
+  const encryptOptions = async (how: StoreWriteOptions | undefined): Promise<StoreWriteOptions | undefined> => {
+    const { conditions = [], changes = [] } = how ?? {};
+    if (changes.length === 0 && conditions.every(({ kind }) => kind !== "value")) return guarded(how);
+    return {
+      ...guarded(how),
+      conditions: await Promise.all(
+        conditions.map(async (one) =>
+          one.kind === "value" ? { ...one, value: await encryptOnce(one.key, one.value) } : one,
+        ),
+      ),
+      changes: await Promise.all(
+        changes.map(async ({ key, value }) => ({ key, value: value && (await encryptOnce(key, value)) })),
+      ),
+    };
+  };
   return {
     confirmKey: (key) => transformer.confirmKey(utf8(key)),
     isStale: (entry) => stale.has(entry),
@@ -46,10 +68,12 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
         return { ...read, entries: await Promise.all(read.entries.map(decrypt)) };
       },
       create: async (key, value, how) =>
-        decryptWrite(await store.create(key, await transformer.encrypt(utf8(key), value), guarded(how))),
+        decryptWrite(await store.create(key, await transformer.encrypt(utf8(key), value), await encryptOptions(how))),
       update: async (key, value, expected, how) =>
-        decryptWrite(await store.update(key, await transformer.encrypt(utf8(key), value), expected, guarded(how))),
-      delete: async (key, expected, how) => decryptWrite(await store.delete(key, expected, guarded(how))),
+        decryptWrite(
+          await store.update(key, await transformer.encrypt(utf8(key), value), expected, await encryptOptions(how)),
+        ),
+      delete: async (key, expected, how) => decryptWrite(await store.delete(key, expected, await encryptOptions(how))),
       watch: (how, handler, scope) =>
         store.watch(
           how,

@@ -1,11 +1,13 @@
 // The CRD controller: accepts the names of CustomResourceDefinitions, and deletes the custom resources of a terminating
-// one. Several API servers may run it concurrently, because every write is conditional on the revision it read.
+// one. Several API servers may run it concurrently, because every write is conditional on the revisions it read.
 import { AppError, messageOf } from "@keelson/base";
 import {
   type CustomResourceDefinition,
   formatTime,
+  type FailureStatus,
   internalError,
   jsonEqual,
+  type Kind,
   type KindTable,
   type KubeObject,
 } from "@keelson/api";
@@ -15,9 +17,10 @@ import { decideDelete } from "@keelson/rest";
 import type { CachedObject } from "../cache/cached-object.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { definitionIn, definitionsResource } from "../catalog/served-kinds.ts";
-import { definitionRetryMs } from "../limits.ts";
+import { definitionRetryMs, definitionRivalsMax } from "../limits.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import { systemCause } from "../storage/system-writes.ts";
+import type { Transaction } from "../storage/transaction.ts";
 import type { ApiserverWorld } from "../world.ts";
 
 export type CrdControllerParts = {
@@ -115,19 +118,39 @@ function isGoing({ metadata }: CustomResourceDefinition): boolean {
 
 async function accept(parts: CrdControllerParts, definition: CustomResourceDefinition): Promise<void> {
   const now = formatTime(parts.world.clock.wallMs());
-  const decide = (one: CustomResourceDefinition): CustomResourceDefinition =>
-    acceptNames(
-      one,
-      storedDefinitions(parts)
-        .flatMap((cached) => definitionIn(cached) ?? [])
-        .filter(({ metadata }) => metadata.name !== one.metadata.name),
-      now,
-    );
-  if (jsonEqual(decide(definition).status, definition.status)) return;
-  await modify(parts, definition, (stored) => {
-    const next = decide(stored);
+  if (jsonEqual(acceptNames(definition, rivalsOf(parts, definition), now).status, definition.status)) return;
+  await modify(parts, definition, async (stored, transaction) => {
+    // A rival may have been given the name a moment ago, even by this pass.
+    const rivals: CustomResourceDefinition[] = [];
+    for (const key of rivalsOf(parts, stored).map(keyOfDefinition)) {
+      const current = await parts.objects.fresh(key);
+      const rival = current && definitionIn(current);
+      if (rival !== undefined) rivals.push(rival);
+      if (rivals.length <= definitionRivalsMax) transaction.require(key, current?.revision ?? 0);
+    }
+    const next = acceptNames(stored, rivals, now);
     return jsonEqual(next.status, stored.status) ? { kind: "keep" } : { kind: "write", object: next as KubeObject };
   });
+}
+
+/** The other CRDs of the group that have, or ask for, one of this CRD's names. Oldest first. */
+function rivalsOf(parts: CrdControllerParts, definition: CustomResourceDefinition): CustomResourceDefinition[] {
+  const own = new Set(claimedNames(definition));
+  return storedDefinitions(parts)
+    .sort((a, b) => a.createRevision - b.createRevision)
+    .flatMap((cached) => definitionIn(cached) ?? [])
+    .filter(({ metadata, spec }) => spec.group === definition.spec.group && metadata.name !== definition.metadata.name)
+    .filter((other) => claimedNames(other).some((name) => own.has(name)));
+}
+
+function claimedNames({ spec, status }: CustomResourceDefinition): string[] {
+  return [spec.names, status?.acceptedNames]
+    .flatMap((names) => [names?.plural, names?.singular, names?.kind, names?.listKind, ...(names?.shortNames ?? [])])
+    .filter((name): name is string => name !== undefined && name !== "");
+}
+
+function keyOfDefinition({ metadata }: CustomResourceDefinition): string {
+  return `/registry/${definitionsResource}/${metadata.name ?? ""}`;
 }
 
 /** True once all its custom resources are deleted and the CRD can be removed. */
@@ -135,26 +158,42 @@ async function cleanUp(parts: CrdControllerParts, definition: CustomResourceDefi
   const plural = definition.status?.acceptedNames?.plural ?? "";
   const kind = parts.kinds().all.find((one) => one.group === definition.spec.group && one.resource === plural);
   // A CRD that was never served has no objects.
-  if (kind !== undefined) {
-    const prefix = `${kind.keyPrefix}/`;
-    for (const object of parts.objects.cachedBelow(prefix)) {
-      const { name = "", namespace = "" } = object.metadata;
-      const key = kind.namespaced ? `${prefix}${namespace}/${name}` : prefix + name;
-      await parts.objects.modify(key, systemWrite, (stored): Modification => {
-        const decision = decideDelete(stored.object, { kind, namespace, name }, anyway, parts.world.clock.wallMs());
-        if (decision.kind === "remove") return { kind: "remove" };
-        return decision.kind === "mark" ? { kind: "write", object: decision.object } : { kind: "keep" };
-      });
-    }
-    await parts.objects.catchUp();
-    if (parts.objects.cachedBelow(prefix).length > 0) return false;
-  }
-  await modify(parts, definition, (stored) => {
+  if (kind !== undefined && !(await deleteObjects(parts, definition, kind))) return false;
+  return modify(parts, definition, (stored, transaction) => {
     if (!isGoing(stored)) return { kind: "keep" };
+    // There must be no object at all. An API server of an earlier release can still create one.
+    if (kind !== undefined) transaction.requireNoneCreated(`${kind.keyPrefix}/`, 0);
     const object = finishedCleanup(stored, formatTime(parts.world.clock.wallMs()));
     return (object.metadata.finalizers ?? []).length === 0 ? { kind: "remove" } : { kind: "write", object };
   });
-  return true;
+}
+
+/**
+ * Deletes the objects of a terminating CRD, and returns true if none is left. Each deletion is conditional on the CRD:
+ * while this server is paused, another can finish the clean-up, and a user can install the CRD and its objects again.
+ */
+async function deleteObjects(
+  parts: CrdControllerParts,
+  definition: CustomResourceDefinition,
+  kind: Kind,
+): Promise<boolean> {
+  const prefix = `${kind.keyPrefix}/`;
+  const replaced = internalError("the CustomResourceDefinition was deleted or replaced");
+  const checkSame = (current: KubeObject | undefined): FailureStatus | undefined =>
+    current !== undefined && current.metadata.uid === definition.metadata.uid ? undefined : replaced;
+  for (const object of parts.objects.cachedBelow(prefix)) {
+    const { name = "", namespace = "" } = object.metadata;
+    const key = kind.namespaced ? `${prefix}${namespace}/${name}` : prefix + name;
+    const result = await parts.objects.modify(key, systemWrite, async (stored, transaction): Promise<Modification> => {
+      const status = await transaction.guard(keyOfDefinition(definition), checkSame);
+      if (status !== undefined) return { kind: "fail", status };
+      const decision = decideDelete(stored.object, { kind, namespace, name }, anyway, parts.world.clock.wallMs());
+      if (decision.kind === "remove") return { kind: "remove" };
+      return decision.kind === "mark" ? { kind: "write", object: decision.object } : { kind: "keep" };
+    });
+    if (!result.ok && result.status === replaced) return false;
+  }
+  return (await parts.objects.catchUp()) && parts.objects.cachedBelow(prefix).length === 0;
 }
 
 const anyway = {
@@ -167,14 +206,16 @@ const gone = (): ReturnType<typeof internalError> =>
   internalError("the CustomResourceDefinition was deleted or keeps being modified");
 const systemWrite = { cause: systemCause, dryRun: false, missing: gone, exhausted: gone };
 
+/** False if the CRD is gone, or the write kept conflicting. */
 async function modify(
   parts: CrdControllerParts,
-  { metadata }: CustomResourceDefinition,
-  change: (stored: CustomResourceDefinition) => Modification,
-): Promise<void> {
-  await parts.objects.modify(`/registry/${definitionsResource}/${metadata.name ?? ""}`, systemWrite, (stored) => {
+  seen: CustomResourceDefinition,
+  change: (stored: CustomResourceDefinition, transaction: Transaction) => Promise<Modification> | Modification,
+): Promise<boolean> {
+  const result = await parts.objects.modify(keyOfDefinition(seen), systemWrite, (stored, transaction) => {
     const definition = definitionIn(stored);
-    if (definition === undefined || definition.metadata.uid !== metadata.uid) return { kind: "keep" };
-    return change(definition);
+    if (definition === undefined || definition.metadata.uid !== seen.metadata.uid) return { kind: "keep" };
+    return change(definition, transaction);
   });
+  return result.ok;
 }

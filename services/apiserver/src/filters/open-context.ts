@@ -36,6 +36,7 @@ export function openContext(
     span,
     startedMs: clock.wallMs(),
     startedMonoMs: clock.monoMs(),
+    progress: { hasWritten: false },
     warnings: [],
     annotations: new Map(),
   };

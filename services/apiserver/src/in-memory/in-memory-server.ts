@@ -58,7 +58,7 @@ export function createInMemoryServer(
   assert(parsed.ok, "the flags are valid", { flags: flags.join(" ") });
   const store = createMemoryStore((record) => {
     server.cache.apply(record);
-    onChange(changeIn(server.cache, record));
+    for (const change of changesIn(server.cache, record)) onChange(change);
   });
   const whole = { ...world, ...offline, compress: async (bytes: Uint8Array) => bytes };
   const { server, setBootstrapped } = assemble(whole, parsed.config, store, new Map());
@@ -81,12 +81,18 @@ export function createInMemoryServer(
   };
 }
 
-/** Each revision of the store in memory changes one key. */
-function changeIn(cache: WatchCache, { events, revision }: RevisionRecord): StoredChange {
-  const collection = cache.collection(resourceOfKey(must(events[0], "a revision has an event").key));
-  const { type, object } = must(collection.changeAt(collection.end - 1), "the cache has the latest change");
-  // The caller holds on to the parsed object, so dropping it from the cache would save nothing.
-  return { type, object: object.kept, revision };
+/** The changes of the revision that the cache has just applied. */
+function changesIn(cache: WatchCache, { events, revision }: RevisionRecord): StoredChange[] {
+  const changes: StoredChange[] = [];
+  for (const [resource, { length }] of Map.groupBy(events, ({ key }) => resourceOfKey(key))) {
+    const collection = cache.collection(resource);
+    for (let position = collection.end - length; position < collection.end; position++) {
+      const { type, object } = must(collection.changeAt(position), "the cache has the latest changes");
+      // The caller holds on to the parsed object, so dropping it from the cache would save nothing.
+      changes.push({ type, object: object.kept, revision });
+    }
+  }
+  return changes;
 }
 
 const caller = { commonName: "keelson", organizations: ["system:masters"] };

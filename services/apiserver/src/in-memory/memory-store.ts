@@ -1,6 +1,6 @@
 // The store in memory: revisions, history, compaction, watches. Written changes are handed to `onChange`, which a test
 // may delay to make the cache lag behind.
-import { AppError, compareBytes, must, text, utf8 } from "@keelson/base";
+import { AppError, compareBytes, equalBytes, must, prefixEnd, text, utf8 } from "@keelson/base";
 import type {
   EtcdClient,
   StoreEntry,
@@ -10,6 +10,7 @@ import type {
   StoreWriteOptions,
 } from "@keelson/feeds";
 import type { mvccpb, RevisionRecord } from "@keelson/wire";
+import type { OtherKeys } from "../storage/transaction.ts";
 
 /** `entry` is undefined for a deletion. */
 type Version = { readonly revision: number; readonly entry: StoreEntry | undefined };
@@ -33,7 +34,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
   let compacted = 0;
   let archivedFrom = 0;
   const thinned = new Set<number>();
-  const log: { readonly revision: number; readonly event: mvccpb.Event; readonly cause: unknown }[] = [];
+  const log: { readonly revision: number; readonly events: mvccpb.Event[]; readonly cause: unknown }[] = [];
   const versions = new Map<string, Version[]>();
   /** Every key that was ever written is in one of these. Only a read of a range puts them in order, and many users make none. */
   const keys: Uint8Array[] = [];
@@ -46,11 +47,10 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
   const current = (key: Uint8Array, at = revision): StoreEntry | undefined =>
     versions.get(text(key))?.findLast((version) => version.revision <= at)?.entry;
 
-  const change = (key: Uint8Array, value: Uint8Array | undefined): number => {
+  const change = (key: Uint8Array, value: Uint8Array | undefined): mvccpb.Event => {
     const name = text(key);
     const earlier = versions.get(name) ?? [];
     const before = earlier.at(-1)?.entry;
-    revision++;
     const entry: StoreEntry = {
       key,
       value: value ?? new Uint8Array(0),
@@ -61,18 +61,29 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     if (earlier.length === 0) unorderedKeys.push(key);
     earlier.push({ revision, entry: value === undefined ? undefined : entry });
     versions.set(name, earlier);
-    const kv = { ...entry, lease: 0n };
-    log.push({
+    return {
+      type: value === undefined ? 1 : 0,
+      kv: { ...entry, lease: 0n },
+      prevKv: before && { ...before, lease: 0n },
+    };
+  };
+
+  const commit = (changes: OtherKeys["changes"]): number => {
+    // As in etcd, deleting a key that does not exist changes nothing.
+    const effective = changes.filter(
+      ({ key, value }) => value !== undefined || versions.get(key)?.at(-1)?.entry !== undefined,
+    );
+    if (effective.length === 0) return revision;
+    revision++;
+    const events = effective.map(({ key, value }) => change(utf8(key), value));
+    log.push({ revision, cause: causes.at(-1), events });
+    onChange({
       revision,
-      cause: causes.at(-1),
-      event: {
-        type: value === undefined ? 1 : 0,
-        kv,
-        prevKv: before === undefined ? undefined : { ...before, lease: 0n },
-      },
+      term: 1,
+      prev: new Map(),
+      cause: undefined,
+      events: events.map((event) => ({ ...entryIn(event), type: event.type === 1 ? "delete" : "put" })),
     });
-    const type = value === undefined ? "delete" : "put";
-    onChange({ revision, term: 1, prev: new Map(), cause: undefined, events: [{ ...kv, type }] });
     for (const wake of waiting) wake();
     return revision;
   };
@@ -114,12 +125,29 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     at > (isArchived ? archivedFrom : compacted) && !thinned.has(at);
 
   const expireSecrets = (until: number): void => {
-    for (const { revision: at, event } of log) {
-      const { prevKv } = event;
+    for (const { revision: at, events } of log) {
+      // A Secret is always the first key of its revision.
+      const prevKv = events[0]?.prevKv;
       if (at > until || prevKv === undefined || !text(prevKv.key).startsWith("/registry/secrets/")) continue;
-      const written = log[prevKv.modRevision - firstRevision]?.event.kv;
+      const written = log[prevKv.modRevision - firstRevision]?.events[0]?.kv;
       for (const kv of [prevKv, written, current(prevKv.key, at - 1)])
         Object.assign(kv ?? {}, { value: new Uint8Array(0) });
+    }
+  };
+
+  const holds = (condition: OtherKeys["conditions"][number]): boolean => {
+    const entry = versions.get(condition.key)?.at(-1)?.entry;
+    switch (condition.kind) {
+      case "revision":
+        return (entry?.modRevision ?? 0) === condition.revision;
+      case "value":
+        return entry !== undefined && equalBytes(entry.value, condition.value);
+      case "none-created": {
+        const prefix = utf8(condition.key);
+        return keysBetween(prefix, prefixEnd(prefix)).every(
+          (key) => (current(key)?.createRevision ?? 0) <= condition.revision,
+        );
+      }
     }
   };
 
@@ -131,7 +159,8 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     const before = versions.get(key)?.at(-1)?.entry;
     if ((before?.modRevision ?? 0) !== expected) return { ok: false, current: before, revision };
     if (how?.guard?.holds(current(utf8(how.guard.key))) === false) throw new AppError("store.fenced", how.guard.key);
-    return { ok: true, revision: change(utf8(key), value) };
+    if (how?.conditions?.every(holds) === false) return { ok: false, current: before, revision };
+    return { ok: true, revision: commit([{ key, value }, ...(how?.changes ?? [])]) };
   };
 
   return {
@@ -150,14 +179,14 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
       scan: async (after, { archived, until } = {}) => ({
         revisions: logFrom(after + 1)
           .filter((item) => item.revision <= (until || revision) && isKept(item.revision, archived))
-          .map(({ event, cause, ...item }) => {
-            const kv = must(event.kv, "an event has a key");
-            return {
-              ...item,
-              cause: encodeCause(cause),
-              keys: [{ key: kv.key, version: event.type === 1 ? 0 : kv.version }],
-            };
-          }),
+          .map(({ events, cause, ...item }) => ({
+            ...item,
+            cause: encodeCause(cause),
+            keys: events.map((event) => ({
+              key: entryIn(event).key,
+              version: event.type === 1 ? 0 : entryIn(event).version,
+            })),
+          })),
         currentRevision: revision,
         compactedRevision: compacted,
         archivedFrom,
@@ -173,7 +202,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
         wanted
           .toSorted((a, b) => a - b)
           .flatMap((at) => (isKept(at, archived) ? (log[at - firstRevision] ?? []) : []))
-          .map(({ event, cause, ...item }) => ({ ...item, cause: encodeCause(cause), events: [event] })),
+          .map((item) => ({ ...item, cause: encodeCause(item.cause) })),
       erase: async (key, replacement) => {
         const kept = current(utf8(key));
         for (const { entry } of versions.get(key) ?? [])
@@ -193,12 +222,15 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
       if (options.startRevision < compacted) return { kind: "compacted", revision: compacted };
       let next = options.startRevision;
       while (!scope.stopped) {
-        for (const { revision: at, event } of logFrom(next)) {
-          const key = must(event.kv, "an event has a key").key;
-          const inside =
-            compareBytes(key, options.key) >= 0 &&
-            (options.rangeEnd[0] === 0 || compareBytes(key, options.rangeEnd) < 0);
-          if (inside) await handler.events([event]);
+        for (const { revision: at, events } of logFrom(next)) {
+          const inside = events.filter((event) => {
+            const { key } = entryIn(event);
+            return (
+              compareBytes(key, options.key) >= 0 &&
+              (options.rangeEnd[0] === 0 || compareBytes(key, options.rangeEnd) < 0)
+            );
+          });
+          if (inside.length > 0) await handler.events(inside);
           next = at + 1;
           if (scope.stopped) return { kind: "stopped" };
         }
@@ -222,6 +254,10 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     },
     close: () => undefined,
   };
+}
+
+function entryIn({ kv }: mvccpb.Event): mvccpb.KeyValue {
+  return must(kv, "an event has a key");
 }
 
 function encodeCause(cause: unknown): Uint8Array {

@@ -1,6 +1,6 @@
-// The quota controller: recalculates quota usage in namespaces that changed. This releases the usage of deleted objects
-// and of requests that were charged but not stored. Several API servers may run it concurrently, because each write is
-// conditional on the revision that was counted.
+// The quota controller: recalculates quota usage in namespaces that changed, which releases the usage of deleted objects.
+// Each write is conditional on the quota's revision that was counted. An object that the count missed has changed that
+// revision with its charge. So several API servers may run it concurrently, however far their caches lag.
 import { amountsOf, textsOf } from "@keelson/admission";
 import { AppError, messageOf, text } from "@keelson/base";
 import { compareQuantity, conflict, jsonEqual, type KubeObject, notFound, type ResourceQuota } from "@keelson/api";

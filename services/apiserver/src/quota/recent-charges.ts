@@ -1,5 +1,5 @@
-// A quota is charged before the object is stored, so a count of the stored objects can miss the latest charges. These
-// functions find those charges in the quotas' own changes, whichever API server made them, and keep them in the usage.
+// An API server up to 0.6.0 charges a quota before it stores the object, so a count of the stored objects can miss the
+// latest charges. These functions find those charges in the quotas' own changes, and keep them in the usage.
 import { addAmounts, type Amounts, amountsOf, subtractAmounts } from "@keelson/admission";
 import { compareQuantity, type ResourceQuota } from "@keelson/api";
 import { text } from "@keelson/base";

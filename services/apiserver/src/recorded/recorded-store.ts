@@ -46,7 +46,8 @@ export function createRecordedStore(recording: Recording): EtcdClient {
   const log = new Map<number, storepb.StoredRevision>();
   for (const { revision, ref, cause, object } of recording.records) {
     const events = [...(log.get(revision)?.events ?? []), append(keyOfRef(ref), object, revision)];
-    log.set(revision, { revision, cause: utf8(JSON.stringify(cause)), events });
+    // The cause of a revision is that of its first change.
+    log.set(revision, { revision, cause: log.get(revision)?.cause ?? utf8(JSON.stringify(cause)), events });
   }
   const latest = recording.records.at(-1)?.revision ?? recording.revision;
   const keys = [...byKey.keys()].sort();

@@ -27,6 +27,8 @@ export type RequestContext = {
   readonly warnings: string[];
   /** Audit annotations added by admission. */
   readonly annotations: Map<string, string>;
+  /** Whether one of its writes has taken effect, after which it must not end as a refusal. */
+  readonly progress: { hasWritten: boolean };
   /** Set once Priority and Fairness has admitted the request. */
   readonly flow?: { readonly schemaUid: string; readonly levelUid: string } | undefined;
   readonly leaveSeat?: () => void;

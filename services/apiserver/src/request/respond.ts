@@ -4,6 +4,7 @@ import {
   encodeProtobufObject,
   type FailureStatus,
   formatYaml,
+  internalError,
   type JsonObject,
   protobufDefinitionOf,
 } from "@keelson/api";
@@ -105,7 +106,8 @@ function acceptsGzip(headers: HttpHeaders): boolean {
 }
 
 /** A Status is sent as JSON if the client accepts none of its encodings. */
-export function sendFailure(context: RequestContext, status: FailureStatus): number {
+export function sendFailure(context: RequestContext, failure: FailureStatus): number {
+  const status = context.progress.hasWritten ? afterWrite(failure) : failure;
   context.trail?.fails(status);
   const retry = status.details?.retryAfterSeconds;
   const encoded = encodeObject(context, status);
@@ -119,6 +121,12 @@ export function sendFailure(context: RequestContext, status: FailureStatus): num
   });
   context.response.end(bytes);
   return status.code;
+}
+
+/** A 4xx, a 503 and Retry-After all tell the client that nothing has changed, and that it can repeat the request. */
+function afterWrite(status: FailureStatus): FailureStatus {
+  const isRefusal = status.code < 500 || status.code === 503 || (status.details?.retryAfterSeconds ?? 0) > 0;
+  return isRefusal ? internalError(`the request took effect in part, and then failed: ${status.message}`) : status;
 }
 
 type Bytes = {

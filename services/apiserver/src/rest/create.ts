@@ -12,6 +12,7 @@ import {
   type KubeObject,
   storageKey,
   strategyOf,
+  tooManyRequests,
 } from "@keelson/api";
 import {
   bindToPath,
@@ -27,14 +28,15 @@ import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
 import type { Conversions } from "../extensions/conversions.ts";
-import { isTerminating } from "../extensions/terminating.ts";
-import { generateNameAttemptsMax } from "../limits.ts";
+import { guardDefinition } from "../extensions/terminating.ts";
+import { generateNameAttemptsMax, updateAttemptsMax } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { expectedOf, readObject } from "../request/body.ts";
 import { attributesOf, causeOf, type RequestContext } from "../request/request-context.ts";
 import { fenceOf } from "../storage/fence.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
+import type { Transaction } from "../storage/transaction.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { alreadyTracked, type Track, trackFor, writerOf } from "./managers.ts";
@@ -81,10 +83,6 @@ export async function createObject(
   const target = { ...targetOf(context, kind), name: "" };
   const bound = bindToPath(body, target);
   if (!bound.ok) return bound;
-  if (isTerminating(kind)) {
-    const why = "create not allowed while custom resource definition is terminating";
-    return { ok: false, status: forbidden(kind, body.metadata.name ?? "", why) };
-  }
   // The server sets these, and admission must not see a client's values.
   const submitted = withMeta(bound.object, {
     uid: undefined,
@@ -95,34 +93,42 @@ export async function createObject(
     ...(options.dryRun ? { resourceVersion: undefined } : {}),
   });
   const hooks = parts.hooksOf(kind);
-  for (let attempt = 1; ; attempt++) {
+  let namesTried = 0;
+  for (let attempt = 1; attempt <= updateAttemptsMax; attempt++) {
+    const transaction = parts.objects.begin(attempt > 1);
+    const refused = kind.custom && (await guardDefinition(transaction, kind, body.metadata.name ?? ""));
+    if (refused !== undefined) return { ok: false, status: refused };
     const fields = generateFields(parts.world);
     const asked = hooks.beforeCreate?.(submitted, context) ?? submitted;
     // The field manager owns the submitted fields and their defaults, but not what the server adds, which a later apply
     // may omit.
     const owned = track(kind, strategyOf(kind).defaults(asked), undefined);
-    const finished = await prepare(parts, context, kind, owned, options, fields);
+    const finished = await prepare(parts, context, kind, owned, { options, fields, transaction });
     if (!finished.ok) return finished;
     const storable = await parts.conversions.toStorage(kind, finished.value);
     if (!storable.ok) return storable;
     const object = storable.value;
     const { name = "" } = object.metadata;
     const key = storageKey(kind, target.namespace, name);
-    const stored = await parts.objects.create(key, object, {
+    if (hooks.beforeCommit !== undefined) await hooks.beforeCommit(object, undefined, transaction);
+    const how = {
       cause: causeOf(context),
       guard: fenceOf(parts.objects, context),
       dryRun: options.dryRun,
-    });
-    if (stored !== undefined) {
-      const failed = await parts.conversions.prepare(kind, [stored]);
-      if (failed !== undefined) return { ok: false, status: failed };
-      return { ok: true, value: stored };
+      progress: context.progress,
+    };
+    const result = await parts.objects.create(key, object, how, transaction);
+    if (result.kind === "created") {
+      const failed = await parts.conversions.prepare(kind, [result.object]);
+      return failed === undefined ? { ok: true, value: result.object } : { ok: false, status: failed };
     }
-    if (!options.dryRun) await hooks.release?.(object, undefined);
+    if (result.kind === "rejected") return { ok: false, status: result.status };
+    if (result.kind === "conflict") continue;
     const isGenerated = (body.metadata.name ?? "") === "" && name.endsWith(fields.suffix);
     if (!isGenerated) return { ok: false, status: nameTaken(kind, name, parts.objects.cached(key)?.object) };
-    if (attempt >= generateNameAttemptsMax) return { ok: false, status: generateNameConflict(kind, name) };
+    if (++namesTried >= generateNameAttemptsMax) return { ok: false, status: generateNameConflict(kind, name) };
   }
+  return { ok: false, status: tooManyRequests("too many conflicting requests, please try again later", 1) };
 }
 
 function nameTaken(kind: Kind, name: string, existing: KubeObject | undefined): FailureStatus {
@@ -131,13 +137,14 @@ function nameTaken(kind: Kind, name: string, existing: KubeObject | undefined): 
   return isBeingDeleted ? { ...status, message: `object is being deleted: ${status.message}` } : status;
 }
 
+type Attempt = { readonly options: WriteOptions; readonly fields: GeneratedFields; readonly transaction: Transaction };
+
 async function prepare(
   parts: CreateParts,
   context: RequestContext,
   kind: Kind,
   object: KubeObject,
-  options: WriteOptions,
-  fields: GeneratedFields,
+  { options, fields, transaction }: Attempt,
 ): Promise<Outcome<KubeObject>> {
   const request = {
     operation: "CREATE" as const,
@@ -147,6 +154,7 @@ async function prepare(
     name: nameForCreate(object, fields.suffix),
     ...requestAttributesOf(context, "CreateOptions", options),
     old: undefined,
+    transaction,
   };
   const admitted = await parts.admission.mutate({ ...request, object });
   if (!admitted.ok) return admitted;
@@ -154,17 +162,13 @@ async function prepare(
   // The name is generated only now, so that a mutating webhook can choose the name or its prefix.
   const name = nameForCreate(admitted.value, fields.suffix);
   const named = name === "" ? admitted.value : withMeta(admitted.value, { name });
-  const allocated = (await hooks.allocate?.(named, undefined, options.dryRun)) ?? { ok: true, value: named };
+  const allocated = (await hooks.allocate?.(named, undefined, transaction)) ?? { ok: true, value: named };
   if (!allocated.ok) return allocated;
   const target = { kind, namespace: request.namespace, name };
   const finished = finishCreate(withoutRepeatedOwners(allocated.value, context), target, strategyOf(kind), fields);
-  const refused = finished.ok
-    ? await parts.admission.validate({ ...request, name, object: finished.object })
-    : finished.status;
-  if (!finished.ok || refused !== undefined) {
-    if (!options.dryRun) await hooks.release?.(allocated.value, undefined);
-    return { ok: false, status: finished.ok ? (refused as NonNullable<typeof refused>) : finished.status };
-  }
+  if (!finished.ok) return { ok: false, status: finished.status };
+  const refused = await parts.admission.validate({ ...request, name, object: finished.object });
+  if (refused !== undefined) return { ok: false, status: refused };
   const idle = effectWarning(kind);
   context.warnings.push(...strategyOf(kind).warningsOnCreate(finished.object), ...(idle === undefined ? [] : [idle]));
   return { ok: true, value: (await hooks.completeCreate?.(finished.object)) ?? finished.object };

@@ -1,10 +1,12 @@
 // DELETE of one object or of a collection.
 import {
   deletedStatus,
+  type FailureStatus,
   formatApiVersion,
   formatTime,
   type Kind,
   type KubeObject,
+  notFound,
   storageKey,
   strategyOf,
 } from "@keelson/api";
@@ -18,6 +20,7 @@ import {
 } from "@keelson/rest";
 import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
+import { CachedObject, encodeStored } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import type { Conversions } from "../extensions/conversions.ts";
 import type { Outcome } from "../outcome.ts";
@@ -25,12 +28,13 @@ import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import { readDeleteOptions } from "../request/body.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import type { Stored, Transaction } from "../storage/transaction.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { listItem, partialMetadata } from "./forms.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { present, type PresentParts } from "./present.ts";
 import { readPage, type ReadStateParts } from "./read-state.ts";
-import { selectorOf } from "./selectors.ts";
+import { type ObjectSelector, selectorOf } from "./selectors.ts";
 import { keyOfTarget, modifyOptions, targetOf } from "./target.ts";
 
 export type DeleteParts = PresentParts &
@@ -42,6 +46,14 @@ export type DeleteParts = PresentParts &
     readonly objects: ObjectStore;
     readonly world: Pick<ApiserverWorld, "clock">;
   };
+
+/** What an eviction, or the deletion of a collection, adds to the deletion of one object. */
+export type RemovalRules = {
+  /** Runs first in each attempt, on the version that the attempt would delete. It can refuse, or change the object. */
+  readonly check?: (stored: Stored, transaction: Transaction) => Promise<Outcome<KubeObject>> | Outcome<KubeObject>;
+  /** The response after too many conflicts; by default 409. */
+  readonly exhausted?: () => FailureStatus;
+};
 
 export async function remove(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const options = await optionsOf(context);
@@ -78,9 +90,15 @@ export async function removeCollection(parts: DeleteParts, context: RequestConte
   if (!page.ok) return answerFailure(page.status);
   // As upstream, the response has the objects as they were listed.
   const items: KubeObject[] = [];
-  for (const { object } of page.value.objects) {
+  for (const selected of page.value.objects) {
+    const { object } = selected;
     const { name = "", namespace = "" } = object.metadata;
-    const deleted = await removeObject(parts, context, { kind, namespace, name }, options.value);
+    const deleted = await removeObject(parts, context, { kind, namespace, name }, options.value, {
+      check: (stored) =>
+        isStillSelected(stored, selected, selector.value)
+          ? { ok: true, value: stored.object }
+          : { ok: false, status: notFound(kind, name) },
+    });
     if (deleted.ok) items.push(object);
     else if (deleted.status.code !== 404) return answerFailure(deleted.status);
   }
@@ -103,6 +121,15 @@ export async function removeCollection(parts: DeleteParts, context: RequestConte
   });
 }
 
+/** Since it was listed, the object may have been relabelled, or replaced by another of its name. */
+function isStillSelected({ object, revision }: Stored, listed: CachedObject, selector: ObjectSelector): boolean {
+  if (revision === listed.revision) return true;
+  if (object.metadata.uid !== listed.object.metadata.uid) return false;
+  return selector.matches(
+    new CachedObject(listed.key, encodeStored(object), revision, listed.createRevision, { object }),
+  );
+}
+
 async function optionsOf(context: RequestContext): Promise<Outcome<DeleteOptions>> {
   const body = await readDeleteOptions(context);
   if (!body.ok) return body;
@@ -115,6 +142,7 @@ export async function removeObject(
   context: RequestContext,
   target: VerbTarget,
   options: DeleteOptions,
+  { check, exhausted }: RemovalRules = {},
 ): Promise<Outcome<{ readonly object: KubeObject; readonly gone: boolean }>> {
   const { kind, namespace, name } = target;
   let answer: KubeObject | undefined;
@@ -122,12 +150,15 @@ export async function removeObject(
   const how = modifyOptions(parts.objects, context, target, options.dryRun);
   const result = await parts.objects.modify(
     storageKey(kind, namespace, name),
-    how,
-    async (stored): Promise<Modification> => {
+    exhausted === undefined ? how : { ...how, exhausted },
+    async (stored, transaction): Promise<Modification> => {
       isMarkedFirst = false;
       const failed = await parts.conversions.prepare(kind, [stored.object]);
       if (failed !== undefined) return { kind: "fail", status: failed };
-      const object = atVersion(stored.object, kind);
+      const checked = check && (await check(stored, transaction));
+      if (checked?.ok === false) return { kind: "fail", status: checked.status };
+      const current = checked?.value ?? stored.object;
+      const object = atVersion(current, kind);
       const request = {
         operation: "DELETE" as const,
         kind,
@@ -148,7 +179,7 @@ export async function removeObject(
         case "refuse":
           return { kind: "fail", status: decision.status };
         case "pending":
-          return { kind: "keep" };
+          return current === stored.object ? { kind: "keep" } : { kind: "write", object: current };
         case "mark": {
           const marked = await parts.conversions.toStorage(kind, decision.object);
           return marked.ok ? { kind: "write", object: marked.value } : { kind: "fail", status: marked.status };
@@ -156,13 +187,14 @@ export async function removeObject(
         case "remove":
           answer = decision.object;
           isMarkedFirst = parts.config.marksPodsFirst === true && !options.dryRun && needsMarking(kind, object);
-          return isMarkedFirst ? { kind: "write", object: decision.object } : { kind: "remove" };
+          if (isMarkedFirst) return { kind: "write", object: decision.object };
+          await parts.hooksOf(kind).beforeCommit?.(undefined, object, transaction);
+          return { kind: "remove" };
       }
     },
   );
   if (!result.ok) return { ok: false, status: result.status };
   if (isMarkedFirst) return removeMarked(parts, context, target, result.object);
-  if (result.removed && !options.dryRun) await parts.hooksOf(kind).release?.(result.object, undefined);
   const failed = await parts.conversions.prepare(kind, [result.object]);
   if (failed !== undefined) return { ok: false, status: failed };
   return {
@@ -191,7 +223,6 @@ async function removeMarked(
     kind: object.metadata.uid === marked.metadata.uid ? "remove" : "keep",
   }));
   if (!result.ok && result.status.code !== 404) return { ok: false, status: result.status };
-  if (result.ok && result.removed) await parts.hooksOf(target.kind).release?.(result.object, undefined);
   const resourceVersion = (result.ok && result.removed ? result.object : marked).metadata.resourceVersion;
   return { ok: true, value: { object: withMeta(marked, { resourceVersion }), gone: true } };
 }

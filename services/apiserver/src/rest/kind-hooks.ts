@@ -5,24 +5,31 @@ import type { CachedObject } from "../cache/cached-object.ts";
 import type { Outcome } from "../outcome.ts";
 import type { Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
+import type { Transaction } from "../storage/transaction.ts";
 
 export type KindHooks = {
   /** Changes a submitted object before it is defaulted and admitted. */
   readonly beforeCreate?: (object: KubeObject, context: RequestContext) => KubeObject;
   /** Changes an admitted update, also of a subresource, before it is validated. */
   readonly beforeUpdate?: (object: KubeObject, old: KubeObject, context: RequestContext) => KubeObject;
-  /** Reserves what an admitted object needs, and records it in the object. `old` is undefined on create. */
+  /** Chooses what an admitted object needs, and records it in the object. `old` is undefined on create. */
   readonly allocate?: (
     object: KubeObject,
     old: KubeObject | undefined,
-    dryRun: boolean,
+    transaction: Transaction,
   ) => Promise<Outcome<KubeObject>>;
-  /** Releases what `object` uses and `kept` does not, after a write or a failed one. Never fails. */
-  readonly release?: (object: KubeObject, kept: KubeObject | undefined) => Promise<void>;
+  /** Adds the changes of other keys that go with a write. `object` is undefined for a removal, and `old` on create. */
+  readonly beforeCommit?: (
+    object: KubeObject | undefined,
+    old: KubeObject | undefined,
+    transaction: Transaction,
+  ) => Promise<void>;
   /** Completes a valid new object, which has its name and UID. */
   readonly completeCreate?: (object: KubeObject) => Promise<KubeObject>;
   /** What this client's lists and watches show in place of each object. Undefined: the whole object. */
   readonly redactionFor?: (context: RequestContext) => ((object: CachedObject) => CachedObject) | undefined;
+  /** One request can change several objects of this kind, which then have the same resource version. */
+  readonly sharesRevisions?: boolean;
   /** DELETE returns the deleted object instead of a Status. */
   readonly returnsDeleted?: boolean;
 };

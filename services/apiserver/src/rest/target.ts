@@ -34,6 +34,7 @@ export function modifyOptions(
     cause: causeOf(context),
     guard: fenceOf(objects, context),
     dryRun,
+    progress: context.progress,
     missing: () => notFound(target.kind, target.name),
     exhausted: () => modifiedConflict(target.kind, target.name),
   };

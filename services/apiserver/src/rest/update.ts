@@ -1,5 +1,5 @@
 // PUT: the body replaces the object or its status, conditional on its resource version.
-import { conflict, type FailureStatus, type Kind, type KubeObject, sameButForTimes, strategyOf } from "@keelson/api";
+import { conflict, type Kind, type KubeObject, sameButForTimes, strategyOf } from "@keelson/api";
 import {
   checkIdentity,
   checkPreconditions,
@@ -15,7 +15,8 @@ import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { expectedOf, readObject } from "../request/body.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import type { Modification, Stored } from "../storage/object-store.ts";
+import type { Modification } from "../storage/object-store.ts";
+import type { Stored, Transaction } from "../storage/transaction.ts";
 import { authorizeCreate, createObject, type CreateParts } from "./create.ts";
 import { alreadyTracked, type Track, trackFor, writerOf } from "./managers.ts";
 import { withoutRepeatedOwners } from "./owner-references.ts";
@@ -96,33 +97,32 @@ export async function changeObject(
   const track =
     change.track ??
     (parts.isUntracked === true ? alreadyTracked : trackFor(writerOf(context, options, target.subresource)));
-  let before: KubeObject | undefined;
-  const result = await parts.objects.modify(keyOfTarget(target), how, async (stored): Promise<Modification> => {
-    const failed = await parts.conversions.prepare(target.kind, [stored.object]);
-    if (failed !== undefined) return { kind: "fail", status: failed };
-    const old = atVersion(stored.object, target.kind);
-    before = old;
-    const wanted = change.make(old);
-    if (!wanted.ok) return { kind: "fail", status: wanted.status };
-    // As on create, the writer does not own what admission and allocation add. A subresource first selects its part.
-    const isWhole = target.subresource === "";
-    const submitted = isWhole ? track(target.kind, wanted.value, old) : wanted.value;
-    const admitted = await admitUpdate(parts, context, target, options, { wanted: submitted, old });
-    if (admitted.kind !== "write") return admitted;
-    const object = isWhole ? admitted.object : track(target.kind, admitted.object, old);
-    // A no-op update of a custom resource still rewrites it if its storage version is outdated.
-    const { custom } = target.kind;
-    const isCurrent = custom === undefined || stored.object.apiVersion === custom.storedAs;
-    if (isCurrent && sameButForTimes(object, old)) return { kind: "keep" };
-    const next = await parts.conversions.toStorage(target.kind, object);
-    return next.ok ? { kind: "write", object: next.value } : { kind: "fail", status: next.status };
-  });
+  const result = await parts.objects.modify(
+    keyOfTarget(target),
+    how,
+    async (stored, transaction): Promise<Modification> => {
+      const failed = await parts.conversions.prepare(target.kind, [stored.object]);
+      if (failed !== undefined) return { kind: "fail", status: failed };
+      const old = atVersion(stored.object, target.kind);
+      const wanted = change.make(old);
+      if (!wanted.ok) return { kind: "fail", status: wanted.status };
+      // As on create, the writer does not own what admission and allocation add. A subresource first selects its part.
+      const isWhole = target.subresource === "";
+      const submitted = isWhole ? track(target.kind, wanted.value, old) : wanted.value;
+      const admitted = await admitUpdate(parts, context, target, options, { wanted: submitted, old, transaction });
+      if (admitted.kind !== "write") return admitted;
+      const object = isWhole ? admitted.object : track(target.kind, admitted.object, old);
+      // A no-op update of a custom resource still rewrites it if its storage version is outdated.
+      const { custom } = target.kind;
+      const isCurrent = custom === undefined || stored.object.apiVersion === custom.storedAs;
+      if (isCurrent && sameButForTimes(object, old)) return { kind: "keep" };
+      const next = await parts.conversions.toStorage(target.kind, object);
+      return next.ok ? { kind: "write", object: next.value } : { kind: "fail", status: next.status };
+    },
+  );
   if (!result.ok) return { ok: false, status: result.status };
   const failed = await parts.conversions.prepare(target.kind, [result.object]);
   if (failed !== undefined) return { ok: false, status: failed };
-  if (before !== undefined && !options.dryRun) {
-    await parts.hooksOf(target.kind).release?.(before, result.removed ? undefined : result.object);
-  }
   return { ok: true, value: result.object };
 }
 
@@ -131,10 +131,10 @@ async function admitUpdate(
   context: RequestContext,
   target: ChangeTarget,
   options: WriteOptions,
-  objects: { readonly wanted: KubeObject; readonly old: KubeObject },
+  attempt: { readonly wanted: KubeObject; readonly old: KubeObject; readonly transaction: Transaction },
 ): Promise<Modification> {
   const { kind, subresource } = target;
-  const { old } = objects;
+  const { wanted, old, transaction } = attempt;
   const request = {
     operation: "UPDATE" as const,
     kind,
@@ -143,22 +143,21 @@ async function admitUpdate(
     name: target.name,
     ...requestAttributesOf(context, "UpdateOptions", options),
     old,
+    transaction,
   };
-  const admitted = await parts.admission.mutate({ ...request, object: objects.wanted });
+  const admitted = await parts.admission.mutate({ ...request, object: wanted });
   if (!admitted.ok) return { kind: "fail", status: admitted.status };
   const hooks = parts.hooksOf(kind);
   const allocate = subresource === "" ? hooks.allocate : undefined;
-  const allocated = (await allocate?.(admitted.value, old, options.dryRun)) ?? admitted;
+  const allocated = (await allocate?.(admitted.value, old, transaction)) ?? admitted;
   if (!allocated.ok) return { kind: "fail", status: allocated.status };
   const prepared = hooks.beforeUpdate?.(allocated.value, old, context) ?? allocated.value;
   const finished = finishUpdate(withoutRepeatedOwners(prepared, context), old, target, strategyOf(kind));
-  const refused = finished.ok
-    ? await parts.admission.validate({ ...request, object: finished.object })
-    : finished.status;
-  if (!finished.ok || refused !== undefined) {
-    if (!options.dryRun) await hooks.release?.(allocated.value, old);
-    return { kind: "fail", status: finished.ok ? (refused as FailureStatus) : finished.status };
-  }
+  if (!finished.ok) return { kind: "fail", status: finished.status };
+  const refused = await parts.admission.validate({ ...request, object: finished.object });
+  if (refused !== undefined) return { kind: "fail", status: refused };
+  if (hooks.beforeCommit !== undefined)
+    await hooks.beforeCommit(finished.finished ? undefined : finished.object, old, transaction);
   context.warnings.push(...strategyOf(kind).warningsOnUpdate(finished.object, old, subresource));
   if (finished.finished) return { kind: "remove", object: finished.object };
   return { kind: "write", object: finished.object };

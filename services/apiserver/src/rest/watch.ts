@@ -80,7 +80,7 @@ class WatchSession {
   readonly #kind: Kind;
   readonly #options: ListOptions;
   readonly #selector: ObjectSelector;
-  readonly #writer: EventWriter;
+  #writer: EventWriter;
   readonly #shape: Shape;
   readonly #prefix: Uint8Array;
   readonly #collection: Collection;
@@ -159,7 +159,22 @@ class WatchSession {
     await this.#parts.cache.reached(revision, futureRevisionWaitMs);
     const start = await laterStartOf(this.#parts, this.#context, revision);
     if (start !== undefined) return this.#refuseStart(watchExpired(revision, start));
-    return this.#from(revision, true);
+    if (!(await this.#mayEndInside(revision))) return this.#from(revision, true);
+    this.#writer = withoutFirstEvent(this.#writer, revision);
+    return this.#from(revision - 1, true);
+  }
+
+  /**
+   * Whether the client's last watch may have ended between two events of this revision. Its resource version cannot say
+   * so, and an event that is repeated does less harm than one that is lost.
+   */
+  async #mayEndInside(revision: number): Promise<boolean> {
+    if (this.#parts.hooksOf(this.#kind).sharesRevisions !== true || revision <= 1) return false;
+    if (revision > this.#parts.cache.revision) return true;
+    const position = this.#collection.positionAfter(revision - 1);
+    if (position !== undefined) return this.#collection.changeAt(position + 1)?.revision === revision;
+    // A list can return a revision whose events are compacted, and a watch from there must succeed.
+    return this.#parts.objects.hasRevision(revision - 1);
   }
 
   /** The changes after a revision: from the cache's history, and before it from the store. */
@@ -222,7 +237,7 @@ class WatchSession {
         ? { kind: "PartialObjectMetadata", apiVersion: `meta.k8s.io/${shape.version}` }
         : { kind: this.#kind.kind, apiVersion: formatApiVersion(this.#kind) }),
       metadata: {
-        resourceVersion: String(revision),
+        resourceVersion: String(Math.max(revision, this.#options.resourceVersion ?? 0)),
         creationTimestamp: null,
         ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
       },
@@ -246,4 +261,17 @@ class WatchSession {
     this.#context.response.end();
     return { kind: "streamed" };
   }
+}
+
+/** Leaves out the first event of a revision, which every client that resumes from that revision has. */
+function withoutFirstEvent(writer: EventWriter, revision: number): EventWriter {
+  let isFirst = true;
+  return {
+    ...writer,
+    event: (type, object) => {
+      const isKnown = isFirst && object.revision === revision;
+      isFirst = false;
+      return isKnown || writer.event(type, object);
+    },
+  };
 }

@@ -1,22 +1,17 @@
-// Reads and conditional writes of single objects. A read-modify-write starts from the cached object. If that would end
+// Reads and conditional writes of objects. A read-modify-write starts from the cached object. If that would end
 // the request without a write, the object is first confirmed with the store.
-import { AppError, prefixEnd, utf8 } from "@keelson/base";
+import { AppError, prefixEnd, text, utf8 } from "@keelson/base";
 import { type FailureStatus, jsonEqual, type KubeObject } from "@keelson/api";
-import type { EtcdClient, StoreEntry, StoreGuard, StoreWriteOptions, WriteCause } from "@keelson/feeds";
+import type { EtcdClient, StoreEntry, StoreGuard, StoreWrite, WriteCause } from "@keelson/feeds";
 import { isComponent } from "@keelson/history";
+import type { Clock } from "@keelson/ports";
 import { resourceOfKey } from "@keelson/wire";
 import { withMeta } from "@keelson/rest";
 import { type CachedObject, parseStored } from "../cache/cached-object.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Staleness } from "../encryption/encrypted-store.ts";
 import { cacheLagMs, eventTtlSeconds as usualEventTtlSeconds, updateAttemptsMax } from "../limits.ts";
-
-export type Stored = {
-  readonly object: KubeObject;
-  readonly revision: number;
-  /** True if the value would now be encrypted differently, so that even a no-op update should be written. */
-  readonly isStale?: boolean;
-};
+import { type Commit, type Stored, Transaction } from "./transaction.ts";
 
 /** The action that a read-modify-write chooses. */
 export type Modification =
@@ -31,11 +26,30 @@ export type ModifyResult =
   | { readonly ok: true; readonly object: KubeObject; readonly removed: boolean; readonly revision: number }
   | { readonly ok: false; readonly status: FailureStatus };
 
-export type ModifyOptions = {
+export type CreateResult =
+  | { readonly kind: "created"; readonly object: KubeObject }
+  | { readonly kind: "exists" }
+  | Extract<Commit, { kind: "conflict" | "rejected" }>;
+
+export type CommitOptions = {
+  /** A cause without a time gets the current one. */
   readonly cause: WriteCause;
   readonly guard?: StoreGuard | undefined;
   /** Checked, but not stored. */
   readonly dryRun: boolean;
+  /** Set to true once the write has taken effect. */
+  readonly progress?: { hasWritten: boolean };
+};
+
+/** A put, or a delete if `value` is undefined, of a key at the mod revision `expected`, which is 0 for a new key. */
+type Write = {
+  readonly key: string;
+  readonly value: Uint8Array | undefined;
+  readonly expected: number;
+  readonly cause: WriteCause;
+};
+
+export type ModifyOptions = CommitOptions & {
   readonly missing: () => FailureStatus;
   /** How often `change` may be retried after a conflict; then `exhausted` is returned. */
   readonly attempts?: number;
@@ -48,13 +62,13 @@ export class ObjectStore {
   #confirming: Promise<number> | undefined;
   #eventLease: { readonly id: bigint; readonly untilMs: number; uses: number } | undefined;
   readonly #eventTtlSeconds: number;
-  readonly #monoMs: () => number;
+  readonly #clock: Clock;
   readonly #staleness: Staleness | undefined;
 
   constructor(
     store: EtcdClient,
     cache: WatchCache,
-    monoMs: () => number,
+    clock: Clock,
     staleness?: Staleness,
     eventTtlSeconds = usualEventTtlSeconds,
   ) {
@@ -62,7 +76,7 @@ export class ObjectStore {
     this.#staleness = staleness;
     this.#store = store;
     this.#cache = cache;
-    this.#monoMs = monoMs;
+    this.#clock = clock;
   }
 
   /** The cached entry, without parsing it. */
@@ -91,13 +105,31 @@ export class ObjectStore {
     return entry === undefined ? undefined : this.#storedOf(entry);
   }
 
+  /** Reads the objects whose keys start with `prefix` from the store, by key, and the revision of that state. */
+  async freshBelow(prefix: string): Promise<{ readonly found: Map<string, Stored>; readonly revision: number }> {
+    const from = utf8(prefix);
+    const { entries, revision } = await this.#store.range(from, prefixEnd(from));
+    return { found: new Map(entries.map((entry) => [text(entry.key), this.#storedOf(entry)])), revision };
+  }
+
   /** The object as it was at `revision`; undefined also if the store does not have that revision. */
   async at(key: string, revision: number): Promise<Stored | undefined> {
     try {
       const { entry } = await this.#store.get(key, { revision });
       return entry === undefined ? undefined : this.#storedOf(entry);
     } catch (error) {
-      if (error instanceof AppError && ["store.compacted", "store.future"].includes(error.code)) return undefined;
+      if (isRevisionMissing(error)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Whether the store can be read at this revision. */
+  async hasRevision(revision: number): Promise<boolean> {
+    try {
+      await this.#store.get("/registry/health", { revision, countOnly: true });
+      return true;
+    } catch (error) {
+      if (isRevisionMissing(error)) return false;
       throw error;
     }
   }
@@ -125,34 +157,42 @@ export class ObjectStore {
     return asked;
   }
 
-  /** Undefined when the key is taken. */
+  /** Starts the transaction of one attempt to create an object. */
+  begin(isRetry = false): Transaction {
+    return new Transaction(this, { isRetry });
+  }
+
+  /** The object must hold a UID that was drawn for this call. */
   async create(
     key: string,
     object: KubeObject,
-    options: Pick<ModifyOptions, "cause" | "guard" | "dryRun">,
-  ): Promise<KubeObject | undefined> {
-    if (options.dryRun) return (await this.fresh(key)) === undefined ? object : undefined;
-    const lease = key.startsWith("/registry/events/") ? await this.#leaseForEvent() : undefined;
+    options: CommitOptions,
+    transaction = this.begin(),
+  ): Promise<CreateResult> {
+    if (options.dryRun) return (await this.fresh(key)) === undefined ? { kind: "created", object } : { kind: "exists" };
     const write = this.#cache.ownWrites.begin(key, object);
-    const written = await this.#store.create(key, write.value, {
-      cause: options.cause,
-      guard: options.guard,
-      ...(lease === undefined ? {} : { lease }),
-    });
-    return written.ok ? write.written(written.revision) : undefined;
+    const commit = await this.#commit(
+      transaction,
+      { key, value: write.value, expected: 0, cause: options.cause },
+      options,
+    );
+    if (commit.kind === "written") return { kind: "created", object: write.written(commit.revision) };
+    return commit.kind === "mismatch" ? { kind: "exists" } : commit;
   }
 
+  /** Read-modify-write. After a conflict, `change` is called again with a new transaction. */
   async modify(
     key: string,
     options: ModifyOptions,
-    change: (stored: Stored) => Promise<Modification> | Modification,
+    change: (stored: Stored, transaction: Transaction) => Promise<Modification> | Modification,
   ): Promise<ModifyResult> {
     const fromCache = this.cached(key);
     let stored = fromCache ?? (await this.fresh(key));
     let confirmed = fromCache === undefined;
     for (let attempt = 1; ; attempt++) {
       if (stored === undefined) return { ok: false, status: options.missing() };
-      let wanted: Modification = await change(stored);
+      const transaction = this.begin(attempt > 1);
+      let wanted: Modification = await change(stored, transaction);
       if (!confirmed && (wanted.kind === "fail" || wanted.kind === "keep" || options.dryRun)) {
         if (wanted.kind === "keep") await this.#staleness?.confirmKey(key);
         const now = await this.fresh(key);
@@ -174,24 +214,21 @@ export class ObjectStore {
       const write = wanted.kind === "write" ? this.#cache.ownWrites.begin(key, wanted.object) : undefined;
       const cause =
         wanted.kind === "write" ? causeOfUpdate(options.cause, stored.object, wanted.object) : options.cause;
-      const written =
-        write === undefined
-          ? await this.#store.delete(key, stored.revision, { cause, guard: options.guard })
-          : await this.#store.update(
-              key,
-              write.value,
-              stored.revision,
-              await this.#updateOptions(key, { ...options, cause }),
-            );
-      if (written.ok) {
+      const expected: number = stored.revision;
+      const commit: Commit = await this.#commit(transaction, { key, value: write?.value, expected, cause }, options);
+      if (commit.kind === "written") {
         return {
           ok: true,
-          object: write?.written(written.revision) ?? atRevision(wanted.object ?? stored.object, written.revision),
+          object: write?.written(commit.revision) ?? atRevision(wanted.object ?? stored.object, commit.revision),
           removed: wanted.kind === "remove",
-          revision: written.revision,
+          revision: commit.revision,
         };
       }
-      stored = written.current === undefined ? undefined : this.#storedOf(written.current);
+      if (commit.kind === "mismatch") stored = commit.current && this.#storedOf(commit.current);
+      if (commit.kind === "rejected") {
+        if (!confirmed) stored = await this.fresh(key);
+        if (stored?.revision === expected) return { ok: false, status: commit.status };
+      }
       confirmed = true;
       if (attempt >= (options.attempts ?? updateAttemptsMax)) return { ok: false, status: options.exhausted() };
     }
@@ -202,17 +239,38 @@ export class ObjectStore {
     return { object, revision: entry.modRevision, isStale: this.#staleness?.isStale(entry) === true };
   }
 
-  async #updateOptions(key: string, { cause, guard }: ModifyOptions): Promise<StoreWriteOptions> {
-    if (!key.startsWith("/registry/events/")) return { cause, guard };
-    const lease = await this.#leaseForEvent();
-    return lease === undefined ? { cause, guard } : { cause, guard, lease };
+  async #commit(transaction: Transaction, write: Write, { guard, progress }: CommitOptions): Promise<Commit> {
+    const { key, value, expected } = write;
+    const isEvent = value !== undefined && key.startsWith("/registry/events/");
+    const lease = isEvent ? await this.#leaseForEvent() : undefined;
+    const cause = write.cause.at === undefined ? { ...write.cause, at: this.#clock.wallMs() } : write.cause;
+    return transaction.commit(async ({ conditions, changes }) => {
+      const how = {
+        cause,
+        guard,
+        conditions,
+        changes,
+        isUnique: expected === 0,
+        ...(lease === undefined ? {} : { lease }),
+      };
+      let written: StoreWrite;
+      if (value === undefined) written = await this.#store.delete(key, expected, how);
+      else if (expected === 0) written = await this.#store.create(key, value, how);
+      else written = await this.#store.update(key, value, expected, how);
+      if (!written.ok) {
+        const { current } = written;
+        return (current?.modRevision ?? 0) === expected ? { kind: "conflict" } : { kind: "mismatch", current };
+      }
+      if (progress !== undefined) progress.hasWritten = true;
+      return { kind: "written", revision: written.revision };
+    });
   }
 
   /** Events share leases for a minute or 5% of their lifetime, so that the store does not hold one per event. */
   async #leaseForEvent(): Promise<bigint | undefined> {
     if (this.#eventTtlSeconds === 0) return undefined;
     const shareMs = Math.min(leaseShareMs, this.#eventTtlSeconds * 50);
-    const now = this.#monoMs();
+    const now = this.#clock.monoMs();
     const current = this.#eventLease;
     if (current !== undefined && now < current.untilMs && current.uses < leaseKeysMax) {
       current.uses++;
@@ -231,6 +289,10 @@ export class ObjectStore {
 
 const leaseShareMs = 60_000;
 const leaseKeysMax = 1_000;
+
+function isRevisionMissing(error: unknown): boolean {
+  return error instanceof AppError && ["store.compacted", "store.future"].includes(error.code);
+}
 
 function atRevision(object: KubeObject, revision: number): KubeObject {
   return withMeta(object, { resourceVersion: String(revision) });

@@ -225,7 +225,7 @@ function recordResponse(headSent: () => void, isUpgrade: boolean): TestAnswer & 
   };
 }
 
-function testWorld(clock: Clock, httpClient?: HttpClient): ApiserverWorld {
+export function testWorld(clock: Clock, httpClient?: HttpClient): ApiserverWorld {
   let drawn = 0;
   const span: Span = { traceparent: "", set: () => undefined, event: () => undefined, end: () => undefined };
   const instrument = { add: () => undefined, set: () => undefined, record: () => undefined };

@@ -32,12 +32,13 @@ export async function show(reader: Reader, revision: number): Promise<Shown> {
   };
 }
 
-/** A revision that the caller may not read gets the same error as one that changed no object. */
+/** The revision's first change that the caller may read. Without one, the error is as if it had changed no object. */
 export async function loadRevision(reader: Reader, revision: number): Promise<LoadedChange> {
   if (revision <= reader.index.compacted) throw compacted(reader.index, `the change of revision ${revision}`);
-  const row = reader.index.at(revision);
-  const [loaded] = await reader.load(row === undefined ? [] : [row]);
-  if (loaded !== undefined) return loaded;
+  for (const row of reader.index.forward(revision - 1, revision).take(pageItemsMax)) {
+    const [loaded] = await reader.load([row]);
+    if (loaded !== undefined) return loaded;
+  }
   const orRenewal = revision <= reader.index.thinned ? ", or renewed a Lease and has not been kept" : "";
   throw new AppError("history.not-found", `revision ${revision} changed no object that you may read${orRenewal}`);
 }

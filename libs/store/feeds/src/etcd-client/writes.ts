@@ -1,11 +1,12 @@
-// Creates, updates and deletes as transactions that are conditional on the revision they replace.
-import { AppError, assert, equalBytes, must, utf8 } from "@keelson/base";
+// Creates, updates and deletes as transactions that are conditional on the revision they replace. The transaction
+// can also depend on other keys and change them.
+import { AppError, assert, equalBytes, must, prefixEnd, utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { WriteCause } from "../cause.ts";
 import type { EtcdClient, StoreEntry } from "./etcd-client.ts";
-import type { Transact } from "./transactions.ts";
+import type { Transact, Transaction } from "./transactions.ts";
 
-/** `current` is the key's actual entry when the compare fails. */
+/** `current` is the key's actual entry when a compare fails. If it is as expected, one of `conditions` failed. */
 export type StoreWrite =
   | { readonly ok: true; readonly revision: number }
   | { readonly ok: false; readonly current: StoreEntry | undefined; readonly revision: number };
@@ -19,6 +20,16 @@ export type StoreGuard = {
   readonly holds: (entry: StoreEntry | undefined) => boolean;
 };
 
+type StoreCondition =
+  /** The key has this mod revision; 0 if it must not exist. */
+  | { readonly kind: "revision"; readonly key: string; readonly revision: number }
+  | { readonly kind: "value"; readonly key: string; readonly value: Uint8Array }
+  /** No key that starts with `key` was created after the revision. */
+  | { readonly kind: "none-created"; readonly key: string; readonly revision: number };
+
+/** A put, or a delete if `value` is undefined. */
+type StoreChange = { readonly key: string; readonly value: Uint8Array | undefined };
+
 export type StoreWriteOptions = {
   readonly cause?: WriteCause;
   readonly lease?: bigint;
@@ -29,6 +40,10 @@ export type StoreWriteOptions = {
   readonly isUnique?: boolean;
   /** Part of the same transaction; once it does not hold the write throws `store.fenced`. */
   readonly guard?: StoreGuard | undefined;
+  /** The write fails unless all of these hold. */
+  readonly conditions?: readonly StoreCondition[];
+  /** Changes of other keys, which follow the write's own in the same revision. Too many throw `store.too-large`. */
+  readonly changes?: readonly StoreChange[];
 };
 
 /** Each write throws `store.uncertain` if its outcome is unknown. After any other error it has had no effect. */
@@ -62,8 +77,12 @@ export function conditionalWrites(transact: Transact, get: EtcdClient["get"]): C
 
 /** A Lease is renewed every few seconds, so a write rarely races with more than one renewal. */
 const guardTriesMax = 8;
-const equal = etcdserverpb.CompareResult.EQUAL;
-const modTarget = etcdserverpb.CompareTarget.MOD;
+/** The default of --max-txn-ops, which limits a transaction's compares and each of its branches. */
+const operationsMax = 128;
+const { CompareResult, CompareTarget } = etcdserverpb;
+
+type Compare = NonNullable<Transaction["compare"]>[number];
+type Operation = NonNullable<Transaction["success"]>[number];
 
 type GuardedWrite = {
   readonly key: string;
@@ -83,7 +102,7 @@ async function write(transact: Transact, request: GuardedWrite): Promise<StoreWr
     if (answer.succeeded) return { ok: true, revision };
     const [current, guarding] = answer.responses.map(({ responseRange }) => responseRange?.kvs[0]);
     if (guard === undefined || (current?.modRevision ?? 0) !== expected) return { ok: false, current, revision };
-    // Only the guard key has changed.
+    if ((guarding?.modRevision ?? 0) === guard.revision) return { ok: false, current, revision };
     if (!guard.holds(guarding))
       throw new AppError("store.fenced", `the guard condition on ${guard.key} no longer holds`);
     if (tries >= guardTriesMax)
@@ -92,18 +111,62 @@ async function write(transact: Transact, request: GuardedWrite): Promise<StoreWr
   }
 }
 
-function transactionOf({ key: name, value, expected, how }: GuardedWrite, guard: StoreGuard | undefined) {
+function transactionOf({ key: name, value, expected, how }: GuardedWrite, guard: StoreGuard | undefined): Transaction {
   const key = utf8(name);
-  const is = (of: Uint8Array, modRevision: number) => ({ result: equal, target: modTarget, key: of, modRevision });
-  const read = (of: Uint8Array) => ({ requestRange: { key: of, limit: 1 } });
-  const guardKey = guard === undefined ? undefined : utf8(guard.key);
-  return {
-    compare: [is(key, expected), ...(guardKey === undefined ? [] : [is(guardKey, guard?.revision ?? 0)])],
-    success: [
-      value === undefined
-        ? { requestDeleteRange: { key } }
-        : { requestPut: { key, value, ...(how?.lease === undefined ? {} : { lease: how.lease }) } },
-    ],
-    failure: [read(key), ...(guardKey === undefined ? [] : [read(guardKey)])],
-  };
+  const compare = [hasRevision(key, expected)];
+  const success = [operationOn(key, value, how?.lease)];
+  const failure = [{ requestRange: { key, limit: 1 } }];
+  if (guard !== undefined) {
+    const guardKey = utf8(guard.key);
+    compare.push(hasRevision(guardKey, guard.revision));
+    failure.push({ requestRange: { key: guardKey, limit: 1 } });
+  }
+  for (const condition of how?.conditions ?? []) compare.push(compareFor(condition));
+  for (const change of how?.changes ?? []) success.push(operationOn(utf8(change.key), change.value));
+  const fits = Math.max(compare.length, success.length) <= operationsMax;
+  return { compare, success: fits ? success : nested(success, compare.length), failure };
+}
+
+function hasRevision(key: Uint8Array, modRevision: number): Compare {
+  return { result: CompareResult.EQUAL, target: CompareTarget.MOD, key, modRevision };
+}
+
+function compareFor(condition: StoreCondition): Compare {
+  const key = utf8(condition.key);
+  switch (condition.kind) {
+    case "revision":
+      return hasRevision(key, condition.revision);
+    case "value":
+      return { result: CompareResult.EQUAL, target: CompareTarget.VALUE, key, value: condition.value };
+    case "none-created": {
+      const range = { key, rangeEnd: prefixEnd(key) };
+      return {
+        result: CompareResult.LESS,
+        target: CompareTarget.CREATE,
+        ...range,
+        createRevision: condition.revision + 1,
+      };
+    }
+  }
+}
+
+function operationOn(key: Uint8Array, value: Uint8Array | undefined, lease?: bigint): Operation {
+  if (value === undefined) return { requestDeleteRange: { key } };
+  return { requestPut: lease === undefined ? { key, value } : { key, value, lease } };
+}
+
+/**
+ * Groups all operations but the first into nested transactions. etcd allows each of those as many operations as its
+ * parent leaves of the limit, so the most fit when both use half of it.
+ */
+function nested(operations: readonly Operation[], compares: number): Operation[] {
+  const half = operationsMax / 2;
+  const groups = operations.slice(0, 1);
+  for (let from = 1; from < operations.length; from += half)
+    groups.push({ requestTxn: { success: operations.slice(from, from + half) } });
+  if (Math.max(groups.length, compares) <= half) return groups;
+  throw new AppError(
+    "store.too-large",
+    `${operations.length} changes and ${compares} conditions do not fit in one transaction`,
+  );
 }

@@ -1,6 +1,7 @@
 // Services: allocation of cluster IPs and node ports, and the `proxy` subresource.
 import { type KubeObject, numberAt, objectsAt, serviceUnavailable, stringAt } from "@keelson/api";
 import type { ProxyName } from "@keelson/rest";
+import type { Reservations } from "../../allocation/reservations.ts";
 import type { ServiceAllocator } from "../../allocation/service-allocator.ts";
 import {
   chooseEndpoint,
@@ -16,10 +17,10 @@ import type { ObjectStore } from "../../storage/object-store.ts";
 
 export type ServiceParts = { readonly objects: ObjectStore; readonly world: EndpointChooser };
 
-export function serviceHooks(allocator: ServiceAllocator): KindHooks {
+export function serviceHooks(allocator: ServiceAllocator, reservations: Reservations): KindHooks {
   return {
-    allocate: (service, old, dryRun) => allocator.allocate(service, old, dryRun),
-    release: (service, kept) => allocator.release(service, kept),
+    allocate: (service, old, transaction) => allocator.allocate(service, old, transaction),
+    beforeCommit: (service, old, transaction) => reservations.update(service, old, transaction),
     returnsDeleted: true,
   };
 }

@@ -1,4 +1,5 @@
-// Eviction: a delete that must first be allowed by, and is charged to, the pod's disruption budget.
+// Eviction: a delete that must first be allowed by, and is charged to, the pod's disruption budget. The charge, the
+// DisruptionTarget condition and the deletion are one transaction, conditional on the pod and the budget that were judged.
 import {
   badRequest,
   childAt,
@@ -17,31 +18,16 @@ import {
   successStatus,
   tooManyRequests,
 } from "@keelson/api";
-import { type DeleteOptions, parseDeleteOptions, parseWriteOptions, type VerbTarget, withField } from "@keelson/rest";
-import { utf8 } from "@keelson/base";
-import type { WatchCache } from "../../../cache/watch-cache.ts";
-import { updateAttemptsMax } from "../../../limits.ts";
-import type { Outcome } from "../../../outcome.ts";
+import { parseDeleteOptions, parseWriteOptions, withField } from "@keelson/rest";
 import { type Answer, answerFailure, answerObject } from "../../../request/answer.ts";
 import { readObject } from "../../../request/body.ts";
-import { causeOf, type RequestContext } from "../../../request/request-context.ts";
+import type { RequestContext } from "../../../request/request-context.ts";
 import { admitOther, type AdmitOtherParts } from "../../../rest/admit-other.ts";
 import { type DeleteParts, removeObject } from "../../../rest/delete.ts";
-import { type GetParts, readObjectOf } from "../../../rest/get.ts";
-import { keyOfTarget, modifyOptions, targetOf } from "../../../rest/target.ts";
-import { fenceOf } from "../../../storage/fence.ts";
-import type { Modification, ObjectStore } from "../../../storage/object-store.ts";
-import type { ApiserverWorld } from "../../../world.ts";
+import { targetOf } from "../../../rest/target.ts";
+import type { Transaction } from "../../../storage/transaction.ts";
 
-export type EvictionParts = AdmitOtherParts &
-  DeleteParts &
-  GetParts & {
-    readonly cache: WatchCache;
-    readonly objects: ObjectStore;
-    readonly world: Pick<ApiserverWorld, "clock">;
-  };
-
-type Preconditions = DeleteOptions["preconditions"];
+export type EvictionParts = AdmitOtherParts & DeleteParts;
 
 export async function evict(parts: EvictionParts, context: RequestContext, pods: Kind): Promise<Answer> {
   const options = parseWriteOptions(context.query, "CreateOptions", false);
@@ -56,60 +42,36 @@ export async function evict(parts: EvictionParts, context: RequestContext, pods:
   const other = { operation: "CREATE" as const, subresource: "eviction", object: body.value };
   const admitted = await admitOther(parts, context, pods, other, options.value);
   if (!admitted.ok) return answerFailure(admitted.status);
-  const pod = await readObjectOf(parts, context, pods);
-  if (!pod.ok) return answerFailure(pod.status);
-  const dryRun = options.value.dryRun || deletion.value.dryRun;
-  if (!canIgnoreBudget(pod.value)) {
-    const refused = await takeFromBudget(parts, context, pod.value, dryRun);
-    if (refused !== undefined) return answerFailure(refused);
-  }
-  const target = targetOf(context, pods);
-  const marked = dryRun
-    ? undefined
-    : await addDisruptionCondition(parts, context, target, deletion.value.preconditions);
-  if (marked?.ok === false) return answerFailure(marked.status);
-  const { preconditions } = deletion.value;
-  const removal = { ...deletion.value, dryRun, preconditions: marked?.value ?? preconditions };
-  const removed = await removeObject(parts, context, target, removal);
+  const removal = { ...deletion.value, dryRun: options.value.dryRun || deletion.value.dryRun };
+  const removed = await removeObject(parts, context, targetOf(context, pods), removal, {
+    check: async ({ object: pod }, transaction) => {
+      const refused = canIgnoreBudget(pod) ? undefined : await takeFromBudget(parts, pod, transaction);
+      if (refused !== undefined) return { ok: false, status: refused };
+      return { ok: true, value: withDisruptionCondition(pod, parts.world.clock.wallMs()) };
+    },
+    // kubectl drain retries a 429, and gives up on a 409.
+    exhausted: () => tooManyRequests("Cannot evict pod while it or its disruption budget keeps being modified.", 1),
+  });
   return removed.ok ? answerObject({ ...successStatus(), code: 201 }, 201) : answerFailure(removed.status);
 }
 
-/**
- * Adds the DisruptionTarget condition, for controllers that do not count evictions as failures. Returns the
- * preconditions for the delete.
- */
-async function addDisruptionCondition(
-  parts: EvictionParts,
-  context: RequestContext,
-  target: VerbTarget,
-  { uid, resourceVersion }: Preconditions,
-): Promise<Outcome<Preconditions>> {
+/** Adds the DisruptionTarget condition, for controllers that do not count evictions as failures. */
+function withDisruptionCondition(pod: KubeObject, nowMs: number): KubeObject {
   const condition = {
     type: "DisruptionTarget",
     status: "True",
     reason: "EvictionByEvictionAPI",
     message: "Eviction API: evicting",
-    lastTransitionTime: formatTime(parts.world.clock.wallMs()),
+    lastTransitionTime: formatTime(nowMs),
   };
-  let matchesPreconditions = true;
-  const marked = await parts.objects.modify(
-    keyOfTarget(target),
-    modifyOptions(parts.objects, context, target, false),
-    ({ object }) => {
-      const { metadata } = object;
-      matchesPreconditions =
-        ["", metadata.uid].includes(uid) && ["", metadata.resourceVersion].includes(resourceVersion);
-      // The preconditions do not match this pod; the delete reports the conflict.
-      if (!matchesPreconditions) return { kind: "keep" };
-      const status = childAt(object, "status");
-      const others = objectsAt(status, "conditions").filter((one) => stringAt(one, "type") !== condition.type);
-      return { kind: "write", object: withField(object, "status", { ...status, conditions: [...others, condition] }) };
-    },
-  );
-  if (!marked.ok) return marked;
-  const now =
-    matchesPreconditions && resourceVersion !== "" ? (marked.object.metadata.resourceVersion ?? "") : resourceVersion;
-  return { ok: true, value: { uid, resourceVersion: now } };
+  const status = childAt(pod, "status");
+  const conditions = objectsAt(status, "conditions");
+  const before = conditions.find((one) => stringAt(one, "type") === condition.type);
+  if (stringAt(before, "status") === "True" && stringAt(before, "reason") === condition.reason) return pod;
+  return withField(pod, "status", {
+    ...status,
+    conditions: [...conditions.filter((one) => one !== before), condition],
+  });
 }
 
 /** A finished, pending or terminating pod does not consume budget. */
@@ -128,73 +90,47 @@ function isReady(pod: KubeObject): boolean {
   return conditions.some((one) => stringAt(one, "type") === "Ready" && stringAt(one, "status") === "True");
 }
 
+/** Adds the charge to the transaction, or returns why the budget forbids the eviction. */
 async function takeFromBudget(
-  parts: EvictionParts,
-  context: RequestContext,
+  { objects, world }: EvictionParts,
   pod: KubeObject,
-  dryRun: boolean,
+  transaction: Transaction,
 ): Promise<FailureStatus | undefined> {
-  const budgets = budgetsOf(parts, pod);
+  const prefix = `/registry/poddisruptionbudgets/${pod.metadata.namespace ?? ""}/`;
+  const { found, revision } = await objects.freshBelow(prefix);
+  transaction.requireNoneCreated(prefix, revision);
+  const budgets = [...found.values()].filter(({ object }) => selects(object, pod));
   if (budgets.length > 1) {
     const message = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.";
     return { ...internalError(message), message, details: {} };
   }
-  const [budget] = budgets;
-  if (budget === undefined) return undefined;
-  const name = budget.metadata.name ?? "";
-  const key = `/registry/poddisruptionbudgets/${budget.metadata.namespace ?? ""}/${name}`;
-  const result = await parts.objects.modify(
-    key,
-    {
-      cause: causeOf(context),
-      guard: fenceOf(parts.objects, context),
-      dryRun,
-      missing: () => internalError("the disruption budget was deleted"),
-      exhausted: () => wouldViolate(name, 0, 0),
-      attempts: updateAttemptsMax,
-    },
-    (stored): Modification => {
-      const status = childAt(stored.object, "status");
-      const allowed = numberAt(status, "disruptionsAllowed") ?? 0;
-      const [healthy, desired] = [numberAt(status, "currentHealthy") ?? 0, numberAt(status, "desiredHealthy") ?? 0];
-      const always = stringAt(stored.object, "spec", "unhealthyPodEvictionPolicy") === "AlwaysAllow";
-      if (!isReady(pod) && (always || (desired > 0 && healthy >= desired))) return { kind: "keep" };
-      if ((numberAt(status, "observedGeneration") ?? 0) < (stored.object.metadata.generation ?? 0))
-        return { kind: "fail", status: notReady(name) };
-      if (allowed < 1)
-        return {
-          kind: "fail",
-          status: wouldViolate(name, numberAt(status, "desiredHealthy") ?? 0, numberAt(status, "currentHealthy") ?? 0),
-        };
-      const disrupted = {
-        ...childAt(status, "disruptedPods"),
-        [pod.metadata.name ?? ""]: formatTime(parts.world.clock.wallMs()),
-      };
-      return {
-        kind: "write",
-        object: withField(stored.object, "status", {
-          ...status,
-          disruptionsAllowed: allowed - 1,
-          disruptedPods: disrupted,
-        }),
-      };
-    },
+  const [stored] = budgets;
+  if (stored === undefined) return undefined;
+  const budget = stored.object;
+  const { name = "", generation = 0 } = budget.metadata;
+  transaction.require(prefix + name, stored.revision);
+  const status = childAt(budget, "status");
+  const allowed = numberAt(status, "disruptionsAllowed") ?? 0;
+  const healthy = numberAt(status, "currentHealthy") ?? 0;
+  const desired = numberAt(status, "desiredHealthy") ?? 0;
+  const always = stringAt(budget, "spec", "unhealthyPodEvictionPolicy") === "AlwaysAllow";
+  if (!isReady(pod) && (always || (desired > 0 && healthy >= desired))) return undefined;
+  if ((numberAt(status, "observedGeneration") ?? 0) < generation) return notReady(name);
+  if (allowed < 1) return wouldViolate(name, desired, healthy);
+  const disruptedPods = {
+    ...childAt(status, "disruptedPods"),
+    [pod.metadata.name ?? ""]: formatTime(world.clock.wallMs()),
+  };
+  transaction.put(
+    prefix + name,
+    withField(budget, "status", { ...status, disruptionsAllowed: allowed - 1, disruptedPods }),
   );
-  return result.ok ? undefined : result.status;
+  return undefined;
 }
 
-function budgetsOf(parts: EvictionParts, pod: KubeObject): KubeObject[] {
-  const namespace = pod.metadata.namespace ?? "";
-  const { objects } = parts.cache.collection("poddisruptionbudgets");
-  const found: KubeObject[] = [];
-  for (const [, cached] of objects.range(
-    utf8(`/registry/poddisruptionbudgets/${namespace}/`),
-    utf8(`/registry/poddisruptionbudgets/${namespace}0`),
-  )) {
-    const selector = childAt(cached.object, "spec", "selector") as LabelSelector | undefined;
-    if (selector !== undefined && selectorMatches(selectorOf(selector), pod.metadata.labels)) found.push(cached.object);
-  }
-  return found;
+function selects(budget: KubeObject, pod: KubeObject): boolean {
+  const selector = childAt(budget, "spec", "selector") as LabelSelector | undefined;
+  return selector !== undefined && selectorMatches(selectorOf(selector), pod.metadata.labels);
 }
 
 function wouldViolate(name: string, desired: number, current: number): FailureStatus {
