@@ -14,7 +14,7 @@ import type { RunOptions, RunResult } from "./result.ts";
 import { createStage } from "./stage.ts";
 import type { StoreAccess } from "./traffic/history.ts";
 import { LeaseTraffic } from "./traffic/leases.ts";
-import { defaultTraffic, StoreTraffic } from "./traffic/store-clients.ts";
+import { defaultTraffic, grpcJsClient, StoreTraffic } from "./traffic/store-clients.ts";
 import { StoreWatcher } from "./traffic/store-watchers.ts";
 
 const warmUpMs = 1_000;
@@ -94,6 +94,10 @@ export async function runStoreScenario(scenario: StoreScenario, options: RunOpti
     const firstFaultMs = marks[0]?.atMs ?? endMs;
     if (done.filter((at) => at < firstFaultMs).length < acknowledgedBeforeMin)
       violations.push({ checker: "harness", text: "too little traffic before the first fault" });
+    const throughGrpcJs = operations.filter(
+      ({ client, outcome }) => client === grpcJsClient && outcome === "ok",
+    ).length;
+    if (throughGrpcJs === 0) violations.push({ checker: "errors", text: "no call of @grpc/grpc-js was acknowledged" });
     return {
       scenario,
       startedMs,
@@ -136,6 +140,7 @@ export async function runStoreScenario(scenario: StoreScenario, options: RunOpti
       counts: {
         calls: operations.length,
         acknowledged: done.length,
+        "of those by grpc-js": throughGrpcJs,
         "without an answer": operations.length - done.length,
         revisions: agreement.revision - first + 1,
         "leader changes": Math.max(0, observer.changes.length - 1),

@@ -16,6 +16,7 @@ import { PacketNetwork } from "../faults/packet-network.ts";
 import { PeerProxies } from "../faults/peer-proxy.ts";
 import { SyncFaults } from "../faults/syscalls.ts";
 import { otherCheckout } from "./other-checkout.ts";
+import { GrpcJsClients } from "../traffic/grpc-js-clients.ts";
 import { StoreCertificates } from "./certificates.ts";
 
 /** Generous: on a machine full of other work a start takes half a minute. */
@@ -64,6 +65,7 @@ export class StoreCluster {
   readonly proxies: PeerProxies | undefined;
   readonly packets: PacketNetwork | undefined;
   readonly certificates: StoreCertificates | undefined;
+  readonly grpcJs: GrpcJsClients;
   readonly syncs: SyncFaults;
   readonly disks = new Map<string, LoopDisk>();
   readonly #launches = new Map<string, Launch>();
@@ -83,6 +85,11 @@ export class StoreCluster {
       nameOf: (name) => name,
       urlsOf: (name) => this.#urlsOf(name),
       clientTls: () => this.certificates?.client(),
+    });
+    this.grpcJs = new GrpcJsClients({
+      names: this.names,
+      endpointOf: (name) => this.#members.endpoint(name),
+      tls: () => this.certificates?.client(),
     });
     if (options.proxied) this.proxies = new PeerProxies((pid) => this.#nameOf(pid));
     if (options.namespaces) this.packets = new PacketNetwork(this.names, options.portBase);
@@ -132,6 +139,7 @@ export class StoreCluster {
   /** Reconnects the clients with the current certificates. */
   renewChannels(): void {
     this.#members.closeChannels();
+    this.grpcJs.closeChannels();
   }
 
   /** How a member is started from its next start on. */
@@ -274,6 +282,7 @@ export class StoreCluster {
   /** Ends every process by its id and removes what the run wrote. */
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.grpcJs.closeChannels();
     await this.#members.stop();
     await this.syncs.stop();
     this.proxies?.close();

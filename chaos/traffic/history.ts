@@ -6,6 +6,8 @@ import type { RpcChannel } from "@keelson/ports";
 export type StoreAccess = {
   readonly names: readonly string[];
   channel(name: string): RpcChannel;
+  /** The same members through @grpc/grpc-js. */
+  readonly grpcJs?: StoreAccess;
 };
 
 export type Seen = { readonly key: string; readonly value: string; readonly modRevision: number };

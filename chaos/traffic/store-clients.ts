@@ -13,6 +13,8 @@ const operationsMax = 400_000;
 const retryPauseMs = 10;
 /** A client that failed over returns to its own member after this many responses, so that clients stay spread. */
 const awayCalls = 40;
+/** The client that calls through @grpc/grpc-js. */
+export const grpcJsClient = 0;
 
 export type StoreTrafficOptions = {
   readonly clients: number;
@@ -78,13 +80,14 @@ export class StoreTraffic {
   async #work(client: number): Promise<void> {
     const prng = this.#prng.fork(`client-${client}`);
     const home = client % this.#store.names.length;
+    const store = client === grpcJsClient ? (this.#store.grpcJs ?? this.#store) : this.#store;
     let member = home;
     let away = 0;
     for (let count = 0; !this.#stopped && this.operations.length < operationsMax; count++) {
       const name = this.#store.names[member] ?? "";
       const operation = this.#generate(client, count, prng);
       try {
-        await this.#perform(this.#store.channel(name), operation);
+        await this.#perform(store.channel(name), operation);
         operation.outcome = "ok";
         if (member !== home && ++away >= awayCalls) member = home;
       } catch (error) {

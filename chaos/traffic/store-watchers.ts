@@ -24,7 +24,8 @@ export class StoreWatcher {
   #heardMs = 0;
 
   constructor(store: StoreAccess, index: number, startRevision: number) {
-    this.#store = store;
+    // The first watcher reads through @grpc/grpc-js.
+    this.#store = index === 0 ? (store.grpcJs ?? store) : store;
     this.#member = index % store.names.length;
     this.#next = startRevision;
     this.history = { name: `watcher-${index + 1}`, startRevision, batches: [] };
