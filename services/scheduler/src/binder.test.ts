@@ -55,7 +55,11 @@ describe("a binding", () => {
   it("is moot when the pod is gone or taken, and failed otherwise", async () => {
     expect(await bind({ bind: refused(404) }).outcome).toBe("moot");
     expect(await bind({ bind: refused(409), get: found("node-2") }).outcome).toBe("moot");
-    expect(await bind({ bind: refused(500) }).outcome).toBe("failed");
+    expect(await bind({ bind: refused(500), get: found("") }).outcome).toBe("failed");
+  });
+
+  it("that is answered with 500 may be done", async () => {
+    expect(await bind({ bind: refused(500), get: found("node-1") }).outcome).toBe("bound");
   });
 
   it("that is refused because an unanswered attempt was there before is done", async () => {

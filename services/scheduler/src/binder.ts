@@ -48,8 +48,8 @@ export async function bindPod(
     const outcome = await world.client.createSubresource(resources.pods, info.key, "binding", binding, options);
     if (outcome.ok) return bound(world, info, node);
     const { code, message } = outcome.status;
-    // Most likely an earlier attempt, whose response was lost, bound it to this node; it must stay counted there.
-    if (code === 409) return await readBindingOutcome(world, info, node, message);
+    // This attempt or an earlier one may have bound it to this node, where it must then stay counted.
+    if (code === 409 || code >= 500) return await readBindingOutcome(world, info, node, message);
     return code === 404 ? { kind: "moot", message } : { kind: "failed", message };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;

@@ -141,9 +141,9 @@ export class Descheduler {
       const outcome = await client.createSubresource(resources.pods, pod.key, "eviction", eviction, options);
       if (!outcome.ok) {
         telemetry.logger.log("info", "eviction was refused", { pod: pod.key, reason: outcome.status.message });
-        return false;
-      }
-      events.record(podEvent(pod, "Normal", "Descheduled", `Evicted for ${strategy}: ${why}`), "descheduler");
+        // After a server error the pod may be evicted all the same.
+        if (outcome.status.code < 500) return false;
+      } else events.record(podEvent(pod, "Normal", "Descheduled", `Evicted for ${strategy}: ${why}`), "descheduler");
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       telemetry.logger.log("warn", "eviction failed", { pod: pod.key, reason: error.message });

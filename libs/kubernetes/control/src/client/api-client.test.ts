@@ -1,5 +1,5 @@
-// Tests what the client sends and how it handles responses, dead servers and lost responses: idempotent requests fail
-// over to the next server, other writes are never sent twice. The HttpClient port is scripted; time is virtual.
+// Tests what the client sends and how it handles responses, dead servers and lost responses: reads and conditional writes
+// fail over to the next server, other writes are never sent twice. The HttpClient port is scripted; time is virtual.
 import { resources } from "@keelson/api";
 import { AppError, text, utf8 } from "@keelson/base";
 import type { HttpClient, HttpClientRequest, HttpClientResponse } from "@keelson/ports";
@@ -231,7 +231,7 @@ describe("a server that", () => {
   });
 
   it.each<[string, boolean, (client: ApiClient) => Promise<unknown>]>([
-    ["a create with a name", true, (client) => client.create(resources.pods, pod)],
+    ["a create with a name", false, (client) => client.create(resources.pods, pod)],
     [
       "a create with generateName",
       false,
@@ -243,9 +243,15 @@ describe("a server that", () => {
       false,
       (client) => client.update(resources.pods, { ...pod, metadata: { name: "p", namespace: "a" } }),
     ],
-    ["a merge patch", true, (client) => client.patch(resources.pods, "a/p", {}, { type: "merge" })],
+    ["a merge patch with a version", true, (client) => client.patch(resources.pods, "a/p", pod, { type: "merge" })],
+    ["an apply", false, (client) => client.patch(resources.pods, "a/p", pod, { type: "apply" })],
+    ["a delete by UID", true, (client) => client.delete(resources.pods, "a/p", { uid: "u" })],
+    ["a delete by name", false, (client) => client.delete(resources.pods, "a/p")],
+    ["a delete of a collection", false, (client) => client.deleteCollection(resources.pods, "a")],
+    ["a binding by UID", true, (client) => client.createSubresource(resources.pods, "a/p", "binding", pod)],
+    ["a merge patch", false, (client) => client.patch(resources.pods, "a/p", {}, { type: "merge" })],
     ["a JSON patch", false, (client) => client.patch(resources.pods, "a/p", [], { type: "json" })],
-    ["a binding", true, (client) => client.createSubresource(resources.pods, "a/p", "binding", {})],
+    ["a binding by name", false, (client) => client.createSubresource(resources.pods, "a/p", "binding", {})],
     ["an eviction", false, (client) => client.createSubresource(resources.pods, "a/p", "eviction", {})],
   ])("loses an answer: %s is repeated: %s", async (_what, repeated, call) => {
     const { client, clock, sent } = world((_request, server) => (server === "1" ? cut : { status: 200, body: pod }));
@@ -253,6 +259,27 @@ describe("a server that", () => {
     if (repeated) await result;
     else await expect(result).rejects.toMatchObject({ code: "api.uncertain" });
     expect(sent.length).toBe(repeated ? 2 : 1);
+  });
+
+  it.each([status(409, "Conflict"), status(404, "NotFound"), unreachable])(
+    "loses an answer leaves the write uncertain, whatever else fails afterwards: %#",
+    async (later) => {
+      const answers = [cut];
+      const { client, clock } = world(() => answers.pop() ?? later);
+      await expect(finish(clock, client.update(resources.pods, pod))).rejects.toMatchObject({ code: "api.uncertain" });
+    },
+  );
+
+  it.each([
+    [429, 2],
+    [503, 2],
+    [500, 1],
+    [504, 1],
+  ])("answers %i with Retry-After makes a create go out %i times", async (code, times) => {
+    const answers = [{ status: code, body: { code }, headers: { "retry-after": "1" } }];
+    const { client, clock, sent } = world(() => answers.pop() ?? { status: 201, body: pod });
+    await finish(clock, client.create(resources.pods, pod));
+    expect(sent).toHaveLength(times);
   });
 
   it("never answers ends the call in time, with what went wrong", async () => {

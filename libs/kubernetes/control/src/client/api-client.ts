@@ -90,13 +90,12 @@ function writes(
       const target = withQuery(collectionPath(type, object.metadata?.namespace), {
         fieldManager: options?.fieldManager,
       });
-      // A repeated create of a named object fails with AlreadyExists; with generateName it would create a duplicate.
-      const repeatable = object.metadata?.name !== undefined && object.metadata.name !== "";
+      // Even with a name, a second attempt could bring back an object that was deleted after the first.
       return (await callJson(exchange, {
         method: "POST",
         target,
         ...jsonBody(object),
-        repeatable,
+        repeatable: false,
         options,
       })) as ApiOutcome<T>;
     },
@@ -111,15 +110,15 @@ function writes(
         method: "POST",
         target: objectPath(type, key, subresource),
         ...jsonBody(body),
-        // A repeated binding is rejected, so it is safe to retry. A token request or an eviction is not.
-        repeatable: subresource === "binding",
+        // A pod is bound only once.
+        repeatable: subresource === "binding" && hasPrecondition(body, "uid"),
         options,
       })) as ApiOutcome<Answer>,
     update: async <T extends ObjectLike>(type: ResourceType<T>, object: T, options?: WriteOptions) => {
       const target = withQuery(objectPath(type, keyOf(object), options?.subresource), {
         fieldManager: options?.fieldManager,
       });
-      const repeatable = (object.metadata?.resourceVersion ?? "") !== "";
+      const repeatable = hasPrecondition(object, "resourceVersion");
       return (await callJson(exchange, {
         method: "PUT",
         target,
@@ -134,8 +133,8 @@ function writes(
         force: options.force,
       });
       const body = utf8(formatApiJson(patch));
-      // Merge patches are idempotent; a JSON patch may not be.
-      const repeatable = options.type !== "json";
+      // Without a precondition, a second attempt would undo what others wrote after the first. An apply may also create.
+      const repeatable = options.type !== "apply" && hasPrecondition(patch, "resourceVersion");
       return (await callJson(exchange, {
         method: "PATCH",
         target,
@@ -162,16 +161,22 @@ function writes(
         method: "DELETE",
         target: objectPath(type, key),
         ...jsonBody(body),
-        repeatable: true,
+        // By name alone, a second attempt could delete the object's successor.
+        repeatable: preconditions !== undefined || options?.dryRun === true,
         options,
       });
     },
     deleteCollection: async (type, namespace, options) => {
       const target = collectionPath(type, namespace);
-      const outcome = await callJson(exchange, { method: "DELETE", target, repeatable: true, options });
+      const outcome = await callJson(exchange, { method: "DELETE", target, repeatable: false, options });
       return outcome.ok ? { ok: true, object: (outcome.object as RawList).items ?? [] } : outcome;
     },
   };
+}
+
+function hasPrecondition(body: unknown, field: "uid" | "resourceVersion"): boolean {
+  const value = (body as ObjectLike | undefined)?.metadata?.[field] ?? "";
+  return value !== "" && value !== "0";
 }
 
 const patchContentTypes: Readonly<Record<PatchType, string>> = {

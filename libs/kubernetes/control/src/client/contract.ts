@@ -1,6 +1,6 @@
 // The API client's interface: typed objects in, outcomes out. A rejection by the server is a value (`ok: false`). Only
-// transport failures throw: AppError `api.unreachable` (nothing was sent, or the request was idempotent and every
-// server was tried) and `api.uncertain` (a write was sent and its response was lost).
+// transport failures throw: AppError `api.unreachable` (no server answered, and nothing was written) and `api.uncertain`
+// (a write may have taken effect). A write that is answered with a 5xx other than 503 may have taken effect too.
 import type { ObjectKey, ObjectLike, PatchType, ResourceType } from "@keelson/api";
 import type { TraceParent } from "@keelson/ports";
 
@@ -30,7 +30,7 @@ export type RequestCause = {
 
 /** A leader's permission to write. */
 export type Authority = {
-  /** Checked before every attempt. Once it is false nothing more is sent, and the call throws `api.unreachable`. */
+  /** Checked before every attempt. Once it is false nothing more is sent, and the call throws. */
   readonly holds: () => boolean;
   /**
    * Fencing token, `namespace/name/leaseTransitions/holderIdentity`. The write takes effect only if the Lease still

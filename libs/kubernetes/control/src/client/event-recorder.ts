@@ -5,7 +5,14 @@ import { AppError, Deque, type Prng } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "./contract.ts";
 import { EventCorrelator, refresh } from "./event-correlator.ts";
-import { eventMessageMax, eventQueueMax, eventWritersMax, eventWritesBurst, eventWritesPerSecond } from "./limits.ts";
+import {
+  eventAttemptsMax,
+  eventMessageMax,
+  eventQueueMax,
+  eventWritersMax,
+  eventWritesBurst,
+  eventWritesPerSecond,
+} from "./limits.ts";
 
 export interface EventRecorder {
   /** Never waits and never fails. `component` is the source shown in the FROM column. */
@@ -117,7 +124,7 @@ function suffix({ clock, prng }: EventRecorderOptions): string {
   return `${milliseconds}${(prng.u32() & 0xfffff).toString(16).padStart(5, "0")}`;
 }
 
-async function write(options: EventRecorderOptions, pending: Pending): Promise<void> {
+async function write(options: EventRecorderOptions, pending: Pending, attempt = 1): Promise<void> {
   const { client, logger } = options;
   const { series, at } = pending;
   const key = objectKey(series.namespace, series.name);
@@ -136,6 +143,8 @@ async function write(options: EventRecorderOptions, pending: Pending): Promise<v
     }
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
+    // Only this recorder writes an Event of this name, and the count is absolute.
+    if (error.code === "api.uncertain" && attempt < eventAttemptsMax) return await write(options, pending, attempt + 1);
     logger.log("warn", "failed to write event", { reason: error.message });
   }
 }

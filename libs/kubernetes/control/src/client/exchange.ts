@@ -1,11 +1,11 @@
-// Sends one request, with failover between API servers. A request that was never sent, or is idempotent, is retried on
-// the next server. A write whose response was lost throws `api.uncertain`, because only the caller can find out whether
-// it was applied.
+// Sends one request, with failover between API servers. A write is sent again only if the last attempt certainly had no
+// effect, or if its precondition lets at most one attempt succeed. After an attempt whose outcome is unknown, only a success
+// is returned: a rejection may be the effect of that very attempt, so the call throws `api.uncertain` instead.
 import { AppError, nextBackoffMs } from "@keelson/base";
 import type { Clock, HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
 import type { AttemptTimeout } from "./attempt-timeout.ts";
 import { failureOf, readJson } from "./body.ts";
-import type { ApiOutcome, CallOptions } from "./contract.ts";
+import type { ApiFailure, ApiOutcome, CallOptions } from "./contract.ts";
 import {
   attemptTimeoutMs,
   callTimeoutMs,
@@ -97,55 +97,64 @@ async function withRetries<T>(
   const answerTimeoutMs = call.options?.timeoutMs === undefined ? exchange.answerTimeoutMs : undefined;
   let pauseMs = retryBaseMs;
   let last: unknown;
+  /** An earlier attempt of this write may have been applied, or may still be. */
+  let isInDoubt = false;
+  const givenUp = (why: string): AppError => (isInDoubt ? uncertain : unreachable)(call, why, last);
   for (;;) {
     for (const server of exchange.servers.order()) {
       const sentMs = clock.monoMs();
       const leftMs = deadline - sentMs;
       if (leftMs <= 0) break;
-      if (call.options?.authority?.holds() === false) throw givenUp(call, "the sender is no longer the leader", last);
+      if (call.options?.authority?.holds() === false) throw givenUp("the sender is no longer the leader");
       const wholeAttemptMs = attemptTimeout.ms(sentMs);
       const timeoutMs = answerTimeoutMs ?? Math.min(Math.ceil(leftMs), wholeAttemptMs);
+      let outcome: ApiOutcome<T>;
       try {
-        let outcome = await attempt(server, timeoutMs);
+        outcome = await attempt(server, timeoutMs);
         if (!outcome.ok && outcome.status.code === 401 && (await exchange.renewCredentials?.()) === true)
           outcome = await attempt(server, timeoutMs);
-        if (isWrite && outcome.ok) attemptTimeout.writeSucceeded(clock.monoMs() - sentMs, clock.monoMs());
-        const waitMs = call.options?.isRejectionFinal === true ? undefined : retryDelayOf(outcome, exchange);
-        if (waitMs === undefined || clock.monoMs() + waitMs >= deadline) return outcome;
-        pauseMs = Math.max(pauseMs, waitMs);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         last = error;
         const isSilent = error.code === "net.timeout" && timeoutMs === wholeAttemptMs;
         if (isSilent && isWrite) attemptTimeout.writeTimedOut(timeoutMs, clock.monoMs());
         exchange.servers.failed(server, isSilent);
-        if (error.code !== "net.unreachable" && !call.repeatable) {
-          throw new AppError(
-            "api.uncertain",
-            `${call.method} ${call.target}: the response was lost (${error.message})`,
-            {
-              cause: error,
-            },
-          );
-        }
+        isInDoubt ||= isWrite && error.code !== "net.unreachable";
+        if (isInDoubt && !call.repeatable) throw givenUp(error.message);
+        continue;
       }
+      if (outcome.ok) {
+        if (isWrite) attemptTimeout.writeSucceeded(clock.monoMs() - sentMs, clock.monoMs());
+        return outcome;
+      }
+      const mayBeApplied = isWrite && outcome.status.code >= 500 && outcome.status.code !== 503;
+      const isFinal = call.options?.isRejectionFinal === true || (mayBeApplied && !call.repeatable);
+      const waitMs = isFinal ? undefined : retryDelayOf(outcome.status, exchange);
+      if (waitMs === undefined || clock.monoMs() + waitMs >= deadline) {
+        if (isInDoubt) throw givenUp(`a later attempt was rejected: ${outcome.status.message}`);
+        return outcome;
+      }
+      isInDoubt ||= mayBeApplied;
+      pauseMs = Math.max(pauseMs, waitMs);
     }
     if (clock.monoMs() + pauseMs >= deadline) break;
     await sleep(clock, pauseMs);
     pauseMs = nextBackoffMs(pauseMs, retryBaseMs, retryMaxMs);
   }
   const why = last instanceof AppError ? last.message : "no server answered in time";
-  throw givenUp(call, `no API server answered (${why})`, last);
+  throw givenUp(`no API server answered (${why})`);
 }
 
-function givenUp({ method, target }: Call, why: string, cause: unknown): AppError {
+function uncertain({ method, target }: Call, why: string, cause: unknown): AppError {
+  return new AppError("api.uncertain", `${method} ${target} may or may not have taken effect: ${why}`, { cause });
+}
+
+function unreachable({ method, target }: Call, why: string, cause: unknown): AppError {
   return new AppError("api.unreachable", `${method} ${target}: ${why}`, { retryable: true, cause });
 }
 
 /** The delay that the server requested before a retry; undefined if the response is final. */
-function retryDelayOf(outcome: ApiOutcome<unknown>, exchange: Exchange): number | undefined {
-  if (outcome.ok) return undefined;
-  const { code, retryAfterSeconds } = outcome.status;
+function retryDelayOf({ code, retryAfterSeconds }: ApiFailure, exchange: Exchange): number | undefined {
   if (code !== 429 && !(code >= 500 && retryAfterSeconds !== undefined)) return undefined;
   return Math.min(retryAfterSeconds ?? 0, exchange.retryAfterMaxSeconds ?? retryAfterMaxSeconds) * 1000;
 }

@@ -38,6 +38,8 @@ export const plainMessageLengthMax = 200;
 export const eventMemoryMax = 4_096;
 /** Events waiting to be written; more are dropped and counted. */
 export const eventQueueMax = 1_000;
+/** An Event whose responses keep getting lost is dropped after this many writes. */
+export const eventAttemptsMax = 3;
 /** Events written at the same time. */
 export const eventWritersMax = 2;
 /** Burst and per-second rate of one recorder's writes; upstream's limits for a component. */
