@@ -60,7 +60,7 @@ export async function uploadCerts(
   try {
     await replace(client, { ...secret, metadata: { ...secret.metadata, ownerReferences } });
   } catch (error) {
-    await client.delete(resources.secrets, `kube-system/${name}`);
+    await client.delete(resources.secrets, `kube-system/${name}`, { uid });
     throw error;
   }
 }

@@ -35,7 +35,7 @@ export async function createToken(client: ApiClient, files: MachineFiles, reques
   try {
     await uploadCerts(client, files, certificateKey, nowMs);
   } catch (error) {
-    await client.delete(tokenType, keyOf(secret));
+    await client.delete(tokenType, keyOf(secret), { uid: created.object.metadata.uid });
     throw error;
   }
 }

@@ -73,7 +73,7 @@ export class ScheduleStore {
 
   /** Undefined disables the schedule. */
   write(schedule: BackupSchedule | undefined): Promise<void> {
-    return this.#seal(sealedSettings.schedule, schedule, this.#key);
+    return this.#seal(sealedSettings.schedule, schedule);
   }
 
   /** Throws like `read`. */
@@ -83,7 +83,7 @@ export class ScheduleStore {
 
   /** Undefined turns the continuous backup off. */
   writeContinuous(settings: ContinuousSettings | undefined): Promise<void> {
-    return this.#seal(sealedSettings.continuous, settings, this.#key);
+    return this.#seal(sealedSettings.continuous, settings);
   }
 
   /**
@@ -93,8 +93,11 @@ export class ScheduleStore {
   async sealAgain(newSeed: string): Promise<void> {
     for (const sealed of Object.values(sealedSettings)) {
       try {
-        const settings = await this.#open<object>(sealed);
-        if (settings !== undefined) await this.#seal(sealed, settings, sealingKey(newSeed));
+        // The write is conditional on this read, or it would bring back settings that a user has just changed.
+        const { entry } = await this.#client.get(sealed.key);
+        if (entry === undefined) continue;
+        const over = { secret: sealingKey(newSeed), revision: entry.modRevision };
+        await this.#replace(sealed, this.#decrypt(sealed, entry), over);
       } catch (error) {
         if (!(error instanceof AppError && error.code === "backup.schedule-unreadable")) throw error;
       }
@@ -117,19 +120,30 @@ export class ScheduleStore {
     return entries.map(recordOf).filter(({ scheduleId }) => scheduleId === id);
   }
 
-  async #open<T>({ key, what, command }: SealedSettings): Promise<T | undefined> {
-    const { entry } = await this.#client.get(key);
-    if (entry === undefined) return undefined;
+  async #open<T>(sealed: SealedSettings): Promise<T | undefined> {
+    const { entry } = await this.#client.get(sealed.key);
+    return entry && (this.#decrypt(sealed, entry) as T);
+  }
+
+  #decrypt({ what, command }: SealedSettings, entry: StoreEntry): object {
     try {
-      return JSON.parse(open(Buffer.from(entry.value).toString(), this.#key)) as T;
+      return JSON.parse(open(Buffer.from(entry.value).toString(), this.#key)) as object;
     } catch (error) {
       const text = `${what} was sealed with keys that this cluster lacks; set it again: ${command} --to LOCATION`;
       throw new AppError("backup.schedule-unreadable", text, { cause: error });
     }
   }
 
-  async #seal({ key, what }: SealedSettings, settings: object | undefined, secret: Buffer): Promise<void> {
-    const revision = (await this.#client.get(key)).entry?.modRevision ?? 0;
+  async #seal(sealed: SealedSettings, settings: object | undefined): Promise<void> {
+    const revision = (await this.#client.get(sealed.key)).entry?.modRevision ?? 0;
+    await this.#replace(sealed, settings, { secret: this.#key, revision });
+  }
+
+  async #replace(
+    { key, what }: SealedSettings,
+    settings: object | undefined,
+    { secret, revision }: { readonly secret: Buffer; readonly revision: number },
+  ): Promise<void> {
     const isDone =
       settings === undefined
         ? revision === 0 || (await this.#client.delete(key, revision)).ok

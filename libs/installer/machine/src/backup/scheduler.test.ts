@@ -124,3 +124,12 @@ test("the stored schedule is sealed, and one sealed with other keys is a warning
   await cluster.pass(0.05, agent);
   expect(agent.warnings()).toEqual([expect.stringContaining("set it again")]);
 });
+
+test("a rotation of the keys does not bring back a schedule that is turned off meanwhile", async () => {
+  const cluster = new Cluster();
+  await cluster.schedule(bucket);
+  const get: ScheduleClient["get"] = (key) => cluster.client.get(key).finally(() => cluster.store.write(undefined));
+  const rotating = new ScheduleStore({ ...cluster.client, get }, Buffer.alloc(32));
+  await expect(rotating.sealAgain("seed")).rejects.toMatchObject({ code: "backup.schedule-conflict" });
+  expect(cluster.entries.size).toBe(0);
+});

@@ -43,7 +43,7 @@ export async function scaleDns(world: ScalingWorld): Promise<ScalingOutcome> {
     keyOf(a) === keyOf(b) && addressOf(a) === addressOf(b);
   // The endpoint goes before its server does.
   for (const slice of slices.filter((one) => wanted.every((other) => !isSame(one, other))))
-    tolerateRace(await client.delete(resources.endpointslices, keyOf(slice), { cause }));
+    tolerateRace(await client.delete(resources.endpointslices, keyOf(slice), { cause, uid: slice.metadata.uid }));
   for (const node of nodes) {
     const isChosen = chosen.includes(node);
     if (isChosen === (node.metadata.annotations?.[dnsAnnotation] !== undefined)) continue;

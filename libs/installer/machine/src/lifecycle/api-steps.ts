@@ -3,7 +3,7 @@ import { type Node, type NodeCondition, resources } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { type ApiStep, disabledPartsOf, type MachineSettings, type NodeFacts } from "@keelson/lifecycle";
-import { eventually, refused } from "../api/api-access.ts";
+import { eventually, refused, retrying } from "../api/api-access.ts";
 import { publishSettings } from "../api/join-objects.ts";
 import { grantAdmins } from "../credentials/grant-admins.ts";
 import type { MachineFiles } from "../files.ts";
@@ -102,10 +102,16 @@ export async function findNode(
 
 async function deleteNode(client: ApiClient, name: string): Promise<void> {
   const node = await client.get(resources.nodes, name);
-  const deleted = await client.delete(resources.nodes, name);
-  if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete Node ${name}`, deleted.status);
-  // Or pods could not reach ports 80 and 443 of the next host with this address. It is no reason to fail.
-  for (const address of node.ok ? internalIps(node.object) : []) await removeExternalIp(client, address);
+  if (!node.ok && node.status.code === 404) return;
+  if (!node.ok) throw refused(`Node ${name}`, node.status);
+  // Every attempt names the same UID, because a replacement may register between two of them.
+  await retrying(async () => {
+    const deleted = await client.delete(resources.nodes, name, { uid: node.object.metadata.uid });
+    if (!deleted.ok && deleted.status.code === 409) return;
+    if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete Node ${name}`, deleted.status);
+    // Or pods could not reach ports 80 and 443 of the next host with this address. It is no reason to fail.
+    for (const address of internalIps(node.object)) await removeExternalIp(client, address);
+  });
 }
 
 async function removeExternalIp(client: ApiClient, address: string): Promise<void> {

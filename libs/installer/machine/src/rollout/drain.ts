@@ -37,11 +37,17 @@ async function setCordon(client: ApiClient, name: string, isCordoned: boolean): 
   if (!found.ok) throw refused(`Node ${name}`, found.status);
   const { metadata, spec } = found.object;
   if (isCordoned ? spec?.unschedulable === true : metadata.annotations?.[cordonAnnotation] === undefined) return;
+  // With the precondition, a cordon that arrives late cannot follow the uncordon.
   const patch = {
-    metadata: { annotations: { [cordonAnnotation]: isCordoned ? "true" : null } },
+    metadata: {
+      resourceVersion: metadata.resourceVersion,
+      annotations: { [cordonAnnotation]: isCordoned ? "true" : null },
+    },
     spec: { unschedulable: isCordoned ? true : null },
   };
   const patched = await client.patch<Node>(resources.nodes, name, patch, { type: "merge" });
+  if (!patched.ok && patched.status.code === 409)
+    throw new AppError("machine.refused", `Node ${name} keeps changing`, { retryable: true });
   if (!patched.ok) throw refused(`to ${isCordoned ? "cordon" : "uncordon"} Node ${name}`, patched.status);
 }
 
