@@ -94,7 +94,7 @@ export class Operator {
     const wasAlone = this.#running.size === 0;
     const hadOperation = machine.disk.settings?.operation !== undefined;
     const wasNew = machine.disk.settings === undefined;
-    let observedLive = world.live;
+    const liveAtStart = world.live;
     let steps = 0;
     let wasFaulted = false;
     const killed = Promise.withResolvers<"killed">();
@@ -121,19 +121,13 @@ export class Operator {
       aroundAttempt: (step, attempt) => {
         // It may take its member down after a later command has seen it up.
         if (isForced) this.#faults++;
-        const isExcused = isForced || isRestore || this.#faults !== before.faults || world.live !== observedLive;
+        const isExcused = isForced || isRestore || this.#faults !== before.faults || world.live !== liveAtStart;
         return this.#guarded(machine, isExcused ? undefined : `${command.kind}, step ${step.kind},`, attempt);
       },
     };
     this.#running.set(machine, kill);
     const ports = simPorts({ world, machine, backup: this.#backup?.nodes }, process, this.#prng);
-    const tryLock = async (holder: string): Promise<lifecycle.LockAttempt> => {
-      const attempt = await ports.tryLock(holder);
-      // `reconfigure` may restart a store that has no quorum, and cannot know that the quorum has returned since.
-      if (attempt.kind === "no-quorum" && command.kind === "reconfigure") observedLive = undefined;
-      return attempt;
-    };
-    const ended = await Promise.race([killed.promise, this.#run({ ...ports, tryLock }, machine, command)]);
+    const ended = await Promise.race([killed.promise, this.#run(ports, machine, command)]);
     this.#running.delete(machine);
     const outcome: Outcome =
       ended instanceof AppError ? { kind: "failed", error: ended, wasFaulted } : { kind: ended, wasFaulted };

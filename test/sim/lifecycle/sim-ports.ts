@@ -41,7 +41,16 @@ export function simPorts(site: Site, process: Process, prng: Prng): LifecyclePor
           return { kind: "held", holder: lock.holder };
         const own = { holder, expiresMs: () => (process.diedMs ?? Infinity) + lockLeaseMs };
         store.lock = own;
-        return { kind: "acquired", release: () => call(() => void (store.lock === own && (store.lock = undefined))) };
+        const state = (): "held" | "lost" | "no-quorum" => {
+          const now = world.liveAt(machine);
+          if (now === undefined) return "no-quorum";
+          return now.lock === own ? "held" : "lost";
+        };
+        return {
+          kind: "acquired",
+          check: () => call(state),
+          release: () => call(() => void (store.lock === own && (store.lock = undefined))),
+        };
       }),
     members: () =>
       call(() => {

@@ -5,6 +5,7 @@ import { joinLockWaitMs, leaveLockWaitMs, lockPollMs } from "./limits.ts";
 import type { Plan, Rejection } from "./plan.ts";
 import { planJoin } from "./plans/join.ts";
 import { type LeaveFacts, planLeave, planRemoval, planReset } from "./plans/leave.ts";
+import { lockLost } from "./plans/rejections.ts";
 import { changedSettings, planReconfigure, planUpgrade } from "./plans/restart.ts";
 import { planRestore, type RestoreSource } from "./plans/restore.ts";
 import type { LifecyclePorts, LockAttempt } from "./ports.ts";
@@ -118,11 +119,22 @@ export async function runLocked(
   if (settings === undefined || !hasStoreMember(settings))
     return runPlan(ports, await plan({ hasQuorum: false, members: [] }));
   const holder = `${settings.name} (${settings.address})`;
-  const lock = await awaitLock(ports, { holder, waitMs, activity: "joining, leaving or restarting" });
+  const request = { holder, waitMs, activity: "joining, leaving or restarting" };
+  let lock = await awaitLock(ports, request);
+  // The members are observed under the lock, because the previous holder may have changed them.
+  const decide = async (hasQuorum: boolean): Promise<Plan | Rejection> =>
+    plan({ hasQuorum, members: await ports.members() });
+  // Since the plan was made, the lock may have expired, a member may have failed, or the quorum may have returned.
+  const beforeRestart = async (): Promise<void> => {
+    if (lock.kind !== "acquired") lock = await awaitLock(ports, request);
+    if (lock.kind !== "acquired") return;
+    const state = (await lock.check?.()) ?? "held";
+    if (state === "lost") throw lockLost();
+    const again = await decide(state === "held");
+    if ("reason" in again) throw new AppError(again.code, again.reason);
+  };
   try {
-    // Observed under the lock: the previous holder may have changed them.
-    const store = { hasQuorum: lock.kind === "acquired", members: await ports.members() };
-    await runPlan(ports, await plan(store));
+    await runPlan(ports, await decide(lock.kind === "acquired"), beforeRestart);
   } finally {
     if (lock.kind === "acquired") await lock.release();
   }

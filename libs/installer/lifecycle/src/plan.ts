@@ -64,6 +64,11 @@ export type Plan = {
   readonly steps: readonly Step[];
   /** Run when one of `steps` fails. */
   readonly undo?: readonly Step[];
+  /**
+   * The store is observed again just before a `restart` among `steps`. If that is no longer safe, these steps run instead of
+   * `undo`, and restart nothing. Without them, the way on is to repeat the command.
+   */
+  readonly cancel?: readonly Step[];
   /** Run after `steps`, when there is no way back. */
   readonly finish?: readonly Step[];
   /** For the operator, once the plan has run. */

@@ -6,7 +6,12 @@ import type { Step } from "./plan.ts";
 import type { MachineSettings } from "./settings.ts";
 
 export type LockAttempt =
-  | { readonly kind: "acquired"; readonly release: () => Promise<void> }
+  | {
+      readonly kind: "acquired";
+      readonly release: () => Promise<void>;
+      /** Asks the store whether this command still has the lock. A lock that cannot be lost needs no check. */
+      readonly check?: () => Promise<"held" | "lost" | "no-quorum">;
+    }
   | { readonly kind: "held"; readonly holder: string }
   | { readonly kind: "no-quorum" };
 
@@ -22,7 +27,8 @@ export type LifecyclePorts = {
   readonly preflight: (settings: MachineSettings, isInstalled: boolean) => Promise<void>;
   /**
    * The cluster lock lets one command at a time change or restart members. It is a store lease, so it expires without
-   * anyone's wall clock when its holder dies. The same `holder` gets it again at once.
+   * anyone's wall clock when its holder dies. The same `holder` gets it again at once. The steps that change
+   * members fail once it is lost.
    */
   readonly tryLock: (holder: string) => Promise<LockAttempt>;
   readonly members: () => Promise<readonly Member[]>;

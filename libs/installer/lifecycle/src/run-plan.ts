@@ -3,16 +3,26 @@ import { AppError, messageOf } from "@keelson/base";
 import type { Plan, Rejection, Step } from "./plan.ts";
 import type { LifecyclePorts } from "./ports.ts";
 
-/** Throws the AppError of a rejection, or of the step that failed. Its message says in which state that leaves things. */
-export async function runPlan(ports: LifecyclePorts, plan: Plan | Rejection): Promise<void> {
+/**
+ * Throws the AppError of a rejection, or of the step that failed. Its message says in which state that leaves things.
+ * `beforeRestart` throws if the restart is no longer safe.
+ */
+export async function runPlan(
+  ports: LifecyclePorts,
+  plan: Plan | Rejection,
+  beforeRestart?: () => Promise<void>,
+): Promise<void> {
   if ("reason" in plan) throw new AppError(plan.code, plan.reason);
-  const { prepare = [], steps, undo, finish = [], notes = [] } = plan;
+  const { prepare = [], steps, undo, cancel, finish = [], notes = [] } = plan;
   try {
     await performAll(ports, prepare);
   } catch (error) {
     throw failure(error, "Nothing was changed");
   }
-  await withRollback(ports, undo, () => performAll(ports, steps));
+  for (const step of steps) {
+    if (step.kind === "restart" && beforeRestart !== undefined) await withRollback(ports, cancel, beforeRestart);
+    await withRollback(ports, undo, () => ports.perform(step));
+  }
   try {
     await performAll(ports, finish);
   } catch (error) {

@@ -1,4 +1,5 @@
 // Reasons to reject a command that several plans share. Each names the cause and the next step.
+import { AppError } from "@keelson/base";
 import { type Member, nameOf, type StoreFacts, votersDown } from "../facts.ts";
 import { reject, type Rejection } from "../plan.ts";
 import type { Operation } from "../settings.ts";
@@ -22,6 +23,13 @@ export function noQuorum({ members }: StoreFacts): Rejection {
   return reject(
     "machine.no-majority",
     `the store has no quorum (${cause}): start the control planes that are down, or see keelson restore --help if they are lost`,
+  );
+}
+
+export function lockLost(): AppError {
+  return new AppError(
+    "machine.not-now",
+    "this command has lost its lock: it was paused or cut off, or another one took over",
   );
 }
 

@@ -36,6 +36,7 @@ export function planCandidate(
       { kind: "select-release", current: candidate },
     ],
     undo: [{ kind: "select-release", current }, ...restart],
+    cancel: [{ kind: "select-release", current }],
   };
 }
 
@@ -77,6 +78,8 @@ export function planReconfigure(
     ],
     // Until the restart, the agent runs with the new settings whatever the file says.
     undo: [save(previous, inProgress), { kind: "put-back-files" }, { kind: "restart" }, save(previous), awaitWorking],
+    // An interrupted attempt may have restarted with its files, so they stay.
+    cancel: operation === undefined ? [{ kind: "put-back-files" }, save(settings)] : [save(settings)],
     finish: isRepair ? [{ kind: "await-processes" }, ...publish] : [],
     notes: notesOf(facts),
   };

@@ -2,6 +2,7 @@
 // a process of the release that is known to work, beside the agent, so that it can also take back an agent that cannot start.
 import { AppError, messageOf, must } from "@keelson/base";
 import { runLocked } from "../commands.ts";
+import type { MachineFacts } from "../facts.ts";
 import { jobLockWaitMs } from "../limits.ts";
 import type { Step } from "../plan.ts";
 import { planReconfigure, planCandidate } from "../plans/restart.ts";
@@ -38,10 +39,15 @@ export function fulfils(order: Order, facts: OrderFacts, running: Release): bool
 
 /** If the machine does not come up, it goes back to what it had. */
 export async function carryOut(ports: LifecyclePorts, order: Order, facts: OrderFacts): Promise<Omit<Job, "attempt">> {
-  let hasBegun = false;
-  const perform = (step: Step): Promise<void> => {
-    hasBegun ||= step.kind !== "save-rollback-point";
-    return ports.perform(step);
+  // A step that fails counts against the change. A restart that is cancelled because of the store does not.
+  let isToBlame = false;
+  const perform = async (step: Step): Promise<void> => {
+    try {
+      await ports.perform(step);
+    } catch (error) {
+      isToBlame ||= step.kind !== "save-rollback-point";
+      throw error;
+    }
   };
   try {
     if (order.direction === "back" && facts.rollbackPoint?.id !== order.id) return { state: "done" };
@@ -50,8 +56,10 @@ export async function carryOut(ports: LifecyclePorts, order: Order, facts: Order
     const prepare: readonly Step[] =
       facts.rollbackPoint?.id === order.id ? [] : [{ kind: "save-rollback-point", point }];
     const goal = goalOf(order, facts);
+    let machine: MachineFacts | undefined;
     await runLocked({ ...ports, perform }, { settings, waitMs: jobLockWaitMs }, async (store) => {
-      const observed = { machine: await ports.machine(), store };
+      machine ??= await ports.machine();
+      const observed = { machine, store };
       const plan =
         "release" in goal
           ? planCandidate(observed, { current: release, candidate: goal.release }, order.minReadyMs)
@@ -61,7 +69,7 @@ export async function carryOut(ports: LifecyclePorts, order: Order, facts: Order
     return { state: "done" };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return { state: hasBegun ? "failed" : "rejected", message: messageOf(error) };
+    return { state: isToBlame ? "failed" : "rejected", message: messageOf(error) };
   }
 }
 

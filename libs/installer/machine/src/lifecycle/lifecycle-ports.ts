@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, must } from "@keelson/base";
 import type { LifecyclePorts, MachineSettings, Step } from "@keelson/lifecycle";
+import type { RpcChannel } from "@keelson/ports";
 import { apiAt, retrying } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
 import type { FileContents } from "../flag-files/find-files.ts";
@@ -12,7 +13,7 @@ import { peerUrl } from "../listeners.ts";
 import { knownApiServers } from "../load-balancer/api-server-tracker.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
 import { findSettings, loadSettings } from "../settings/machine-settings.ts";
-import { tryClusterLock } from "../store/cluster-lock.ts";
+import { type ClusterLockAttempt, lockStoreAt, tryClusterLock } from "../store/cluster-lock.ts";
 import { listMembers, performStoreStep } from "../store/membership.ts";
 import type { StoreAccess } from "../store/store-access.ts";
 import { type ApiInputs, findNode, nodeDeletionProblem, performApiStep, type WithApi } from "./api-steps.ts";
@@ -76,14 +77,20 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
   const store = (): StoreAccess => ({ hosts: [...hosts], tls: credentials.store() });
   const withCluster = withApi(() => servers.map((server) => `https://${server}`), credentials);
   const withOwn = withApi(() => [frontUrl(loadSettings(files.settings))], credentialsOnDisk(files));
+  let lock: ClusterLockAttempt | undefined;
+  // Without the lock, only the rollback of a join that began without quorum gets here. It removes its own member.
+  const confirmLock = (channel: RpcChannel): Promise<void> =>
+    lock?.kind === "acquired" ? lock.confirm(channel) : Promise.resolve();
   const perform = (step: Step): Promise<void> => {
     switch (step.kind) {
       case "add-member":
       case "remove-member":
-        return performStoreStep(store(), step);
+        return performStoreStep(store(), step, confirmLock);
       case "await-voter":
         // The agent promotes the member only when the other processes are ready.
-        return awaitProcesses(files, ({ kind }) => kind !== "store").then(() => performStoreStep(store(), step));
+        return awaitProcesses(files, ({ kind }) => kind !== "store").then(() =>
+          performStoreStep(store(), step, confirmLock),
+        );
       case "await-api":
       case "label-control-plane":
       case "await-node-ready":
@@ -105,11 +112,13 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
       for (const warning of judge(findings, [...(inputs.ignored ?? []), ...(isInstalled ? ofRunningHost : [])]))
         say(warning);
     },
-    tryLock: (holder) =>
-      reportingWait(
+    tryLock: async (holder) => {
+      lock = await reportingWait(
         { files, what: "waiting for the store's quorum", say },
-        orElse({ kind: "no-quorum" }, () => tryClusterLock(store(), holder)),
-      ),
+        orElse({ kind: "no-quorum" }, () => tryClusterLock(lockStoreAt(store()), holder)),
+      );
+      return lock;
+    },
     members: async () => {
       const members = await orElse([], () => listMembers(store()));
       for (const { address } of members) hosts.add(address);

@@ -3,8 +3,9 @@ import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, resources } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, must } from "@keelson/base";
 import type { ClusterStep, ListedMachine, Member, Order, RolloutPorts, Target } from "@keelson/lifecycle";
+import { lockLost } from "@keelson/lifecycle/internal";
 import { bundleOf } from "@keelson/pki";
 import { etcdserverpb } from "@keelson/wire";
 import { apiAt, refused, retrying } from "../api/api-access.ts";
@@ -18,7 +19,7 @@ import { knownApiServers } from "../load-balancer/api-server-tracker.ts";
 import { readCa, trustedCas } from "../pki/shared-keys.ts";
 import { isUnfinished, readOwnState } from "../rotation/shared-state.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
-import { tryClusterLock } from "../store/cluster-lock.ts";
+import { type ClusterLock, lockStoreAt, tryClusterLock } from "../store/cluster-lock.ts";
 import { listMembers } from "../store/membership.ts";
 import { rolloutLockKey } from "../store/rollout-keys.ts";
 import { memberIdText, type StoreAccess, storeAccess, storeCall, withQuorum } from "../store/store-access.ts";
@@ -27,7 +28,7 @@ import { drain, uncordon } from "./drain.ts";
 import { filesToSend, roleAmong, withFilesOfRole } from "./files-for-machine.ts";
 import { prepareTimeoutMs } from "./limits.ts";
 import { listMachines } from "./list-machines.ts";
-import { deleteRollout, readCrossSigned, readRollout, writeRollout } from "./rollout-store.ts";
+import { readCrossSigned, readRollout, writeRollout } from "./rollout-store.ts";
 import { paths } from "./signed-requests.ts";
 import type { VerifiedPackage } from "./verify-packages.ts";
 
@@ -71,6 +72,12 @@ export function rolloutPorts(files: MachineFiles, inputs: RolloutInputs): Rollou
     if (members.length === 0) members = await listMembers(store);
     return withFilesOfRole(order, roleAmong(members, machine));
   };
+  let acquired: ClusterLock | undefined;
+  const lock = (): ClusterLock => must(acquired, "a coordinator acts only under its lock");
+  // Without quorum nobody else can take the lock, and a rollback must go on to bring the quorum back.
+  const confirmLock = async (): Promise<void> => {
+    if ((await lock().check()) === "lost") throw lockLost();
+  };
   const perform = async (step: ClusterStep, order: Order): Promise<void> => {
     switch (step.kind) {
       case "prepare":
@@ -78,18 +85,24 @@ export function rolloutPorts(files: MachineFiles, inputs: RolloutInputs): Rollou
       case "back-up":
         return inputs.backUp();
       case "save-rollout":
-        return writeRollout(store, step.rollout);
+        return writeRollout(store, lock(), step.rollout);
       case "end-rollout":
-        return deleteRollout(store);
+        return writeRollout(store, lock(), undefined);
       case "drain":
+        await confirmLock();
         say(`${step.machine.name}: draining`);
         return withApi((client) => drain(client, step.machine.name, inputs.drainTimeoutMs));
       case "uncordon":
+        await confirmLock();
         return withApi((client) => uncordon(client, step.machine.name));
     }
   };
   return {
-    tryLock: (holder) => tryClusterLock(store, holder, rolloutLockKey),
+    tryLock: async (holder) => {
+      const attempt = await tryClusterLock(lockStoreAt(store), holder, rolloutLockKey);
+      if (attempt.kind === "acquired") acquired = attempt;
+      return attempt;
+    },
     members: async () => {
       const current = await listMembers(store);
       for (const { address } of current) if (!hosts.includes(address)) hosts.push(address);
@@ -99,8 +112,11 @@ export function rolloutPorts(files: MachineFiles, inputs: RolloutInputs): Rollou
     machines: () => findMachines(store, withApi),
     inspect: async (machine, order) =>
       stateIn(await call(machine, paths.inspect, messageOfOrder({ order: await orderFor(machine, order) }))),
-    start: async (machine, order, attempt) =>
-      void (await call(machine, paths.start, messageOfOrder({ order: await orderFor(machine, order), attempt }))),
+    start: async (machine, order, attempt) => {
+      const message = messageOfOrder({ order: await orderFor(machine, order), attempt });
+      await confirmLock();
+      await call(machine, paths.start, message);
+    },
     perform,
     newToken: () => randomBytes(8).toString("hex"),
     monotonicMs: () => performance.now(),

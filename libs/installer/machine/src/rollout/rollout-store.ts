@@ -6,8 +6,9 @@ import { fingerprintOf } from "@keelson/pki";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { retrying } from "../api/api-access.ts";
+import type { ClusterLock } from "../store/cluster-lock.ts";
 import { rolloutKey } from "../store/rollout-keys.ts";
-import { isCallFailure, type StoreAccess, storeCall, withQuorum } from "../store/store-access.ts";
+import { isCallFailure, isLockFailure, type StoreAccess, storeCall, withQuorum } from "../store/store-access.ts";
 import { crossSignedCasMax } from "./limits.ts";
 
 const { KV } = etcdserverpb;
@@ -19,13 +20,9 @@ export async function readRollout(access: StoreAccess): Promise<Rollout | undefi
   return kvs[0] && (JSON.parse(text(kvs[0].value)) as Rollout);
 }
 
-export async function writeRollout(access: StoreAccess, rollout: Rollout): Promise<void> {
-  const value = utf8(JSON.stringify(rollout));
-  await call(access, (channel) => channel.unary(KV.Put, { key: utf8(rolloutKey), value }, storeCall));
-}
-
-export async function deleteRollout(access: StoreAccess): Promise<void> {
-  await call(access, (channel) => channel.unary(KV.DeleteRange, { key: utf8(rolloutKey) }, storeCall));
+/** Undefined ends the rollout. Throws AppError `machine.not-now` if the coordinator has lost `lock`. */
+export function writeRollout(access: StoreAccess, lock: ClusterLock, rollout: Rollout | undefined): Promise<void> {
+  return call(access, (channel) => lock.write(channel, utf8(rolloutKey), rollout && utf8(JSON.stringify(rollout))));
 }
 
 /** The newest ones. */
@@ -50,7 +47,7 @@ export async function addCrossSigned(access: StoreAccess, ca: string, crossSigne
 function call<T>(access: StoreAccess, use: (channel: RpcChannel) => Promise<T>): Promise<T> {
   return retrying(() =>
     withQuorum(access, use).catch((error: unknown) => {
-      if (!isCallFailure(error)) throw error;
+      if (!isCallFailure(error) || isLockFailure(error)) throw error;
       throw new AppError("machine.no-store", `the store failed: ${messageOf(error)}`, {
         cause: error,
         retryable: true,

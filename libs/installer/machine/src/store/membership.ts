@@ -11,6 +11,7 @@ import {
   hostsWithStore,
   addressOf,
   isCallFailure,
+  isLockFailure,
   memberIdText,
   statusAt,
   type StoreAccess,
@@ -96,8 +97,15 @@ function listensToPeers(host: string): Promise<boolean> {
   return accepts({ host, port: machinePorts.storePeer });
 }
 
-/** Throws AppError `machine.no-majority` when the store keeps rejecting a change, `machine.not-ready` after a wait. */
-export function performStoreStep(access: StoreAccess, step: StoreStep): Promise<void> {
+/**
+ * Throws AppError `machine.no-majority` when the store keeps rejecting a change, `machine.not-ready` after a wait. A change of
+ * members takes no condition, so `confirmLock` runs just before each attempt, and throws if the lock is lost.
+ */
+export function performStoreStep(
+  access: StoreAccess,
+  step: StoreStep,
+  confirmLock: (channel: RpcChannel) => Promise<void>,
+): Promise<void> {
   const find = async (channel: RpcChannel): Promise<etcdserverpb.Member | undefined> =>
     (await currentMembers(channel)).find(
       (member) =>
@@ -113,12 +121,15 @@ export function performStoreStep(access: StoreAccess, step: StoreStep): Promise<
         const replaced = idOf(step.replaces);
         const request = { peerURLs: [peerUrl(step.address)], isLearner: replaced === undefined };
         const metadata = replaced === undefined ? {} : replacesMetadata(replaced);
+        await confirmLock(channel);
         await channel.unary(Cluster.MemberAdd, request, { ...storeCall, metadata });
       });
     case "remove-member":
       return change(access, `remove the member at ${step.address}`, async (channel) => {
         const member = await find(channel);
-        if (member !== undefined) await channel.unary(Cluster.MemberRemove, { ID: member.ID }, storeCall);
+        if (member === undefined) return;
+        await confirmLock(channel);
+        await channel.unary(Cluster.MemberRemove, { ID: member.ID }, storeCall);
       });
     case "await-voter":
       return awaitVoter(step.address, () => attempt(() => withQuorum(access, find)));
@@ -135,7 +146,7 @@ async function change(access: StoreAccess, what: string, call: (channel: RpcChan
     try {
       return await withQuorum(access, call);
     } catch (error) {
-      if (!isCallFailure(error)) throw error;
+      if (!isCallFailure(error) || isLockFailure(error)) throw error;
       if (!isTransient(error) || deadline.hasPassed())
         throw new AppError("machine.no-majority", `the store did not ${what}: ${messageOf(error)}`, { cause: error });
       await sleep(retryMs);

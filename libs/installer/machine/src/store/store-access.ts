@@ -79,6 +79,11 @@ export function isCallFailure(error: unknown): error is RpcError | AppError {
   return error instanceof RpcError || error instanceof AppError;
 }
 
+/** Returns whether the command does not have its lock, which no further attempt changes. */
+export function isLockFailure(error: unknown): boolean {
+  return error instanceof AppError && error.code === "machine.not-now";
+}
+
 export function addressOf({ peerURLs: [url] }: etcdserverpb.Member): string {
   return url === undefined ? "" : new URL(url).hostname;
 }
