@@ -1,4 +1,4 @@
-// What a node may change about storage: the progress of a claim's expansion, and the finalizer of a local volume.
+// What a node may change about storage: the progress of a claim's expansion, and the state of a local volume's directory.
 import { jsonEqual, type JsonObject, type KubeObject, localPath, objectAt } from "@keelson/api";
 import type { AdmissionRequest } from "../admission.ts";
 import type { CheckContext, Verdict } from "./check.ts";
@@ -21,13 +21,18 @@ export function checkClaim({ subresource, object, old }: AdmissionRequest, { who
   return `${who} is not allowed to update fields other than status.quantity and status.conditions`;
 }
 
-/** The only change a node may make to a PersistentVolume is to remove the local volume finalizer. */
+/** A node may only remove a PersistentVolume's local volume finalizer, and record that its directory exists. */
 export function checkVolume({ object, old }: AdmissionRequest, { who }: CheckContext): Verdict {
+  const isRecorded = object.metadata.annotations?.[localPath.createdAnnotation] === "true";
+  const record = isRecorded ? { [localPath.createdAnnotation]: "true" } : {};
   const fixedPart = ({ metadata, ...rest }: KubeObject): JsonObject => {
-    const { managedFields: _fields, finalizers = [], ...others } = metadata;
+    const { managedFields: _fields, finalizers = [], annotations, ...others } = metadata;
     const kept = finalizers.filter((finalizer) => finalizer !== localPath.finalizer);
-    return { ...rest, metadata: { ...others, finalizers: kept } } as JsonObject;
+    return {
+      ...rest,
+      metadata: { ...others, annotations: { ...annotations, ...record }, finalizers: kept },
+    } as JsonObject;
   };
   if (old !== undefined && jsonEqual(fixedPart(object), fixedPart(old))) return undefined;
-  return `${who} can only remove the finalizer ${localPath.finalizer} from volumes`;
+  return `${who} can only remove the finalizer ${localPath.finalizer} from volumes, and set the annotation ${localPath.createdAnnotation}`;
 }
