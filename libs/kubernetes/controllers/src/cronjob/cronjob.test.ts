@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";
 import { cronJobController } from "./controller.ts";
 
-const planAfter = (missedMinutes: number, spec: object = {}): Plan => {
+const planAfter = (missedMinutes: number, spec: object = {}, context = contextAt()): Plan => {
   const cron: CronJob = {
     apiVersion: "batch/v1",
     kind: "CronJob",
@@ -16,7 +16,7 @@ const planAfter = (missedMinutes: number, spec: object = {}): Plan => {
     },
     spec: { schedule: "* * * * *", jobTemplate: {}, ...spec },
   };
-  return cronJobController.plan(tableView([cron], { indexes: cronJobController.indexes ?? [] }), "a/c", contextAt());
+  return cronJobController.plan(tableView([cron], { indexes: cronJobController.indexes ?? [] }), "a/c", context);
 };
 
 it("only the latest of many missed starts is made up for, and an event tells of more than a hundred", () => {
@@ -27,3 +27,14 @@ it("only the latest of many missed starts is made up for, and an event tells of 
   expect(many.events).toMatchObject([{ type: "Warning", reason: "TooManyMissedTimes", message }]);
   expect(planAfter(500, { startingDeadlineSeconds: 200 }).events).toEqual([]);
 });
+
+it.each([{ schedule: "0 5 * * *" }, { schedule: "0 23 * * *", timeZone: "Etc/GMT+6" }])(
+  "a change to %j starts no Job for a time before the change",
+  (spec) => {
+    const before = planAfter(600, { schedule: "0 23 * * *" });
+    const changed = planAfter(600, spec, contextAt(noon, { memory: before.memory }));
+    const later = (ms: number): Plan => planAfter(600, spec, contextAt(noon + ms, { memory: changed.memory }));
+    expect([changed.steps, later(60_000).steps]).toEqual([[], []]);
+    expect(later(17 * 3_600_000).steps[0]).toMatchObject([{ verb: "create" }]);
+  },
+);

@@ -26,10 +26,28 @@ const type = resources.cronjobs;
 /** More missed start times than this cause a warning, since a clock may be wrong. */
 const missedTimesMax = 100;
 
+/** The schedule of the last plan, and when it replaced another. Its times before that were not missed. */
+type Memory = { readonly uid: string | undefined; readonly schedule: string; readonly changedMs: number };
+
 /** Reconciles one CronJob. */
 export function planCronJob(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const cron = view.get(type, key);
   if (cron?.spec === undefined || isTerminating(cron)) return idlePlan();
+  const { uid } = cron.metadata;
+  const schedule = `${cron.spec.timeZone ?? ""} ${cron.spec.schedule}`;
+  const before = context.memory as Memory | undefined;
+  let changedMs = 0;
+  if (before !== undefined && before.uid === uid)
+    changedMs = before.schedule === schedule ? before.changedMs : context.nowMs;
+  const memory: Memory = { uid, schedule, changedMs };
+  return { ...planJobs(view, { ...cron, spec: cron.spec }, { nowMs: context.nowMs, changedMs }), memory };
+}
+
+function planJobs(
+  view: ObjectView,
+  cron: CronJob & { readonly spec: NonNullable<CronJob["spec"]> },
+  context: { readonly nowMs: number; readonly changedMs: number },
+): Plan {
   const { tidy, running, status, events } = reviewJobs(view, cron);
   const why = tidy.length === 0 ? "" : "its finished Jobs exceed the history limits";
   const idle: Plan = { steps: steps(tidy), ...withStatus(statusUpdate(type, cron, status)), events, why };
@@ -40,7 +58,7 @@ export function planCronJob(view: ObjectView, key: ObjectKey, context: PlanConte
     return { ...idle, events: [...events, bad], why: "its schedule cannot be parsed" };
   }
   if (cron.spec.suspend === true) return idle;
-  const sinceMs = parseTime(cron.status?.lastScheduleTime) ?? createdMs(cron);
+  const sinceMs = Math.max(parseTime(cron.status?.lastScheduleTime) ?? createdMs(cron), context.changedMs);
   const dueMs = latestTime(schedule, sinceMs, context.nowMs);
   const wake = earliest(nextTime(schedule, dueMs ?? sinceMs));
   const tooLateMs = context.nowMs - (cron.spec.startingDeadlineSeconds ?? Infinity) * 1000;
