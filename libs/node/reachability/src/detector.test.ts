@@ -89,6 +89,16 @@ describe("a lost node", () => {
     expect(changesOf(cluster, bootMs)).toEqual([{ what: "n0: n1 reachable", seconds }]);
   });
 
+  test("that is back after 3 s is soon used again, although a policy keeps this node from its endpoints", () => {
+    const cluster = settled(2, 1);
+    Object.assign(cluster.node("n1"), { isPowered: false, isServing: false });
+    cluster.run(3_000);
+    const backMs = cluster.nowMs;
+    cluster.node("n1").isPowered = true;
+    cluster.run(3_000);
+    expect(whatOf(changesOf(cluster, backMs))).toEqual(["n0: n1 reachable"]);
+  });
+
   test("whose link flaps is avoided until the link has settled", () => {
     for (const seed of seeds) {
       const cluster = settled(2, seed);

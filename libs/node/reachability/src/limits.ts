@@ -37,3 +37,5 @@ export const holdDownRoundsMin = 5;
 /** The hold-down doubles, up to this (32 s), for a peer that is lost again within `stableRounds` (30 s) of its return. */
 export const holdDownRoundsMax = 80;
 export const stableRounds = 75;
+/** A peer that answers again within this many rounds of its verdict, 6 s of silence in all, is taken not to have rebooted. */
+export const briefLossRoundsMax = 10;

@@ -4,11 +4,12 @@
 //   from          to            when
 //   reachable     unreachable   it is silent for `silentRoundsMax` rounds, and has answered at this address before
 //   reachable     unknown       it is as silent, but has never answered there, or accepts a TCP connection
-//   unreachable   reachable     it has answered throughout its hold-down time, and an endpoint on it serves
+//   unreachable   reachable     it has answered throughout its hold-down time, and an endpoint on it serves or its loss was brief
 //   unreachable   unknown       it stays silent, but accepts a TCP connection
 //   unknown       reachable     it answers
 import { fnv32Text } from "@keelson/base";
 import {
+  briefLossRoundsMax,
   holdDownRoundsMax,
   holdDownRoundsMin,
   recoveryMissesMax,
@@ -51,8 +52,9 @@ export class Peer {
   #holdDownRounds = holdDownRoundsMin;
   /** While it is unreachable: the round since which it answers again. */
   #answeringSince: number | undefined;
-  /** Whether an endpoint has accepted a connection since then. */
+  /** Whether an endpoint has accepted a connection since then, or the loss was too brief for a reboot. */
   #isServing = false;
+  #lostAt = -Infinity;
   #returnedAt = -Infinity;
 
   constructor(name: string, saved?: SavedPeer) {
@@ -124,6 +126,7 @@ export class Peer {
   #judgeAnswering(round: number): void {
     if (this.#verdict === "unreachable") {
       this.#answeringSince ??= round;
+      this.#isServing ||= this.#answeringSince - this.#lostAt <= briefLossRoundsMax;
       // After a reboot the machine answers while its old pods are gone, and are listed until its kubelet reports. The
       // wait is bounded, because a NetworkPolicy may keep this node from every endpoint.
       const holdDownRounds = this.#isServing ? this.#holdDownRounds : holdDownRoundsMax;
@@ -145,6 +148,7 @@ export class Peer {
       return;
     }
     this.#verdict = "unreachable";
+    this.#lostAt = round;
     const isFlapping = round - this.#returnedAt < stableRounds;
     this.#holdDownRounds = isFlapping ? Math.min(2 * this.#holdDownRounds, holdDownRoundsMax) : holdDownRoundsMin;
   }
