@@ -18,14 +18,17 @@ const flagOf: Readonly<Record<string, string>> = {
   clusterDomain: "cluster-domain",
   containerLogMaxFiles: "container-log-max-files",
   containerLogMaxSize: "container-log-max-size",
+  containerLogMonitorInterval: "container-log-monitor-interval",
   containerRuntimeEndpoint: "container-runtime-endpoint",
   enforceNodeAllocatable: "enforce-node-allocatable",
+  evictionMaxPodGracePeriod: "eviction-max-pod-grace-period",
   evictionPressureTransitionPeriod: "eviction-pressure-transition-period",
   failSwapOn: "fail-swap-on",
   healthzBindAddress: "healthz-bind-address",
   healthzPort: "healthz-port",
   imageGCHighThresholdPercent: "image-gc-high-threshold",
   imageGCLowThresholdPercent: "image-gc-low-threshold",
+  imageMaximumGCAge: "image-maximum-gc-age",
   kubeReservedCgroup: "kube-reserved-cgroup",
   maxPods: "max-pods",
   nodeLeaseDurationSeconds: "node-lease-duration-seconds",
@@ -63,6 +66,12 @@ const partOf: Readonly<Record<string, (value: JsonValue) => Readonly<Record<stri
   evictionHard: (value) => {
     const limits = isJsonObject(value) ? Object.entries(value) : [];
     return { "eviction-hard": limits.map(([signal, limit]) => `${signal}<${textOf(limit)}`).join(",") };
+  },
+  evictionSoft: (value) => ({ "eviction-soft": pairsOf(value, "<") }),
+  evictionSoftGracePeriod: (value) => ({ "eviction-soft-grace-period": pairsOf(value) }),
+  crashLoopBackOff: (value) => {
+    const period = textOf(isJsonObject(value) ? value["maxContainerRestartPeriod"] : value);
+    return period === "" ? {} : { "max-container-restart-period": period };
   },
   kubeReserved: (value) => ({ "kube-reserved": pairsOf(value) }),
   systemReserved: (value) => ({ "system-reserved": pairsOf(value) }),
@@ -108,10 +117,10 @@ export function readKubeletConfiguration(text: string): ConfigFileResult {
 }
 
 /** A mapping as `name=value,…`. Anything else is passed on, for the flag to reject. */
-function pairsOf(value: JsonValue): string {
+function pairsOf(value: JsonValue, sign = "="): string {
   if (!isJsonObject(value)) return textOf(value);
   return Object.entries(value)
-    .map(([name, amount]) => `${name}=${textOf(amount)}`)
+    .map(([name, amount]) => `${name}${sign}${textOf(amount)}`)
     .join(",");
 }
 

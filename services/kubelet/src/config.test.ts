@@ -62,6 +62,39 @@ swapBehavior: LimitedSwap
     expect(parse("kind: Other")).toEqual({ ok: false, problems: [problem] });
   });
 
+  const withFields = (fields: string) =>
+    parseKubeletConfig(
+      ["--kubeconfig=/k", "--config=/c"],
+      {},
+      () => `apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n${fields}`,
+    );
+
+  it("come from the file for soft eviction, images, logs and restarts", () => {
+    const parsed = withFields(`evictionSoft: {nodefs.available: 20%}
+evictionSoftGracePeriod: {nodefs.available: 1m30s}
+evictionMaxPodGracePeriod: 20
+imageMaximumGCAge: 1h
+containerLogMonitorInterval: 4s
+crashLoopBackOff: {maxContainerRestartPeriod: 5s}`);
+    const softEviction = {
+      thresholds: { "nodefs.available": { share: 0.2 } },
+      gracePeriodsMs: { "nodefs.available": 90_000 },
+      podGraceSecondsMax: 20,
+    };
+    const upkeep = { softEviction, imageUnusedMaxMs: 3_600_000, logsEveryMs: 4_000, restartDelayMaxMs: 5_000 };
+    expect(parsed).toMatchObject({ warnings: [], config: { upkeep } });
+  });
+
+  it.each([
+    ["evictionSoft: {memory.available: 1Gi}", "needs a period"],
+    ["evictionSoftGracePeriod: {memory.available: soon}", "signal=duration"],
+    ["imageMaximumGCAge: 1m", "more than 2m"],
+    ["containerLogMonitorInterval: 1s", "at least 3s"],
+    ["crashLoopBackOff: {maxContainerRestartPeriod: 6m}", "from 1s to 5m"],
+  ])("reject %s", (field, problem) => {
+    expect(withFields(field)).toEqual({ ok: false, problems: [expect.stringContaining(problem)] });
+  });
+
   it("are all checked at once", () => {
     const parsed = parseKubeletConfig(
       ["--container-runtime-endpoint=tcp://x", "--node-labels=a", "--register-with-taints=k"],

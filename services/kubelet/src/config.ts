@@ -20,6 +20,7 @@ import {
 } from "./credential-providers/flags.ts";
 import { type LogShippingConfig, logShippingFlags, logShippingOf } from "./logs/flags.ts";
 import { shutdownFlags, shutdownPeriodsOf } from "./shutdown/flags.ts";
+import { type UpkeepConfig, upkeepConfigOf, upkeepFlags } from "./upkeep/flags.ts";
 
 const spec = {
   ...clientFlags,
@@ -162,6 +163,7 @@ const spec = {
     max: 1_000,
     help: "maximum number of log files per container, including the active one",
   },
+  ...upkeepFlags,
   ...logShippingFlags,
   ...credentialProviderFlags,
   ...resourceFlags,
@@ -242,6 +244,7 @@ export type KubeletConfig = {
   /** Shares of the disk from 0 to 1. */
   readonly imageDisk: { readonly high: number; readonly low: number };
   readonly containerLogs: { readonly sizeBytesMax: number; readonly filesMax: number };
+  readonly upkeep?: UpkeepConfig;
   readonly logShipping: LogShippingConfig;
   readonly credentialProviders?: CredentialProviderPaths | undefined;
   readonly resources?: ResourceConfig;
@@ -300,6 +303,7 @@ export function parseKubeletConfig(
   if (!thresholds.ok) problems.push(...thresholds.problems.map((problem) => `--eviction-hard: ${problem}`));
   for (const problem of values["allowed-unsafe-sysctls"].flatMap((pattern) => sysctlPatternProblem(pattern) ?? []))
     problems.push(`--allowed-unsafe-sysctls: ${problem}`);
+  const upkeep = upkeepConfigOf(values, problems);
   const logShipping = logShippingOf(values, problems);
   const credentialProviders = credentialProviderPathsOf(values, problems);
   const resources = resourceConfigOf(values, problems);
@@ -346,6 +350,7 @@ export function parseKubeletConfig(
       pressureTransitionPeriodMs: values["eviction-pressure-transition-period"],
       imageDisk: { high: values["image-gc-high-threshold"] / 100, low: values["image-gc-low-threshold"] / 100 },
       containerLogs: { sizeBytesMax: quantityValue(logSize), filesMax: values["container-log-max-files"] },
+      upkeep,
       logShipping,
       credentialProviders,
       resources,

@@ -292,6 +292,7 @@ class Kubelet implements KubeletService {
         dns: { servers: this.#config.clusterDns, domain: this.#config.clusterDomain },
       },
       allowedUnsafeSysctls: this.#config.allowedUnsafeSysctls,
+      restartDelayMaxMs: this.#config.upkeep?.restartDelayMaxMs,
       memoryCapacityBytes: machine.memoryBytes,
     };
     const pods = { executor, cache: this.#cache, runtimeName, hostIps: this.#hostIps, node: () => this.#node };

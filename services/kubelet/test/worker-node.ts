@@ -32,6 +32,7 @@ export class WorkerNode {
   containers: readonly RuntimeContainer[] = [];
   /** It limits the pods that work at the same time. */
   readonly work = new Semaphore(1);
+  restartDelayMaxMs: number | undefined;
   usesFileServer = false;
   imageUser: ImageUser = { uid: undefined, username: "" };
   userNamespaceHandlers: readonly string[] = [];
@@ -185,6 +186,7 @@ export class WorkerNode {
       hostIds: () => Promise.resolve({ first: 131_072, count: 65_536 }),
       imageNameProblem: nothing,
       allowedUnsafeSysctls: [],
+      restartDelayMaxMs: this.restartDelayMaxMs,
       services: () => [],
       allocatable: () => ({}),
       hostIps: [],

@@ -79,6 +79,8 @@ export type PodMemory = {
   /** By container name. */
   readonly images: ReadonlyMap<string, ImageState>;
   readonly restarts: ReadonlyMap<string, RestartBackoff>;
+  /** The longest restart backoff on this node, if that is not the default. */
+  readonly restartDelayMaxMs?: number | undefined;
   readonly setup: ReadonlyMap<string, SetupFailure>;
   readonly sandbox: SetupFailure | undefined;
   /** IDs of sandboxes that this kubelet has stopped. One that died by itself still holds its address and host ports. */
@@ -195,7 +197,8 @@ export function containerStarted(
   if (replacedFinishedMs === undefined) return next;
   const before = memory.restarts.get(container);
   const forgotten = before === undefined || replacedFinishedMs - before.finishedMs > crashBackoffResetMs;
-  const delayMs = nextBackoffMs(forgotten ? 0 : before.delayMs, crashBackoffMinMs, crashBackoffMaxMs);
+  const maxMs = memory.restartDelayMaxMs ?? crashBackoffMaxMs;
+  const delayMs = nextBackoffMs(forgotten ? 0 : before.delayMs, Math.min(crashBackoffMinMs, maxMs), maxMs);
   return { ...next, restarts: set(memory.restarts, container, { delayMs, finishedMs: replacedFinishedMs }) };
 }
 

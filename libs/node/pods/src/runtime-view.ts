@@ -22,6 +22,12 @@ export type RuntimeContainer = {
   readonly specHash: string;
   /** Serialized requests and limits at creation, if known. */
   readonly resources?: string | undefined;
+  /** The images that it mounts as volumes. */
+  readonly mountedImages?: readonly string[];
+  /** The identity of its first process, if the runtime reports that. */
+  readonly user?:
+    | { readonly uid: number; readonly gid: number; readonly supplementalGroups: readonly number[] }
+    | undefined;
 };
 
 export type RuntimeSandbox = {

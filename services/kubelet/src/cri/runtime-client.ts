@@ -289,6 +289,8 @@ export class RuntimeClient {
       imageId: status.imageRef,
       specHash: container.annotations[containerHashAnnotation] ?? "",
       resources: container.annotations[resourcesAnnotation],
+      mountedImages: status.mounts.flatMap(({ image }) => image?.image ?? []),
+      user: status.user?.linux,
     };
     // A slow answer must not replace a later one.
     if (phase === "exited" || (phase === "running" && !this.#details.has(container.id)))

@@ -46,7 +46,10 @@ export async function waitForRuntime(runtime: RuntimeClient, { scope, telemetry 
 
 export async function checkRuntime(runtime: RuntimeClient, before: RuntimeHealth): Promise<RuntimeHealth> {
   try {
-    const [version, { status, runtimeHandlers }] = await Promise.all([runtime.version(), runtime.status()]);
+    const [version, { status, runtimeHandlers, features: runtimeFeatures }] = await Promise.all([
+      runtime.version(),
+      runtime.status(),
+    ]);
     // Other conditions are warnings, such as deprecations, and do not make the node NotReady.
     const problems = (status?.conditions ?? [])
       .filter(({ status: holds, type }) => !holds && (type === "RuntimeReady" || type === "NetworkReady"))
@@ -64,7 +67,7 @@ export async function checkRuntime(runtime: RuntimeClient, before: RuntimeHealth
         },
       }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    return { name: version.runtimeName, version: version.runtimeVersion, problem, handlers };
+    return { name: version.runtimeName, version: version.runtimeVersion, problem, handlers, features: runtimeFeatures };
   } catch (error) {
     return { ...before, problem: `container runtime is down: ${describeFailure(error)}` };
   }

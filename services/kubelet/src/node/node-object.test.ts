@@ -165,3 +165,12 @@ test("a new node is ready a moment after its network is up", async () => {
   expect(ready).toMatchObject({ status: "True" });
   await scope.stop();
 });
+
+test("the Node's features follow an upgrade of the runtime, and a downgrade", () => {
+  const features = { supplementalGroupsPolicy: true };
+  const node = nodeWith(() => ({}));
+  expect(node.status).not.toHaveProperty("features");
+  const status = nodeStatus({ ...description, health: { ...description.health, features } }, node, 0);
+  expect([status.features, statusDiffers(node.status, status)]).toEqual([features, true]);
+  expect(nodeStatus(description, { ...node, status }, 0).features).toEqual({ supplementalGroupsPolicy: false });
+});

@@ -59,7 +59,7 @@ import { createSimulatedProber } from "../prober/simulated-prober.ts";
 import { kernelUsage } from "../stats/kernel-usage.ts";
 import { simulatedUsage } from "../stats/simulated-usage.ts";
 import { UsageMeter } from "../stats/usage-meter.ts";
-import { ImageCollector } from "../upkeep/image-collector.ts";
+import { ImageCollector, imagesInUse } from "../upkeep/image-collector.ts";
 import { removePodCgroups } from "../upkeep/pod-cgroups.ts";
 import { keepLogLinks } from "../upkeep/log-links.ts";
 import { rotateLogs } from "../upkeep/log-rotation.ts";
@@ -218,7 +218,11 @@ export function realNode(world: RealNodeWorld): NodeParts {
     }),
   });
   const directory = `${config.rootDir}/local-volumes`;
-  const diskLimits = { thresholds: config.thresholds, diskUsageMax: config.imageDisk.high };
+  const diskLimits = {
+    thresholds: config.thresholds,
+    softThresholds: config.upkeep?.softEviction.thresholds,
+    diskUsageMax: config.imageDisk.high,
+  };
   const localVolumes = new LocalVolumes({ ...world, ...diskLimits, logger, directory });
   const reclaimingMeter = localVolumes.collector.reclaimingBefore(meter);
   const collector = new ImageCollector({
@@ -228,13 +232,15 @@ export function realNode(world: RealNodeWorld): NodeParts {
     logger,
     high: config.imageDisk.high,
     low: config.imageDisk.low,
-    inUse: () => new Set(containers().flatMap(({ image, imageId }) => [image, imageId])),
+    unusedMaxMs: config.upkeep?.imageUnusedMaxMs,
+    inUse: () => imagesInUse(runtime, { pods: world.pods(), containers: containers() }),
   });
   const pressure = new NodePressure({
     meter: reclaimingMeter,
     clock,
     logger,
     thresholds: config.thresholds,
+    soft: config.upkeep?.softEviction,
     transitionPeriodMs: config.pressureTransitionPeriodMs,
     pods: world.pods,
     evict: (pod, verdict) => world.evict(pod.metadata?.uid ?? "", verdict),
@@ -318,7 +324,9 @@ export function realNode(world: RealNodeWorld): NodeParts {
       scope.run("pod cgroups", (own) => removePodCgroups({ ...world, root: config.cgroupRoot, isKnown }, own));
       const rotation = { runtime, files, clock, logger, logRoot: config.podLogsDir, ...config.containerLogs };
       scope.run("log links", (own) => keepLogLinks({ ...rotation, pods: runtimePods }, own));
-      scope.run("log rotation", (own) => rotateLogs({ ...rotation, pods: runtimePods }, own));
+      scope.run("log rotation", (own) =>
+        rotateLogs({ ...rotation, everyMs: config.upkeep?.logsEveryMs, pods: runtimePods }, own),
+      );
     },
   };
 }

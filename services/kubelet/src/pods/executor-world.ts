@@ -34,6 +34,7 @@ export type ExecutorWorld = {
   readonly metrics: KubeletMetrics;
   readonly events: EventRecorder;
   readonly scope: Scope;
+  readonly restartDelayMaxMs?: number | undefined;
   readonly pulls: Semaphore;
   readonly credentialProviders?: CredentialProviders | undefined;
   /** Limits the pods whose actions run at one time. An action holds a permit. */

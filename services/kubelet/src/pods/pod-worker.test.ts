@@ -178,3 +178,22 @@ test.each([false, true])(
     expect(node.containers).toHaveLength(usesFileServer ? 1 : 0);
   },
 );
+
+test("a crashing container waits no longer than the node's maximum", async () => {
+  const node = nodeWith({});
+  node.restartDelayMaxMs = 3_000;
+  await node.start();
+  for (let restartCount = 1; restartCount <= 4; restartCount++) {
+    await node.crash("main");
+    await node.clock.advance(4_000);
+    expect(node.pod.status?.containerStatuses).toMatchObject([{ restartCount, ready: true }]);
+  }
+});
+
+test("a container's status has the user that the runtime reports", async () => {
+  const node = await nodeWith({ restartPolicy: "Never" }).start();
+  const user = { uid: 0, gid: 5, supplementalGroups: [5, 7] };
+  node.containers = node.containers.map((container) => ({ ...container, user }));
+  await node.crash("main");
+  expect(node.statuses.map((status) => status.containerStatuses?.[0]?.user)).toContainEqual({ linux: user });
+});

@@ -93,7 +93,8 @@ export class PodWorker implements ExecutorHost {
     this.#lastPod = pod;
     this.traceparent = traceparent;
     this.#seenMs = world.executor.clock.monoMs();
-    this.#memory = newMemory(this.#seenMs, world.executor.clock.wallMs());
+    const { clock, restartDelayMaxMs } = world.executor;
+    this.#memory = { ...newMemory(this.#seenMs, clock.wallMs()), restartDelayMaxMs };
     this.#probes = new ProbeRunner(world.executor, this);
     this.#events = new StatusEvents(world.executor, this);
     this.#allocation = pod === undefined ? new Map() : reportedAllocation(pod);

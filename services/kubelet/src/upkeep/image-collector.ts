@@ -1,6 +1,8 @@
 // Image garbage collection: removes unused images, least recently used first, when disk usage exceeds the high
 // threshold or the node is under disk pressure. Pinned images, such as the sandbox image, are kept.
+import type { Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
+import { isTerminalPhase, type RuntimeContainer } from "@keelson/pods";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { criv1 } from "@keelson/wire";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
@@ -15,8 +17,10 @@ export type ImageCollectorOptions = {
   /** Disk usage from 0 to 1: collection starts above `high` and frees space down to `low`. */
   readonly high: number;
   readonly low: number;
-  /** References of images that containers were made from. */
-  readonly inUse: () => ReadonlySet<string>;
+  /** An image that has been unused for this long is removed, however empty the disk is. */
+  readonly unusedMaxMs?: number | undefined;
+  /** References of the images that containers were made from, or that pods have as volumes. */
+  readonly inUse: () => Promise<ReadonlySet<string>>;
 };
 
 export class ImageCollector {
@@ -48,16 +52,17 @@ export class ImageCollector {
     return (await this.#collect(Number.POSITIVE_INFINITY)) > 0;
   }
 
-  /** Removes images until `wantedBytes` are freed; returns the bytes freed. */
+  /** Removes images until `wantedBytes` are freed, and those that are unused for too long; returns the bytes freed. */
   async #collect(wantedBytes: number): Promise<number> {
-    const { clock, logger, runtime } = this.#options;
+    const { clock, inUse, logger, runtime, unusedMaxMs = Number.POSITIVE_INFINITY } = this.#options;
     // Older runtimes do not mark the sandbox image as pinned, and no pod can start without it.
     const sandboxImage = await runtime.sandboxImage();
     const images = (await runtime.images()).filter(({ repoTags }) => !repoTags.includes(sandboxImage));
-    const candidates = this.#idle(images);
+    const candidates = this.#idle(images, await inUse());
     let freedBytes = 0;
     for (const { id, size, repoTags } of candidates) {
-      if (freedBytes >= wantedBytes) break;
+      const unusedMs = clock.monoMs() - (this.#seen.get(id)?.usedMs ?? clock.monoMs());
+      if (freedBytes >= wantedBytes && unusedMs <= unusedMaxMs) break;
       try {
         await runtime.removeImage(id);
       } catch (error) {
@@ -72,10 +77,10 @@ export class ImageCollector {
   }
 
   /** Removable images, least recently used first. */
-  #idle(images: readonly criv1.Image[]): readonly criv1.Image[] {
+  #idle(images: readonly criv1.Image[], references: ReadonlySet<string>): readonly criv1.Image[] {
     const nowMs = this.#options.clock.monoMs();
     // cri-dockerd puts `docker://` or `docker-pullable://` before a container's image reference.
-    const inUse = new Set([...this.#options.inUse()].map((name) => name.replace(/^docker(-pullable)?:\/\//, "")));
+    const inUse = new Set([...references].map((name) => name.replace(/^docker(-pullable)?:\/\//, "")));
     const isUsed = ({ id, repoDigests, repoTags }: criv1.Image): boolean =>
       [id, ...repoDigests, ...repoTags].some((name) => inUse.has(name));
     this.#seen = new Map(
@@ -90,4 +95,19 @@ export class ImageCollector {
       .filter((image) => !image.pinned && !isUsed(image) && nowMs - of(image).firstMs >= imageAgeMinMs)
       .sort((a, b) => of(a).usedMs - of(b).usedMs);
   }
+}
+
+/** A container tells which image it has mounted even after the tag has moved. The pod covers containers that have yet to start. */
+export async function imagesInUse(
+  runtime: Pick<RuntimeClient, "imageRef">,
+  { pods, containers }: { readonly pods: readonly Pod[]; readonly containers: readonly RuntimeContainer[] },
+): Promise<ReadonlySet<string>> {
+  const used = new Set(
+    containers.flatMap(({ image, imageId, mountedImages = [] }) => [image, imageId, ...mountedImages]),
+  );
+  const volumes = pods.flatMap(({ spec, status }) => (isTerminalPhase(status?.phase) ? [] : (spec?.volumes ?? [])));
+  for (const reference of new Set(volumes.flatMap(({ image }) => image?.reference ?? [])))
+    // One pod's malformed reference must not stop the collection.
+    used.add((await runtime.imageRef(reference).catch(() => undefined)) ?? reference);
+  return used;
 }

@@ -5,6 +5,7 @@ import { containerLogPath, podLogDirectory, type RuntimePod } from "@keelson/pod
 import type { Clock, FileTree, Logger, Scope } from "@keelson/ports";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import { logsEveryMs } from "../limits.ts";
+import { makeDirectories, parentOf } from "../volumes/directories.ts";
 
 export type LogRotationOptions = {
   readonly runtime: Pick<RuntimeClient, "reopenLog">;
@@ -15,13 +16,14 @@ export type LogRotationOptions = {
   readonly sizeBytesMax: number;
   /** Includes the active file. */
   readonly filesMax: number;
+  readonly everyMs?: number | undefined;
   readonly pods: () => readonly RuntimePod[];
 };
 
 export async function rotateLogs(options: LogRotationOptions, scope: Scope): Promise<void> {
-  const { logger, logRoot, pods } = options;
+  const { logger, logRoot, pods, everyMs = logsEveryMs } = options;
   while (!scope.stopped) {
-    await scope.sleep(logsEveryMs);
+    await scope.sleep(everyMs);
     for (const pod of pods())
       for (const { id, name, attempt, phase } of pod.containers) {
         if (scope.stopped || phase !== "running") continue;
@@ -39,7 +41,12 @@ async function rotate(
   { clock, files, filesMax, logger, runtime, sizeBytesMax }: LogRotationOptions,
   { id, path }: { readonly id: string; readonly path: string },
 ): Promise<void> {
-  const size = (await files.look(path))?.sizeBytes ?? 0;
+  const size = (await files.look(path))?.sizeBytes;
+  if (size === undefined) {
+    // The runtime still writes to the removed file, which nobody can read and which grows without a limit.
+    await makeDirectories(files, parentOf(path), 0o755);
+    return await runtime.reopenLog(id);
+  }
   if (size <= sizeBytesMax) return;
   const [folder, name] = [path.slice(0, path.lastIndexOf("/")), path.slice(path.lastIndexOf("/") + 1)];
   const rotatedFiles = (await files.list(folder)).filter((other) => other.startsWith(`${name}.`)).sort();

@@ -3,6 +3,7 @@
 import { formatQuantity, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import {
+  graceSeconds,
   isTerminalPhase,
   isTerminating,
   requested,
@@ -17,12 +18,15 @@ import {
 import type { Clock, Counter, Logger, Scope } from "@keelson/ports";
 import { pressureEveryMs } from "../limits.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";
+import type { SoftEviction } from "./flags.ts";
 
 export type NodePressureOptions = {
   readonly meter: Pick<UsageMeter, "measure">;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly thresholds: Thresholds;
+  /** These thresholds set the conditions at once, and evict only after their grace periods. */
+  readonly soft?: SoftEviction | undefined;
   /** How long a condition persists after its threshold was last crossed. */
   readonly transitionPeriodMs: number;
   readonly pods: () => readonly Pod[];
@@ -52,6 +56,10 @@ export class NodePressure {
   /** Monotonic time at which each pressure was last seen. Conditions outlast their cause to prevent flapping. */
   readonly #seenMs = new Map<keyof Pressure, number>();
   #checkedMs = 0;
+  /** Since when each soft threshold has been crossed without a break, by signal. */
+  #crossedMs: ReadonlyMap<string, number> = new Map();
+  /** Until then the last evicted pod may still be stopping, and has not freed what it uses. */
+  #stoppingUntilMs = 0;
 
   constructor(options: NodePressureOptions) {
     this.#options = options;
@@ -78,23 +86,35 @@ export class NodePressure {
   }
 
   async #checkThresholds(report: UsageReport): Promise<void> {
-    const { clock, freeImages, logger, onChange, thresholds } = this.#options;
+    const { clock, freeImages, logger, onChange, soft, thresholds } = this.#options;
     const before = this.now;
-    const short = Map.groupBy(shortages(report.node, thresholds), pressureOf);
+    const hard = shortages(report.node, thresholds);
+    const crossed = shortages(report.node, soft?.thresholds ?? {});
     this.#checkedMs = clock.monoMs();
-    for (const pressure of short.keys()) this.#seenMs.set(pressure, this.#checkedMs);
+    for (const shortage of [...hard, ...crossed]) this.#seenMs.set(pressureOf(shortage), this.#checkedMs);
     const { now } = this;
     if (pressures.some((pressure) => before[pressure] !== now[pressure])) {
       logger.log(pressures.some((pressure) => now[pressure]) ? "warn" : "info", "node pressure changed", { ...now });
       onChange();
     }
+    const overdue = this.#overdue(crossed);
+    const short = Map.groupBy(hard.length > 0 ? hard : overdue, pressureOf);
     // Re-measure before doing more, and evict at most one pod per round.
     if (short.has("disk") && (await freeImages())) return;
     const [worst] = pressures.flatMap((pressure) => short.get(pressure) ?? []);
-    if (worst !== undefined) await this.#evict(report, worst);
+    if (worst !== undefined) await this.#evict(report, worst, hard.length > 0 ? 0 : (soft?.podGraceSecondsMax ?? 0));
   }
 
-  async #evict(report: UsageReport, shortage: Shortage): Promise<void> {
+  /** Takes the soft thresholds that are crossed now, and returns those for which a pod must go. */
+  #overdue(crossed: readonly Shortage[]): readonly Shortage[] {
+    const nowMs = this.#checkedMs;
+    const sinceMs = (signal: string): number => this.#crossedMs.get(signal) ?? nowMs;
+    this.#crossedMs = new Map(crossed.map(({ signal }) => [signal, sinceMs(signal)]));
+    if (nowMs <= this.#stoppingUntilMs) return [];
+    return crossed.filter(({ signal }) => nowMs - sinceMs(signal) >= (this.#options.soft?.gracePeriodsMs[signal] ?? 0));
+  }
+
+  async #evict(report: UsageReport, shortage: Shortage, graceSecondsMax: number): Promise<void> {
     const { evict, evictions, logger, pods } = this.#options;
     const { signal, threshold, available } = shortage;
     const resource = resourceNames[pressureOf(shortage)];
@@ -105,7 +125,9 @@ export class NodePressure {
     const message = `The node was low on resource: ${resource}. Threshold quantity: ${format(threshold)}, available: ${format(available)}. ${victim.details}`;
     logger.log("warn", "evicting a pod", { pod: victim.pod.metadata?.name, resource, signal });
     evictions.add(1, { eviction_signal: signal });
-    evict(victim.pod, { reason: "Evicted", message, graceSeconds: 1, isDisruption: true });
+    const seconds = Math.max(1, Math.min(graceSeconds(victim.pod), graceSecondsMax));
+    this.#stoppingUntilMs = this.#checkedMs + seconds * 1_000;
+    evict(victim.pod, { reason: "Evicted", message, graceSeconds: seconds, isDisruption: true });
   }
 
   async #victimForPids(living: readonly Pod[]): Promise<Victim | undefined> {

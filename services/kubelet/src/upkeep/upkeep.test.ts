@@ -1,12 +1,12 @@
 // Tests image garbage collection, node-pressure eviction, log rotation and the cleanup of pod cgroups.
 import type { Pod } from "@keelson/api";
 import { utf8 } from "@keelson/base";
-import { parseThresholds, type RuntimePod, type UsageReport, type Verdict } from "@keelson/pods";
+import { parseThresholds, type RuntimeContainer, type RuntimePod, type UsageReport, type Verdict } from "@keelson/pods";
 import { createScope } from "@keelson/process";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { criv1 } from "@keelson/wire";
 import { expect, test } from "vitest";
-import { ImageCollector } from "./image-collector.ts";
+import { ImageCollector, imagesInUse } from "./image-collector.ts";
 import { rotateLogs } from "./log-rotation.ts";
 import { NodePressure } from "./node-pressure.ts";
 import { removePodCgroups } from "./pod-cgroups.ts";
@@ -41,7 +41,7 @@ test("unused images are removed until enough space is free, except the sandbox i
     logger,
     high: 0.85,
     low: 0.75,
-    inUse: () => new Set(["used:1", "docker://docker"]),
+    inUse: () => Promise.resolve(new Set(["used:1", "docker://docker"])),
   });
   scope.run("collect", (own) => collector.follow(own));
   await time.advance(60_000);
@@ -50,6 +50,74 @@ test("unused images are removed until enough space is free, except the sandbox i
   await time.advance(600_000);
   expect(await collector.free()).toBe(true);
   expect([...images.keys()]).toEqual(["pause", "used", "docker", "stuck"]);
+  await scope.stop();
+});
+
+test("an image goes at its maximum age although the disk has room, unless it is a volume", async () => {
+  const time = clock();
+  const scope = createScope("test", { clock: time, onFailure: () => undefined });
+  const ids = new Set(["mounted", "awaited", "unused"]);
+  const runtime = {
+    images: () => Promise.resolve([...ids].map((id) => criv1.Image.decode(criv1.Image.encode({ id, size: 1 })))),
+    removeImage: (id: string) => Promise.resolve(void ids.delete(id)),
+    sandboxImage: () => Promise.resolve(""),
+    imageRef: (name: string) => (name === "model" ? Promise.resolve("awaited") : Promise.reject(new Error("invalid"))),
+  };
+  const volumes = ["BAD", "model"].map((reference) => ({ name: reference, image: { reference } }));
+  const pods: Pod[] = [{ metadata: {}, spec: { containers: [], volumes } }];
+  const containers = [{ image: "", imageId: "", mountedImages: ["mounted"] } as unknown as RuntimeContainer];
+  const collector = new ImageCollector({
+    runtime,
+    meter: { measure: () => Promise.resolve(reportWith(50)) },
+    clock: time,
+    logger,
+    high: 0.85,
+    low: 0.75,
+    unusedMaxMs: 3_600_000,
+    inUse: () => imagesInUse(runtime, { pods, containers }),
+  });
+  scope.run("collect", (own) => collector.follow(own));
+  await time.advance(3_500_000);
+  expect(ids.size).toBe(3);
+  await time.advance(600_000);
+  expect([...ids]).toEqual(["mounted", "awaited"]);
+  await scope.stop();
+});
+
+test("a soft threshold evicts after an unbroken grace period and lets the pod stop, and a hard one waits for neither", async () => {
+  const time = clock();
+  const scope = createScope("test", { clock: time, onFailure: () => undefined });
+  const graces: unknown[] = [];
+  let available = 0;
+  const pressure = new NodePressure({
+    evictions: { add: () => undefined },
+    meter: { measure: () => Promise.resolve(reportWith(available)) },
+    clock: time,
+    logger,
+    thresholds: { "nodefs.available": { share: 0.1 } },
+    soft: {
+      thresholds: { "nodefs.available": { share: 0.3 } },
+      gracePeriodsMs: { "nodefs.available": 60_000 },
+      podGraceSecondsMax: 45,
+    },
+    transitionPeriodMs: 0,
+    pods: () => [{ metadata: { uid: "a" }, spec: { containers: [], terminationGracePeriodSeconds: 600 } }],
+    evict: (_, { graceSeconds }) => void graces.push(graceSeconds),
+    pidCount: () => Promise.resolve(0),
+    freeImages: () => Promise.resolve(false),
+    onChange: () => undefined,
+  });
+  scope.run("pressure", (own) => pressure.follow(own));
+  const after = async (seconds: number, availableBytes: number): Promise<unknown> => {
+    available = availableBytes;
+    await time.advance(seconds * 1_000);
+    return [pressure.now.disk, graces];
+  };
+  expect(await after(50, 20)).toEqual([true, []]);
+  expect(await after(10, 50)).toEqual([false, []]);
+  expect(await after(50, 20)).toEqual([true, []]);
+  expect(await after(40, 20)).toEqual([true, [45]]);
+  expect(await after(10, 5)).toEqual([true, [45, 1]]);
   await scope.stop();
 });
 
@@ -131,7 +199,7 @@ test("for lack of process IDs, pods go by priority and then by their processes, 
   await scope.stop();
 });
 
-test("a log that grew too large is rotated, and the oldest files are deleted", async () => {
+test("a log that grew too large is rotated, the oldest files are deleted, and a removed log is reopened", async () => {
   const time = clock();
   const scope = createScope("test", { clock: time, onFailure: () => undefined });
   const { files } = createMemoryMachine();
@@ -163,6 +231,9 @@ test("a log that grew too large is rotated, and the oldest files are deleted", a
   expect(names).toHaveLength(3);
   expect(names[0]).toBe("0.log");
   expect(names[2]).toBe(`0.log.21000101-00000${reopened - 1}`);
+  await files.remove("/var/d_p_u");
+  await time.advance(10_000);
+  expect(await files.list(folder)).toEqual(["0.log"]);
   await scope.stop();
 });
 

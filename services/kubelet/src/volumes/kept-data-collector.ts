@@ -19,6 +19,7 @@ export type KeptDataCollectorWorld = {
   readonly directory: string;
   /** The hard eviction thresholds. */
   readonly thresholds: Thresholds;
+  readonly softThresholds?: Thresholds | undefined;
   /** Disk usage from 0 to 1 above which images are collected. */
   readonly diskUsageMax: number;
 };
@@ -94,12 +95,14 @@ export class KeptDataCollector {
   }
 
   async #isDiskShort(): Promise<boolean> {
-    const { directory, diskUsageMax, files, thresholds } = this.#world;
+    const { directory, diskUsageMax, files, thresholds, softThresholds = {} } = this.#world;
     if ((await files.look(directory, { follow: true })) === undefined) return false;
     const { availableBytes, capacityBytes, inodes, inodesFree } = await files.space(directory);
     // Images usually share the file system, so their thresholds count too.
-    const forBytes = [{ share: 1 - diskUsageMax }, thresholds["nodefs.available"], thresholds["imagefs.available"]];
-    const forInodes = [thresholds["nodefs.inodesFree"], thresholds["imagefs.inodesFree"]];
+    const of = (...signals: (keyof Thresholds)[]) =>
+      signals.flatMap((name) => [thresholds[name], softThresholds[name]]);
+    const forBytes = [{ share: 1 - diskUsageMax }, ...of("nodefs.available", "imagefs.available")];
+    const forInodes = of("nodefs.inodesFree", "imagefs.inodesFree");
     return isBelow(availableBytes, capacityBytes, forBytes) || isBelow(inodesFree, inodes, forInodes);
   }
 

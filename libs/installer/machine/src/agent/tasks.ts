@@ -4,6 +4,7 @@ import { keepClusterAccess } from "../access/cluster-access.ts";
 import { keepNetworkCredentials } from "../access/network-credentials.ts";
 import { runContinuousBackup, runScheduledBackups } from "../backup/backup-task.ts";
 import { keepDnsScaled } from "../dns/dns-task.ts";
+import { reportKubeletConfig } from "../flag-files/kubelet-config.ts";
 import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
 import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
@@ -51,6 +52,7 @@ const nodeTasks: readonly AgentTask[] = [
   applyManifests,
   keepDnsScaled,
   keepImages,
+  reportKubeletConfig,
   serveRollouts,
   publishCrossSignedCas,
   keepChecking,

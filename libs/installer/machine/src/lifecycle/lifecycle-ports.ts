@@ -7,6 +7,7 @@ import type { RpcChannel } from "@keelson/ports";
 import { apiAt, retrying } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
 import type { FileContents } from "../flag-files/find-files.ts";
+import { kubeletConfigWarnings } from "../flag-files/kubelet-config.ts";
 import { judge, preflight } from "../host/preflight.ts";
 import { awaitProcesses, whatIsMissing } from "../host/service.ts";
 import { peerUrl } from "../listeners.ts";
@@ -108,6 +109,7 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
     preflight: async (wanted, isInstalled) => {
       const incoming = (await inputs.incomingFiles?.(wanted)) ?? new Map();
       await checkExtraArgs(files, { wanted, present: findSettings(files.settings), incoming });
+      for (const warning of kubeletConfigWarnings(wanted, incoming)) say(`warning: ${warning}`);
       const findings = (await preflight(files, wanted)).filter(({ name }) => !(isInstalled && occupied.test(name)));
       for (const warning of judge(findings, [...(inputs.ignored ?? []), ...(isInstalled ? ofRunningHost : [])]))
         say(warning);

@@ -34,6 +34,8 @@ export type RuntimeHealth = {
   readonly problem: string | undefined;
   /** Empty for a runtime that does not report them. */
   readonly handlers?: NonNullable<NodeStatus["runtimeHandlers"]>;
+  /** Undefined for a runtime that does not report them. */
+  readonly features?: NodeStatus["features"];
 };
 
 export type NodeDescription = {
@@ -155,6 +157,10 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
     },
     images: description.images,
     ...(handlers.length + (previous?.status?.runtimeHandlers ?? []).length === 0 ? {} : { runtimeHandlers: handlers }),
+    // The status is sent as a patch, so the features of an earlier runtime must be overwritten.
+    ...((health.features ?? previous?.status?.features) !== undefined && {
+      features: { supplementalGroupsPolicy: health.features?.supplementalGroupsPolicy === true },
+    }),
   };
 }
 
@@ -258,6 +264,7 @@ export function statusDiffers(a: NodeStatus | undefined, b: NodeStatus): boolean
       (status?.addresses ?? []).map(({ type, address }) => `${type} ${address}`).sort(),
       status?.nodeInfo === undefined ? [] : sorted(status.nodeInfo as unknown as Record<string, string>),
       status?.daemonEndpoints?.kubeletEndpoint?.Port,
+      status?.features?.supplementalGroupsPolicy === true,
       (status?.runtimeHandlers ?? []).map(({ name = "", features }) => [
         name,
         features?.userNamespaces,

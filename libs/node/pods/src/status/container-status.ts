@@ -62,7 +62,14 @@ export function containerStatus(input: StatusInput, container: Container): Conta
     restartCount: newest?.attempt ?? lost?.restartCount ?? 0,
     ...resourcesOf(input, container, running ? newest : undefined),
     ...mountsOf(input, container),
+    ...userOf(newest),
   };
+}
+
+function userOf(container: RuntimeContainer | undefined): Pick<ContainerStatus, "user"> {
+  if (container?.user === undefined) return {};
+  const { uid, gid, supplementalGroups } = container.user;
+  return { user: { linux: { uid, gid, ...(supplementalGroups.length > 0 && { supplementalGroups }) } } };
 }
 
 function mountsOf({ features }: StatusInput, { volumeMounts = [] }: Container): Pick<ContainerStatus, "volumeMounts"> {
