@@ -66,6 +66,7 @@ async function cleanLastApplied({ objects, context }: HistoryRequest, ref: Objec
   const options = {
     cause: { ...causeOf(context), why: "removes erased values from kubectl's annotation" },
     dryRun: false,
+    progress: context.progress,
     missing: () => notFound(ref, ref.name),
     exhausted: () => modifiedConflict(ref, ref.name),
   };
