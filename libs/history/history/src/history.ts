@@ -3,17 +3,22 @@ import type { EtcdClient, HistoryClient } from "@keelson/feeds";
 import { reachGainMin } from "./limits.ts";
 import { type IndexOptions, RevisionIndex, type Scanned } from "./revision-index.ts";
 
+type ScannedPage = Scanned & { readonly lineageId?: string };
+
 /** What queries read from, which includes the store's archive. All values are decrypted. */
 export type HistorySource = Pick<EtcdClient, "get" | "range"> &
   Pick<HistoryClient, "revisions"> & {
     /** The next revisions after `after`, without values. They may go beyond `until`. */
-    scan(after: number, options?: { readonly until?: number }): Promise<Scanned>;
+    scan(after: number, options?: { readonly until?: number }): Promise<ScannedPage>;
   };
 
 export class History {
   readonly source: HistorySource;
   readonly #options: IndexOptions;
   #index: RevisionIndex;
+  /** The last lineage ID that any scan reported, and that of the latest scan, which may have reported none. */
+  #indexedLineage = "";
+  #lineage = "";
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<RevisionIndex> | undefined;
 
@@ -26,6 +31,11 @@ export class History {
   /** The index as far as it has been built. */
   get index(): RevisionIndex {
     return this.#index;
+  }
+
+  /** The lineage ID of the store that the index describes. It is empty if the store did not report one. */
+  get lineage(): string {
+    return this.#lineage;
   }
 
   /** The index, with every revision that was committed before this call. Concurrent callers share their scans. */
@@ -42,13 +52,15 @@ export class History {
 
   async #scan(): Promise<RevisionIndex> {
     let target = Infinity;
-    let ahead: Promise<Scanned> | undefined;
+    let ahead: Promise<ScannedPage> | undefined;
     while (this.#index.revision < target) {
       const scanned = await (ahead ?? this.source.scan(this.#index.revision));
       target = Math.min(target, scanned.currentRevision);
       ahead = undefined;
-      if (this.#isOfAnotherHistory(scanned)) {
+      const isRestored = this.#takeLineage(scanned);
+      if (isRestored || this.#isOfAnotherHistory(scanned)) {
         this.#index = new RevisionIndex(this.#options);
+        target = scanned.currentRevision;
         continue;
       }
       // The store prepares the next page while this one is added.
@@ -58,6 +70,14 @@ export class History {
     }
     await this.#followThinning();
     return this.#index;
+  }
+
+  /** Returns true if the lineage has changed. A restore that raises the revision shows in nothing else. */
+  #takeLineage({ lineageId = "" }: ScannedPage): boolean {
+    const previous = this.#indexedLineage;
+    this.#lineage = lineageId;
+    if (lineageId !== "") this.#indexedLineage = lineageId;
+    return previous !== "" && previous !== this.#indexedLineage;
   }
 
   /**

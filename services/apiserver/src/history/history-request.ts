@@ -46,6 +46,8 @@ export class HistoryRequest {
   readonly store: EtcdClient;
   readonly objects: ObjectStore;
   readonly recording: RecordingStatus | undefined;
+  /** The lineage ID of the store whose history `reader` reads; empty if it is unknown. */
+  readonly lineage: string;
 
   /** The request sees every revision that was committed before it arrived. */
   static async open(parts: HistoryRequestParts, context: RequestContext): Promise<HistoryRequest> {
@@ -71,12 +73,17 @@ export class HistoryRequest {
     return new HistoryRequest(reader, context, parts);
   }
 
-  private constructor(reader: Reader, context: RequestContext, { store, objects, recording }: HistoryRequestParts) {
+  private constructor(
+    reader: Reader,
+    context: RequestContext,
+    { store, objects, recording, history }: HistoryRequestParts,
+  ) {
     this.reader = reader;
     this.context = context;
     this.store = store;
     this.objects = objects;
     this.recording = recording?.();
+    this.lineage = history.lineage;
   }
 
   text(name: string): string {

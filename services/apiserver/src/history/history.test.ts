@@ -74,7 +74,7 @@ it("a watch delivers later changes, and names the revision to resume at", async 
   expect(watch.events().filter(({ type }) => type === "ADDED")).toMatchObject([
     { object: { object: "configmap/later" } },
   ]);
-  expect(watch.events().at(-1)).toEqual({ type: "BOOKMARK", object: { revision } });
+  expect(watch.events().at(-1)).toEqual({ type: "BOOKMARK", object: { revision, lineage: "0" } });
   watch.disconnect();
 });
 

@@ -48,10 +48,10 @@ function rest(request: HistoryRequest, range: Range, isOldestFirst: boolean): Ra
   return isOldestFirst ? { ...range, after: last } : { ...range, until: last - 1 };
 }
 
-export async function logQueryOf(request: HistoryRequest): Promise<LogQuery> {
+export async function logQueryOf(request: HistoryRequest, range?: Range): Promise<LogQuery> {
   return {
     ...(await request.scope()),
-    ...(await request.range()),
+    ...(range ?? (await request.range())),
     by: request.text("by"),
     selector: selectorOf(request.text("labelSelector")),
     isAll: request.flag("all"),

@@ -12,21 +12,36 @@ import { objectIn } from "./json-line.ts";
 const attemptsMax = 300;
 const retryMs = 1_000;
 
+/** The cluster was restored from a backup, and its history continues after `revision`. */
+export type Restored = { readonly type: "reset"; readonly revision: number };
+
 /** Ends only with an error. */
 export async function* followChanges(
   connection: Connection,
   parameters: Query,
   after: number,
-): AsyncGenerator<Change, never> {
+): AsyncGenerator<Change | Restored, never> {
   let since = after;
+  let lineage = "";
   for (let failures = 0; ; await sleep(retryMs)) {
     try {
-      const response = await connection.api.stream(historyPath("changes", { ...parameters, since, watch: true }));
+      const response = await connection.api.stream(
+        historyPath("changes", { ...parameters, since, lineage, watch: true }),
+      );
       failures = 0;
+      // Changes wait for their bookmark, because a watch cannot resume between two changes of one revision.
+      const pending: Change[] = [];
       for await (const line of linesOf(response.body)) {
         const event = objectIn(line);
-        if (textAt(event, "type") === "ADDED") yield event["object"] as unknown as Change;
-        since = Math.max(since, Number(textAt(event, "object", "revision")));
+        const type = textAt(event, "type");
+        if (type === "ADDED") {
+          pending.push(event["object"] as unknown as Change);
+          continue;
+        }
+        yield* pending.splice(0);
+        since = Number(textAt(event, "object", "revision"));
+        lineage = textAt(event, "object", "lineage");
+        if (type === "RESET") yield { type: "reset", revision: since };
       }
     } catch (error) {
       if (!(error instanceof AppError) || !error.retryable || ++failures >= attemptsMax) throw error;

@@ -83,6 +83,10 @@ controllers did. WHEN is a revision, a time (2026-01-31T12:00:00Z), a time ago (
     else print(output, changes.toReversed(), options);
     for await (const change of followChanges(connection, filter, until)) {
       if (output.isJson) output.json(change);
+      else if (change.type === "reset")
+        output.line(
+          `The cluster was restored from a backup, which may have undone changes above. Continuing after revision ${change.revision}.`,
+        );
       else print(output, [change], { ...options, isContinued: true });
     }
     return 0;
