@@ -1,4 +1,4 @@
-// Builds dist/, which is what every kind of installation runs: one bundle for each program, and the two libraries that
+// Builds dist/, which is what every kind of installation runs: one bundle for each program, and the libraries that
 // package.json exports. With `--npm`, it adds what only the npm package needs.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync, globSync } from "node:fs";
@@ -13,8 +13,9 @@ import { addNpmFiles } from "./npm-files.ts";
 import { dashboardModulesFile } from "./sbom.ts";
 
 const output = join(checkout, "dist");
-/** The entry modules of `keelson/client` and `keelson/testing`, without their ending. */
+/** The entry modules of `keelson/client`, `keelson/feed` and `keelson/testing`, without their ending. */
 const client = join(output, "libs/store/client/src/mod");
+const feed = join(output, "services/cli/src/feed/mod");
 const testing = join(output, "libs/testing/cluster/src/mod");
 /** The launcher reads this table, to install what nodes need. */
 const nodePrograms = join(output, "libs/installer/components/src/containerd/node-programs.json");
@@ -28,6 +29,7 @@ const helpers = compiled.filter((file) => file.endsWith("-main.js") && !imported
 
 runNode(join(output, "libs/installer/supervisor/src/bundles/main.js"));
 await bundleLibrary(`${client}.js`, { file: `${client}.js`, format: "esm" });
+await bundleLibrary(`${feed}.js`, { file: `${feed}.js`, format: "esm" });
 // For test runners that cannot load ES modules, such as jest. It lies beside its source, from where it finds the command.
 await bundleLibrary(`${testing}.js`, { file: `${testing}.cjs`, format: "cjs" });
 await bundleLibrary(`${testing}.js`, { file: `${testing}.js`, format: "esm" });
@@ -35,8 +37,9 @@ await bundleLibrary(`${testing}.js`, { file: `${testing}.js`, format: "esm" });
 // All other compiled modules are in the bundles now.
 const kept = new Set([
   ...withImports([join(checkout, installedHooks), ...helpers], ".js"),
-  ...withImports([`${client}.d.ts`, `${testing}.d.ts`], ".d.ts"),
+  ...withImports([`${client}.d.ts`, `${feed}.d.ts`, `${testing}.d.ts`], ".d.ts"),
   `${client}.js`,
+  `${feed}.js`,
   `${testing}.js`,
   nodePrograms,
 ]);

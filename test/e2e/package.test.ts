@@ -70,10 +70,11 @@ test("the package file installs without warnings, within its size, and with ever
   expect(globSync("dist/node/node", { cwd: packageFolder }), "the system's Node.js is used").toEqual([]);
 
   const libraries = `import { connect } from "keelson/client"; import { startCluster } from "keelson/testing";
+    import { follow } from "keelson/feed";
     const koffi = process.getBuiltinModule("module").createRequire("${packageFolder}/dist/")("koffi");
-    process.stdout.write([connect, startCluster, koffi.load].map((one) => typeof one).join());`;
+    process.stdout.write([connect, startCluster, follow, koffi.load].map((one) => typeof one).join());`;
   const loaded = execFileSync(process.execPath, ["-e", libraries], { cwd: join(prefix, "lib"), encoding: "utf8" });
-  expect(loaded).toBe("function,function,function");
+  expect(loaded).toBe("function,function,function,function");
   expect(await loadLateModules(join(packageFolder, "dist/programs"))).toContain("bcrypt");
   expect(globSync("**/{agnhost,*.map,run.cjs}", { cwd: packageFolder })).toEqual([]);
 }, 180_000);
@@ -101,7 +102,7 @@ test("the types of the package's libraries are complete", async () => {
   const project = join(prefix, "lib");
   writeFileSync(
     join(project, "user.mts"),
-    'export * from "keelson/client";\nexport * as testing from "keelson/testing";\n',
+    'export * from "keelson/client";\nexport * as testing from "keelson/testing";\nexport * as feed from "keelson/feed";\n',
   );
   const types = ["--types", "node", "--typeRoots", join(repository, "node_modules/@types")];
   const tsc = ["-C", project, "tsc", "--noEmit", "--strict", "--module", "nodenext", ...types, "user.mts"];

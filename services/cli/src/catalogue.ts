@@ -13,6 +13,7 @@ import { completionCommand } from "./commands/completion.ts";
 import { crictlCommand } from "./commands/crictl.ts";
 import { dashboardCommand } from "./commands/dashboard.ts";
 import { envtestCommand } from "./commands/envtest.ts";
+import { feedCommand } from "./commands/feed.ts";
 import { atCommand } from "./commands/history/at.ts";
 import { blameCommand } from "./commands/history/blame.ts";
 import { diffCommand } from "./commands/history/diff.ts";
@@ -41,6 +42,8 @@ import { memberReplaceCommand } from "./commands/member-replace.ts";
 import { imageCommands } from "./commands/image.ts";
 import { nodeCommands } from "./commands/node.ts";
 import { planCommand } from "./commands/plan.ts";
+import { relayDownCommand, relayUpCommand } from "./commands/relay-local.ts";
+import { relayCommand } from "./commands/relay.ts";
 import { restoreCommand } from "./commands/restore.ts";
 import { downCommand, processCommands, statusCommand } from "./commands/running.ts";
 import { snapshotRestoreCommand, snapshotStatusCommand } from "./commands/snapshot.ts";
@@ -75,6 +78,10 @@ export const commands: readonly Command[] = [
   forgetCommand,
   recordStatusCommand,
   recordCommand,
+  feedCommand,
+  relayUpCommand,
+  relayDownCommand,
+  relayCommand,
   kubectlCommand,
   etcdctlCommand,
   crictlCommand,

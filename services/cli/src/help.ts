@@ -14,7 +14,7 @@ export const overview = `Diagnose and plan, on any Kubernetes cluster
   mcp              serve diagnosis, plans and history to an AI agent
 
 Read and undo changes, on Keelson or with keelson record
-  log, show        list changes and who made them; show one with its effects
+  log, show, feed  list changes and who made them; show one; stream them all
   diff, blame      compare two moments; see who set each line of an object
   undo             take back a command, or return to an earlier time
 
@@ -37,6 +37,7 @@ const sections: readonly (readonly [title: string, entries: readonly string[]])[
   ["Diagnose and plan, on any Kubernetes cluster", ["why", "plan", "dashboard", "mcp"]],
   ["Read and undo changes", ["log", "show", "diff", "blame", "undo", "at", "events", "logs", "replay", "fork"]],
   ["Keep a history", ["record", "tag", "export", "forget"]],
+  ["Follow changes from your own services", ["feed", "relay"]],
   ["Test an operator", ["envtest", "test-cluster", "chaos operator"]],
   ["Run a cluster on this machine", ["up", "down", "status", "start", "stop", "kill", "pause", "resume", "node"]],
   ["Run a cluster of several machines", ["init", "join", "leave", "reset", "upgrade", "reconfigure", "token"]],

@@ -23,12 +23,15 @@ const context: CommandContext = {
 
 const { broken, exit } = guardOutput(context.problem);
 
-/** These commands load only their own modules, because `up` and `machine run` stay resident as supervisors. */
+/** These commands load only their own modules, because `up`, `machine run` and `relay` stay resident. */
 const lightweight: Readonly<Record<string, () => Promise<Command>>> = {
   up: async () => (await import("./commands/up.ts")).upCommand,
   down: async () => (await import("./commands/running.ts")).downCommand,
   status: async () => (await import("./commands/running.ts")).statusCommand,
   "machine run": async () => (await import("./commands/machine/machine.ts")).machineRunCommand,
+  relay: async () => (await import("./commands/relay.ts")).relayCommand,
+  "relay up": async () => (await import("./commands/relay-local.ts")).relayUpCommand,
+  "relay down": async () => (await import("./commands/relay-local.ts")).relayDownCommand,
 };
 
 /** Exists on a machine that `keelson upgrade --all` has reached. */
@@ -59,7 +62,7 @@ async function main(words: readonly string[]): Promise<number> {
 
 async function commandOf(argv: readonly string[]): Promise<Command | undefined> {
   const [first = ""] = argv;
-  const light = [first, argv.slice(0, 2).join(" ")].find((name) => Object.hasOwn(lightweight, name));
+  const light = [argv.slice(0, 2).join(" "), first].find((name) => Object.hasOwn(lightweight, name));
   if (light !== undefined) return lightweight[light]?.();
   // A test suite waits for these, possibly before each test.
   const commands =

@@ -57,7 +57,7 @@ export async function withStore<T>(
 }
 
 /** For a process that runs for months: it connects again when the files of its certificates have changed. */
-function connectToStore(access: StoreAccess): RpcChannel {
+export function connectToStore(access: StoreAccess): RpcChannel {
   const clock = createNodeClock();
   const connect = (tls: Partial<TlsMaterial>): RpcChannel =>
     new BalancedChannel({

@@ -95,6 +95,11 @@ export const historyRequests: Readonly<Record<string, RequestGenerator>> = {
     history("changes", { ...some.scope(), ...some.page(), ...some.filters(), reverse: some.maybe(true) }),
   "watch changes": (some) =>
     history("changes", { ...some.scope(), ...some.filters(), since: some.revision(), showSecrets: true, watch: true }),
+  "watch feed": (some) => {
+    const { resource, namespace } = some.target();
+    const scope = { kinds: some.maybe(idOf(resource), 0.9), namespaces: some.maybe(namespace || undefined, 0.8) };
+    return history("feed", { ...scope, showSecrets: some.maybe(true, 0.6), watch: true });
+  },
   "get changes": (some) => history(`changes/${some.revision()}`, some.until()),
   "get revisions": (some) => history(`revisions/${some.maybe("5m") ?? some.revision()}`, { start: some.maybe(true) }),
   "list diffs": (some) =>

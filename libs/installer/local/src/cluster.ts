@@ -43,6 +43,7 @@ import { powerOffAll, powerOnAll, type RealNodes, realNodesOf } from "./machines
 import type { UpRequest } from "./options.ts";
 import { checkSchedulerConfig } from "./scheduler-config.ts";
 import { processTable } from "./process-table.ts";
+import { relayProcesses } from "./profile/relay.ts";
 import { writeNatsConfigs } from "./write-nats-configs.ts";
 
 export type RunningCluster = {
@@ -96,7 +97,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
     metricsDatabase: findMetricsDatabase(),
     otlpEndpoint: request.otlpEndpoint,
     realNodes,
-  });
+  }).concat(relayProcesses(identity.options, layout));
   const supervisor = createSupervisor(specs, layout.processesFile);
   const loadBalancer = identity.options.storeOnly
     ? undefined

@@ -14,6 +14,8 @@ export type ProcessKind =
   | "dns"
   | "ingress"
   | "metrics-database"
+  | "relay"
+  | "relay-nats"
   | "node";
 
 /** Where no host is given, loopback is meant. */

@@ -102,3 +102,4 @@ export type {
   TraceParent,
 } from "./telemetry.ts";
 export type { LogMessage, LogStore, LogStores } from "./log-store.ts";
+export type { MessageStream, StreamExtent, StreamMessage } from "./message-stream.ts";

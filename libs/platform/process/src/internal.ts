@@ -1,2 +1,9 @@
 // Names that only Keelson's own packages share. No release promises them.
-export { type EventLogAccess, eventLogAccessOf, eventLogFlags, type NatsAccess } from "./nats-flags.ts";
+export {
+  type EventLogAccess,
+  eventLogAccessOf,
+  eventLogFlags,
+  natsAccessFlags,
+  natsAccessOf,
+  type NatsAccess,
+} from "./nats-flags.ts";

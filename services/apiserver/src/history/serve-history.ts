@@ -12,6 +12,7 @@ import { badParameter, HistoryRequest } from "./history-request.ts";
 import { queries, type Query } from "./queries.ts";
 import { readRetention } from "./retention.ts";
 import { watchChanges, type WatchChangesParts } from "./watch-changes.ts";
+import { feedParameters, watchFeed } from "./watch-feed.ts";
 
 export type HistoryParts = WatchChangesParts & UsageParts;
 
@@ -39,12 +40,15 @@ export const historyParameters: ReadonlySet<string> = new Set([
   ...["all", "patch", "reverse", "showSecrets", "deleteData"],
 ]);
 
+const watchParameters: ReadonlySet<string> = new Set([...historyParameters, "lineage"]);
+
 type Route = (parts: HistoryParts, context: RequestContext) => Promise<Answer>;
 
 /** By verb and resource. */
 export const historyRoutes: ReadonlyMap<string, Route> = new Map<string, Route>([
   ...[...queries, ...commands].map(([name, query]) => [name, routeOf(query)] as const),
   ["watch changes", serveWatch],
+  ["watch feed", serveFeed],
   ["list retention", serveRetention],
   ["list usage", async (parts, context) => answerOf(await readUsage(parts, context), context.info)],
   ["list scrapetargets", async (parts, context) => answerOf(await readScrapeTargets(parts, context), context.info)],
@@ -70,8 +74,14 @@ function routeOf(query: Query): Route {
 }
 
 async function serveWatch(parts: HistoryParts, context: RequestContext): Promise<Answer> {
-  checkParameters(context);
+  checkParameters(context, watchParameters);
   await watchChanges(parts, context);
+  return { kind: "streamed" };
+}
+
+async function serveFeed(parts: HistoryParts, context: RequestContext): Promise<Answer> {
+  checkParameters(context, feedParameters);
+  await watchFeed(parts, context);
   return { kind: "streamed" };
 }
 
@@ -80,8 +90,8 @@ async function serveRetention({ history, store, recording }: HistoryParts, conte
   return answerOf(await readRetention(history, store, recording?.()), context.info);
 }
 
-function checkParameters({ query }: RequestContext): void {
-  const unknown = query.keys().find((name) => name !== "" && !historyParameters.has(name));
+function checkParameters({ query }: RequestContext, known = historyParameters): void {
+  const unknown = query.keys().find((name) => name !== "" && !known.has(name));
   if (unknown !== undefined) throw badParameter(`unknown parameter ${JSON.stringify(unknown)}`);
 }
 

@@ -3,3 +3,4 @@ export type { NatsCredentials, NatsOptions } from "./connection.ts";
 export { createNatsEventBus } from "./event-bus.ts";
 export { openEventBus } from "./open-event-bus.ts";
 export { openLogStores } from "./log-store.ts";
+export { openMessageStream } from "./message-stream.ts";

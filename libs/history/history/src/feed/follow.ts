@@ -1,0 +1,104 @@
+// The client's side of the change feed: the connection to an API server, and the loop that resumes after a failure.
+import { AppError, backoffMs } from "@keelson/base";
+import { type ApiTransport, hasStatus, lineBatches } from "@keelson/control";
+import type { Clock, HttpClientResponse, Scope } from "@keelson/ports";
+import { historyPath } from "../client.ts";
+import type { FeedEvent, FeedRef, FeedSelection } from "./events.ts";
+import { retryMaxMs, retryMinMs, silenceMsMax } from "./limits.ts";
+
+/**
+ * One connection to a feed: its lines after `cursor`, which is empty at the start. It can end or throw AppError at any
+ * time. Stopping the scope ends it and releases what it holds.
+ */
+export type FeedSource = (cursor: string, scope: Scope) => AsyncIterable<readonly string[]>;
+
+/** An event without its `before` and `after`. */
+export type EventHead = Pick<FeedEvent, "type" | "cursor" | "revision"> & {
+  readonly isCurrent?: boolean;
+  readonly reason?: string;
+  readonly ref?: FeedRef;
+  readonly key?: string;
+  readonly keyBase64?: string;
+  readonly time?: string;
+  readonly traceparent?: string;
+};
+
+/** `connect` is called for each connection, so that each uses the current address and credentials. */
+export function apiSource(connect: () => ApiTransport, selection: FeedSelection, clock: Clock): FeedSource {
+  const { kinds, namespaces, showSecrets } = selection;
+  const query = { watch: true, kinds: kinds?.join(","), namespaces: namespaces?.join(","), showSecrets };
+  return async function* (cursor, scope) {
+    const api = connect();
+    scope.onStop(() => api.close());
+    const response = await api.stream(historyPath("feed", { ...query, cursor })).catch((error: unknown) => {
+      if (!hasStatus(error, 404)) throw error;
+      const advice = "upgrade it or, if it does not run on Keelson, follow a recording of keelson record";
+      throw new AppError("history.not-found", `this cluster has no change feed: ${advice}`, { cause: error });
+    });
+    scope.onStop(() => response.cancel());
+    yield* lineBatches(liveChunks(response, clock));
+  };
+}
+
+/** Ends a response whose server has gone silent, and throws if it ends inside a line. The reader's time does not count. */
+async function* liveChunks(response: HttpClientResponse, clock: Clock): AsyncGenerator<Uint8Array, void> {
+  const lineFeed = 0x0a;
+  const cancel = (): void => response.cancel();
+  let silence = clock.after(silenceMsMax, cancel);
+  let lastByte = lineFeed;
+  try {
+    for await (const chunk of response.body) {
+      silence.cancel();
+      lastByte = chunk.at(-1) ?? lastByte;
+      yield chunk;
+      silence = clock.after(silenceMsMax, cancel);
+    }
+  } finally {
+    silence.cancel();
+  }
+  if (lastByte !== lineFeed)
+    throw new AppError("net.disconnected", "the feed ended inside an event", { retryable: true });
+}
+
+export type FollowLinesOptions = {
+  readonly cursor: string;
+  readonly scope: Scope;
+  readonly onRetry: (error: AppError) => void;
+};
+
+/** Yields each line once, across connections, until the scope stops. Throws the errors that a retry cannot mend. */
+export async function* followLines(source: FeedSource, options: FollowLinesOptions): AsyncGenerator<string, void> {
+  const { scope, onRetry } = options;
+  let { cursor } = options;
+  for (let failures = 0; !scope.stopped; await scope.sleep(backoffMs(++failures, retryMinMs, retryMaxMs))) {
+    const connection = scope.child("connection");
+    try {
+      for await (const lines of source(cursor, connection))
+        for (const line of lines) {
+          if (scope.stopped) return;
+          cursor = parseEventHead(line).cursor;
+          failures = 0;
+          yield line;
+        }
+    } catch (error) {
+      if (scope.stopped) return;
+      if (!(error instanceof AppError) || !error.retryable) throw error;
+      onRetry(error);
+    } finally {
+      await connection.stop();
+    }
+  }
+}
+
+/** Inside a JSON string every quote is escaped, so this matches only the name of a field. */
+const firstObjectField = /,"(?:before|after)":/;
+
+/** Parses a line up to its objects, which are most of it. Throws AppError `api.malformed`. */
+export function parseEventHead(line: string): EventHead {
+  const end = line.search(firstObjectField);
+  try {
+    return JSON.parse(end < 0 ? line : `${line.slice(0, end)}}`) as EventHead;
+  } catch (error) {
+    throw new AppError("api.malformed", "the change feed sent a line that is not JSON", { cause: error });
+  }
+}

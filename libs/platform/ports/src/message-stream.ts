@@ -1,0 +1,34 @@
+// One durable stream of numbered messages, such as a JetStream stream, with conditional appends.
+
+export type StreamMessage = {
+  /** The only sequence at which it may be stored. */
+  readonly sequence: number;
+  readonly id: string;
+  readonly subject: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly data: Uint8Array;
+};
+
+/** A stream that never had a message has the last sequence 0. */
+export type StreamExtent = { readonly firstSequence: number; readonly lastSequence: number };
+
+/** Every call can reject with AppError `feed.unavailable` or `feed.rejected`. */
+export interface MessageStream {
+  /** The limit on one message with its headers. It is known once `ensure` has resolved. */
+  readonly payloadBytesMax: number;
+  /**
+   * Creates the stream if it is missing, with one wildcard subject. Rejects with `feed.other-stream` if it exists for
+   * another purpose. Appends need a call of this first, and another after each failure.
+   */
+  ensure(subjects: string): Promise<StreamExtent>;
+  /** Resolves with undefined if the stream does not exist. */
+  extent(): Promise<StreamExtent | undefined>;
+  /** Resolves with a message's payload, or with undefined if the stream does not have it. */
+  get(sequence: number): Promise<Uint8Array | undefined>;
+  /**
+   * Resolves when a message with this ID is stored at its sequence, whoever sent it. Rejects with `feed.conflict` if
+   * the stream ends elsewhere, or with a message whose ID is not `previousId`. Calls are sent in their order.
+   */
+  append(message: StreamMessage, previousId: string | undefined): Promise<void>;
+  close(): Promise<void>;
+}

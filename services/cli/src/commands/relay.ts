@@ -1,0 +1,74 @@
+// `keelson relay`: copies the change feed into a JetStream stream of the user's NATS.
+import { setFlagsFromString } from "node:v8";
+import { readTextFile, serveHealth } from "@keelson/adapters/node";
+import { isJsonObject, parseJson } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import { Relay } from "@keelson/history/internal";
+import { type FlagSpec, flagsHelp } from "@keelson/process";
+import type { Command } from "../command.ts";
+import { parseOnlyFlags, sourceFlags, streamFlags, textFlag } from "../feed/flags.ts";
+import { openSource } from "../feed/open-source.ts";
+import { createFeedWorld } from "../feed/world.ts";
+
+const flags = {
+  ...sourceFlags,
+  ...streamFlags,
+  "subject-prefix": { kind: "string", default: "keelson", help: "the first tokens of every subject" },
+  "health-address": textFlag("host:port that serves /livez, /readyz and /metrics over plain HTTP"),
+  config: textFlag("a JSON file of flags and their values, which keeps passwords off the command line"),
+} as const satisfies FlagSpec;
+
+/** The relay's garbage is short-lived, and by default V8 would let it take more memory than the rest of the process. */
+const heapFlags = ["--semi-space-growth-factor=1", "--heap-growing-percent=30"];
+
+export const relayCommand: Command = {
+  name: "relay",
+  summary: "publish the change feed to your NATS JetStream, as CloudEvents",
+  help: `keelson relay --nats-servers URL [FLAGS]
+
+Copies the change feed of a cluster, a recording (--recording) or a standalone store (--endpoints) into a stream, until Ctrl-C.
+It creates the stream if that is missing, and continues after its last message. Several relays with the same flags may run at once.
+
+${flagsHelp(flags)}`,
+  flags,
+  run: async (argv, context) => {
+    const { config } = parseOnlyFlags(flags, { argv }).values;
+    const parsed = parseOnlyFlags(flags, { argv, file: config === undefined ? {} : readConfig(config) });
+    const { "subject-prefix": subjectPrefix, "health-address": healthAddress } = parsed.values;
+    if (!parsed.given.has("nats-servers"))
+      throw new AppError("cli.usage", "--nats-servers is required; on a local cluster, keelson relay up starts a NATS");
+    if (!/^[a-z\d][\w-]{0,63}(?:\.[\w-]{1,64}){0,7}$/i.test(subjectPrefix))
+      throw new AppError("cli.usage", "--subject-prefix must be a subject without wildcards, such as acme.prod");
+    if (healthAddress !== undefined && !(Number(/:(\d+)$/.exec(healthAddress)?.[1]) < 2 ** 16))
+      throw new AppError("cli.usage", "--health-address must be HOST:PORT");
+    await using world = await createFeedWorld(context, "keelson-relay", "info");
+    const { clock, telemetry } = world;
+    const source = await openSource(world, parsed);
+    const stream = (await import("../feed/open-stream.ts")).openStream(world, parsed.values, "relay");
+    const events = telemetry.metrics.counter("keelson_relay_events_total", "Events that the stream has acknowledged.");
+    const latest = telemetry.metrics.gauge("keelson_relay_revision", "The revision of the last acknowledged event.");
+    const onStored = ({ type, revision }: { readonly type: string; readonly revision: number }): void => {
+      events.add(1, { type });
+      latest.set(revision);
+    };
+    const relay = new Relay({ source, stream, subjectPrefix, clock, logger: telemetry.logger, onStored });
+    if (healthAddress !== undefined)
+      await serveHealth(healthAddress, telemetry, () => (relay.problem === undefined ? [] : [relay.problem]));
+    for (const flag of heapFlags) setFlagsFromString(flag);
+    await relay.run(world.scope);
+    return 0;
+  },
+};
+
+/** The error does not quote the file, which may hold a password. */
+function readConfig(path: string): Readonly<Record<string, string>> {
+  const parsed = parseJson(readTextFile(path));
+  if (!parsed.ok || !isJsonObject(parsed.value)) throw new AppError("cli.usage", `${path} is not a JSON object`);
+  const settings = Object.entries(parsed.value).map(([name, value]) => {
+    const items = [value].flat();
+    if (!items.every((item) => typeof item === "string" || typeof item === "boolean"))
+      throw new AppError("cli.usage", `${path}: ${name} must be a string, a boolean or a list of strings`);
+    return [name, items.join(",")] as const;
+  });
+  return Object.fromEntries(settings);
+}

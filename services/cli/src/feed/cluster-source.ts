@@ -1,0 +1,25 @@
+// The change feed of an API server, over Node's HTTP client.
+import { createNodeHttpClient } from "@keelson/adapters/http";
+import { createNodeClock, productVersion } from "@keelson/adapters/node";
+import { ApiTransport, type ClientConfig } from "@keelson/control";
+import type { FeedSelection } from "@keelson/history/feed-events";
+import { apiSource, type FeedSource } from "@keelson/history/internal";
+
+/** A server that is indexing its history answers within this time. */
+const timeoutMs = 30_000;
+
+/** `loadConfig` is called for each connection, which takes up renewed tokens and certificates. `as` is a user to impersonate. */
+export function clusterSource(loadConfig: () => ClientConfig, selection: FeedSelection, as?: string): FeedSource {
+  const clock = createNodeClock();
+  const headers = { "user-agent": `keelson/${productVersion}`, ...(as !== undefined && { "impersonate-user": as }) };
+  const options = { http: createNodeHttpClient(), clock, headers, timeoutMs };
+  let connections = 0;
+  const connect = (): ApiTransport => {
+    const config = loadConfig();
+    // Each connection tries another server first, since one that is cut off from the store still accepts requests.
+    const first = connections++ % config.servers.length;
+    const servers = [...config.servers.slice(first), ...config.servers.slice(0, first)];
+    return new ApiTransport({ ...config, servers }, options);
+  };
+  return apiSource(connect, selection, clock);
+}

@@ -1,0 +1,28 @@
+// Reads a relay's stream for display. It fetches messages by sequence, so it leaves no consumer on the server.
+import { AppError, text } from "@keelson/base";
+import type { MessageStream, Scope } from "@keelson/ports";
+
+const pollMs = 250;
+
+/** Yields every message that the stream has and gets, until the scope stops. It waits for a stream that is missing. */
+export async function* streamLines(
+  stream: MessageStream,
+  { scope, onRetry }: { readonly scope: Scope; readonly onRetry: (error: AppError) => void },
+): AsyncGenerator<string, void> {
+  for (let next = 1; !scope.stopped; await scope.sleep(pollMs)) {
+    try {
+      const extent = await stream.extent();
+      if (extent === undefined)
+        throw new AppError("feed.unavailable", "the stream does not exist", { retryable: true });
+      const isReplaced = extent.lastSequence < next - 1;
+      next = Math.max(isReplaced ? 1 : next, extent.firstSequence);
+      for (; next <= extent.lastSequence && !scope.stopped; next++) {
+        const payload = await stream.get(next);
+        if (payload !== undefined) yield text(payload);
+      }
+    } catch (error) {
+      if (!(error instanceof AppError) || !error.retryable) throw error;
+      onRetry(error);
+    }
+  }
+}
