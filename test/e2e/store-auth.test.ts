@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { createGrpcClient } from "@keelson/adapters";
 import { utf8 } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
-import { etcdserverpb, v3electionpb } from "@keelson/wire";
+import { etcdserverpb, storepb, v3electionpb } from "@keelson/wire";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { installed } from "./etcdctl-cluster.ts";
 import { sleep, StoreProcesses } from "./store-processes.ts";
@@ -76,6 +76,32 @@ describe.skipIf(!installed("etcdctl"))("auth with simple tokens", () => {
     expect(await etcdctl(root, "lease", "grant", "60")).toMatch(/^lease [0-9a-f]+ granted/);
     expect(await etcdctl("ann:secret", "lock", "app/lock", "echo", "held")).toBe("held");
     expect(await etcdctl("ann:secret", "lock", "lock", "echo", "held")).toContain("permission denied");
+  });
+
+  it("records the logged-in user as the author of a write", async () => {
+    const causes = await connected(1, async (channel) => {
+      const login = async (name: string, password: string) => ({
+        token: (await channel.unary(Auth.Authenticate, { name, password })).token,
+      });
+      const ann = await login("ann", "secret");
+      const root = await login("root", "pw");
+      const claim = { "keelson-cause": encodeURIComponent('{"actor":"bob"}') };
+      const { ID } = await channel.unary(Lease.LeaseGrant, { TTL: 60 }, { metadata: ann });
+      const answers = [];
+      for (const metadata of [ann, { ...ann, ...claim }, { ...root, ...claim }])
+        answers.push(await channel.unary(KV.Put, { key: utf8("app/authored"), lease: ID }, { metadata }));
+      answers.push(await channel.unary(Lease.LeaseRevoke, { ID }, { metadata: ann }));
+      const revisions = answers.map(({ header }) => header?.revision ?? 0);
+      const stored = await channel.unary(storepb.History.Revisions, { revisions }, { metadata: root });
+      return stored.revisions.map(({ cause }) => JSON.parse(Buffer.from(cause).toString()) as unknown);
+    });
+    const at: unknown = expect.any(Number);
+    expect(causes).toEqual([
+      { actor: "ann", at },
+      { actor: "bob", impersonator: "ann", at },
+      { actor: "bob" },
+      { actor: "ann", at },
+    ]);
   });
 
   it("hashes passwords at the cost that it is given", () => {

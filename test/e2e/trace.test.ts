@@ -1,9 +1,12 @@
 // Proves that one trace leads from the user's request through commit, publication, reconciliation and binding to the
-// start of the container: the exported spans are connected, parent by parent.
+// start of the container: the exported spans are connected, parent by parent, and follow OpenTelemetry's conventions.
+// The commands and the picture of the trace are those of the manual.
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { findNatsServer } from "@keelson/components";
 import { expect, test } from "vitest";
-import { eventually, onPath, startLocalCluster } from "./local-cluster.ts";
+import { blocksOf } from "../docs/commands.ts";
+import { cliMain, eventually, onPath, runCommand, startLocalCluster } from "./local-cluster.ts";
 
 type ExportedSpan = {
   readonly name: string;
@@ -11,6 +14,8 @@ type ExportedSpan = {
   readonly spanId: string;
   readonly parentSpanId?: string;
   readonly service: string;
+  readonly kind: number;
+  readonly attributes: readonly { readonly key: string; readonly value: Readonly<Record<string, unknown>> }[];
 };
 
 type OtlpBody = {
@@ -21,6 +26,9 @@ type OtlpBody = {
     readonly scopeSpans: readonly { readonly spans: readonly Omit<ExportedSpan, "service">[] }[];
   }[];
 };
+
+const page = readFileSync(new URL("../../docs/cluster/tracing.md", import.meta.url), "utf8");
+const spanKinds = ["", "internal", "server", "client", "producer", "consumer"];
 
 const tools = onPath("kubectl") && findNatsServer() !== undefined;
 
@@ -44,8 +52,12 @@ test.skipIf(!tools)(
       "--otlp-endpoint=http://127.0.0.1:27999",
     ]);
     try {
-      expect((await cluster.kubectl("create", "deployment", "traced", "--image=nginx")).code).toBe(0);
-      expect((await cluster.kubectl("rollout", "status", "deployment/traced", "--timeout=30s")).code).toBe(0);
+      expect((await cluster.kubectl("get", "secrets", "--as=mallory")).err).toContain("Forbidden");
+      const example = blocksOf("tracing.md", page).find(({ isRun }) => isRun)?.text;
+      const script = `keelson() { '${process.execPath}' '${cliMain}' "$@"; }\n${example}`;
+      const shown = await runCommand("bash", ["-ec", script], { KUBECONFIG: cluster.report.kubeconfig ?? "" });
+      expect(shown.code, shown.err).toBe(0);
+      expect((await cluster.status()).warnings.filter((text) => text.includes("event log"))).toEqual([]);
       const chain = await eventually(
         "a chain from the container's start to the request",
         () => Promise.resolve(chainOf(spans)),
@@ -63,13 +75,26 @@ test.skipIf(!tools)(
       ]) {
         expect(chain).toContain(step);
       }
-      const { traceId } = spans.find(({ name }) => name === "create deployments") as ExportedSpan;
-      const inTrace = new Set(
-        spans.filter((span) => span.traceId === traceId).map(({ name, service }) => `${service}: ${name}`),
+      const traceId = /^Trace: +(\w+)$/m.exec(shown.out)?.[1];
+      const inTrace = (): ExportedSpan[] => spans.filter((span) => span.traceId === traceId);
+      await expect
+        .poll(() => edgesOf(inTrace()), { timeout: 20_000 })
+        .toEqual(expect.arrayContaining(edgesOfPicture()));
+      expect(inTrace().map(attributesOf)).toEqual(
+        expect.arrayContaining([
+          expect.objectContaining({
+            "http.route": "/apis/apps/v1/namespaces/{namespace}/deployments",
+            "http.response.status_code": 201,
+          }),
+          expect.objectContaining({ "rpc.system.name": "grpc", "rpc.response.status_code": "OK" }),
+          expect.objectContaining({ "raft.index": expect.any(Number) as unknown }),
+          expect.objectContaining({ "messaging.system": "nats", "messaging.operation.type": "process" }),
+        ]),
       );
-      expect([...inTrace]).toEqual(
-        expect.arrayContaining(["keelson-store: store.txn", "keelson-store: eventlog.publish"]),
-      );
+      await expect
+        .poll(() => spans.map(attributesOf).filter((one) => one["user.name"] === "mallory"), { timeout: 20_000 })
+        .toContainEqual(expect.objectContaining({ "http.response.status_code": 403 }));
+      expect(spans.filter(({ name }) => name === "update leases")).toEqual([]);
     } finally {
       await cluster.remove();
       collector.close();
@@ -94,5 +119,31 @@ function spansOf(body: OtlpBody): ExportedSpan[] {
   return body.resourceSpans.flatMap(({ resource, scopeSpans }) => {
     const service = resource.attributes.find(({ key }) => key === "service.name")?.value.stringValue ?? "";
     return scopeSpans.flatMap(({ spans }) => spans.map((span) => ({ ...span, service })));
+  });
+}
+
+function attributesOf({ attributes }: ExportedSpan): Record<string, unknown> {
+  return Object.fromEntries(attributes.map(({ key, value }) => [key, Object.values(value)[0]]));
+}
+
+/** Each span with its parent, as `NAME, KIND, SERVICE > NAME, KIND, SERVICE`. */
+function edgesOf(spans: readonly ExportedSpan[]): string[] {
+  const labels = new Map(
+    spans.map(({ spanId, name, kind, service }) => [spanId, `${name}, ${spanKinds[kind]}, ${service}`]),
+  );
+  return [
+    ...new Set(spans.map(({ spanId, parentSpanId = "" }) => `${labels.get(parentSpanId)} > ${labels.get(spanId)}`)),
+  ];
+}
+
+/** The same for the manual's picture, in which a child is indented by two spaces. */
+function edgesOfPicture(): string[] {
+  const lines = /^```text\n([^`]+)\n```/m.exec(page)?.[1]?.split("\n") ?? [];
+  expect(lines.length).toBeGreaterThan(5);
+  const ancestors: string[] = [];
+  return lines.map((line) => {
+    const depth = line.search(/\S/) / 2;
+    ancestors[depth] = line.trim().split(/ {2,}/).join(", ");
+    return `${ancestors[depth - 1]} > ${ancestors[depth]}`;
   });
 }

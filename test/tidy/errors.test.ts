@@ -12,14 +12,20 @@ const product = readSources().filter(
     !/^libs\/platform\/sim\/|(?<!^libs)\/(testing|test|proof)\//.test(path),
 );
 
-/** Quoted words of the same form: files, names, and spans of traces. */
+/** Quoted words of the same form: files, names, and spans of traces and their attributes. */
 const notCodes: ReadonlySet<string> = new Set([
   "cluster.json",
   "cluster.local",
   "cluster.log",
   "control.sock",
   "http.paths",
+  "http.route",
   "proxy.kubeconfig",
+  "raft.commit",
+  "raft.index",
+  "raft.leader",
+  "raft.member",
+  "raft.term",
   "store.delete",
   "store.put",
   "store.txn",

@@ -14,6 +14,7 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { must } from "@keelson/base";
 import { followAvoidedNodes } from "@keelson/control/avoided-nodes";
 import { createNamedClient } from "@keelson/feeds";
+import { traceStoreClient } from "@keelson/feeds/internal";
 import { watchCertificates } from "@keelson/process";
 import { parseTokenFile } from "./auth/authenticate.ts";
 import type { ApiserverConfig } from "./config.ts";
@@ -70,7 +71,10 @@ export async function createNodeApiserver(
     {
       ...world,
       build: describeBuild(),
-      rpcClient: createNamedClient(createGrpcClient(), { names: createNodeNames(), clock: world.clock }),
+      rpcClient: createNamedClient(traceStoreClient(createGrpcClient(), world.telemetry), {
+        names: createNodeNames(),
+        clock: world.clock,
+      }),
       kmsClient: external?.createExternalGrpcClient(),
       netProbe: createNodeNetProbe(),
       avoidance: followAvoidedNodes({ ...world, http: createNodeHttpClient() }, config.nodeProxyAddress),

@@ -248,7 +248,12 @@ export class SchedulingLoop {
     for (const { claim, volume } of volumes.reserve) follower.volumes.take(volume, claim);
     const outcome = await prepareVolumes(binder, volumes, node, { traceparent });
     if (outcome.kind === "failed") {
-      telemetry.logger.log("warn", "cannot prepare volumes", { pod: info.key, node, reason: outcome.message });
+      telemetry.logger.log("warn", "cannot prepare volumes", {
+        pod: info.key,
+        node,
+        traceparent,
+        reason: outcome.message,
+      });
       for (const { volume } of volumes.reserve) follower.volumes.giveBack(volume);
       follower.cache.forget(info);
       queue.retryLater(info, clock.monoMs());
@@ -279,7 +284,7 @@ export class SchedulingLoop {
             : bindByExtender(binder, info, node, extender));
     metrics.bound(outcome.kind, clock.monoMs() - startedMs, clock.monoMs() - queued.addedMs);
     if (outcome.kind === "bound") return queue.done(info);
-    telemetry.logger.log("warn", "binding failed", { pod: info.key, node, reason: outcome.message });
+    telemetry.logger.log("warn", "binding failed", { pod: info.key, node, traceparent, reason: outcome.message });
     follower.cache.forget(info);
     if (outcome.kind === "moot") queue.done(info);
     else queue.retryLater(info, clock.monoMs());

@@ -27,6 +27,8 @@ export type Change = {
   readonly user: string;
   /** The authenticated user, if that one only impersonated `user`. */
   readonly impersonator?: string | undefined;
+  /** The ID of the trace that the write belongs to. */
+  readonly traceId?: string | undefined;
   /** The user and their program, `ada (kubectl)`, or the GitOps application and revision in place of the program. */
   readonly who: string;
   /** Only in a recording of another cluster: how `user` is known. */
@@ -96,6 +98,7 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
     atMs: cause.at,
     user: row.user,
     impersonator: cause.impersonator,
+    traceId: /^00-([0-9a-f]{32})-/.exec(cause.trace ?? "")?.[1],
     who: tool === "" || (mark !== "" && gitOps === undefined) ? user + mark : `${user} (${tool})`,
     ...(authorFrom !== undefined && { authorFrom }),
     gitOps,

@@ -39,6 +39,7 @@ export function ownProcess(input: ProcessHome, process_: OwnProcess): ProcessSpe
   const { service, flags, healthPort, ownHealth, prefix = [], nodeFlags = [], ...rest } = process_;
   const host = rest.host ?? "127.0.0.1";
   const [command, ...words] = [...prefix, process.execPath];
+  const clusterName = process.env["OTEL_SERVICE_NAME"]?.trim() ?? "";
   return {
     ...rest,
     command,
@@ -58,6 +59,8 @@ export function ownProcess(input: ProcessHome, process_: OwnProcess): ProcessSpe
       // Otherwise glibc keeps the freed memory of each of V8's helper threads apart.
       MALLOC_ARENA_MAX: "2",
       ...(input.otlpEndpoint === undefined ? {} : { OTEL_EXPORTER_OTLP_ENDPOINT: input.otlpEndpoint }),
+      // With the inherited name, all components would be one service.
+      ...(clusterName === "" ? {} : { OTEL_SERVICE_NAME: `${clusterName}-${service}` }),
     },
     logFile: input.layout.log(rest.name),
     probe: { kind: "http", host, port: healthPort, path: "/readyz" },

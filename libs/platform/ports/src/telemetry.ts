@@ -17,6 +17,8 @@ export interface Span {
 }
 
 export interface SpanOptions {
+  /** OpenTelemetry's span kind. Without it, the span is internal. */
+  readonly kind?: "server" | "client" | "producer" | "consumer";
   /** Same trace, child of. */
   readonly parent?: TraceParent | undefined;
   /** Other traces that led here (a merged reconcile has several). */
@@ -58,6 +60,7 @@ export interface Metrics {
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
 export interface Logger {
+  /** A field `traceparent` is written as `trace_id` and `span_id`. */
   log(level: LogLevel, message: string, fields?: Readonly<Record<string, unknown>>): void;
   /** A logger that adds `fields` to every line. */
   with(fields: Readonly<Record<string, unknown>>): Logger;

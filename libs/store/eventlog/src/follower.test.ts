@@ -331,3 +331,11 @@ test("a compacted history of one resource stops only that resource", () => {
   machine.repaired(2, record(12, { minions: 1 }), 1);
   expect(decided(machine)).toEqual(["12"]);
 });
+
+test("a revision that is fetched for a reference keeps the reference's cause", () => {
+  const machine = started();
+  machine.live(message({ ...record(11), cause: utf8("{}") }, { reference: true }), 1);
+  expect(decided(machine)).toEqual(["watch * after 10"]);
+  machine.repaired(1, record(11), 2);
+  expect(machine.takeEffects()).toMatchObject([{ kind: "deliver", record: { ...record(11), cause: utf8("{}") } }]);
+});

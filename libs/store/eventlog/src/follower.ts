@@ -171,7 +171,7 @@ export class EventFollower {
     reader.failures = 0;
     if (!reader.chain.follow(record.revision)) return;
     const previous = reader === this.#full ? record.revision - 1 : record.prev.get(reader.resource);
-    this.#effects.push({ kind: "deliver", resource: reader.resource, record, previous });
+    this.#effects.push({ kind: "deliver", resource: reader.resource, record: reader.withCause(record), previous });
     this.#drain(reader);
   }
 
@@ -258,6 +258,7 @@ export class EventFollower {
       return;
     }
     if (envelope.reference || (reader !== this.#full && record.prev.size > 1)) {
+      reader.reference = record;
       if (!reader.chain.started || revision > reader.chain.last) this.#want(reader, revision);
       return;
     }

@@ -25,6 +25,8 @@ export class Reader {
   catchUpAt: number | undefined;
   /** A revision known to exist whose content has to come from a repair source. */
   wanted = 0;
+  /** The latest revision that came as a reference, without its values. */
+  reference: RevisionRecord | undefined;
   /** Failed attempts since the last progress, for the back-off. */
   failures = 0;
   /** A replay failed, so this catch-up uses the store. */
@@ -55,6 +57,11 @@ export class Reader {
     return now - this.behindSince > lagMs;
   }
 
+  /** A watch does not carry causes. Taking the one of the reference keeps the write's trace whole. */
+  withCause(record: RevisionRecord): RevisionRecord {
+    return this.reference?.revision === record.revision ? { ...record, cause: this.reference.cause } : record;
+  }
+
   /** Ends a catch-up. */
   goLive(): void {
     this.way = { kind: "live" };
@@ -71,6 +78,7 @@ export class Reader {
     this.behindSince = undefined;
     this.catchUpAt = undefined;
     this.wanted = 0;
+    this.reference = undefined;
     this.failures = 0;
     this.avoidReplay = false;
   }

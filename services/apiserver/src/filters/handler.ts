@@ -15,6 +15,7 @@ import { statusOf } from "./error-status.ts";
 import { type FilterParts, filters, isLongRunning } from "./filters.ts";
 import { openContext } from "./open-context.ts";
 import type { RequestMetrics } from "./request-metrics.ts";
+import { endRequestSpan } from "./request-span.ts";
 
 export type HandlerParts = DispatchParts &
   NonResourceParts &
@@ -40,7 +41,7 @@ export function createHandler(parts: HandlerParts, metrics: RequestMetrics): Htt
       }
       answer = refusal === undefined ? await serve(parts, context) : answerFailure(refusal);
       code = await respond(context, answer, parts.world);
-      context.span.end();
+      endRequestSpan(parts.world.telemetry, context, { code });
     } catch (error) {
       if (error instanceof AssertionFailure)
         parts.world.telemetry.logger.log("error", "assertion failed while handling a request", {
@@ -48,7 +49,7 @@ export function createHandler(parts: HandlerParts, metrics: RequestMetrics): Htt
           cause: error,
         });
       code = response.closed ? 499 : recover(parts, context, error);
-      context.span.end(error);
+      endRequestSpan(parts.world.telemetry, context, { code, error });
       isBroken = !(error instanceof AppError);
     }
     context.leaveSeat?.();
@@ -93,6 +94,7 @@ function recover(parts: HandlerParts, context: RequestContext, error: unknown): 
       path: context.info.path,
       verb: context.info.verb,
       audit: context.auditId,
+      traceparent: context.span.traceparent,
       cause: error,
     });
   return sendFailure(context, status);

@@ -6,6 +6,7 @@ import { uuid } from "../ids.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { RequestSettings } from "../request/settings.ts";
 import type { ApiserverWorld } from "../world.ts";
+import { startRequestSpan } from "./request-span.ts";
 
 export function openContext(
   { clock, entropy, telemetry }: Pick<ApiserverWorld, "clock" | "entropy" | "telemetry">,
@@ -17,14 +18,6 @@ export function openContext(
   const info = parseRequestInfo(request.method, request.path, query) ?? malformed(request);
   const given = request.headers["audit-id"];
   const auditId = given !== undefined && /^[\w-]{1,64}$/.test(given) ? given : uuid(entropy.bytes(16));
-  const parent = request.headers["traceparent"];
-  const route = info.isResource
-    ? `${info.verb} ${info.resource}${info.subresource === "" ? "" : `/${info.subresource}`}`
-    : `${info.verb} ${info.path}`;
-  const span = telemetry.span(route, {
-    ...(parent === undefined ? {} : { parent }),
-    attributes: { "http.request.method": request.method, "url.path": request.path, "audit.id": auditId },
-  });
   return {
     request,
     response,
@@ -33,7 +26,7 @@ export function openContext(
     settings,
     user: anonymous,
     auditId,
-    span,
+    span: startRequestSpan(telemetry, request, info),
     startedMs: clock.wallMs(),
     startedMonoMs: clock.monoMs(),
     progress: { hasWritten: false },

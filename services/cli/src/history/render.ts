@@ -71,6 +71,7 @@ export function printChange(output: Output, change: Change): void {
   if (cause !== undefined)
     output.line("Cause:   ", `revision ${cause.revision}${cause.link === "recorded" ? "" : ` (${cause.link})`}`);
   if (because !== "") output.line("Reason:  ", because);
+  if (change.traceId !== undefined) output.line("Trace:   ", change.traceId);
   output.line();
   output.line("    ", ["cyan", qualified(change)], `: ${change.did}`);
   output.line();

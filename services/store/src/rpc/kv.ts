@@ -13,13 +13,13 @@ import { streaming, unary, type RpcCallContext, type RpcRegistration, type RpcSi
 import { encodeRangeStreamResponse } from "../member/range-answer.ts";
 import { RangeReader } from "../member/range-reader.ts";
 import { rangeStreamFirstKeys } from "../member/limits.ts";
-import { readCause, traceOf } from "../member/cause.ts";
 import { sliceBytesMax, sliceKeysMax } from "../member/admission/limits.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { taken } from "../member/stalled-readers.ts";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import { isDiskFull } from "@keelson/replication";
 import { etcdserverpb } from "@keelson/wire";
+import { writeMethod } from "./client-write.ts";
 import { messageOf, refuse, valueOf } from "./outcome.ts";
 
 const { KV, CompactionResponse, DeleteRangeResponse, PutResponse, TxnResponse } = etcdserverpb;
@@ -38,32 +38,34 @@ export function kvService(node: StoreNode): RpcRegistration[] {
     streaming(KV.RangeStream, async (requests, sink, context) => {
       for await (const request of requests) await streamRange(node, request, { sink, context });
     }),
-    unary(KV.Put, async (request, context) => {
+    writeMethod(node, { method: KV.Put, spanName: "store.put" }, async (request, { context, cause, commit }) => {
       refuse(checkPut(request));
-      const result = await traced(node, context, "store.put", (cause) =>
-        node.proposeGrowth({ put: request, cause, actor: node.tokens.of(context) }),
-      );
+      const result = await commit(node.proposeGrowth({ put: request, cause, actor: node.tokens.of(context) }));
       const { prevKv } = messageOf("put", result);
       return PutResponse.encode({ header: node.headers.at(result.revision), prevKv });
     }),
-    unary(KV.DeleteRange, async (request, context) => {
-      refuse(checkDeleteRange(request));
-      const result = await traced(node, context, "store.delete", (cause) =>
-        node.proposer.propose({ deleteRange: request, cause, actor: node.tokens.of(context) }),
-      );
-      const { outcome, revision } = result;
-      const front = DeleteRangeResponse.encode({
-        ...messageOf("deleteRange", result),
-        header: node.headers.at(revision),
-      });
-      const isIncomplete = outcome.ok && outcome.value.op === "deleteRange" && outcome.value.omitsPrevKvs === true;
-      return isIncomplete ? reader.readDeleted(request, context, { revision, front }) : front;
-    }),
-    unary(KV.Txn, async (request, context) => {
+    writeMethod(
+      node,
+      { method: KV.DeleteRange, spanName: "store.delete" },
+      async (request, { context, cause, commit }) => {
+        refuse(checkDeleteRange(request));
+        const result = await commit(
+          node.proposer.propose({ deleteRange: request, cause, actor: node.tokens.of(context) }),
+        );
+        const { outcome, revision } = result;
+        const front = DeleteRangeResponse.encode({
+          ...messageOf("deleteRange", result),
+          header: node.headers.at(revision),
+        });
+        const isIncomplete = outcome.ok && outcome.value.op === "deleteRange" && outcome.value.omitsPrevKvs === true;
+        return isIncomplete ? reader.readDeleted(request, context, { revision, front }) : front;
+      },
+    ),
+    writeMethod(node, { method: KV.Txn, spanName: "store.txn" }, async (request, { context, cause, commit }) => {
       refuse(checkTxn(request, limits));
       if (isReadOnlyTxn(request)) return readTxn(node, request, context);
       const actor = node.tokens.of(context);
-      const result = await traced(node, context, "store.txn", (cause) =>
+      const result = await commit(
         txnGrows(request)
           ? node.proposeGrowth({ txn: request, cause, actor })
           : node.proposer.propose({ txn: request, cause, actor }),
@@ -106,35 +108,6 @@ export async function readTxn(
 export function refuseOutdated(node: StoreNode, context: RpcCallContext): void {
   const { auth } = node.state;
   if (auth.enabled && node.tokens.of(context).revision !== auth.revision) refuse(etcdErrors.authOldRevision);
-}
-
-/** Runs a write under a span of the trace it belongs to, with its cause. */
-export function traced<T>(
-  node: StoreNode,
-  context: RpcCallContext,
-  name: string,
-  write: (cause: Uint8Array | undefined) => Promise<T>,
-): Promise<T> {
-  const cause = readCause(context.metadata);
-  const parent = node.options.telemetry.recording === false ? undefined : traceOf(context.metadata, cause);
-  return parent === undefined ? write(cause) : inSpan(node, name, parent, () => write(cause));
-}
-
-async function inSpan<T>(
-  node: StoreNode,
-  name: string,
-  parent: NonNullable<ReturnType<typeof traceOf>>,
-  write: () => Promise<T>,
-): Promise<T> {
-  const span = node.options.telemetry.span(name, { parent });
-  try {
-    const result = await write();
-    span.end();
-    return result;
-  } catch (error) {
-    span.end(error);
-    throw error;
-  }
 }
 
 /** True when any branch puts. A transaction that only deletes is allowed when the quota is exceeded. */

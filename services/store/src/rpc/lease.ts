@@ -3,6 +3,7 @@ import { checkLeaseGrant, prepareLeaseGrant, timeToLive } from "@keelson/etcd";
 import { streaming, unary, type RpcRegistration } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
+import { writeMethod } from "./client-write.ts";
 import { messageOf, refuse } from "./outcome.ts";
 import type { StopSignal } from "./stop-signal.ts";
 
@@ -24,8 +25,9 @@ export function leaseService(node: StoreNode, stop: StopSignal): RpcRegistration
         header: node.headers.at(result.revision),
       });
     }),
-    unary(Lease.LeaseRevoke, async (request, context) => {
-      const result = await node.proposer.propose({ leaseRevoke: request, actor: node.tokens.of(context) });
+    writeMethod(node, { method: Lease.LeaseRevoke, spanName: "lease.revoke" }, async (request, call) => {
+      const actor = node.tokens.of(call.context);
+      const result = await call.commit(node.proposer.propose({ leaseRevoke: request, cause: call.cause, actor }));
       return LeaseRevokeResponse.encode({
         ...messageOf("leaseRevoke", result),
         header: node.headers.at(result.revision),

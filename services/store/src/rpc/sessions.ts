@@ -8,7 +8,8 @@ import { etcdserverpb, storepb } from "@keelson/wire";
 import { sessionOffersMax } from "../member/limits.ts";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import type { StoreNode } from "../member/store-node.ts";
-import { readTxn, refuseOutdated, traced, txnGrows } from "./kv.ts";
+import { type ClientWrite, writeMethod } from "./client-write.ts";
+import { readTxn, refuseOutdated, txnGrows } from "./kv.ts";
 import { refuse, valueOf } from "./outcome.ts";
 
 const { Sessions, WithheldReason } = storepb;
@@ -31,14 +32,14 @@ export function sessionsService(node: StoreNode): RpcRegistration[] {
     "Repeated transactions that this member answered with their first outcome.",
   );
 
-  const write = async ({ request, context }: Attempt, cause: Uint8Array | undefined): Promise<Response> => {
+  const write = async (request: Attempt["request"], { context, cause, commit }: ClientWrite): Promise<Response> => {
     const txn = sessionTxnOf(request);
     const actor = node.tokens.of(context);
     const { session, sequence, lowestOpen } = request;
     const sessionWrite = { session, sequence, lowestOpen, user: actor.user };
     const offer = { write: sessionWrite, proposal: encodeProposal({ txn, cause, actor, sessionWrite }) };
     for (let offers = 0; offers < sessionOffersMax; offers++) {
-      const result = await (txnGrows(txn) ? node.proposeGrowth({ offer }) : node.proposer.propose({ offer }));
+      const result = await commit(txnGrows(txn) ? node.proposeGrowth({ offer }) : node.proposer.propose({ offer }));
       const applied = result.outcome.ok ? result.outcome.value : undefined;
       if (applied?.op === "txn") {
         const { succeeded, responses } = applied.message;
@@ -67,7 +68,7 @@ export function sessionsService(node: StoreNode): RpcRegistration[] {
       await node.proposeGrowth({ openSession: { id, user: node.tokens.of(context).user } });
       return { session: id };
     }),
-    unary(Sessions.Txn, async (request, context) => {
+    writeMethod(node, { method: Sessions.Txn, spanName: "store.txn" }, async (request, call) => {
       const txn = sessionTxnOf(request);
       refuse(checkTxn(txn, node.options));
       const { session, sequence, lowestOpen } = request;
@@ -76,8 +77,8 @@ export function sessionsService(node: StoreNode): RpcRegistration[] {
           rpcStatus.invalidArgument,
           "session and sequence must be below 2^53, and lowest_open at most sequence",
         );
-      if (isReadOnlyTxn(txn)) return { txn: await readTxn(node, txn, context) };
-      return traced(node, context, "store.txn", (cause) => write({ request, context }, cause));
+      if (isReadOnlyTxn(txn)) return { txn: await readTxn(node, txn, call.context) };
+      return write(request, call);
     }),
   ];
 }

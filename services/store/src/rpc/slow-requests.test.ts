@@ -15,7 +15,7 @@ test("a storm is told by a few lines and a number", () => {
   };
   const metrics = createMetrics();
   const slow = new SlowRequests({ clock: { monoMs: () => nowMs } as Clock, logger, metrics, slowMs: 300 });
-  const context = { peer: "10.0.0.1:5" } as RpcCallContext;
+  const context = { peer: "10.0.0.1:5", metadata: {} } as RpcCallContext;
   const request = (path: string, tookMs: number): void => {
     const since = slow.now();
     nowMs += tookMs;

@@ -51,6 +51,7 @@ export class SlowRequests {
       tookMs: Math.round(now - sinceMs),
       expectedMs: this.#options.slowMs,
       from: context.peer,
+      traceparent: context.metadata["traceparent"],
       ...(failure === undefined ? {} : { failure }),
       ...suppressed,
     });

@@ -82,6 +82,8 @@ type ReconcileResult = {
   readonly detail?: string;
   readonly failure?: PlanFailure;
   readonly retryAfterMs?: number;
+  /** The span in which the plan was executed. */
+  readonly traceparent?: string;
 };
 
 class ControlLoop {
@@ -208,16 +210,19 @@ class ControlLoop {
     this.#conclude(item, plan, ending);
     if (plan.needsRevision !== undefined) this.#planAgainAt(scope, item, plan.needsRevision);
     if (plan.why === "" && actions === 0) return;
-    this.#recordDecision({
-      atMs: nowMs,
-      controller: this.#spec.name,
-      key,
-      viewRevision,
-      why: plan.why,
-      actions,
-      outcome: ending.outcome,
-      detail: ending.detail,
-    });
+    this.#recordDecision(
+      {
+        atMs: nowMs,
+        controller: this.#spec.name,
+        key,
+        viewRevision,
+        why: plan.why,
+        actions,
+        outcome: ending.outcome,
+        detail: ending.detail,
+      },
+      ending.traceparent,
+    );
   }
 
   /** A promise only if the plan pauses. */
@@ -288,7 +293,7 @@ class ControlLoop {
     const ending = await this.#runPlan(scope, item.key, { plan, cause });
     span.set("keelson.outcome", ending.outcome);
     span.end(ending.outcome === "failed" ? ending.detail : undefined);
-    return ending;
+    return { ...ending, traceparent: span.traceparent };
   }
 
   async #runPlan(
@@ -351,7 +356,7 @@ class ControlLoop {
     this.#wakeTimes.set(key, plan.wakeAtMs, timerCause);
   }
 
-  #recordDecision(decision: Decision): void {
+  #recordDecision(decision: Decision, traceparent: string | undefined): void {
     const { telemetry, decisions } = this.#world;
     decisions.add(decision);
     const labels = { controller: decision.controller, outcome: decision.outcome };
@@ -359,7 +364,7 @@ class ControlLoop {
       .counter("keelson_controller_plans_total", "Number of reconciles that produced actions or something to report")
       .add(1, labels);
     const level = decision.outcome === "refused" || decision.outcome === "failed" ? "warn" : "debug";
-    telemetry.logger.log(level, decision.why, { ...decision, why: undefined });
+    telemetry.logger.log(level, decision.why, { ...decision, why: undefined, traceparent });
   }
 }
 

@@ -31,7 +31,10 @@ export function decodeFeedEvent<T extends ObjectLike>(
 ): FeedChange<T> | undefined {
   const key = objectKeyOf(type, event.key);
   if (key === undefined) return undefined;
-  const origin: ChangeOrigin = { revision: event.revision, traceparent: traceOfCause(event.cause) };
+  const origin: ChangeOrigin = {
+    revision: event.revision,
+    traceparent: event.traceparent ?? traceOfCause(event.cause),
+  };
   if (event.type === "delete") return { key, object: undefined, origin };
   const stored = storedObject(event.value);
   if (stored === undefined) return { key, object: undefined, origin };

@@ -4,6 +4,7 @@ import { toHex } from "@keelson/base";
 import { followKubeconfig, type LeaderConfig, type LeaderWorld } from "@keelson/control";
 import { createNodeHttpClient } from "../http/client.ts";
 import { openEventBus } from "../nats/open-event-bus.ts";
+import { traceHttpClient } from "../telemetry/traced-http-client.ts";
 import { createNodeLifelines } from "./lifelines.ts";
 import { runMain, type BaseWorld, type MainOptions } from "./run-main.ts";
 import { createNodeSecrets } from "./secrets.ts";
@@ -20,7 +21,7 @@ export async function runLeader<Config extends LeaderConfig>(
       options.create(
         {
           ...world,
-          httpClient: createNodeHttpClient({ http2: true }),
+          httpClient: traceHttpClient(createNodeHttpClient({ http2: true }), world.telemetry),
           api: followKubeconfig({ ...world, secrets: createNodeSecrets() }, config.kubeconfigFile),
           eventBus: openEventBus(world, config.eventLog, options.name.replace("keelson-", "")),
           lifelines: createNodeLifelines(world.lifeline, world.followers),

@@ -3,6 +3,7 @@
 import { AppError, messageOf } from "@keelson/base";
 import type { Logger, LogLevel } from "@keelson/ports";
 import { namingSources } from "./source-lines.ts";
+import { parseTraceParent } from "./trace-parent.ts";
 
 const order: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3 };
 
@@ -31,12 +32,20 @@ export function createLogger(options: LoggerOptions): Logger {
       if (order[level] < order[options.level]) return;
       const time = new Date(options.wallMs()).toISOString();
       const prefix = options.prefixes?.[level] ?? "";
-      const json = JSON.stringify({ time, level, message, ...options.fields, ...fields }, plainErrors);
+      const json = JSON.stringify(withTraceIds({ time, level, message, ...options.fields, ...fields }), plainErrors);
       options.write(`${prefix}${json}\n`);
       options.onLine?.(level, json);
     },
     with: (fields) => createLogger({ ...options, fields: { ...options.fields, ...fields } }),
   };
+}
+
+/** Replaces `traceparent` with the fields that OpenTelemetry names for logs in JSON. */
+function withTraceIds(line: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  const { traceparent } = line;
+  if (typeof traceparent !== "string") return line;
+  const trace = parseTraceParent(traceparent);
+  return { ...line, traceparent: undefined, trace_id: trace?.traceId, span_id: trace?.spanId };
 }
 
 function plainErrors(this: Readonly<Record<string, unknown>>, name: string, value: unknown): unknown {

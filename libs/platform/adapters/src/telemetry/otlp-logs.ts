@@ -1,6 +1,6 @@
 // Log lines as OpenTelemetry log records, exported over OTLP/HTTP in batches. A record is made from the JSON that went to stderr,
 // so it holds the same values and no reference to an object of the caller.
-import { type Attributes, SeverityNumber } from "@opentelemetry/api";
+import { type Attributes, type Context, ROOT_CONTEXT, SeverityNumber, trace } from "@opentelemetry/api";
 import { OTLPLogExporter } from "@opentelemetry/exporter-logs-otlp-http";
 import type { Resource } from "@opentelemetry/resources";
 import { BatchLogRecordProcessor, LoggerProvider } from "@opentelemetry/sdk-logs";
@@ -15,7 +15,7 @@ const severities: Readonly<Record<LogLevel, SeverityNumber>> = {
 };
 
 /** Fields that have a place of their own in a record. */
-const notAttributes: ReadonlySet<string> = new Set(["time", "level", "message"]);
+const notAttributes: ReadonlySet<string> = new Set(["time", "level", "message", "trace_id", "span_id"]);
 
 export type LogExport = {
   readonly onLine: (level: LogLevel, json: string) => void;
@@ -35,10 +35,16 @@ export function exportLogs(resource: Resource, url: string): LogExport {
       logger.emit({
         severityNumber: severities[level],
         severityText: level.toUpperCase(),
+        context: traceContextOf(line),
         body: line["message"],
         attributes: Object.fromEntries(Object.entries(line).filter(([name]) => !notAttributes.has(name))),
       });
     },
     shutdown: () => provider.shutdown(),
   };
+}
+
+function traceContextOf({ trace_id: traceId, span_id: spanId }: Attributes): Context {
+  if (typeof traceId !== "string" || typeof spanId !== "string") return ROOT_CONTEXT;
+  return trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId, traceFlags: 0 });
 }

@@ -1,5 +1,5 @@
 // Spans recorded by the OpenTelemetry SDK and exported over OTLP/HTTP in batches.
-import { context, type Link, type SpanContext, SpanStatusCode, trace } from "@opentelemetry/api";
+import { context, type Link, type SpanContext, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-http";
 import type { Resource } from "@opentelemetry/resources";
 import {
@@ -14,6 +14,14 @@ import type { SpanOptions, TraceParent } from "@keelson/ports";
 import { attributeLengthMax, exportQueueMax } from "./limits.ts";
 import type { Sampling } from "./otlp-settings.ts";
 import { parseTraceParent, renderTraceParent, type Tracing } from "./trace-parent.ts";
+
+const spanKinds = {
+  internal: SpanKind.INTERNAL,
+  server: SpanKind.SERVER,
+  client: SpanKind.CLIENT,
+  producer: SpanKind.PRODUCER,
+  consumer: SpanKind.CONSUMER,
+} as const;
 
 export function exportTraces(
   resource: Resource,
@@ -37,7 +45,8 @@ export function exportTraces(
         const linked = remote(link);
         return linked === undefined ? [] : [{ context: linked }];
       });
-      const span = tracer.startSpan(name, { links, attributes: { ...options.attributes } }, base);
+      const kind = spanKinds[options.kind ?? "internal"];
+      const span = tracer.startSpan(name, { kind, links, attributes: { ...options.attributes } }, base);
       return {
         traceparent: renderTraceParent(span.spanContext()),
         set: (key, value) => void span.setAttribute(key, value),

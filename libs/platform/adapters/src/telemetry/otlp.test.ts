@@ -183,3 +183,16 @@ test("a process that creates telemetry for each task listens to standard error o
   await (await createNodeTelemetry(options)).shutdown();
   expect(process.stderr.listenerCount("error")).toBe(listeners);
 });
+
+test("a span has its kind, a log line its trace, and the service the name that the environment gives it", async () => {
+  const { telemetry, received } = await start({ OTEL_SERVICE_NAME: "orders" });
+  const span = telemetry.span("get", { kind: "server" });
+  telemetry.logger.log("warn", "late", { traceparent: span.traceparent });
+  span.end();
+  await telemetry.shutdown();
+  const [, traceId, spanId] = span.traceparent.split("-");
+  await expect.poll(() => received("spans")).toMatchObject([{ kind: 2 }]);
+  await expect.poll(() => received("logRecords")).toMatchObject([{ traceId, spanId }]);
+  expect(stderr).toContain(`"trace_id":"${traceId}","span_id":"${spanId}"`);
+  expect(received("attributes")).toContainEqual(attribute("service.name", "orders"));
+});

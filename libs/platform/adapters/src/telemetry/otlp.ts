@@ -2,7 +2,7 @@
 // the variables for headers, certificates, compression and timeouts themselves.
 import { diag, DiagLogLevel } from "@opentelemetry/api";
 import { detectResources, resourceAttributesEnvDetector, resourceFromAttributes } from "@opentelemetry/resources";
-import { messageOf } from "@keelson/base";
+import { messageOf, productVersion } from "@keelson/base";
 import type { Logger, Telemetry } from "@keelson/ports";
 import { exportWarningIntervalMs, shutdownMsMax } from "./limits.ts";
 import type { LoggerOptions } from "./logger.ts";
@@ -31,9 +31,13 @@ export async function startOtlp(settings: OtlpSettings, source: OtlpSource): Pro
     { error: warn, warn, info: ignore, debug: ignore, verbose: ignore },
     { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true },
   );
-  // All processes of a cluster inherit one environment, so it cannot rename a service.
+  // All processes of a cluster inherit one environment, so its attributes cannot rename a service.
   const resource = detectResources({ detectors: [resourceAttributesEnvDetector] }).merge(
-    resourceFromAttributes({ "service.name": source.service, "service.instance.id": source.instance }),
+    resourceFromAttributes({
+      "service.name": source.service,
+      "service.version": productVersion,
+      "service.instance.id": source.instance,
+    }),
   );
   const traces = settings.traces && (await import("./otlp-traces.ts")).exportTraces(resource, settings.traces);
   const logs = settings.logs && (await import("./otlp-logs.ts")).exportLogs(resource, settings.logs.url);

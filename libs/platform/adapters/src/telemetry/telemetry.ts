@@ -36,10 +36,11 @@ export async function createNodeTelemetry(options: NodeTelemetryOptions): Promis
   const stopSampling = registerProcessMetrics(metrics);
   const settings = readOtlpSettings(options.otlpEndpoint, process.env);
   const isExported = (settings.traces ?? settings.metrics ?? settings.logs) !== undefined;
+  const exportedName = process.env["OTEL_SERVICE_NAME"]?.trim() || service;
   const otlp = isExported
     ? await (
         await import("./otlp.ts")
-      ).startOtlp(settings, { service, instance, metrics, logger: createLogger(stderr) })
+      ).startOtlp(settings, { service: exportedName, instance, metrics, logger: createLogger(stderr) })
     : undefined;
   const logger = createLogger({ ...stderr, onLine: otlp?.onLine });
   for (const warning of settings.warnings) logger.log("warn", warning);

@@ -124,6 +124,8 @@ export interface ResourceEvent {
   /** The revision before this one that touched the resource; undefined when it came from a repair source. */
   readonly prevRevision: number | undefined;
   readonly cause: Uint8Array | undefined;
+  /** The span in which its message is processed. Without one, the trace continues from `cause`. */
+  readonly traceparent?: string | undefined;
 }
 
 export interface ResourceFeed {

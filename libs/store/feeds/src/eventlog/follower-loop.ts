@@ -12,10 +12,10 @@ import {
   liveWildcard,
   streamName,
 } from "@keelson/eventlog";
-import type { BusSubscription, Clock, Entropy, EventBus, Scope, Telemetry, Timer } from "@keelson/ports";
-import type { RevisionRecord } from "@keelson/wire";
+import type { BusMessage, BusSubscription, Clock, Entropy, EventBus, Scope, Telemetry, Timer } from "@keelson/ports";
 import { undelivered } from "../undelivered.ts";
 import type { FollowerStatus, RepairSink, RepairSource } from "./contract.ts";
+import { processSpan } from "./message-spans.ts";
 import { measureProblems } from "./problem-metric.ts";
 
 /** A lineage that is still unknown after this many questions is a problem. The first ones may meet a starting server. */
@@ -33,10 +33,13 @@ export interface FollowerLoopOptions {
   readonly replay: boolean;
 }
 
+export type Delivery = Extract<FollowerEffect, { kind: "deliver" }>;
+
 export interface FollowerLoopHooks {
   /** Undefined: every revision. */
   readonly resources: readonly string[] | undefined;
-  readonly deliver: (resource: string, record: RevisionRecord, previous: number | undefined) => void;
+  /** `traceparent` is that of the span in which the message is processed, if there is one. */
+  readonly deliver: (delivery: Delivery, traceparent: string | undefined) => void;
   readonly snapshot: (resource: string, reason: string) => void;
 }
 
@@ -46,6 +49,8 @@ export class FollowerLoop {
   readonly #hooks: FollowerLoopHooks;
   readonly #open = new Map<number, BusSubscription>();
   readonly #subscriptions: BusSubscription[] = [];
+  /** The live message that is being handled, if spans are exported. */
+  #traced: BusMessage | undefined;
   #running = false;
   #stopped = false;
   #asking = false;
@@ -105,13 +110,25 @@ export class FollowerLoop {
     const { resources } = this.#hooks;
     const subjects = resources === undefined ? [liveWildcard] : [...new Set(liveSubjectsOf(resources))];
     for (const subject of subjects) {
-      this.#subscriptions.push(bus.subscribe(subject, ({ data }) => this.#step((now) => this.machine.live(data, now))));
+      this.#subscriptions.push(bus.subscribe(subject, (message) => this.#receive(message)));
     }
     this.#subscriptions.push(
       bus.subscribe(beaconSubject, ({ data }) => this.#tick((now) => this.machine.beacon(data, now))),
     );
     bus.onStatus((connected) => this.#tick((now) => this.machine.connection(connected, now)));
     measureProblems(this.#options.telemetry.metrics, () => [bus.problem ?? [], this.#lineageProblem ?? []].flat());
+  }
+
+  #receive(message: BusMessage): void {
+    if (this.#options.telemetry.recording === true) this.#traced = message;
+    this.#step((now) => this.machine.live(message.data, now));
+    this.#traced = undefined;
+  }
+
+  #deliver(delivery: Delivery): void {
+    const span = this.#traced && processSpan(this.#options.telemetry, delivery.record.revision, this.#traced);
+    this.#hooks.deliver(delivery, span?.traceparent);
+    span?.end();
   }
 
   /** Beacons drive the ticks. The timer only matters when they stop or when work is in progress. */
@@ -162,7 +179,7 @@ export class FollowerLoop {
     if (this.#stopped) return;
     switch (effect.kind) {
       case "deliver":
-        this.#hooks.deliver(effect.resource, effect.record, effect.previous);
+        this.#deliver(effect);
         return;
       case "open-watch":
         this.#openWatch(effect);

@@ -33,7 +33,7 @@ class FullFollower implements Follower {
     this.#options = options;
     this.#loop = new FollowerLoop(options, {
       resources: undefined,
-      deliver: (_resource, record) => {
+      deliver: ({ record }) => {
         assert(record.revision === this.#revision + 1, "revisions are delivered without a gap", {
           last: this.#revision,
           revision: record.revision,

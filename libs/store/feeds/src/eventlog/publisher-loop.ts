@@ -5,8 +5,8 @@ import type { PublisherEffect } from "@keelson/eventlog";
 import { beaconSubject, captureWildcard, eventLogLimits, EventPublisher, streamName } from "@keelson/eventlog";
 import type { BusSubscription, Clock, Entropy, EventBus, Scope, Telemetry, Timer } from "@keelson/ports";
 import { decodeBeacon } from "@keelson/wire";
-import { traceOfCause } from "../cause.ts";
 import type { EventSource } from "./contract.ts";
+import { publishSpan } from "./message-spans.ts";
 import { measureProblems } from "./problem-metric.ts";
 
 export interface EventPublisherConfig {
@@ -180,13 +180,9 @@ class PublisherLoop {
   #execute(effect: PublisherEffect): void {
     const { bus } = this.#options;
     switch (effect.kind) {
-      case "publish": {
-        const headers = { "Nats-Expected-Last-Sequence": String(effect.fence) };
-        const reply = effect.epoch === undefined ? {} : { reply: `${this.#inbox}.${effect.epoch}.${effect.revision}` };
-        bus.publish(effect.subject, effect.payload, { headers, ...reply });
-        if (this.#options.telemetry.recording === true) this.#trace(effect.revision, effect.subject);
+      case "publish":
+        this.#publish(effect);
         return;
-      }
       case "beacon":
         bus.publish(beaconSubject, effect.payload);
         return;
@@ -195,11 +191,17 @@ class PublisherLoop {
     }
   }
 
-  /** Adds a span for the publication to the writer's trace. */
-  #trace(revision: number, subject: string): void {
-    const parent = traceOfCause(this.#options.source.readRevision(revision)?.cause);
-    if (parent === undefined) return;
-    this.#options.telemetry.span("eventlog.publish", { parent, attributes: { revision, subject } }).end();
+  #publish({ subject, payload, fence, revision, epoch }: Extract<PublisherEffect, { kind: "publish" }>): void {
+    const { bus, source, telemetry } = this.#options;
+    const span =
+      telemetry.recording === true
+        ? publishSpan(telemetry, source.readRevision(revision), { subject, data: payload })
+        : undefined;
+    const headers: Record<string, string> = { "Nats-Expected-Last-Sequence": String(fence) };
+    if (span !== undefined) headers["traceparent"] = span.traceparent;
+    const reply = epoch === undefined ? {} : { reply: `${this.#inbox}.${epoch}.${revision}` };
+    bus.publish(subject, payload, { headers, ...reply });
+    span?.end();
   }
 
   async #ask(effect: Exclude<PublisherEffect, { kind: "publish" | "beacon" }>): Promise<void> {

@@ -1,10 +1,9 @@
 // A filtered follower: all changes of some resources, in order per resource, each once. Informers of scheduler and
 // controllers are built on it (see contract.ts for how).
 import { assert } from "@keelson/base";
-import type { RevisionRecord } from "@keelson/wire";
 import { resourceOfKey } from "@keelson/wire";
 import type { FollowerStatus, ResourceEvent, ResourceFeed } from "./contract.ts";
-import type { FollowerLoopOptions } from "./follower-loop.ts";
+import type { Delivery, FollowerLoopOptions } from "./follower-loop.ts";
 import { FollowerLoop, measureFollower } from "./follower-loop.ts";
 
 export interface ResourceFeedOptions extends Omit<FollowerLoopOptions, "replay"> {
@@ -32,7 +31,7 @@ class Feed implements ResourceFeed {
       { ...options, replay: false },
       {
         resources: options.resources,
-        deliver: (resource, record, previous) => this.#deliver(resource, record, previous),
+        deliver: (delivery, traceparent) => this.#deliver(delivery, traceparent),
         snapshot: (resource, reason) => options.onRelist(resource, reason),
       },
     );
@@ -60,7 +59,7 @@ class Feed implements ResourceFeed {
     this.#loop.stop();
   }
 
-  #deliver(resource: string, record: RevisionRecord, previous: number | undefined): void {
+  #deliver({ resource, record, previous }: Delivery, traceparent: string | undefined): void {
     const last = this.#last.get(resource) ?? 0;
     assert(record.revision > last, "changes of a resource are delivered in order", {
       resource,
@@ -78,6 +77,7 @@ class Feed implements ResourceFeed {
         revision: record.revision,
         prevRevision: previous,
         cause: record.cause,
+        traceparent,
       });
     }
   }
