@@ -29,7 +29,7 @@ export const portErrorCodes = {
     "net.cannot-listen",
   ],
   http: ["http.body-too-large", "net.bad-certificate"],
-  eventBus: ["bus.unavailable", "bus.timeout", "bus.refused"],
+  eventBus: ["bus.unavailable", "bus.timeout", "bus.refused", "bus.bad-settings"],
   orderedStorage: ["storage.backlog", "storage.commit-failed", "storage.defragment-failed", "storage.damaged"],
   programs: ["program.missing", "program.timeout", "program.failed"],
   secrets: ["jwt.bad-key", "jwt.no-signing-key"],
