@@ -38,3 +38,15 @@ it.each([{ schedule: "0 5 * * *" }, { schedule: "0 23 * * *", timeZone: "Etc/GMT
     expect(later(17 * 3_600_000).steps[0]).toMatchObject([{ verb: "create" }]);
   },
 );
+
+it("a CronJob that is resumed makes up for a time of the schedule that it got while suspended", () => {
+  const before = planAfter(600, { schedule: "0 23 * * *" });
+  const { memory } = planAfter(
+    600,
+    { schedule: "0 5 * * *", suspend: true },
+    contextAt(noon, { memory: before.memory }),
+  );
+  expect(planAfter(600, { schedule: "0 5 * * *" }, contextAt(noon, { memory })).steps[0]).toMatchObject([
+    { verb: "create" },
+  ]);
+});

@@ -37,7 +37,8 @@ export function planCronJob(view: ObjectView, key: ObjectKey, context: PlanConte
   const schedule = `${cron.spec.timeZone ?? ""} ${cron.spec.schedule}`;
   const before = context.memory as Memory | undefined;
   let changedMs = 0;
-  if (before !== undefined && before.uid === uid)
+  // As upstream, a CronJob that is resumed makes up for the latest time of the schedule that it has then.
+  if (before !== undefined && before.uid === uid && cron.spec.suspend !== true)
     changedMs = before.schedule === schedule ? before.changedMs : context.nowMs;
   const memory: Memory = { uid, schedule, changedMs };
   return { ...planJobs(view, { ...cron, spec: cron.spec }, { nowMs: context.nowMs, changedMs }), memory };
