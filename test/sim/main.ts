@@ -27,12 +27,12 @@ const say = (line: string): void => void process.stdout.write(`${line}\n`);
 if (values.help) {
   say("npm run sim -- [--seed N]                    one seed: its log and counters; runs twice and compares traces");
   say("  --seeds K, --minutes M, --workers W         many seeds from N on, in W processes");
-  say("  --world store|cluster                       the store alone (default), or the whole cluster");
+  say("  --world store|cluster|ledger                the store alone (default), the whole cluster, or the ledger");
   say("  --options JSON                              override the options that the seed generates");
   say("  --once, --first, --quiet                    no second run; stop at a violation; print only failures");
-  say("  --log debug|info|warn                       cluster only: include the services' logs");
+  say("  --log debug|info|warn                       cluster, ledger: include the services' logs");
   say(
-    "  --history TEXT                              cluster only: include every change of objects whose key contains TEXT",
+    "  --history TEXT                              cluster, ledger: include every change of objects whose key contains TEXT",
   );
   say("npm run sim -- planted [NAME...] [--world W]  search for the planted bugs");
   process.exit(0);

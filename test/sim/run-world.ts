@@ -1,4 +1,4 @@
-// Runs one seed of either world: sets up the scheduler and the context, and collects the result.
+// Runs one seed of any world: sets up the scheduler and the context, and collects the result.
 import { createPrng, type Prng } from "@keelson/base";
 import { Scheduler, withoutHostTimeAndRandomness } from "@keelson/sim";
 import type { SimContext } from "./store/context.ts";

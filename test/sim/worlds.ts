@@ -1,4 +1,4 @@
-// The two worlds that `npm run sim` knows: the store alone, and the whole cluster. Each is loaded when it is asked for.
+// The worlds of `npm run sim`: the store alone, the whole cluster, and the ledger. Each is loaded when it is asked for.
 import type { LogLevel } from "@keelson/ports";
 import { missingDimensions } from "./dimensions.ts";
 import type { WorldResult } from "./run-world.ts";
@@ -9,9 +9,9 @@ export type SeedHow = {
   readonly narrowed: object;
   /** Receives the run's log, line by line. */
   readonly tell?: (line: string) => void;
-  /** Cluster only: include the services' logs at this level or above. */
+  /** Not for the store alone: include the services' logs at this level or above. */
   readonly logLevel?: LogLevel | undefined;
-  /** Cluster only: include every change of the objects whose keys contain this. */
+  /** Not for the store alone: include every change of the objects whose keys contain this. */
   readonly historyOf?: string | undefined;
 };
 
@@ -37,6 +37,10 @@ const loaders = {
         runClusterSeed(seed, { ...how, change: (options) => ({ ...options, ...narrowed }) }),
       missing: (counts) => missingDimensions("cluster", counts),
     };
+  },
+  ledger: async (): Promise<SimWorld> => {
+    const { ledgerDimensions, runLedgerSeed } = await import("./ledger/run-ledger-seed.ts");
+    return { run: runLedgerSeed, missing: (counts) => ledgerDimensions.filter((name) => !counts.has(name)) };
   },
 } as const;
 

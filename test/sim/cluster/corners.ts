@@ -60,7 +60,7 @@ export const stale: ClusterCorner = {
   thinkMs: 150,
 };
 /** Responses from the store are lost, so callers never learn whether a request took effect. */
-export const lostAnswers: ClusterCorner = {
+const lostAnswers: ClusterCorner = {
   clusterFaults: ["deaf-to-store", "cut-from-store"],
   faultEveryMs: 1_000,
   busFaultEveryMs: 0,

@@ -2,7 +2,7 @@
 // flags that a real cluster gives them.
 import { hash } from "node:crypto";
 import { text, toHex, utf8 } from "@keelson/base";
-import type { EventBus, HttpClientRequest } from "@keelson/ports";
+import type { EventBus, HttpClientRequest, RpcClient } from "@keelson/ports";
 import { parseKubeconfig } from "@keelson/control";
 import {
   type ApiserverService,
@@ -50,8 +50,14 @@ export type Wiring = {
   readonly onRequest: (request: HttpClientRequest, from: string, to: string) => void;
 };
 
-export function bootApiserver(wiring: Wiring, life: Life, number: number): ApiserverService {
+export type ApiserverWiring = Pick<Wiring, "addresses" | "openEventBus"> & {
+  /** Injects faults into the API server's calls to the store. */
+  readonly wrapStoreCalls?: (client: RpcClient, process: SimProcess) => RpcClient;
+};
+
+export function bootApiserver(wiring: ApiserverWiring, life: Life, number: number): ApiserverService {
   const { process, network } = life;
+  const rpcClient = createSimRpcClient({ network, process });
   const config = parsed(
     parseApiserverConfig(
       [
@@ -74,14 +80,14 @@ export function bootApiserver(wiring: Wiring, life: Life, number: number): Apise
       entropy,
       scope: life.scope,
       telemetry: life.telemetry,
-      rpcClient: createSimRpcClient({ network, process }),
+      rpcClient: wiring.wrapStoreCalls?.(rpcClient, process) ?? rpcClient,
       httpServer: createSimHttpServer({ network, process }),
       httpClient: createSimHttpClient({ network, process }),
       eventBus: wiring.openEventBus(process),
       tokenKeys: plainTokens,
       compress: async (bytes) => bytes,
     },
-    config,
+    { ...config, defersOpenApi: true },
     { storeTls: undefined, serving: { certificate: "", key: "", ca: undefined }, staticTokens: tokens() },
   );
 }

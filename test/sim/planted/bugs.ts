@@ -7,6 +7,7 @@ import { twinBugs } from "../../history/twins/planted-bugs.ts";
 import { crashes, deposed, disorder, snapshots, leases, slowReaders, torn } from "../store/corners.ts";
 import { archiveBugs } from "./archive-bugs.ts";
 import { clusterBugs } from "./cluster-bugs.ts";
+import { ledgerBugs } from "./ledger-bugs.ts";
 import { lifecycleBugs } from "./lifecycle-bugs.ts";
 import type { PlantedBug } from "./planted-bug.ts";
 
@@ -462,6 +463,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...storeBugs,
   ...archiveBugs,
   ...clusterBugs,
+  ...ledgerBugs,
   ...lifecycleBugs,
   ...rightsBugs,
   ...incidentBugs,

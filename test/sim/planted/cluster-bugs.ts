@@ -1,14 +1,5 @@
 // Bugs that control planes really had, found in the simulated cluster. See `bugs.ts` for how they are planted.
-import {
-  broken,
-  type ClusterCorner,
-  deposed,
-  held,
-  lostAnswers,
-  nodes,
-  stale,
-  succession,
-} from "../cluster/corners.ts";
+import { broken, type ClusterCorner, deposed, held, nodes, stale, succession } from "../cluster/corners.ts";
 import type { Edit, PlantedBug } from "./planted-bug.ts";
 
 const calm: ClusterCorner = { clusterFaults: [], busFaultEveryMs: 0, busChaos: 0, thinkMs: 100 };
@@ -297,15 +288,6 @@ const bugs: readonly ClusterBug[] = [
       operations: ["create deployment", "update deployment", "delete pod"],
       users: 2,
     },
-  },
-  {
-    name: "creates-again",
-    seed: 6,
-    what: "a creation whose answer was lost is repeated, though its object was deleted since",
-    file: "libs/store/feeds/src/etcd-client/etcd-client.ts",
-    find: "state.ambiguous\n        ? lookForCreated(",
-    replace: "state.timeoutMs < 0\n        ? lookForCreated(",
-    narrow: { ...lostAnswers, clusterFaults: ["deaf-to-store"], users: 4 },
   },
   {
     name: "unready-for-ever",

@@ -1,5 +1,6 @@
 // A planted bug: patches of our source, and the simulator and options that should find it.
 import type { ClusterCorner } from "../cluster/corners.ts";
+import type { LedgerSimOptions } from "../ledger/options.ts";
 import type { LifecycleOptions } from "../lifecycle/run-model.ts";
 import type { ModelOptions } from "../raft/run-model.ts";
 import type { LogModelOptions } from "../wal/run-model.ts";
@@ -32,6 +33,8 @@ export type PlantedBug = Edit & {
     | { readonly finder: "lifecycle"; readonly narrow?: Partial<LifecycleOptions> }
     /** The whole cluster of `../cluster`. */
     | { readonly finder: "cluster"; readonly narrow?: ClusterCorner }
+    /** The ledger of `../ledger`. */
+    | { readonly finder: "ledger"; readonly narrow?: Partial<LedgerSimOptions> }
     /** A judge of the history in `../../history`. */
     | { readonly finder: HistoryJudge; readonly narrow?: object }
   );
