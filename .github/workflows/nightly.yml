@@ -31,6 +31,7 @@ jobs:
             fuzzing,
             history,
             recording,
+            ledger,
             planted,
             simulation,
           ]

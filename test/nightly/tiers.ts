@@ -138,6 +138,17 @@ export const nightlyTiers: readonly NightlyTier[] = [
     ],
   },
   {
+    name: "ledger",
+    summary: "every write happens exactly once: fresh seeds, planted bugs, real processes, and client-go",
+    runsSources: true,
+    commands: ({ seed }) => [
+      ["test/sim/main.ts", "--world=ledger", `--seed=${seed}`, "--seeds=2000", "--workers=2", "--once", "--quiet"],
+      ["test/sim/planted/main.ts", "--world=ledger", "--workers=2"],
+      ["test/ledger/main.ts", "faults", `--seed=${seed}`, "--rounds=20"],
+      ["test/ledger/main.ts", "client-go", `--seed=${seed}`],
+    ],
+  },
+  {
     name: "planted",
     summary: "the simulator must find every planted bug",
     runsSources: true,
