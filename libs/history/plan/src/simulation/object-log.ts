@@ -65,9 +65,13 @@ export class ObjectLog {
     return new State(new Map([...this.#resources].map(([id, { objects }]) => [id, new Map(objects)])));
   }
 
-  /** For informers without selectors. */
-  readonly list: ApiClient["list"] = async <T extends ObjectLike>(type: ResourceType<T>) => {
-    const items = [...this.#resource(type).objects.values()] as unknown as T[];
+  /** For callers without selectors. */
+  readonly list: ApiClient["list"] = async <T extends ObjectLike>(
+    type: ResourceType<T>,
+    { namespace }: { readonly namespace?: string | undefined } = {},
+  ) => {
+    const all = [...this.#resource(type).objects.values()] as unknown as T[];
+    const items = namespace === undefined ? all : all.filter(({ metadata }) => metadata?.namespace === namespace);
     return { ok: true, object: { items, revision: this.revision } };
   };
 

@@ -70,7 +70,20 @@ export type DeleteCollectionAction = {
   readonly namespace: string;
 };
 
+/** Another object, as the view showed it. */
+type SeenObject = {
+  readonly type: ResourceType;
+  readonly key: ObjectKey;
+  readonly uid: string | undefined;
+  readonly isTerminating: boolean;
+};
+
 export type Action = (CreateAction | UpdateAction | PatchAction | DeleteAction | DeleteCollectionAction) & {
+  /**
+   * The object that justifies this write, such as the owner that adopts. Its informer may lag behind that of the written
+   * object, so it is read from the API first. If it is no longer as it was seen, the action fails as a conflict.
+   */
+  readonly dependsOn?: SeenObject | undefined;
   /** Recorded when the action succeeded; `{name}` in the message becomes the written object's name. */
   readonly event?: EventNote | undefined;
   /** Recorded if the API rejected the action; `{error}` in the message becomes the error. */

@@ -36,6 +36,11 @@ export type Executor = {
   readonly authority?: Authority | undefined;
 };
 
+type Dependency = NonNullable<Action["dependsOn"]>;
+
+/** The result of reading each dependency, which the actions of a step share. */
+type Confirmations = Map<Dependency, Promise<ApiOutcome<unknown>>>;
+
 /** Runs one step, at most `stepWritesMax` writes at a time; results in the order of the actions. */
 export async function executeStep(
   executor: Executor,
@@ -43,11 +48,12 @@ export async function executeStep(
   cause: RequestCause,
 ): Promise<readonly ActionResult[]> {
   const results: ActionResult[] = [];
+  const confirmations: Confirmations = new Map();
   let next = 0;
   const one = async (): Promise<void> => {
     while (next < step.length) {
       const at = next++;
-      results[at] = await execute(executor, step[at] as Action, cause);
+      results[at] = await execute(executor, step[at] as Action, cause, confirmations);
     }
   };
   await Promise.all(Array.from({ length: Math.min(stepWritesMax, step.length) }, one));
@@ -55,8 +61,20 @@ export async function executeStep(
 }
 
 /** Executes one write. Deleting a missing object counts as done, as does a create in a terminating namespace. */
-export async function execute(executor: Executor, action: Action, cause: RequestCause): Promise<ActionResult> {
+export async function execute(
+  executor: Executor,
+  action: Action,
+  cause: RequestCause,
+  confirmations?: Confirmations,
+): Promise<ActionResult> {
   try {
+    // For a collection, the dependency is read after the list.
+    if (action.dependsOn !== undefined && action.verb !== "deleteCollection") {
+      const confirming = confirmations?.get(action.dependsOn) ?? confirm(executor, action.dependsOn);
+      confirmations?.set(action.dependsOn, confirming);
+      const confirmed = await confirming;
+      if (!confirmed.ok) return { kind: "refused", failure: confirmed.status };
+    }
     const outcome = await send(executor, action, cause);
     if (outcome.ok) {
       const written = outcome.object as ObjectLike | undefined;
@@ -79,6 +97,48 @@ export async function execute(executor: Executor, action: Action, cause: Request
     if (error instanceof AppError) return { kind: "lost", error };
     throw error;
   }
+}
+
+async function confirm(
+  { client }: Executor,
+  { type, key, uid, isTerminating }: Dependency,
+): Promise<ApiOutcome<unknown>> {
+  const read = await client.get(type, key);
+  if (!read.ok && read.status.code !== 404) return read;
+  const metadata = read.ok ? read.object.metadata : undefined;
+  const isAsSeen =
+    read.ok && metadata?.uid === uid && (typeof metadata?.deletionTimestamp === "string") === isTerminating;
+  return isAsSeen ? read : { ok: false, status: conflictWith(`${type.kind} ${key} was deleted or replaced`) };
+}
+
+/**
+ * Deletes each listed object by its UID, and returns them. A deletecollection request names only the namespace, so
+ * one that was delayed could empty a later namespace of that name.
+ */
+async function deleteRemaining(
+  executor: Executor,
+  action: Extract<Action, { verb: "deleteCollection" }>,
+  cause: RequestCause,
+): Promise<ApiOutcome<readonly ObjectLike[]>> {
+  const { type, namespace, dependsOn } = action;
+  const listed = await executor.client.list(type, { namespace, withoutOwners: true });
+  if (!listed.ok) return listed;
+  const deletions = listed.object.items.map((item): Action => ({
+    verb: "delete",
+    type,
+    key: keyOf(item),
+    uid: item.metadata?.uid,
+    dependsOn,
+  }));
+  for (const result of await executeStep(executor, deletions, cause)) {
+    if (result.kind === "lost") throw result.error;
+    if (result.kind === "refused") return { ok: false, status: result.failure };
+  }
+  return { ok: true, object: listed.object.items };
+}
+
+function conflictWith(message: string): ApiFailure {
+  return { code: 409, reason: "Conflict", message };
 }
 
 /** Whether the outcome is unknown: the action may have been applied, or may still be. */
@@ -110,11 +170,8 @@ function isNamespaceTerminating({ details }: ApiFailure): boolean {
   return causes?.some(({ reason }) => reason === "NamespaceTerminating") === true;
 }
 
-async function send(
-  { client, authority }: Executor,
-  action: Action,
-  cause: RequestCause,
-): Promise<ApiOutcome<unknown>> {
+async function send(executor: Executor, action: Action, cause: RequestCause): Promise<ApiOutcome<unknown>> {
+  const { client, authority } = executor;
   const options = { cause, authority };
   switch (action.verb) {
     case "create": {
@@ -143,10 +200,9 @@ async function send(
       });
     }
     case "deleteCollection": {
-      const outcome = await client.deleteCollection(action.type, action.namespace, options);
+      const outcome = await deleteRemaining(executor, action, cause);
       if (!outcome.ok || outcome.object.length === 0) return outcome;
-      const message = `${outcome.object.length} ${action.type.resource} were left`;
-      return { ok: false, status: { code: 409, reason: "Conflict", message } };
+      return { ok: false, status: conflictWith(`${outcome.object.length} ${action.type.resource} were left`) };
     }
     default:
       return unreachable(action);

@@ -16,7 +16,7 @@ import { type RepairSink, type RepairSource, type ResourceEvent, traceOfCause } 
 import { formatApiJson, parseApiJson } from "../client/json.ts";
 import { withoutOwners } from "../client/managed-fields.ts";
 import { revisionPauseMs } from "./limits.ts";
-import { objectKeyOf, storageKey } from "./storage-key.ts";
+import { logResource, objectKeyOf, storageKey } from "./storage-key.ts";
 import { followWatch, trackWhileOpen, type WatchFollower, type WatchWorld } from "./watch-stream.ts";
 
 /** Prefixes of values that are encrypted at rest, or stored in upstream's protobuf encoding. */
@@ -47,6 +47,14 @@ export function decodeFeedEvent<T extends ObjectLike>(
   };
   // Objects are stored at the version they were written at.
   return { key, object: convertTo(object as KubeObject, type) as ObjectLike as T, origin };
+}
+
+/**
+ * Whether one request can change several objects of the resource. A feed takes whole revisions, and a repair watch does
+ * not show where one ends, so the informers of these resources use the watch directly.
+ */
+export function sharesRevisions(type: ResourceType): boolean {
+  return ["resourcequotas", "ipaddresses"].includes(logResource(type));
 }
 
 /** Whether the value is encrypted or protobuf-encoded, so that only an API server can decode it. */

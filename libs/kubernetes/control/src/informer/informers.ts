@@ -7,7 +7,7 @@ import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "../client/contract.ts";
 import { type RepairSource, type ResourceEvent, type ResourceFeed, undelivered } from "@keelson/feeds";
 import type { Informer, InformerOptions, Informers, InformerSource } from "./contract.ts";
-import { apiRepairSource, decodeFeedEvent, isOpaque } from "./feed.ts";
+import { apiRepairSource, decodeFeedEvent, isOpaque, sharesRevisions } from "./feed.ts";
 import { ResourceInformer } from "./informer.ts";
 import { listTimeoutMs, reachedPollMs, retryBaseMs, retryMaxMs, unservedRetryMs } from "./limits.ts";
 import { logResource } from "./storage-key.ts";
@@ -161,7 +161,7 @@ class SharedInformers implements Informers {
 
   #startFeed(scope: Scope, makeFeed: NonNullable<InformersOptions["feed"]>): void {
     for (const informer of this.#informers.values()) {
-      if (isWhole(informer.options) && informer.options.source !== "watch")
+      if (isWhole(informer.options) && informer.options.source !== "watch" && !sharesRevisions(informer.type))
         this.#fed.set(logResource(informer.type), informer);
     }
     const types = new Map([...this.#fed].map(([resource, informer]) => [resource, informer.type]));

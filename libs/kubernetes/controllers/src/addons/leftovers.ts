@@ -5,7 +5,6 @@ import {
   type Action,
   type ControllerSpec,
   idlePlan,
-  keyOf,
   type ObjectLike,
   type ObjectView,
   type Plan,
@@ -14,6 +13,7 @@ import {
   trigger,
   changed,
 } from "@keelson/api";
+import { deleteVersion } from "../shared/update.ts";
 
 const namespace = "kube-system";
 const serviceNames: Readonly<Record<string, string>> = { dns: "kube-dns", ingress: "ingress" };
@@ -50,5 +50,5 @@ function planCleanup(view: ObjectView, addOn: string): Plan {
 function deletionsOf(type: ResourceType, objects: readonly ObjectLike[]): Action[] {
   return objects
     .filter(({ metadata }) => (metadata?.deletionTimestamp ?? null) === null)
-    .map((object) => ({ verb: "delete", type, key: keyOf(object), uid: object.metadata?.uid }));
+    .map((object) => deleteVersion(type, object));
 }

@@ -11,6 +11,7 @@ import {
   type Plan,
   type PlanContext,
 } from "@keelson/api";
+import { deleteVersion } from "../shared/update.ts";
 
 const type = resources.secrets;
 
@@ -26,5 +27,5 @@ function planCleaning(view: ObjectView, key: string, { nowMs }: PlanContext): Pl
   const token = bootstrapTokenOf(secret);
   if (secret === undefined || token?.expiresMs === undefined) return idlePlan();
   if (!hasExpired(token, nowMs)) return { steps: [], wakeAtMs: token.expiresMs, why: "" };
-  return { steps: [[{ verb: "delete", type, key, uid: secret.metadata.uid }]], why: "the bootstrap token has expired" };
+  return { steps: [[deleteVersion(type, secret)]], why: "the bootstrap token has expired" };
 }

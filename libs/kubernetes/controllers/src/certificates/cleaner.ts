@@ -11,6 +11,7 @@ import {
   type PlanContext,
 } from "@keelson/api";
 import { createdMs, isTerminating } from "../shared/pods.ts";
+import { deleteVersion } from "../shared/update.ts";
 
 const type = resources.certificatesigningrequests;
 const hourMs = 3_600_000;
@@ -29,7 +30,7 @@ function planCleaning(view: ObjectView, key: string, { nowMs }: PlanContext): Pl
   if (request === undefined || dueMs === undefined) return idlePlan();
   if (dueMs > nowMs) return { steps: [], wakeAtMs: dueMs, why: "" };
   return {
-    steps: [[{ verb: "delete", type, key, uid: request.metadata.uid }]],
+    steps: [[deleteVersion(type, request)]],
     why: "the request is past its retention period",
   };
 }

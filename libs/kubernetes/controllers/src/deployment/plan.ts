@@ -19,6 +19,7 @@ import { objectNameMax, sameJson, suffixedName, templateHash } from "../shared/n
 import { claim, controllerReference } from "../shared/owners.ts";
 import { isFinished, isTerminating } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
+import { deleteVersion } from "../shared/update.ts";
 import { nextAnnotations, revisionAnnotation, revisionOf, templateHashLabel } from "./annotations.ts";
 import { active, byAge, type Family, familyOf, nextRevision, replicasOf } from "./family.ts";
 import { isRolling } from "./rollout-limits.ts";
@@ -238,7 +239,7 @@ function cleanup({ deployment, old }: Family): readonly Action[] {
         replicasOf(set) === 0 &&
         (set.metadata.generation ?? 0) <= (set.status?.observedGeneration ?? 0),
     )
-    .map((set) => ({ verb: "delete", type: setType, key: keyOf(set), uid: set.metadata.uid }));
+    .map((set) => deleteVersion(setType, set));
 }
 
 function withPauseCondition(

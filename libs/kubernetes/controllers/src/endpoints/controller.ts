@@ -25,6 +25,7 @@ import {
   targetRef,
 } from "../shared/service-endpoints.ts";
 import { filterYielding, yieldingPlan } from "../shared/yielding.ts";
+import { deleteVersion } from "../shared/update.ts";
 
 const headlessLabel = "service.kubernetes.io/headless";
 const overCapacityAnnotation = "endpoints.kubernetes.io/over-capacity";
@@ -57,7 +58,7 @@ function* planEndpoints(view: ObjectView, key: string): Yielding<Plan> {
     )
       return idlePlan();
     return {
-      steps: [[{ verb: "delete", type: resources.endpoints, key, uid: present.metadata.uid }]],
+      steps: [[deleteVersion(resources.endpoints, present)]],
       why: "its service is gone",
     };
   }

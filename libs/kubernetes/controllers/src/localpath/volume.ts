@@ -10,7 +10,7 @@ import {
   type Plan,
 } from "@keelson/api";
 import { isTerminating } from "../shared/pods.ts";
-import { updateOf } from "../shared/update.ts";
+import { deleteVersion, updateOf } from "../shared/update.ts";
 
 const type = resources.persistentvolumes;
 
@@ -18,7 +18,7 @@ const type = resources.persistentvolumes;
 export function planLocalVolume(view: ObjectView, key: ObjectKey): Plan {
   const volume = view.get(type, key);
   if (volume?.metadata.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return idlePlan();
-  const { finalizers = [], labels, resourceVersion, uid } = volume.metadata;
+  const { finalizers = [], labels, resourceVersion } = volume.metadata;
   const node = labels?.[localPath.nodeLabel] ?? "";
   if (!isTerminating(volume)) {
     const storesData =
@@ -28,7 +28,7 @@ export function planLocalVolume(view: ObjectView, key: ObjectKey): Plan {
       return { steps: [[updateOf(type, { ...volume, metadata })]], why: "was restored without its node's finalizer" };
     }
     const isOver = volume.status?.phase === "Released" && volume.spec?.persistentVolumeReclaimPolicy === "Delete";
-    return isOver ? { steps: [[{ verb: "delete", type, key, uid }]], why: "its claim is gone" } : idlePlan();
+    return isOver ? { steps: [[deleteVersion(type, volume)]], why: "its claim is gone" } : idlePlan();
   }
   if (!finalizers.includes(localPath.finalizer)) return idlePlan();
   if (view.get(resources.nodes, node) !== undefined) return idlePlan("its node deletes the data");

@@ -48,6 +48,7 @@ export function planNamespace(options: NamespaceOptions, view: ObjectView, key: 
 
 function planDeletion(options: NamespaceOptions, view: ObjectView, namespace: Namespace, context: PlanContext): Plan {
   const key = namespace.metadata.name ?? "";
+  const dependsOn = { type, key, uid: namespace.metadata.uid, isTerminating: true };
   const content = options.watched
     .map((resource) => ({ resource, items: view.list(resource, key) }))
     .filter(({ items }) => items.length > 0);
@@ -55,7 +56,7 @@ function planDeletion(options: NamespaceOptions, view: ObjectView, namespace: Na
   // Delete pods first: until they have stopped they need their Secrets, and the policies that restrict them.
   const pods = content.filter(({ resource }) => resource === resources.pods);
   const deletions = (pods.length > 0 ? pods : content).flatMap(({ resource, items }) =>
-    items.filter((item) => !isBeingDeleted(item)).map((item) => deletion(resource, item)),
+    items.filter((item) => !isBeingDeleted(item)).map((item) => ({ ...deletion(resource, item), dependsOn })),
   );
   const count = content.reduce((sum, { items }) => sum + items.length, 0);
   if (deletions.length > 0) {
@@ -76,6 +77,7 @@ function planDeletion(options: NamespaceOptions, view: ObjectView, namespace: Na
     verb: "deleteCollection",
     type: resource,
     namespace: key,
+    dependsOn,
   }));
   if (!(namespace.spec?.finalizers ?? []).includes(ownFinalizer))
     return { steps: [], ...withStatus(status), why: "waits for other finalizers" };

@@ -103,9 +103,10 @@ export function planPodGarbage(view: ObjectView, key: string, context: PlanConte
 
 /** Fails the pod first: a Job may be waiting for its final phase, and holds it with a finalizer until then. */
 function forcedRemoval(pod: Pod, status: object = {}): Plan["steps"] {
-  const { uid } = pod.metadata;
+  const { uid, resourceVersion } = pod.metadata;
   const target = { type: resources.pods, key: keyOf(pod) };
-  const patch = { metadata: { uid }, status: { ...status, phase: "Failed" } };
+  // The resourceVersion keeps a pod that has just succeeded from being reported as failed.
+  const patch = { metadata: { uid, resourceVersion }, status: { ...status, phase: "Failed" } };
   const fail: Action = { verb: "patch", ...target, patchType: "strategic", patch, subresource: "status" };
   const remove: Action = { verb: "delete", ...target, uid, gracePeriodSeconds: 0 };
   return isFinished(pod) ? [[remove]] : [[fail], [remove]];

@@ -14,6 +14,7 @@ import {
   resources,
 } from "@keelson/api";
 import { isFinished, isTerminating } from "../shared/pods.ts";
+import { deleteVersion } from "../shared/update.ts";
 import { podClaimAnnotation } from "./pod-claims.ts";
 
 const claims = resources.resourceclaims;
@@ -67,7 +68,7 @@ export function planRelease(view: ObjectView, key: ObjectKey, context: PlanConte
   const owner = metadata.annotations?.[podClaimAnnotation] === undefined ? undefined : controllerOf(claim);
   const ownerPod = owner === undefined ? undefined : podOf(owner);
   if (ownerPod !== undefined && isDone(ownerPod) && !isTerminating(claim))
-    return step({ verb: "delete", type: claims, key, uid: metadata.uid }, "its pod is done");
+    return step(deleteVersion(claims, claim), "its pod is done");
   if (!isProtected || status.allocation !== undefined) return idlePlan();
   const waitMs = (view.seenMs(claims, key) ?? 0) + allocationWaitMs - context.monoMs;
   return waitMs > 0 ? { ...idlePlan(), wakeAtMs: context.nowMs + waitMs } : unprotect(claim);

@@ -3,6 +3,7 @@
 import {
   apiVersionOf,
   type Action,
+  keyOf,
   type LabelSelector,
   type ObjectLike,
   type OwnerReferenceLike,
@@ -55,6 +56,8 @@ export type ClaimRequest<T> = {
 export function claim<T extends Owned>(request: ClaimRequest<T>): Claims<T> {
   const { owner, selector, type, candidates } = request;
   const leaving = (owner.metadata?.deletionTimestamp ?? undefined) !== undefined;
+  // An owner that was just deleted with --cascade=orphan must not adopt its orphans, or the garbage collector deletes them.
+  const dependsOn = { type: request.ownerType, key: keyOf(owner), uid: owner.metadata?.uid, isTerminating: false };
   const mine: T[] = [];
   const actions: Action[] = [];
   for (const object of candidates) {
@@ -76,7 +79,8 @@ export function claim<T extends Owned>(request: ClaimRequest<T>): Claims<T> {
       const { finalizers = [], ownerReferences = [] } = object.metadata;
       const more =
         request.finalizer === undefined ? {} : { finalizers: [...new Set([...finalizers, request.finalizer])] };
-      actions.push(patchMetadata(type, object, { ownerReferences: [...ownerReferences, reference], ...more }));
+      const adoption = patchMetadata(type, object, { ownerReferences: [...ownerReferences, reference], ...more });
+      actions.push({ ...adoption, dependsOn });
     }
   }
   return { mine, actions };

@@ -11,3 +11,9 @@ export function patchMetadata(type: ResourceType, object: ObjectLike, fields: ob
   const patch = { metadata: { uid, resourceVersion, ...fields } };
   return { verb: "patch", type, key: keyOf(object), patchType: "merge", patch };
 }
+
+/** Deletes exactly this version of the object, for a decision that rests on fields that can change. */
+export function deleteVersion(type: ResourceType, object: ObjectLike): Action {
+  const { uid, resourceVersion } = object.metadata ?? {};
+  return { verb: "delete", type, key: keyOf(object), uid, resourceVersion };
+}

@@ -64,6 +64,13 @@ export function retentionPatches(
   pods: ReadonlyMap<number, Pod>,
 ): readonly Action[] {
   const claims = prefixesOf(set).flatMap((prefix) => view.by(type, "statefulset-prefix", prefix));
+  // A set that was just deleted with --cascade=orphan must not own its claims again, or they would be deleted.
+  const dependsOn = {
+    type: resources.statefulsets,
+    key: keyOf(set),
+    uid: set.metadata.uid,
+    isTerminating: isTerminating(set),
+  };
   return claims.flatMap((claim) => {
     if (isTerminating(claim)) return [];
     const ordinal = Number(ordinalSuffix.exec(keyOf(claim))?.[1]);
@@ -74,7 +81,7 @@ export function retentionPatches(
     const isForeign = others.some(({ controller }) => controller === true);
     const wanted = isForeign ? [] : wantedOwners(set, { ordinal, pod: pods.get(ordinal), ours });
     const isSame = wanted.length === ours.length && wanted.every(({ uid }) => ours.some((one) => one.uid === uid));
-    return isSame ? [] : [patchOwners(type, claim, [...others, ...wanted])];
+    return isSame ? [] : [{ ...patchOwners(type, claim, [...others, ...wanted]), dependsOn }];
   });
 }
 
