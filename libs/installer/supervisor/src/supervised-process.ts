@@ -47,6 +47,8 @@ export class SupervisedProcess {
   /** Exits that nobody asked for, since it last ran stably. */
   #crashes = { count: 0, last: "" };
   #restartTimer: NodeJS.Timeout | undefined;
+  /** Replaces the usual delay of the next restart. */
+  #holdMs: number | undefined;
   #probeNow: () => void = () => undefined;
 
   /** `mustWait`: no instance of its dependency is ready yet; `"must"` when it cannot start without it. */
@@ -86,6 +88,9 @@ export class SupervisedProcess {
   }
 
   start(): void {
+    // To end a hold is to restart early.
+    if (this.#wanted && this.#child === undefined && this.#holdMs !== undefined) this.#restarts++;
+    this.#holdMs = undefined;
     this.#wanted = true;
     clearTimeout(this.#restartTimer);
     if (this.#child === undefined) this.#spawnAfterDependencies(performance.now() + dependencyWaitMsMax);
@@ -119,8 +124,9 @@ export class SupervisedProcess {
     if (this.#stops === stops) this.start();
   }
 
-  /** SIGKILL; the supervisor restarts it like any crash. */
-  kill(): void {
+  /** SIGKILL; the supervisor restarts it like any crash. With `holdMs`, it does so only after that long, or at `start`. */
+  kill(holdMs?: number): void {
+    if (this.#child !== undefined) this.#holdMs = holdMs;
     this.#paused = false;
     this.#killed = this.#child;
     this.#child?.kill("SIGKILL");
@@ -171,8 +177,9 @@ export class SupervisedProcess {
 
   #scheduleRestart(ranMs: number): void {
     this.#quickFailures = ranMs >= healthyRunMs ? 0 : this.#quickFailures + 1;
-    const delay = restartDelaysMs[Math.min(this.#quickFailures, restartDelaysMs.length - 1)];
+    const delay = this.#holdMs ?? restartDelaysMs[Math.min(this.#quickFailures, restartDelaysMs.length - 1)];
     this.#restartTimer = setTimeout(() => {
+      this.#holdMs = undefined;
       this.#restarts++;
       this.#spawnAfterDependencies(performance.now() + dependencyWaitMsMax);
     }, delay);

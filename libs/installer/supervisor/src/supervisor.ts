@@ -19,8 +19,8 @@ export type Supervisor = {
    * becomes ready within a `Deadline` of `timeoutMs`, and with `local.refused` when one repeatedly rejects its data.
    */
   allReady(timeoutMs: number): Promise<void>;
-  /** One process by name; rejects with AppError `local.unknown-process`. */
-  act(action: ProcessAction, name: string): Promise<void>;
+  /** One process by name; rejects with AppError `local.unknown-process`. `holdMs` delays the restart after a kill. */
+  act(action: ProcessAction, name: string, holdMs?: number): Promise<void>;
   /**
    * Stops a process gracefully and starts it again, unless it is stopped meanwhile. Does not wait until it is ready.
    */
@@ -115,9 +115,10 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
         listeners.push(check);
         check();
       }),
-    act: async (action, name) => {
+    act: async (action, name, holdMs) => {
       const process = find(name);
       if (action === "stop") await process.stop();
+      else if (action === "kill") process.kill(holdMs);
       else process[action]();
     },
     restart: async (name) => find(name).restart(),

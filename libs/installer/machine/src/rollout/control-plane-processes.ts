@@ -44,6 +44,11 @@ export type ControlPlaneProcesses = {
   survey(): Promise<ProcessSurvey>;
   /** Resolves once SIGKILL has been sent. The process's supervisor restarts it. */
   kill(target: ClusterProcess): Promise<void>;
+  /**
+   * Kills a scheduler or controller manager, and delays its restart until the returned function is called, or for `holdMs`.
+   * Only machines need this. There a standby waits for the Lease to expire, and the restarted process would take it first.
+   */
+  readonly killAndHold?: (target: ClusterProcess, holdMs: number) => Promise<() => Promise<void>>;
   /** Keeps out other commands that take members down. Resolves with the function that releases the lock. */
   lock(): Promise<() => Promise<void>>;
 };
@@ -63,6 +68,10 @@ export async function controlPlaneProcesses(files: MachineFiles): Promise<Contro
     crossSigned: await readCrossSigned(store),
     port: machinePorts.rollout,
   };
+  const order = async ({ machine }: ClusterProcess, path: string, message: object): Promise<void> => {
+    const member = members.find(({ name }) => name === machine);
+    await callMember(signer, must(member, "the process is from a survey"), path, message);
+  };
   return {
     kubeconfig: installerKubeconfig(files),
     survey: async () => {
@@ -72,9 +81,10 @@ export async function controlPlaneProcesses(files: MachineFiles): Promise<Contro
         problems: surveys.flatMap(({ problems }) => problems),
       };
     },
-    kill: async ({ machine, pid }) => {
-      const member = members.find(({ name }) => name === machine);
-      await callMember(signer, must(member, "the process is from a survey"), paths.kill, { pid });
+    kill: (target) => order(target, paths.kill, { pid: target.pid }),
+    killAndHold: async (target, holdMs) => {
+      await order(target, paths.kill, { pid: target.pid, holdMs });
+      return () => order(target, paths.endHold, { name: target.name });
     },
     lock: async () => {
       if (isUnfinished(readOwnState(files))) throw new AppError("machine.not-now", "a CA rotation is unfinished");

@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { utf8 } from "@keelson/base";
@@ -33,7 +34,7 @@ async function startAgent(...trustedAtFirst: readonly KeyPair[]) {
   trust(ca, ...trustedAtFirst);
   writeWhole(files.settings, '{"format":1}', { sync: false });
   pinCas(files, serving.certificate);
-  const specs = (["store", "apiserver"] as const).map((kind): ProcessSpec => ({
+  const specs = (["store", "apiserver", "scheduler"] as const).map((kind): ProcessSpec => ({
     name: kind,
     kind,
     command: "sleep",
@@ -95,6 +96,29 @@ test("only the CA's key kills a process, only one that can lead, and not its res
   await kill(ca, store);
   await expect.poll(() => supervisor.states()[0], { timeout: 30_000 }).toMatchObject({ alive: true, restarts: 1 });
   await expect(kill(ca, store)).rejects.toThrow("no store member");
+});
+
+test("a held process restarts when the hold is ended or runs out, and a store member is never held", async () => {
+  const { signer, supervisor } = await startAgent();
+  await supervisor.act("start", "store");
+  await supervisor.act("start", "scheduler");
+  const scheduler = () => supervisor.states()[1];
+  const call = (path: string, body: object) => callAgent(signer(ca), machine, path, messageOfOrder(body));
+  await expect(call(paths.kill, { pid: supervisor.states()[0]?.pid, holdMs: 1 })).rejects.toThrow("kept down");
+  await expect(call(paths.kill, { pid: scheduler()?.pid, holdMs: 1e9 })).rejects.toThrow("kept down");
+
+  await call(paths.kill, { pid: scheduler()?.pid, holdMs: 600_000 });
+  await expect.poll(scheduler, { timeout: 30_000 }).toMatchObject({ alive: false });
+  await sleep(700); // longer than the usual delay of a restart
+  expect(scheduler()).toMatchObject({ alive: false, restarts: 0 });
+  await call(paths.endHold, { name: "scheduler" });
+  expect(scheduler()).toMatchObject({ alive: true, restarts: 1 });
+
+  await call(paths.kill, { pid: scheduler()?.pid, holdMs: 1 });
+  await expect.poll(scheduler, { timeout: 30_000 }).toMatchObject({ alive: true, restarts: 2 });
+  await supervisor.act("stop", "scheduler");
+  await call(paths.endHold, { name: "scheduler" });
+  expect(scheduler()).toBeUndefined();
 });
 
 test("a CA that only appears in ca.crt is not accepted, before or after the pin", async () => {

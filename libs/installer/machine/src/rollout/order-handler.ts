@@ -12,7 +12,7 @@ import { crossSignedCasMax, filesMessageBytesMax, messageBytesMax } from "./limi
 import { receiveFiles } from "./order-files.ts";
 import { inspect, prepare } from "./own-orders.ts";
 import { acceptedCas, followCrossSigned, pinnedCasFile } from "./pinned-cas.ts";
-import { killProcess, listProcesses } from "./process-orders.ts";
+import { endHold, killProcess, listProcesses } from "./process-orders.ts";
 import { digestHeader, digestOf, isSignedClaim, paths, signatureHeader } from "./signed-requests.ts";
 import { unpackPackage } from "./unpack-package.ts";
 
@@ -79,6 +79,8 @@ type Message = {
   readonly order: Order;
   readonly attempt?: string;
   readonly pid?: number;
+  readonly holdMs?: number;
+  readonly name?: string;
   readonly flags?: readonly string[];
   /** In base64, by path. */
   readonly contents?: Readonly<Record<string, string>>;
@@ -107,7 +109,10 @@ async function route(context: OrderContext, path: string, message: Message): Pro
     case paths.processes:
       return listProcesses(context);
     case paths.kill:
-      await killProcess(context, message.pid);
+      await killProcess(context, message);
+      return {};
+    case paths.endHold:
+      await endHold(context, message.name);
       return {};
     default:
       throw new AppError("control.unknown", `no such request: ${path}`);

@@ -9,6 +9,9 @@ import { requireNoJob } from "./job.ts";
 export const electedKinds = ["store", "scheduler", "controller-manager"] as const satisfies readonly ProcessKind[];
 export type ElectedKind = (typeof electedKinds)[number];
 
+/** The longest that a killed process can be kept from restarting. */
+export const holdMsMax = 10 * 60_000;
+
 /** Returns the state and the role of each process. */
 export async function listProcesses({ describe }: Pick<AgentContext, "describe">): Promise<object> {
   const { processes } = await describe();
@@ -26,15 +29,26 @@ export async function listProcesses({ describe }: Pick<AgentContext, "describe">
 
 /**
  * Sends SIGKILL to a process of this agent, which the supervisor then restarts. The request names a process ID, so one that is
- * late or repeated cannot hit the restarted process. Throws AppError `machine.not-now`.
+ * late or repeated cannot hit the restarted process. `holdMs` delays the restart. Throws AppError `machine.not-now`.
  */
 export async function killProcess(
   { files, supervisor }: Pick<AgentContext, "files" | "supervisor">,
-  pid: number | undefined,
+  { pid, holdMs }: { readonly pid?: number; readonly holdMs?: number },
 ): Promise<void> {
   requireNoJob(files);
   const target = supervisor.states().find((state) => state.alive && pid !== undefined && state.pid === pid);
   if (target === undefined || !electedKinds.some((kind) => kind === target.kind))
     throw new AppError("machine.not-now", `no store member, scheduler or controller manager has process ID ${pid}`);
-  await supervisor.act("kill", target.name);
+  if (holdMs !== undefined && (target.kind === "store" || !(holdMs > 0 && holdMs <= holdMsMax)))
+    throw new AppError("machine.not-now", `${target.name} cannot be kept down for ${holdMs} ms`);
+  await supervisor.act("kill", target.name, holdMs);
+}
+
+/** Lets a killed process restart now. One that was stopped meanwhile stays stopped. */
+export async function endHold(
+  { supervisor }: Pick<AgentContext, "supervisor">,
+  name: string | undefined,
+): Promise<void> {
+  const target = supervisor.states().find((state) => state.name === name && !state.stopped);
+  if (target !== undefined) await supervisor.act("start", target.name);
 }

@@ -21,6 +21,8 @@ export const paths = {
   processes: "/v1/processes",
   /** Kills one of them. */
   kill: "/v1/kill",
+  /** Restarts a killed process before its hold has run out. */
+  endHold: "/v1/end-hold",
 } as const;
 
 /** `digest`: the SHA-256 of the body. */
