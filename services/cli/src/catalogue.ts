@@ -8,6 +8,7 @@ import { backupCommand } from "./commands/backup.ts";
 import { certificateKeyCommand, certsCheckCommand, certsRenewCommand } from "./commands/certs.ts";
 import { certsRotateCommand } from "./commands/certs-rotate.ts";
 import { chaosCommand } from "./commands/chaos.ts";
+import { chaosDrillCommand } from "./commands/chaos-drill.ts";
 import { chaosOperatorCommand } from "./commands/chaos-operator.ts";
 import { completionCommand } from "./commands/completion.ts";
 import { crictlCommand } from "./commands/crictl.ts";
@@ -112,6 +113,7 @@ export const commands: readonly Command[] = [
   storeUpCommand,
   envtestCommand,
   ...testClusterCommands,
+  chaosDrillCommand,
   chaosOperatorCommand,
   chaosCommand,
   storeBackupCommand,

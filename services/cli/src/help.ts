@@ -32,7 +32,7 @@ Run a cluster
 keelson COMMAND --help explains a command. keelson help --all lists them all.
 `;
 
-/** The sections of `keelson help --all`. An entry stands for the command of that name and for its sub-commands. */
+/** The sections of `keelson help --all`. An entry stands for a command, and for its sub-commands that have no entry. */
 const sections: readonly (readonly [title: string, entries: readonly string[]])[] = [
   ["Diagnose and plan, on any Kubernetes cluster", ["why", "plan", "dashboard", "mcp"]],
   ["Read and undo changes", ["log", "show", "diff", "blame", "undo", "at", "events", "logs", "replay", "fork"]],
@@ -41,6 +41,7 @@ const sections: readonly (readonly [title: string, entries: readonly string[]])[
   ["Test an operator", ["envtest", "test-cluster", "chaos operator"]],
   ["Run a cluster on this machine", ["up", "down", "status", "start", "stop", "kill", "pause", "resume", "node"]],
   ["Run a cluster of several machines", ["init", "join", "leave", "reset", "upgrade", "reconfigure", "token"]],
+  ["Inject faults into a cluster", ["chaos"]],
   ["Back up and restore", ["backup", "restore"]],
   ["Manage images and credentials", ["image", "certs", "kubeconfig"]],
   ["Run other tools with the cluster's credentials", ["kubectl", "etcdctl", "crictl"]],
@@ -66,9 +67,12 @@ export function commandsUnder<Entry extends Listed>(words: string, commands: rea
 
 /** Returns the text of `keelson help --all`, in which every command has one line. */
 export function allCommands(commands: readonly Listed[]): string {
+  const named = new Set(sections.flatMap(([, entries]) => entries));
+  const membersOf = (entry: string): readonly Listed[] =>
+    commandsUnder(entry, commands).filter(({ name }) => name === entry || !named.has(name));
   const groups = sections.map(([title, entries]) => ({
     title,
-    members: entries.flatMap((entry) => commandsUnder(entry, commands).toSorted((a, b) => depthOf(a) - depthOf(b))),
+    members: entries.flatMap((entry) => membersOf(entry).toSorted((a, b) => depthOf(a) - depthOf(b))),
   }));
   const grouped = new Set(groups.flatMap(({ members }) => members));
   const others = { title: "Other", members: commands.filter((command) => !grouped.has(command)) };

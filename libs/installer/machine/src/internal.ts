@@ -5,4 +5,4 @@ export {
   controlPlaneProcesses,
   type ProcessSurvey,
 } from "./rollout/control-plane-processes.ts";
-export { type ElectedKind, electedKinds } from "./rollout/process-orders.ts";
+export { type ElectedKind, electedKinds, holdMsMax } from "./rollout/process-orders.ts";
