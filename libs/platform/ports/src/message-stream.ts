@@ -6,7 +6,8 @@ export type StreamMessage = {
   readonly id: string;
   readonly subject: string;
   readonly headers: Readonly<Record<string, string>>;
-  readonly data: Uint8Array;
+  /** It is sent as UTF-8. */
+  readonly data: string;
 };
 
 /** A stream that never had a message has the last sequence 0. */

@@ -1,7 +1,7 @@
 // A feed event as a NATS message: a CloudEvent 1.0 in structured JSON, whose `data` is the event. Two relays make the same
 // message of the same event at the same sequence.
 import { isJsonObject, parseExactJson, parseJson, textAt } from "@keelson/api";
-import { AppError, crc32c, decodeBase64Loose, emptyBytes, fnv32Text, text, utf8 } from "@keelson/base";
+import { AppError, decodeBase64Loose, emptyBytes, fnv32Text, text, utf8 } from "@keelson/base";
 import type { StreamMessage } from "@keelson/ports";
 import { parseCursor, type Position } from "../feed/cursor.ts";
 import type { EventHead } from "../feed/follow.ts";
@@ -22,8 +22,7 @@ export function toStreamMessage(line: string, head: EventHead, placement: Placem
   const { subjectPrefix, sequence, resetSequence, payloadBytesMax } = placement;
   const { type, cursor, time, traceparent, ref } = head;
   // With the sequence in the ID, a snapshot that is repeated on purpose is not taken for a duplicate.
-  const identity = `${type} ${resetSequence} ${cursor}`;
-  const id = `${sequence}-${fnv32Text(identity).toString(16)}-${crc32c(utf8(identity)).toString(16)}`;
+  const id = `${sequence}-${head.revision}-${fnv32Text(cursor, fnv32Text(type, resetSequence))}`;
   const attributes = JSON.stringify({
     specversion: "1.0",
     id,
@@ -39,11 +38,16 @@ export function toStreamMessage(line: string, head: EventHead, placement: Placem
   const subject = [subjectPrefix, ...subjectTokens(head), type].join(".");
   const headers = { "Content-Type": "application/cloudevents+json", ...(traceparent !== undefined && { traceparent }) };
   for (const event of shorterForms(line, head)) {
-    const data = utf8(`${attributes.slice(0, -1)},"data":${event}}`);
-    if (data.length + headerBytesMax <= payloadBytesMax) return { sequence, id, subject, headers, data };
+    const data = `${attributes.slice(0, -1)},"data":${event}}`;
+    if (fitsBytes(data, payloadBytesMax - headerBytesMax)) return { sequence, id, subject, headers, data };
   }
   const message = `an event of revision ${head.revision} exceeds NATS' max_payload even without its values: raise that limit`;
   throw new AppError("feed.rejected", message);
+}
+
+/** No UTF-16 unit takes more than three bytes, so most messages need not be encoded to be measured. */
+function fitsBytes(json: string, bytesMax: number): boolean {
+  return json.length * 3 <= bytesMax || utf8(json).length <= bytesMax;
 }
 
 function* shorterForms(line: string, head: EventHead): Generator<string> {
@@ -67,6 +71,7 @@ function subjectTokens({ ref, key, keyBase64 }: EventHead): readonly string[] {
 
 /** Percent-encodes a name, including the dot and the wildcards, which have a meaning in a subject. */
 function subjectToken(name: string): string {
+  if (/^[\w-]+$/.test(name)) return name;
   return encodeURIComponent(name).replaceAll(".", "%2E").replaceAll("*", "%2A");
 }
 

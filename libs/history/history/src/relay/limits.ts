@@ -2,7 +2,7 @@
 
 /** The relay stops reading its feed while this much is unacknowledged, so a backlog costs it no memory. */
 export const unackedMessagesMax = 512;
-export const unackedBytesMax = 1024 * 1024;
+export const unackedCharactersMax = 1024 * 1024;
 
 /** The part of NATS' `max_payload` that is left for headers. */
 export const headerBytesMax = 1024;

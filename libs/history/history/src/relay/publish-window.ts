@@ -7,13 +7,13 @@
 // So a message whose predecessor is unacknowledged also names that predecessor's ID. Other messages do not, because a
 // NATS server that has restarted may have forgotten the ID.
 import type { MessageStream, StreamMessage } from "@keelson/ports";
-import { unackedBytesMax, unackedMessagesMax } from "./limits.ts";
+import { unackedCharactersMax, unackedMessagesMax } from "./limits.ts";
 
 export class PublishWindow {
   readonly #stream: MessageStream;
   readonly #onFailure: () => void;
   #messages = 0;
-  #bytes = 0;
+  #characters = 0;
   #lastId = "";
   #failure: { readonly error: unknown } | undefined;
   #wake: (() => void) | undefined;
@@ -24,7 +24,7 @@ export class PublishWindow {
   }
 
   get isFull(): boolean {
-    return this.#messages >= unackedMessagesMax || this.#bytes >= unackedBytesMax;
+    return this.#messages >= unackedMessagesMax || this.#characters >= unackedCharactersMax;
   }
 
   /** Throws the error of an earlier message, after which nothing more may be sent. */
@@ -34,11 +34,11 @@ export class PublishWindow {
     const stored = this.#stream.append(message, this.#messages > 0 ? this.#lastId : undefined);
     this.#lastId = message.id;
     this.#messages++;
-    this.#bytes += length;
+    this.#characters += length;
     stored.then(
       () => {
         this.#messages--;
-        this.#bytes -= length;
+        this.#characters -= length;
         onStored();
         this.#wake?.();
       },
@@ -50,9 +50,9 @@ export class PublishWindow {
     );
   }
 
-  /** Resolves when the window is no longer full. Rejects if a message has failed. */
+  /** Resolves when the window is half empty, so that the next messages share a write. Rejects if a message has failed. */
   room(): Promise<void> {
-    return this.#until(() => !this.isFull);
+    return this.#until(() => this.#messages <= unackedMessagesMax / 2 && this.#characters <= unackedCharactersMax / 2);
   }
 
   /** Resolves when every message is stored. Rejects if one has failed. */

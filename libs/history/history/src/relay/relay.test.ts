@@ -32,7 +32,7 @@ class World {
   }
 
   get events(): Stored[] {
-    return this.messages.map(({ data }) => (JSON.parse(text(data)) as { data: Stored }).data);
+    return this.messages.map(({ data }) => (JSON.parse(data) as { data: Stored }).data);
   }
 
   startRelay(selection = "1"): () => void {
@@ -90,7 +90,7 @@ class World {
       messages.push(message);
       mayLose();
     };
-    const get = async (sequence: number) => messages[sequence - 1]?.data;
+    const get = async (sequence: number) => utf8(messages[sequence - 1]?.data ?? "");
     return { payloadBytesMax: Infinity, ensure: extent, extent, get, append, close: async () => undefined };
   }
 }

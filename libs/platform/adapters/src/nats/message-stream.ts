@@ -93,7 +93,7 @@ class NatsMessageStream implements MessageStream {
     all.append("Nats-Msg-Id", id);
     all.append("Nats-Expected-Last-Sequence", String(sequence - 1));
     if (previousId !== undefined) all.append("Nats-Expected-Last-Msg-Id", previousId);
-    const answer = await this.#request(client, subject, data, all);
+    const answer = await this.#request(client, subject, Buffer.from(data), all);
     const code = errorCodeIn(answer);
     const isFenced = code === errorCodes.wrongLastId || code === errorCodes.wrongLastSequence;
     if (isFenced || succeeded(answer, "store a message")["seq"] !== sequence)
