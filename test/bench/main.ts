@@ -4,6 +4,7 @@ import { cluster } from "./cluster.ts";
 import { dashboard } from "./dashboard.ts";
 import { dns } from "./dns.ts";
 import { envtest } from "./envtest.ts";
+import { feed } from "./feed.ts";
 import { footprint } from "./footprint.ts";
 import { history } from "./history.ts";
 import { kubelets } from "./kubelets.ts";
@@ -35,6 +36,7 @@ const benches: Readonly<
   dashboard: { what: "100,000 pods in a browser: first page, scrolling, filtering, what is sent", run: dashboard },
   dns: { what: "cluster DNS: responses per second, and CPU time per response", run: dns },
   envtest: { what: "the start of envtest beside upstream's programs, and the reset of a test cluster", run: envtest },
+  feed: { what: "the change feed and its relay: delay to a consumer, catching up, memory", run: feed },
   footprint: { what: "time from `up` to Ready nodes; memory and idle CPU of every process", run: footprint },
   history: {
     what: "a month of 100 nodes: its archive, its index, and log, blame and why at its far end",

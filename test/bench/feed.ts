@@ -1,0 +1,167 @@
+// Benchmarks the change feed on a local cluster with `keelson relay up`: the delay from a write to a JetStream consumer and
+// to `follow()`, how fast each catches up with a backlog, and the relay's memory meanwhile.
+import { readFileSync } from "node:fs";
+import { cpus } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { connect as connectToNats, type NatsConnection } from "nats";
+import { type FeedEvent, follow } from "../../services/cli/src/feed/mod.ts";
+import { eventually, keelson, type LocalCluster, startLocalCluster } from "../e2e/local-cluster.ts";
+import { cpuSeconds } from "../harness/process-usage.ts";
+import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";
+
+const options = {
+  /** Writes per second while the delay is measured. */
+  rate: { type: "string", default: "300" },
+  seconds: { type: "string", default: "20" },
+  /** Changes that are made while the relay is stopped. */
+  backlog: { type: "string", default: "50000" },
+  members: { type: "string", default: "3" },
+} as const;
+
+const shape = [
+  "--runtime=hollow",
+  "--nodes=0",
+  "--nats-servers=1",
+  "--apiservers=1",
+  "--schedulers=1",
+  "--controller-managers=1",
+];
+const maps = "/api/v1/namespaces/default/configmaps";
+const objects = 500;
+const padding = "x".repeat(600);
+const backlogWriters = 32;
+const limitMs = 300_000;
+
+type Bench = { readonly cluster: LocalCluster; readonly api: ApiClient; readonly nats: NatsConnection };
+type Write = { readonly revision: number; readonly sentMs: number; readonly answeredMs: number };
+type Load = { readonly rate: number; readonly seconds: number };
+
+export async function feed(args: readonly string[]): Promise<void> {
+  const { values } = parseArgs({ args: [...args], options });
+  await using cleanup = new AsyncDisposableStack();
+  const cluster = await startLocalCluster(["--port-base=25800", `--store-members=${values.members}`, ...shape]);
+  cleanup.defer(() => cluster.remove());
+  const api = connect(cluster.report.apiservers[0] ?? "", adminKeys(cluster.dataDir));
+  cleanup.defer(api.close);
+  for (let i = 0; i < objects; i++) await api.ask("POST", maps, { metadata: { name: `map-${i}` } });
+  const url = new URL(await control(cluster, "relay", "up", "--kinds=configmaps"));
+  const nats = await connectToNats({ servers: url.host, user: url.username, pass: url.password });
+  cleanup.defer(() => nats.close());
+  print(`updates of ${objects} ConfigMaps of 1 KB, ${values.members} store members, ${cpus().length} cores`);
+  // The backlog comes first, because it also warms up every process.
+  await measureCatchUp({ cluster, api, nats }, Number(values.backlog));
+  await measureDelays({ cluster, api, nats }, { rate: Number(values.rate), seconds: Number(values.seconds) });
+}
+
+async function measureCatchUp({ cluster, api, nats }: Bench, backlog: number): Promise<void> {
+  const { streams } = await nats.jetstreamManager();
+  const stored = async (): Promise<number> => (await streams.info("KEELSON")).state.last_seq;
+  const synced = await eventually("the snapshot", () =>
+    streams.getMessage("KEELSON", { last_by_subj: "keelson.control.synced" }),
+  );
+  await control(cluster, "stop", "relay");
+  let written = 0;
+  const writer = async (): Promise<void> => {
+    while (written < backlog) await update(api, written++);
+  };
+  await Promise.all(Array.from({ length: backlogWriters }, writer));
+
+  const before = await stored();
+  const servers = (await cluster.status()).processes.filter(({ kind }) =>
+    /^(?:store|apiserver|relay-nats)$/.test(kind),
+  );
+  const cpuBefore = new Map(servers.map(({ name, pid = 0 }) => [name, cpuSeconds(pid)]));
+  await control(cluster, "start", "relay");
+  await eventually("the relay to catch up", async () => (await stored()) >= before + backlog, limitMs);
+  const storedAtMs = async (seq: number) => (await streams.getMessage("KEELSON", { seq })).time.getTime();
+  const relayMs = (await storedAtMs(before + backlog)) - (await storedAtMs(before + 1));
+  const relay = await cluster.process("relay");
+  const peakMb = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${relay.pid}/status`, "utf8"))?.[1]) / 1024;
+  print(
+    `the relay catches up with ${backlog} changes: ${perSecond(backlog, relayMs)}, peak memory ${peakMb.toFixed(0)} MB`,
+  );
+  for (const { name, pid = 0 } of [...servers, relay]) {
+    const microseconds = ((cpuSeconds(pid) - (cpuBefore.get(name) ?? 0)) * 1e6) / backlog;
+    print(`  ${name.padEnd(12)} ${microseconds.toFixed(0)} µs of CPU time per change`);
+  }
+
+  const { cursor } = synced.json<{ data: FeedEvent }>().data;
+  const startedMs = performance.now();
+  let followed = 0;
+  for await (const { type } of followMaps(cluster, cursor)) if (type === "update" && ++followed === backlog) break;
+  print(`follow() catches up: ${perSecond(backlog, performance.now() - startedMs)}`);
+}
+
+/** One consumer runs at a time. */
+async function measureDelays({ cluster, api, nats }: Bench, load: Load): Promise<void> {
+  const { state } = await (await nats.jetstreamManager()).streams.info("KEELSON");
+  const consumer = await nats.jetstream().consumers.get("KEELSON", { opt_start_seq: state.last_seq + 1 });
+  async function* relayed(): AsyncGenerator<FeedEvent> {
+    for await (const message of await consumer.consume()) yield message.json<{ data: FeedEvent }>().data;
+  }
+  await measureDelay("a JetStream consumer", relayed(), { api, ...load });
+  await control(cluster, "stop", "relay");
+  const followed = followMaps(cluster, undefined);
+  while ((await followed.next()).value?.type !== "synced");
+  await measureDelay("follow()", followed, { api, ...load });
+}
+
+/** A write commits between its request and its response, so the delay from the commit lies between the two figures. */
+async function measureDelay(
+  consumer: string,
+  events: AsyncIterable<FeedEvent>,
+  load: Load & Pick<Bench, "api">,
+): Promise<void> {
+  const count = load.rate * load.seconds;
+  const arrivals = new Map<number, number>();
+  const reading = (async () => {
+    for await (const { type, revision } of events)
+      if (type === "update" && arrivals.set(revision, performance.now()).size === count) break;
+  })();
+  const pending: Promise<Write>[] = [];
+  for (const startedMs = performance.now(); pending.length < count; await sleep(1))
+    while (pending.length < Math.min(count, ((performance.now() - startedMs) * load.rate) / 1_000))
+      pending.push(update(load.api, pending.length));
+  const writes = await Promise.all(pending);
+  await Promise.race([reading, sleep(limitMs, undefined, { ref: false })]);
+  const since = (moment: "sentMs" | "answeredMs"): string => {
+    const delays = writes.map((one) => (arrivals.get(one.revision) ?? Infinity) - one[moment]).sort((a, b) => a - b);
+    return [50, 99].map((rank) => `p${rank} ${delays[Math.floor((count * rank) / 100)]?.toFixed(1)} ms`).join(", ");
+  };
+  print(`to ${consumer} at ${load.rate} writes a second`);
+  print(`  from the write's request:  ${since("sentMs")}\n  from the write's response: ${since("answeredMs")}`);
+}
+
+function followMaps({ report }: LocalCluster, cursor: string | undefined): AsyncGenerator<FeedEvent, void> {
+  return follow({ kubeconfig: report.kubeconfig, kinds: ["configmaps"], cursor, signal: AbortSignal.timeout(limitMs) });
+}
+
+async function update(api: ApiClient, index: number): Promise<Write> {
+  const name = `map-${index % objects}`;
+  const sentMs = performance.now();
+  const { status, body } = await api.ask("PUT", `${maps}/${name}`, {
+    metadata: { name },
+    data: { padding, at: String(sentMs) },
+  });
+  if (status !== 200) throw new Error(`a write failed: ${body.toString()}`);
+  return {
+    revision: Number(JSON.parse(body.toString()).metadata.resourceVersion),
+    sentMs,
+    answeredMs: performance.now(),
+  };
+}
+
+async function control({ dataDir }: LocalCluster, ...words: string[]): Promise<string> {
+  const { code, out, err } = await keelson(...words, `--data-dir=${dataDir}`);
+  if (code !== 0) throw new Error(err);
+  return out.trim();
+}
+
+function perSecond(count: number, ms: number): string {
+  return `${((count * 1_000) / ms).toFixed(0)} a second`;
+}
+
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
