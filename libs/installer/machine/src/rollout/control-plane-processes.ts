@@ -11,7 +11,7 @@ import { readCa, trustedCas } from "../pki/shared-keys.ts";
 import { isUnfinished, readOwnState } from "../rotation/shared-state.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
 import { fieldsOf } from "../status/machine-report.ts";
-import { tryClusterLock } from "../store/cluster-lock.ts";
+import { type ClusterLock, lockStoreAt, tryClusterLock } from "../store/cluster-lock.ts";
 import { listMembers } from "../store/membership.ts";
 import { type StoreAccess, storeAccess } from "../store/store-access.ts";
 import { callAgent, messageOfOrder, type Signer, textIn } from "./agent-client.ts";
@@ -72,6 +72,13 @@ export async function controlPlaneProcesses(files: MachineFiles): Promise<Contro
     const member = members.find(({ name }) => name === machine);
     await callMember(signer, must(member, "the process is from a survey"), path, message);
   };
+  let lock: ClusterLock | undefined;
+  const kill = async (target: ClusterProcess, holdMs?: number): Promise<void> => {
+    // A drill that was paused has lost its lock, and another command may have taken a member down since.
+    if (lock !== undefined && (await lock.check()) !== "held")
+      throw new AppError("machine.not-now", "the cluster lock is lost, so the request was not sent");
+    await order(target, paths.kill, { pid: target.pid, holdMs });
+  };
   return {
     kubeconfig: installerKubeconfig(files),
     survey: async () => {
@@ -81,14 +88,15 @@ export async function controlPlaneProcesses(files: MachineFiles): Promise<Contro
         problems: surveys.flatMap(({ problems }) => problems),
       };
     },
-    kill: (target) => order(target, paths.kill, { pid: target.pid }),
+    kill,
     killAndHold: async (target, holdMs) => {
-      await order(target, paths.kill, { pid: target.pid, holdMs });
+      await kill(target, holdMs);
       return () => order(target, paths.endHold, { name: target.name });
     },
     lock: async () => {
       if (isUnfinished(readOwnState(files))) throw new AppError("machine.not-now", "a CA rotation is unfinished");
-      const attempt = await tryClusterLock(store, `keelson chaos drill on ${settings.name} (process ${process.pid})`);
+      const holder = `keelson chaos drill on ${settings.name} (process ${process.pid})`;
+      const attempt = await tryClusterLock(lockStoreAt(store), holder);
       if (attempt.kind === "no-quorum") throw new AppError("machine.no-store", "the store has no quorum");
       if (attempt.kind === "held") throw new AppError("machine.not-now", `${attempt.holder} holds the cluster lock`);
       try {
@@ -96,7 +104,8 @@ export async function controlPlaneProcesses(files: MachineFiles): Promise<Contro
           throw new AppError("machine.not-now", "an upgrade or a reconfiguration of all machines is unfinished");
         // No machine joins or leaves while the lock is held, so this list stays current.
         members = await requireMembers(store);
-        return attempt.release;
+        lock = attempt;
+        return () => attempt.release();
       } catch (error) {
         await attempt.release();
         throw error;
