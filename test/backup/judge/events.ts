@@ -195,8 +195,6 @@ export const events: Readonly<Record<string, Event>> = {
     await world.settle();
     // A shipper learns of the loss only at its next round of maintenance.
     world.restorePoints.length = 0;
-    // The record of a jump went with the files, so nothing tells a time that the clock showed before it from a later one.
-    if (world.story.includes("the clock jumps")) world.moments.length = 0;
     await world.pass(400);
     if (world.notices.length === 0) world.find("an emptied location was begun again silently", "there is no notice");
   },

@@ -101,3 +101,26 @@ test("a shipper that joins a new timeline does not date its revisions by those o
   await cluster.work(1, second);
   expect(await revisionAt(cluster, beforeMs + hourMs / 2)).toBe(3);
 });
+
+test.each(["idle", "busy"])(
+  "a time that a clock showed twice stays a choice after the bucket of a store that is %s was emptied",
+  async (load) => {
+    const cluster = new TestCluster();
+    const { location, clock } = cluster;
+    const jumpMs = await jump(cluster, -5 * hourMs);
+    const machine = await cluster.started("b");
+    for (const kind of ["base", "meta", "log0", "log1", "log2"] as const)
+      for (const { file } of location.named(kind)) await location.remove(file);
+    if (load === "busy") await cluster.work(1, machine);
+    for (let hour = 0; hour < 5; hour++) {
+      await machine.maintenance.run();
+      await cluster.tick(machine);
+      await machine.maintenance.run();
+      clock.nowMs += hourMs;
+      await cluster.tick(machine);
+      await cluster.work(1, machine);
+    }
+    await expect(revisionAt(cluster, jumpMs - hourMs / 2)).rejects.toThrow(/the clock jumped/);
+    expect(await revisionAt(cluster, clock.wallMs() - hourMs / 2)).toBe(cluster.store.revision - 2);
+  },
+);

@@ -34,7 +34,7 @@ export type SegmentHeader = {
 /** How far a timeline had come. It has gone on if either number is higher now. */
 export type Progress = { readonly revision: number; readonly sequence: number };
 
-/** The shipper's wall clock went from `fromMs` to `toMs` when the store was at `revision`. */
+/** The shipper's wall clock went from `fromMs` to `toMs` when the store was at `revision`; 0: before the timeline. */
 export type ClockJump = { readonly revision: number; readonly fromMs: number; readonly toMs: number };
 
 /** What a timeline says about itself. Each meta file and base repeats it, except those of 0.5. */

@@ -4,11 +4,12 @@ import type { Clock } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import type { BackupManifest } from "../manifest.ts";
 import type { ClockJump, Meta, TimelineRecord } from "./headers.ts";
-import { clockJumpMs, clockJumpsMax, manifestEveryMs } from "./limits.ts";
+import { isSameJump, KnownJumps } from "./known-jumps.ts";
+import { clockJumpsMax, manifestEveryMs } from "./limits.ts";
 import { readTimeline } from "./lineage.ts";
 import { kindPrefix, withFile } from "./names.ts";
 import type { Repository } from "./repository.ts";
-import type { Position } from "./resume.ts";
+import type { Position, Resumption } from "./resume.ts";
 import type { StoreLog } from "./store-log.ts";
 import { timelineOf } from "./timelines.ts";
 
@@ -30,6 +31,7 @@ export type WrittenMeta = { readonly file: string; readonly meta: FullMeta; read
 
 export class MetaWriter {
   readonly #options: MetaWriterOptions;
+  readonly #knownJumps = new KnownJumps();
   #written: WrittenMeta | undefined;
   #manifestCheckedAtMs = -Infinity;
   #isStale = false;
@@ -53,6 +55,13 @@ export class MetaWriter {
   restart(replaces: TimelineRecord["replaces"]): void {
     this.#written = undefined;
     this.#replaces = replaces;
+  }
+
+  /** Makes the next meta file state the jumps whose record the location has lost. */
+  restoreJumps({ found, position, gapAfter }: Resumption): void {
+    const isContinued = position.timeMs > 0 || gapAfter !== undefined;
+    const lost = this.#knownJumps.reconcile(found, isContinued ? position : undefined);
+    this.#unwrittenJumps = withJumps(lost, this.#unwrittenJumps);
   }
 
   /** Makes `isDue` true. */
@@ -90,6 +99,7 @@ export class MetaWriter {
     let listed = withFile({ ...position, kind: "meta", ...range, ...name });
     while (taken.has(listed.file)) listed = withFile({ ...listed, timeMs: listed.timeMs + 1 });
     await repository.putMeta(listed, meta);
+    this.#knownJumps.add(position, meta.record.clockJumps);
     this.#isStale = false;
     this.#unwrittenJumps = this.#unwrittenJumps.filter((jump) => !jumps.includes(jump));
     this.#manifestCheckedAtMs = clock.monoMs();
@@ -139,10 +149,9 @@ function furthest(a: TimelineRecord["replaces"], b: TimelineRecord["replaces"]):
 
 /** Another shipper with the same clock, or an upload that seemed to fail, may have recorded a jump already. */
 function withJumps(recorded: readonly ClockJump[], added: readonly ClockJump[]): readonly ClockJump[] {
-  const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= clockJumpMs / 2;
-  const isNew = (jump: ClockJump): boolean =>
-    !recorded.some(({ fromMs, toMs }) => isNear(fromMs, jump.fromMs) && isNear(toMs, jump.toMs));
-  return [...recorded, ...added.filter(isNew)].slice(-clockJumpsMax);
+  const fresh = added.filter((jump) => !recorded.some((other) => isSameJump(other, jump)));
+  const earlier = fresh.filter(({ revision }) => revision === 0);
+  return [...earlier, ...recorded, ...fresh.filter(({ revision }) => revision > 0)].slice(-clockJumpsMax);
 }
 
 function authVersionOf(auth: storepb.AuthMeta | undefined): string {

@@ -178,14 +178,16 @@ export class Shipper {
     const wallMs = Math.floor(clock.wallMs());
     const isNewStart = resumption.position.timeMs === 0;
     const position = isNewStart ? { ...resumption.position, timeMs: wallMs } : resumption.position;
+    const hasSeenJump = this.metas.hasUnwrittenJump;
     this.metas.restart(replaces);
+    this.metas.restoreJumps(resumption);
     if (isNewStart) {
       this.#times.restart(wallMs);
       // No segment may follow a gap or begin a timeline before the meta file that says so.
       await this.#writeMeta(position, wallMs, gapAfter);
     } else {
       this.#times.resumed(position.revision, position.timeMs);
-      const hasGoneBack = wallMs < position.timeMs - clockJumpMs && !this.metas.hasUnwrittenJump;
+      const hasGoneBack = wallMs < position.timeMs - clockJumpMs && !hasSeenJump;
       if (hasGoneBack) this.metas.noteJump({ revision: position.revision, fromMs: position.timeMs, toMs: wallMs });
     }
     this.#announce(resumption);
