@@ -43,6 +43,8 @@ export class EventLog implements RevisionSource {
   #unsettledBytes = 0;
   /** A cache of the row that was read last. */
   #read: Segment | undefined;
+  /** The last result of `segmentStart`. */
+  #start: { readonly revision: number; readonly first: number } | undefined;
   readonly #large = new LargeSegments();
   /** The indexes of records, by where their bytes are. They go with the bytes, and never describe a rewritten record. */
   readonly #indexes = new WeakMap<ArrayBufferLike, Map<number, RecordIndex>>();
@@ -164,6 +166,17 @@ export class EventLog implements RevisionSource {
     const oldest = this.#cached[0]?.first ?? this.#writer.first ?? Number.POSITIVE_INFINITY;
     if (revision >= oldest) return this.#cachedFrom(revision);
     return this.#storedFrom(revision) ?? (oldest === Number.POSITIVE_INFINITY ? undefined : this.#cachedFrom(oldest));
+  }
+
+  /**
+   * The first revision of `segmentFrom(revision)`, or `revision` if there is none. A scan of the past asks this for each
+   * changed key, and reading that row each time would evict the one with the keys' events.
+   */
+  segmentStart(revision: number): number {
+    if (this.#start?.revision === revision) return this.#start.first;
+    const first = this.segmentFrom(revision)?.first ?? revision;
+    if (revision <= this.lastFinished) this.#start = { revision, first };
+    return first;
   }
 
   record(revision: number): RevisionRecord | undefined {

@@ -3,7 +3,7 @@
 // walking back from a later one (history-index.ts). While a transaction pauses between its steps, the tables have a part
 // of its changes and the log has their events, so the newest revision is read in the same way.
 import { assert, must } from "@keelson/base";
-import { modRevisionOf } from "./key-value-bytes.ts";
+import { createRevisionOf, modRevisionOf } from "./key-value-bytes.ts";
 import { decodeU64, historyKey } from "./row-keys.ts";
 import type { StoreParts } from "./store-parts.ts";
 
@@ -29,10 +29,11 @@ export function storedAt(view: PastView, key: Uint8Array): Uint8Array | undefine
 
 /**
  * The stored key-value of a key that has changed since the view's revision. It walks the key's chain backwards. Every
- * deletion has a row, so reaching the key's creation means it did not exist.
+ * deletion has a row, so none lies between the revision and the start of the walk: a key created since did not exist.
  */
 export function valueBefore(view: PastView, key: Uint8Array, current: Uint8Array | undefined): Uint8Array | undefined {
   let kv = nearestKnown(view, key, current);
+  if (kv !== undefined && createRevisionOf(kv) > view.revision) return undefined;
   for (let later = Number.POSITIVE_INFINITY; kv !== undefined;) {
     const changed = modRevisionOf(kv);
     if (changed <= view.revision) break;
@@ -57,7 +58,7 @@ export function valueBeforeDeletion(view: PastView, key: Uint8Array, deleted: nu
 /** The key's value before its first indexed change after the view's revision, or else its current value. */
 function nearestKnown(view: PastView, key: Uint8Array, current: Uint8Array | undefined): Uint8Array | undefined {
   const { tables, log, revision } = view;
-  const begin = log.segmentFrom(revision + 1)?.first ?? revision + 1;
+  const begin = log.segmentStart(revision + 1);
   for (const row of tables.history.range(historyKey(key, begin), historyKey(key, Number.MAX_SAFE_INTEGER))) {
     const change = log.firstChange(decodeU64(row.key, row.key.length - 8), key, revision);
     if (change !== undefined) return change.previous;

@@ -143,6 +143,11 @@ export function keyOf(kv: Uint8Array): Uint8Array {
   return kv.subarray(start, end);
 }
 
+/** The revision that created the key; 0 in a delete event. */
+export function createRevisionOf(kv: Uint8Array): number {
+  return numberField(kv, tagCreate);
+}
+
 /** mod_revision. */
 export function modRevisionOf(kv: Uint8Array): number {
   return numberField(kv, tagMod);
