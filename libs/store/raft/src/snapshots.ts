@@ -60,7 +60,10 @@ export function onSnapshotSent(core: Core, to: MemberId, delivered: boolean): vo
 export function wantedAfter(core: Core): number {
   let wanted = Number.POSITIVE_INFINITY;
   for (const [id, progress] of core.progress) {
-    if (id === core.id || core.now - progress.activeAtTick >= core.timing.electionTicks) continue;
+    // A snapshot that fills a slow link delays the heartbeats. If the follower is gone, the transfer fails.
+    const isReceiving = progress.state === "snapshot" && progress.deliveredAtTick === undefined;
+    const isActive = isReceiving || core.now - progress.activeAtTick < core.timing.electionTicks;
+    if (id === core.id || !isActive) continue;
     const has = progress.state === "snapshot" ? progress.snapshotIndex : progress.match;
     if (has + 1 >= core.log.firstIndex && has < core.log.lastIndex) wanted = Math.min(wanted, has);
   }

@@ -16,6 +16,8 @@ export interface ApplierParts {
   readonly position: () => Parameters<typeof readCommitted>[1];
   readonly onMembers: (members: readonly Member[]) => void;
   readonly onApplied: (last: Entry) => void;
+  /** Called when the committed entries up to this one have been read ahead of their turn. */
+  readonly onForeseen: (last: Entry) => void;
   /** Runs a later step, unless the member has ended. */
   readonly guarded: (step: () => void) => void;
 }
@@ -89,7 +91,7 @@ export class Applier {
    * already. Call it in each turn: the commit index moves also while the state machine waits for its disk.
    */
   answerAhead(): void {
-    const { options, raft, proposals, position } = this.#parts;
+    const { options, raft, proposals, position, onForeseen } = this.#parts;
     const { stateMachine } = options;
     if (!this.isBehind || stateMachine.foresee === undefined) return;
     const entries = raft.committedAfter(Math.max(this.#foreseen, stateMachine.appliedIndex));
@@ -98,7 +100,10 @@ export class Applier {
     this.#foreseen = last.index;
     const { committed, own } = readCommitted(entries, { ...position(), confIndex: last.index });
     const answered = new Set<number>(stateMachine.foresee(committed));
-    for (let i = 0; i < own.length; i += 2)
+    for (let i = 0; i < own.length; i += 2) {
       if (answered.has(own[i + 1] as number)) proposals.applied(own[i] as number, own[i + 1] as number);
+      else proposals.committed(own[i] as number);
+    }
+    onForeseen(last);
   }
 }

@@ -78,10 +78,15 @@ export const reconnectMinMs = 10;
 export const reconnectMaxMs = 250;
 /** Timeout of the probe that checks whether a peer's port accepts connections. */
 export const probeTimeoutMs = 200;
-/** Timeout for sending and installing one snapshot. */
-export const snapshotTimeoutMs = 600_000;
-/** A snapshot that makes no progress for this long is aborted, because it blocks appends from any other leader. */
-export const snapshotStallMs = 3_000;
+/** The sender of a snapshot gives up when the receiver takes nothing for this long. The whole transfer has no limit. */
+export const snapshotSendStallMs = 600_000;
+/** The receiver gives up when nothing arrives for this long, or for the shorter time if the snapshot is superseded. */
+export const snapshotStallMs = 30_000;
+export const supersededSnapshotStallMs = 3_000;
+/** The largest message of a snapshot. The receiver sees progress only in whole messages. */
+export const snapshotMessageBytes = 32 << 10;
+/** The bytes of a snapshot after which its sender asks for a sign of life (send-snapshot.ts). */
+export const snapshotProbeBytes = 128 << 10;
 /** Larger terms, indexes and rounds from peers are malformed. No cluster gets there, and arithmetic stays exact. */
 export const positionMax = 2 ** 48;
 /** Largest peer frame: an append message of the core plus one entry of any size that the store accepts. */

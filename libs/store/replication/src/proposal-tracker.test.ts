@@ -33,9 +33,9 @@ describe("a proposal", () => {
     const { tracker: t, handOut } = tracker();
     expect(handOut(3, 2n)).toEqual([1]);
     expect(handOut(4, 1n)).toEqual([]);
-    t.termApplied(3, 10);
+    t.termCommitted(3, 10);
     expect(handOut(4, 1n)).toEqual([]);
-    t.termApplied(4, 10);
+    t.termCommitted(4, 10);
     expect(handOut(4, 1n)).toEqual([1]);
   });
 
@@ -54,7 +54,7 @@ describe("a proposal", () => {
   test("is not taken back by a late answer about an earlier term", () => {
     const { tracker: t, handOut } = tracker();
     handOut(3, 2n);
-    t.termApplied(4, 0);
+    t.termCommitted(4, 0);
     handOut(5, 2n);
     t.answered({ from: 2n, term: 3 }, { sequence: 1, outcome: "not-leader", why: "" }, 0);
     expect(handOut(6, 1n)).toEqual([]);

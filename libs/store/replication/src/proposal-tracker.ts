@@ -1,7 +1,7 @@
 // Tracks this member's proposals from `propose` until their entries are applied locally, across leader changes:
 //   1. A proposal is sent to the leader of term T, which accepts it only while it leads T.
-//   2. If an entry of a later term is applied and the proposal was not, it can never commit: it is not before that
-//      entry, and no entry of term T can follow it. So it is sent again.
+//   2. If an entry of a later term is committed and the proposal is not before it, it can never commit,
+//      because no entry of term T can follow that one. So it is sent again.
 //   3. Within T it may be sent twice, after a reconnect. The leader deduplicates it (proposal-intake.ts).
 // A proposal is therefore applied at most once, and a leader failure costs latency, not an error.
 import { AppError, InFlightMap, logIndex, type LogIndex } from "@keelson/base";
@@ -15,6 +15,8 @@ interface Pending extends ForwardedProposal {
   readonly deadlineMs: number;
   /** When it began to wait for a leader to accept it. */
   waitingSinceMs: number;
+  /** Whether its entry is known to be committed, and only waits to be applied. */
+  isCommitted: boolean;
   /** The term and leader that it was sent to. Undefined when it is certainly in no log. */
   handed: { readonly term: number; readonly to: MemberId; attempts: number; accepted: boolean } | undefined;
 }
@@ -72,6 +74,7 @@ export class ProposalTracker {
       deadlineMs,
       waitingSinceMs: nowMs,
       handed: undefined,
+      isCommitted: false,
     });
     this.#waiting.push(sequence);
   }
@@ -141,9 +144,19 @@ export class ProposalTracker {
     this.#settle(sequence)?.waiter.applied(logIndex(index));
   }
 
-  /** An entry of `term` was applied. Proposals sent in earlier terms that are still pending can never commit. */
-  termApplied(term: number, nowMs: number): void {
+  /** The entry of a proposal of this process is committed, behind one that takes long to apply. */
+  committed(sequence: number): void {
+    const pending = this.#pending.get(sequence);
+    if (pending !== undefined) pending.isCommitted = true;
+  }
+
+  /**
+   * An entry of `term` is committed, and every proposal before it was reported as applied or committed. The others that
+   * were sent in earlier terms can never commit.
+   */
+  termCommitted(term: number, nowMs: number): void {
     for (const pending of this.#pending.values()) {
+      if (pending.isCommitted) continue;
       if (pending.handed !== undefined && pending.handed.term < term) this.#waitAgain(pending, nowMs);
     }
     this.#waiting.sort((a, b) => a - b);

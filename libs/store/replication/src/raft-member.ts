@@ -48,7 +48,10 @@ export class RaftMember {
   #members: readonly Member[];
   /** Membership entries up to this index are already in `#members`. */
   #confIndex: number;
-  #appliedTerm: number;
+  /** The term of the last committed entry that the proposals were compared with. */
+  #committedTerm: number;
+  /** Counts the snapshots that leaders have begun to send. */
+  #snapshotOffers = 0;
   #scheduled = false;
   #ended = false;
   #reported: { role: string; leader: MemberId | undefined; term: number; members: readonly Member[] } | undefined;
@@ -64,12 +67,13 @@ export class RaftMember {
     this.#cachedStatus = parts.raft.view();
     this.#members = parts.members;
     this.#confIndex = parts.confIndex;
-    this.#appliedTerm = parts.raft.termAt(parts.raft.view().applied) ?? 0;
+    this.#committedTerm = parts.raft.termAt(parts.raft.view().applied) ?? 0;
     this.applier = new Applier({
       ...parts,
       position: () => ({ mark: this.#mark, members: this.#members, confIndex: this.#confIndex }),
       onMembers: (members) => this.#adoptMembers(members),
       onApplied: (last) => this.#applied(last),
+      onForeseen: (last) => this.#foreseen(last),
       guarded: (step) => this.#unlessEnded(step),
     });
   }
@@ -170,6 +174,8 @@ export class RaftMember {
     const { stateMachine, wal, clock } = { ...this.#parts, ...this.#parts.options };
     // The two would write to the same state. The leader tries again.
     if (this.applier.isBehind) throw new AppError("raft.overloaded", "entries are being applied", { retryable: true });
+    const offer = ++this.#snapshotOffers;
+    const isSuperseded = (): boolean => offer < this.#snapshotOffers || raft.view().term > header.leaderTerm;
     const accepted = raft.offerImage(from, header.leaderTerm, {
       index: header.index,
       term: header.term,
@@ -183,7 +189,7 @@ export class RaftMember {
       const intent: WalRecord = { kind: "restoring", index: header.index, term: header.term, data };
       await new Promise<void>((resolve) => wal.append([intent], resolve));
       const position = { index: logIndex(header.index), term: toTerm(header.term) };
-      await stateMachine.installSnapshot(position, withStallTimeout(chunks, clock));
+      await stateMachine.installSnapshot(position, withStallTimeout(chunks, { clock, isSuperseded }));
     } catch (error) {
       raft.imageFailed();
       this.wake();
@@ -191,7 +197,7 @@ export class RaftMember {
     }
     this.#adoptMembers(header.members);
     this.#confIndex = header.index;
-    this.#appliedTerm = header.term;
+    this.#committedTerm = header.term;
     raft.imageInstalled();
     this.#parts.proposals.imageInstalled();
     this.onApplied(header.index);
@@ -247,12 +253,21 @@ export class RaftMember {
   }
 
   #applied(last: Entry): void {
-    if (last.term > this.#appliedTerm) {
-      this.#appliedTerm = last.term;
-      this.#parts.proposals.termApplied(last.term, this.#now());
-    }
+    this.#resendLostProposals(last);
     this.onApplied(last.index);
     this.wake();
+  }
+
+  /** A lease renewal that was lost with its leader must not wait until a large entry has been applied. */
+  #foreseen(last: Entry): void {
+    this.#resendLostProposals(last);
+    this.wake();
+  }
+
+  #resendLostProposals({ term }: Entry): void {
+    if (term <= this.#committedTerm) return;
+    this.#committedTerm = term;
+    this.#parts.proposals.termCommitted(term, this.#now());
   }
 
   #adoptMembers(members: readonly Member[]): void {
@@ -387,6 +402,8 @@ export class RaftMember {
         await transport.sendSnapshot(to, header, snapshot.chunks);
         this.raft.snapshotSent(to, true);
       } catch (error) {
+        // A snapshot holds back the sweep until it is closed, even if the transport never began to read it.
+        void snapshot.chunks[Symbol.asyncIterator]().return?.();
         telemetry.logger.log("warn", "failed to send a snapshot", { to: to.toString(16), error: String(error) });
         clock.after(snapshotRetryMs, () => {
           this.raft.snapshotSent(to, false);

@@ -26,7 +26,7 @@ import { PeerBytes, sizedExchange, type SizedFrame } from "./counted-frames.ts";
 import type { MemberId } from "./member.ts";
 import { describeCluster } from "./describe-cluster.ts";
 import { checkPositions, decodeConf, decodeMembers, decodePeerMessage, encodeConf } from "./raft-codec.ts";
-import { describeTimeoutMs, frameBytesMax, snapshotTimeoutMs } from "./limits.ts";
+import { describeTimeoutMs, frameBytesMax } from "./limits.ts";
 import { GuestLinks, usableUrls } from "./guest-links.ts";
 import { PeerLink } from "./peer-link.ts";
 import type {
@@ -37,6 +37,7 @@ import type {
   PeerMessage,
   PeerTransport,
 } from "./peer-transport.ts";
+import { sendSnapshot } from "./send-snapshot.ts";
 import type { SnapshotHeader } from "./snapshot-header.ts";
 
 export interface RpcPeerTransportOptions {
@@ -171,22 +172,10 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     if (link === undefined) throw new AppError("raft.unreachable", "the peer is not a member", { retryable: true });
     const channel = link.connect();
     try {
-      const stream = channel.stream(raftpb.Transport.Install, { timeoutMs: snapshotTimeoutMs });
       const { confState, members, leaderTerm, index, term } = header;
       const { clusterId, memberId } = identity;
-      stream.send({
-        head: { clusterId, from: memberId, to, leaderTerm, index, term, conf: encodeConf(confState), members },
-      });
-      let isOver = false;
-      const confirmed = isConfirmed(stream.responses).finally(() => (isOver = true));
-      confirmed.catch(() => undefined); // awaited below
-      for await (const chunk of chunks) {
-        if (isOver) break; // a finished call has no backpressure, so the whole snapshot would be read for nothing
-        if (!stream.send({ chunk })) await stream.drained();
-      }
-      stream.end();
-      if (!(await confirmed))
-        throw new AppError("raft.unreachable", "the peer did not confirm the snapshot", { retryable: true });
+      const head = { clusterId, from: memberId, to, leaderTerm, index, term, conf: encodeConf(confState), members };
+      await sendSnapshot(channel, { head, chunks, scope: this.#options.scope });
     } finally {
       channel.close();
     }
@@ -319,11 +308,6 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
       throw new AppError("raft.stopped", "the transport has not started");
     return { identity, handler };
   }
-}
-
-async function isConfirmed(receipts: AsyncIterable<raftpb.ImageReceipt>): Promise<boolean> {
-  for await (const _receipt of receipts) return true;
-  return false;
 }
 
 /** Throws RpcError for an invalid header. */
