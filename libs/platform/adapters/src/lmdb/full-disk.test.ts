@@ -1,6 +1,6 @@
 // Proves that changes which do not fit on the disk stay readable, are committed once they fit, and never stop a close.
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { utf8 } from "@keelson/base";
@@ -66,4 +66,25 @@ test.skipIf(!mayMount)("a disk that fills after the check, or during the commit,
   const rows = [...reopened.table("t").range(utf8(""), undefined)];
   expect(rows.map((row) => Buffer.compare(row.value, value))).toEqual([0, 0]);
   await reopened.close();
+});
+
+test("a writer that heeds the pressure deletes rows with far less room than one commit of them needs", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "full-disk-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const fileBytes = (): number => statSync(join(directory, "data.mdb")).size;
+  const keys = Array.from({ length: 4_000 }, (_, i) => utf8(String(i).padStart(4, "0")));
+  const filled = openLmdbStorage({ directory });
+  for (const key of keys) filled.write(() => filled.table("t").put(key, new Uint8Array(1_500)));
+  await filled.close();
+
+  const diskBytes = fileBytes() + 6_000_000;
+  const storage = openLmdbStorage({ directory, freeDiskBytes: () => diskBytes - fileBytes() });
+  const table = storage.table("t");
+  for (const key of keys) {
+    if (storage.pressure !== "low") await storage.flush();
+    storage.write(() => table.delete(key));
+  }
+  await storage.flush();
+  expect(storage.size().usedBytes).toBeLessThan(100_000);
+  await storage.close();
 });

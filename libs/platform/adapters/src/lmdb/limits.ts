@@ -17,7 +17,7 @@ export const commitChangesMax = 30_000;
 export const burstChangesMin = 1_000;
 export const calmMs = 200;
 /** Bytes of changes that trigger a commit. Under load, a member holds about four times this, garbage included. */
-export const commitBytesMax = 8 * 1024 * 1024;
+export const commitBytesMax = 2 * 1024 * 1024;
 
 /** Uncommitted bytes at which the storage fails, because the disk cannot keep up. */
 export const backlogBytesMax = 512 * 1024 * 1024;
@@ -51,6 +51,8 @@ export const copyBytesMax = 2 * 1024 * 1024;
 /** A commit needs this much free disk space beyond its own estimate, and is tried again after this delay without it. */
 export const commitSpareBytes = 1024 * 1024;
 export const diskFullRetryMs = 500;
+/** A smaller file is extended with zeros, so that a member with little data need not load the addon for fallocate. */
+export const fallocateBytesMin = 8 * 1024 * 1024;
 /**
  * The file's reserve is written from a buffer of this size, many times in one call. Each call takes a turn of the event
  * loop, so with small ones a busy member would take in changes faster than it makes room for them.
@@ -61,3 +63,11 @@ export const reserveWriteBytesMax = 128 * 1024 * 1024;
 export const reserveFactor = 1.25;
 /** What a changed row may add to the file besides its own bytes: a copy of its page and of a branch page. */
 export const rowPagesBytes = 8 * 1024;
+/** A smaller value may take twice its bytes, in half-filled pages. A larger one wastes only a part of its last page. */
+export const denseValueBytesMin = 1024 * 1024;
+/**
+ * A commit begins when it may need the first share of the disk's room, and writers wait at the second. So the changes that
+ * collect during one commit still fit after it.
+ */
+export const commitRoomShare = 0.25;
+export const criticalRoomShare = 0.5;

@@ -18,10 +18,12 @@ import {
   commitBytesMax,
   commitChangesMax,
   commitDelayMs,
+  commitRoomShare,
   commitRowsMax,
   commitSpareBytes,
   copyBytesMax,
   criticalPressureBytes,
+  criticalRoomShare,
   defragmentBacklogBytesMax,
   defragmentBacklogRowsMax,
   diskFullRetryMs,
@@ -56,9 +58,11 @@ class LmdbStorage implements OrderedStorage {
   readonly #onCommit: (seconds: number) => void;
   readonly #freeDiskBytes: () => number;
   #isFull = false;
+  /** By how much the database could grow when the last commit ended. */
+  #roomBytes: number;
   readonly #tables = new Map<string, LmdbTable>();
   #deferred: DeferredChanges | undefined;
-  readonly #open: OpenChanges = { writing: false, count: 0, rows: 0, bytes: 0 };
+  readonly #open: OpenChanges = { writing: false, count: 0, rows: 0, bytes: 0, denseBytes: 0 };
   #sealedBytes = 0;
   /** Kept until the file or the set of tables changes, since reading them takes a call for each table. */
   #committedSizes: Sizes | undefined;
@@ -80,6 +84,7 @@ class LmdbStorage implements OrderedStorage {
     this.#directory = directory;
     this.#root = openRoot(directory);
     this.#reserve = new FileReserve(directory);
+    this.#roomBytes = this.#measureRoom();
   }
 
   get isFull(): boolean {
@@ -91,6 +96,7 @@ class LmdbStorage implements OrderedStorage {
     if (this.#waiting >= criticalPressureBytes) return "critical";
     // No commit is to be expected soon in these states, so waiting for one would stop the member for no gain.
     if (this.#isFull || this.#isDefragmenting) return "low";
+    if (this.#needsRoom(criticalRoomShare)) return "critical";
     return this.#open.rows >= highPressureRows || this.#waiting >= highPressureBytes ? "high" : "low";
   }
 
@@ -191,7 +197,9 @@ class LmdbStorage implements OrderedStorage {
   #schedule(): void {
     if (this.#commit !== undefined || !this.#written || this.#failure !== undefined || this.#closed) return;
     if (this.#isFull) return; // the retry is scheduled
-    if (this.#waiting >= commitBytesMax || this.#open.rows >= commitRowsMax || this.#open.count >= commitChangesMax) {
+    const isLarge =
+      this.#waiting >= commitBytesMax || this.#open.rows >= commitRowsMax || this.#open.count >= commitChangesMax;
+    if (isLarge || this.#needsRoom(commitRoomShare)) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
       this.#beginCommit();
@@ -222,6 +230,7 @@ class LmdbStorage implements OrderedStorage {
 
   /** Hands the layers, with the deferred changes, to lmdb, or postpones that while the disk is full. */
   async #commitIfItFits(): Promise<void> {
+    const fileBytesBefore = this.#reserve.fileBytes;
     try {
       // Writes continue while the file is extended, so the need is determined again afterwards.
       for (let needed = this.#settle(); this.#reservedBytes < needed; needed = this.#settle()) {
@@ -234,11 +243,12 @@ class LmdbStorage implements OrderedStorage {
     for (const table of this.#tables.values()) table.seal();
     this.#sealedBytes = this.#open.bytes;
     this.#open.bytes = 0;
+    this.#open.denseBytes = 0;
     this.#open.count = 0;
     this.#open.rows = 0;
     this.#written = false;
     this.#announceCommit();
-    await this.#committed();
+    await this.#committed(fileBytesBefore);
   }
 
   /** Writes the deferred changes, and returns how much a commit could then add to the file. */
@@ -247,7 +257,20 @@ class LmdbStorage implements OrderedStorage {
     if (deferred !== undefined) this.#attempt(() => deferred.settle());
     // Pages are copied on write, and a commit copies each page of the file at most once.
     const copiedBytes = Math.min(this.#open.rows * rowPagesBytes, this.size().totalBytes);
-    return copiedBytes + 2 * this.#open.bytes + commitSpareBytes;
+    return copiedBytes + 2 * this.#open.bytes - this.#open.denseBytes + commitSpareBytes;
+  }
+
+  /**
+   * Whether the uncommitted changes may need more than this share of the room. A commit cannot be divided, so one that
+   * has outgrown the disk blocks all later ones, including those that would free space.
+   */
+  #needsRoom(share: number): boolean {
+    if (!this.#written && !this.#open.writing) return false;
+    return this.#open.rows * rowPagesBytes + 2 * this.#waiting > share * this.#roomBytes;
+  }
+
+  #measureRoom(): number {
+    return Math.max(0, this.#reservedBytes + this.#freeDiskBytes() - commitSpareBytes);
   }
 
   get #reservedBytes(): number {
@@ -284,7 +307,7 @@ class LmdbStorage implements OrderedStorage {
     this.#nextCommit.resolve();
   }
 
-  async #committed(): Promise<void> {
+  async #committed(fileBytesBefore: number): Promise<void> {
     const since = performance.now();
     const defragmentation = this.#defragmentation;
     this.#defragmentation = undefined;
@@ -297,9 +320,13 @@ class LmdbStorage implements OrderedStorage {
       for (const table of this.#tables.values()) table.committed();
       this.#sealedBytes = 0;
       this.#committedSizes = undefined;
+      // The WAL needs the last of the disk too, so the file does not keep what this commit took of it in vain.
+      if (this.#reservedBytes > this.#freeDiskBytes())
+        this.#reserve.shrinkTo(Math.max(fileBytesBefore, this.size().totalBytes + commitSpareBytes));
       this.#isDefragmenting = defragmentation !== undefined;
       defragmentation?.resolve(await this.#moveToCompactCopy());
       this.#isDefragmenting = false;
+      this.#roomBytes = this.#measureRoom();
     } catch (error) {
       this.#fail(`lmdb: ${await reasonOf(error)}`, error);
       defragmentation?.resolve(this.#failure);

@@ -6,7 +6,7 @@ import { assert, compareBytes, equalBytes } from "@keelson/base";
 import type { OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
 import { type Change, ChangeLayer, deleted } from "./change-layer.ts";
 import { hashOf } from "./key-numbers.ts";
-import { keyBytesMax } from "./limits.ts";
+import { denseValueBytesMin, keyBytesMax } from "./limits.ts";
 import { mergeChanges, presentEntries } from "./merged-range.ts";
 import { viewOf } from "./plain-bytes.ts";
 
@@ -20,6 +20,8 @@ export interface OpenChanges {
   count: number;
   rows: number;
   bytes: number;
+  /** Those of `bytes` that are in values which fill their pages. */
+  denseBytes: number;
 }
 
 export interface TreeStats {
@@ -109,6 +111,7 @@ export class LmdbTable implements OrderedTable {
     const before = this.#open.set(key, value);
     if (before === undefined) this.#changes.rows++;
     this.#changes.bytes += before === undefined ? key.length + value.length : value.length - before.length;
+    this.#changes.denseBytes += denseBytesOf(value) - denseBytesOf(before ?? empty);
   }
 
   delete(key: Uint8Array): void {
@@ -211,6 +214,10 @@ export class LmdbTable implements OrderedTable {
 const empty = new Uint8Array(0);
 /** The smallest possible key. */
 const firstKey = new Uint8Array([0]);
+
+function denseBytesOf({ length }: Uint8Array): number {
+  return length < denseValueBytesMin ? 0 : length;
+}
 
 /** Always pass a start key, because lmdb-js's default depends on the key encoding. */
 function lowerBound(from: Uint8Array): Uint8Array {
