@@ -7,7 +7,7 @@ import { etcdserverpb, storepb } from "@keelson/wire";
 import { mayAdminister, mayAskAnything, mayDelete, mayPut, mayTransact, mayUseLease } from "./authorize.ts";
 import type { Actor, ApplyResponse, ApplyResult, EtcdError, LeaseInfo, Outcome, StateEntry } from "./contract.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
-import { isDue, renewed } from "./lease-requests.ts";
+import { granted, isDue, renewed } from "./lease-requests.ts";
 import { encodeLease } from "./lease-store.ts";
 import { decodeProposal } from "./proposal.ts";
 import { revisionError } from "./range-request.ts";
@@ -232,14 +232,9 @@ function applyLeaseGrant(context: Context, request: etcdserverpb.LeaseGrantReque
   if (problem !== undefined) return refuse(problem);
   if (request.ID === 0n) return refuse(etcdErrors.leaseNotFound);
   if (context.state.leases.get(request.ID) !== undefined) return refuse(etcdErrors.leaseExists);
-  const ttlSeconds = Math.max(request.TTL, 1);
-  const lease = {
-    id: request.ID,
-    grantedTtlSeconds: ttlSeconds,
-    deadlineMs: context.clusterTimeMs + ttlSeconds * 1000,
-  };
+  const lease = granted(request, context.clusterTimeMs);
   putLease(context, lease);
-  return answer({ op: "leaseGrant", message: { ID: request.ID, TTL: ttlSeconds } });
+  return answer({ op: "leaseGrant", message: { ID: request.ID, TTL: lease.grantedTtlSeconds } });
 }
 
 function putLease(context: Context, lease: LeaseInfo): void {

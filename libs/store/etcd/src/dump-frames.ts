@@ -8,17 +8,18 @@ import { eventsTag, framePrefixBytes } from "./dump.ts";
 export interface LargePartSink {
   /** Parts from this size on are passed to it. */
   readonly bytesMin: number;
-  push(records: Uint8Array): void;
+  /** `totalBytes` is the length of all records of the part. */
+  push(records: Uint8Array, totalBytes: number): void;
   finish(): void;
 }
 
-/** The most that the tag and the length of a part's only field take. */
-const fieldHeadBytesMax = 6;
+/** The most that a frame's prefix, and the tag and the length of its only field take. */
+const frameHeadBytesMax = framePrefixBytes + 8;
 
 export class DumpFrames {
   readonly #sink: LargePartSink | undefined;
   /** The large part that is arriving. */
-  #passing: { bytesLeft: number; readonly checksum: number } | undefined;
+  #passing: { bytesLeft: number; readonly totalBytes: number; readonly checksum: number } | undefined;
   /** The chunks of the incomplete part. They are joined only once, since it can be large. */
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
@@ -47,10 +48,12 @@ export class DumpFrames {
     this.#needed = framePrefixBytes;
     for (rest = this.#pass(rest); !this.#ended && rest.length >= framePrefixBytes; rest = this.#pass(rest)) {
       const prefix = new DataView(rest.buffer, rest.byteOffset);
-      const end = framePrefixBytes + prefix.getUint32(0);
-      const isLarge = end >= Math.max(this.#sink?.bytesMin ?? Infinity, framePrefixBytes + fieldHeadBytesMax);
-      const mayPass = isLarge && (rest[framePrefixBytes] ?? eventsTag) === eventsTag;
-      const needed = mayPass ? framePrefixBytes + fieldHeadBytesMax : end;
+      const statedEnd = framePrefixBytes + prefix.getUint32(0);
+      const hasRevisions = rest[framePrefixBytes] === eventsTag;
+      const headBytes = hasRevisions ? frameHeadBytesMax : framePrefixBytes + 1;
+      const end = hasRevisions ? endOfRevisions(rest, statedEnd) : statedEnd;
+      const mayPass = hasRevisions && end >= Math.max(this.#sink?.bytesMin ?? Infinity, headBytes);
+      const needed = mayPass || rest.length < headBytes ? headBytes : end;
       if (rest.length < needed) {
         this.#needed = needed;
         break;
@@ -77,7 +80,7 @@ export class DumpFrames {
     readVarint(frame, framePrefixBytes + 1, length);
     if (length.next + length.value !== end) throw badDump("a part has more than its revisions");
     this.#checksum = crc32c(frame.subarray(framePrefixBytes, length.next), this.#checksum);
-    this.#passing = { bytesLeft: length.value, checksum };
+    this.#passing = { bytesLeft: length.value, totalBytes: length.value, checksum };
     return frame.subarray(length.next);
   }
 
@@ -89,7 +92,7 @@ export class DumpFrames {
     this.#checksum = crc32c(records, this.#checksum);
     passing.bytesLeft -= records.length;
     if (passing.bytesLeft === 0 && this.#checksum !== passing.checksum) throw badDump("a checksum is wrong");
-    this.#sink?.push(records);
+    this.#sink?.push(records, passing.totalBytes);
     if (passing.bytesLeft === 0) {
       this.#passing = undefined;
       this.#sink?.finish();
@@ -101,6 +104,14 @@ export class DumpFrames {
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
   }
+}
+
+/** Where a frame with revisions ends. Its prefix cannot say 4 GiB or more, but the length of its only field can. */
+function endOfRevisions(frame: Uint8Array, statedEnd: number): number {
+  const length = { value: 0, next: 0 };
+  readVarint(frame.subarray(0, frameHeadBytesMax), framePrefixBytes + 1, length);
+  const end = length.next + length.value;
+  return (end - statedEnd) % 2 ** 32 === 0 ? end : statedEnd;
 }
 
 function decodePart(bytes: Uint8Array): storepb.DumpPart {

@@ -104,11 +104,11 @@ export class DumpLoader implements StateLoader {
   #largePartSink(): LargePartSink {
     const { store } = this.#state;
     let loader: SegmentLoader | undefined;
-    const write = (body: (current: SegmentLoader) => void): void => {
+    const write = (body: (current: SegmentLoader) => void, totalBytes?: number): void => {
       if (this.#phase !== "rows") throw badDump(`rows in phase ${this.#phase}`);
       this.#storage.write(() => {
         try {
-          body((loader ??= store.beginLoadingEvents()));
+          body((loader ??= store.beginLoadingEvents(totalBytes)));
         } catch (error) {
           // These bytes have not been checked yet, so damage can cause an error of any kind.
           throw badDump(messageOf(error));
@@ -117,7 +117,7 @@ export class DumpLoader implements StateLoader {
     };
     return {
       bytesMin: heldPartSteps * store.log.stepSize.bytes,
-      push: (records) => write((current) => current.push(records)),
+      push: (records, totalBytes) => write((current) => current.push(records), totalBytes),
       finish: () => {
         write((current) => (this.#revisionCount += current.finish()));
         loader = undefined;

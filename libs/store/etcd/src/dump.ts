@@ -33,7 +33,7 @@ import type { StateInstance } from "./state-instance.ts";
 /** Version of the stream; a loader refuses others. */
 export const dumpFormatVersion = 2;
 
-/** Length and checksum before each part. */
+/** Before each part come the low 32 bits of its length, and its checksum. */
 export const framePrefixBytes = 8;
 
 /** The tag of DumpPart.events, the only field of a part with revisions. */

@@ -15,10 +15,13 @@ export class EntryApplier {
   readonly #meter: StepMeter;
   #paused: Steps<EntryEffect> | undefined;
   #forecast: LeaseForecast | undefined;
+  readonly #mustPause: () => boolean;
 
-  constructor(state: StateInstance) {
+  /** A step ends early once `mustPause` is true, but always makes some progress. */
+  constructor(state: StateInstance, mustPause: () => boolean) {
+    this.#mustPause = mustPause;
     this.#state = state;
-    this.#meter = new StepMeter(state.store.log.stepSize);
+    this.#meter = new StepMeter(state.store.log.stepSize, mustPause);
   }
 
   get isPaused(): boolean {
@@ -43,6 +46,7 @@ export class EntryApplier {
       appliedIndex = entry.index;
       appliedTerm = entry.term;
       results.push(step.value.result);
+      if (this.#mustPause()) break;
     }
     store.reached({ appliedIndex, appliedTerm, clusterTimeMs });
     return results;

@@ -3,10 +3,11 @@
 // A renewal's result depends only on its lease and on the cluster time, so it is known as soon as the entries before it
 // are. This follows the leases through the waiting entries, by the same rules as apply.ts, and changes no state. Where
 // it cannot be certain of a lease, the renewal waits for its turn like any other entry.
-import type { storepb } from "@keelson/wire";
+import type { etcdserverpb, storepb } from "@keelson/wire";
 import type { LeaseInfo, StateEntry } from "./contract.ts";
-import { isDue, renewed } from "./lease-requests.ts";
+import { granted, isDue, renewed } from "./lease-requests.ts";
 import { decodeProposal } from "./proposal.ts";
+import { checkLeaseGrant } from "./request-checks.ts";
 import type { StateInstance } from "./state-instance.ts";
 
 export class LeaseForecast {
@@ -35,10 +36,16 @@ export class LeaseForecast {
     const isAllowed = hasBegun || !this.#mayDeny || proposal.actor === undefined;
     const { auth, leaseGrant, leaseRevoke, leaseExpire, leaseRenew } = proposal;
     if (auth !== undefined) this.#mayDeny = true;
-    if (leaseGrant !== undefined) this.#changed.set(leaseGrant.ID, "uncertain");
+    if (leaseGrant !== undefined) this.#grant(leaseGrant, isAllowed);
     if (leaseRevoke !== undefined) this.#changed.set(leaseRevoke.ID, isAllowed ? "gone" : "uncertain");
     if (leaseExpire !== undefined) this.#expire(leaseExpire.id, isAllowed);
     return leaseRenew === undefined ? undefined : this.#renew(leaseRenew, isAllowed);
+  }
+
+  /** Another member may have applied a grant already, so that its client renews the lease here. */
+  #grant(request: etcdserverpb.LeaseGrantRequest, isAllowed: boolean): void {
+    if (checkLeaseGrant(request) !== undefined || request.ID === 0n || this.#lease(request.ID) !== "gone") return;
+    this.#changed.set(request.ID, isAllowed ? granted(request, this.#clusterTimeMs) : "uncertain");
   }
 
   #expire(id: bigint, isAllowed: boolean): void {

@@ -32,3 +32,9 @@ export function timeToLive(
   const remainingMs = Math.max(lease.deadlineMs - clusterTimeMs, 0);
   return { ID: id, TTL: Math.floor(remainingMs / 1000), grantedTTL: lease.grantedTtlSeconds };
 }
+
+/** The lease that a valid grant creates at this cluster time. */
+export function granted({ ID, TTL }: etcdserverpb.LeaseGrantRequest, clusterTimeMs: number): LeaseInfo {
+  const grantedTtlSeconds = Math.max(TTL, 1);
+  return { id: ID, grantedTtlSeconds, deadlineMs: clusterTimeMs + grantedTtlSeconds * 1000 };
+}

@@ -85,13 +85,15 @@ class StateMachine implements StoreState, DeferredChanges {
   #state: StateInstance;
   #applier: EntryApplier;
   #broken: string | undefined;
+  /** On a nearly full disk, a whole step can be more than one commit has room for. */
+  readonly #mustPause = (): boolean => this.#storage.pressure === "critical";
 
   constructor({ storage, stepSize }: StoreStateOptions) {
     this.#storage = storage;
     this.#stepSize = stepSize;
     storage.defer(this);
     this.#state = openState(storage, currentGeneration(storage), { stepSize });
-    this.#applier = new EntryApplier(this.#state);
+    this.#applier = new EntryApplier(this.#state, this.#mustPause);
   }
 
   *undoInterrupted(): Steps {
@@ -183,7 +185,7 @@ class StateMachine implements StoreState, DeferredChanges {
 
   applyBatch(entries: readonly StateEntry[]): ApplyResult[] {
     let results = this.applyStep(entries);
-    while (this.isApplying) results = results.concat(this.applyStep(entries));
+    while (this.appliedIndex < (entries.at(-1)?.index ?? 0)) results = results.concat(this.applyStep(entries));
     return results;
   }
 
@@ -253,7 +255,7 @@ class StateMachine implements StoreState, DeferredChanges {
   sweep(maxRows: number): boolean {
     const { store } = this.#state;
     if (!store.sweepPending) return false;
-    this.#write(() => store.sweep(maxRows));
+    this.#write(() => store.sweep(maxRows, this.#mustPause));
     return store.sweepPending;
   }
 
@@ -338,7 +340,7 @@ class StateMachine implements StoreState, DeferredChanges {
       const old = this.#state.generation;
       const { sweepLimit } = this.#state.store;
       this.#state = openState(this.#storage, generation, { stepSize });
-      this.#applier = new EntryApplier(this.#state);
+      this.#applier = new EntryApplier(this.#state, this.#mustPause);
       this.retainFrom(sweepLimit);
       this.#broken = undefined;
       return old;

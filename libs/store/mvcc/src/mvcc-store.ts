@@ -94,6 +94,9 @@ export class MvccStore {
     const undo = new UndoLog(this.tables.meta);
     this.#parts = { tables: this.tables, log: this.log, history, counts: this.#counts, undo };
     this.#writer = new WriteTxn(this.#parts, this.#counters);
+    // A segment's revisions count as swept before its rows are deleted, so a restart may have come in between.
+    const [leftOver] = this.tables.events.range(encodeU64(0), encodeU64(this.#swept), { limit: 1, keysOnly: true });
+    if (leftOver !== undefined) this.#sweeping = this.#beginSweep();
   }
 
   get revision(): number {
@@ -295,15 +298,14 @@ export class MvccStore {
     return this.#sweeping !== undefined || this.#swept < this.#sweepEnd();
   }
 
-  /** Removes at most about `maxRows` compacted rows; inside `write`. */
-  sweep(maxRows: number): void {
+  /** Removes at most about `maxRows` compacted rows, and fewer once `mustPause` is true; inside `write`. */
+  sweep(maxRows: number, mustPause?: () => boolean): void {
     this.log.settle();
-    const steps = (this.#sweeping ??= sweepSteps(this.#parts, {
-      end: () => this.#sweepEnd(),
-      reached: (revision) => (this.#swept = Math.max(this.#swept, revision)),
-    }));
-    for (let rows = 0; rows < maxRows && this.#sweeping !== undefined; rows++)
+    const steps = (this.#sweeping ??= this.#beginSweep());
+    for (let rows = 0; rows < maxRows && this.#sweeping !== undefined; rows++) {
       if (steps.next().done === true) this.#sweeping = undefined;
+      if (mustPause?.() === true) return;
+    }
   }
 
   /** Overwrites a key's past values. Each step runs inside a write. */
@@ -361,9 +363,9 @@ export class MvccStore {
     return loader.finish();
   }
 
-  /** `loadEvents` for a run that arrives in pieces. */
-  beginLoadingEvents(): SegmentLoader {
-    return new SegmentLoader(this.#parts);
+  /** `loadEvents` for a run that arrives in pieces. One of 4 GiB or more needs its length in `runBytes`. */
+  beginLoadingEvents(runBytes?: number): SegmentLoader {
+    return new SegmentLoader(this.#parts, runBytes);
   }
 
   /** Loads a key-value without recording history, replacing the key's current value if it has one. */
@@ -408,6 +410,13 @@ export class MvccStore {
     this.#swept = firstRevision;
     this.reached(meta);
     this.settle();
+  }
+
+  #beginSweep(): Steps {
+    return sweepSteps(this.#parts, {
+      end: () => Math.max(this.#swept, this.#sweepEnd()),
+      reached: (revision) => (this.#swept = Math.max(this.#swept, revision)),
+    });
   }
 
   #sweepEnd(): number {

@@ -1,7 +1,7 @@
 // Stores consecutive revisions received from another member, with the index and tombstone rows derived from them. Their
 // plain records may arrive in any pieces, and each event is converted at once: a record can have gigabytes of previous
 // values, which are then never in memory together.
-import { AppError, concatBytes, emptyBytes, readVarint } from "@keelson/base";
+import { AppError, concatBytes, readVarint } from "@keelson/base";
 import { GrowingBytes } from "./growing-bytes.ts";
 import { keyOf, versionOf } from "./key-value-bytes.ts";
 import { appendEvent } from "./rewrite-segment.ts";
@@ -40,17 +40,27 @@ export class SegmentLoader {
   #first: number | undefined;
   #record: Arriving | undefined;
   /** The start of a head, an event or a trailer whose end has not arrived. */
-  #incomplete = emptyBytes;
+  #incomplete: Uint8Array[] = [];
+  /** How many more bytes that event needs at least. Its pieces are joined only then, because it can be large. */
+  #missingBytes = 0;
+  /** What the 32 bits of a record's length lack (segment.ts). */
+  readonly #overflowBytes: number;
 
-  constructor(parts: StoreParts) {
+  constructor(parts: StoreParts, runBytes = 0) {
+    this.#overflowBytes = runBytes - (runBytes % 2 ** 32);
     this.#parts = parts;
   }
 
   push(piece: Uint8Array): void {
     // The tables keep views of the values, so the piece is copied in any case.
-    let rest = concatBytes([this.#incomplete, piece]);
+    this.#missingBytes -= piece.length;
+    if (this.#missingBytes > 0) {
+      this.#incomplete.push(new Uint8Array(piece));
+      return;
+    }
+    let rest = concatBytes([...this.#incomplete, piece]);
     for (let taken = this.#take(rest); taken !== undefined; taken = this.#take(rest)) rest = rest.subarray(taken);
-    this.#incomplete = rest;
+    this.#incomplete = rest.length === 0 ? [] : [rest];
   }
 
   /** Stores the segment, and returns the number of its revisions. */
@@ -71,7 +81,7 @@ export class SegmentLoader {
   #takeHead(bytes: Uint8Array): number | undefined {
     if (bytes.length < recordHeadBytes) return undefined;
     const revision = revisionAt(bytes, 0);
-    const bytesLeft = readU32(bytes, 0) - recordHeadBytes;
+    const bytesLeft = this.#overflowBytes + readU32(bytes, 0) - recordHeadBytes;
     if (bytesLeft < 0) throw truncated();
     this.#first ??= revision;
     this.#record = { revision, start: this.#segment.length, eventsLeft: eventCountAt(bytes, 0), bytesLeft };
@@ -80,7 +90,10 @@ export class SegmentLoader {
   }
 
   #takeEvent(record: Arriving, bytes: Uint8Array): number | undefined {
-    const hasArrived = (length: number): boolean => bytes.length >= Math.min(length, record.bytesLeft);
+    const hasArrived = (length: number): boolean => {
+      this.#missingBytes = Math.min(length, record.bytesLeft) - bytes.length;
+      return this.#missingBytes <= 0;
+    };
     if (!hasArrived(lengthFieldBytesMax)) return undefined;
     const kvLength = { value: 0, next: 0 };
     readVarint(bytes, 1, kvLength);

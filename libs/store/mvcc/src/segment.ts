@@ -6,6 +6,7 @@
 //
 // and an event: u8 flags │ varint length, key-value │ with a previous one: varint length, previous key-value. Fixed
 // numbers are little-endian, key-values are encoded mvccpb.KeyValue. Within a segment revisions are dense.
+// A plain record of 4 GiB or more has only the low 32 bits of its length. It is alone in its part of a dump, which has all.
 //
 // A plain segment holds whole key-values. In tables with separate values, a key-value may be a reference, and a previous
 // one may be a difference to the event's own (`flagDelta`). Dumps and the state hash always use the plain form.

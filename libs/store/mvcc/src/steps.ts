@@ -15,8 +15,11 @@ export class StepMeter {
   readonly #size: StepSize;
   #rows = 0;
   #bytes = 0;
+  readonly #mustPause: (() => boolean) | undefined;
 
-  constructor(size: StepSize) {
+  /** A step also ends as soon as `mustPause` is true. */
+  constructor(size: StepSize, mustPause?: () => boolean) {
+    this.#mustPause = mustPause;
     this.#size = size;
   }
 
@@ -24,7 +27,7 @@ export class StepMeter {
   add(rows: number, bytes = 0): boolean {
     this.#rows += rows;
     this.#bytes += bytes;
-    if (this.#rows < this.#size.rows && this.#bytes < this.#size.bytes) return false;
+    if (this.#rows < this.#size.rows && this.#bytes < this.#size.bytes && this.#mustPause?.() !== true) return false;
     this.#rows = 0;
     this.#bytes = 0;
     return true;

@@ -78,3 +78,39 @@ it("is applied once by members that all lose their power in the middle of it", a
     expect(node.state.readRevision(revision + 1)?.events).toHaveLength(keys.length);
   }
 });
+
+it("answers a renewal that was lost with the leader, and repeats no write that is committed", async () => {
+  const leader = await cluster.leader();
+  const follower = await cluster.follower();
+  const { revision } = follower.state;
+  await pauseIn(follower, { deleteRange: all });
+  const put = follower.proposer.propose({ put: { key: utf8("later") } });
+  await cluster.clock.advance(100);
+  cluster.kill(leader.options.raft.memberId);
+  expect(await cluster.done(follower.renewals.renew(1n), 1_000)).toBe(100);
+  expect(follower.state.isApplying).toBe(true);
+  cluster.pressure = "low";
+  await cluster.done(put);
+  await cluster.clock.advance(1_000);
+  expect(follower.state.revision).toBe(revision + 2);
+});
+
+it("renews a lease whose grant waits behind it", async () => {
+  const leader = await cluster.leader();
+  await pauseIn(leader, { deleteRange: all });
+  for (const ID of [1n, 2n]) leader.proposer.propose({ leaseGrant: { ID, TTL: 7 } }).catch(() => undefined);
+  expect(await cluster.done(Promise.all([1n, 2n].map((id) => leader.renewals.renew(id))), 50)).toEqual([100, 7]);
+});
+
+it("is swept in an idle store once its last reader has ended", async () => {
+  const leader = await cluster.leader();
+  const { state, proposer } = leader;
+  const reader = state.pinRetained(state.revision);
+  await cluster.done(proposer.propose({ leaseRevoke: { ID: 1n } }));
+  await cluster.done(proposer.propose({ compaction: { revision: state.revision } }));
+  await cluster.clock.advance(2_000);
+  expect(state.retainedRevision).toBe(0);
+  reader.release();
+  await cluster.clock.advance(2_000);
+  expect(state.retainedRevision).toBe(state.revision);
+});

@@ -25,6 +25,9 @@ export const pieceBufferBytes = 4 * 1024 * 1024;
 /** Encoded catch-up responses kept for watchers that are equally far behind. */
 export const catchUpCacheMax = 16;
 
+/** After a large revision, the watchers of a stream have this long to catch up before a compaction can end them. */
+export const catchUpGraceMs = 300_000;
+
 /** Watchers on one stream; a further create is rejected with a reason. */
 export const watchersPerStreamMax = 100_000;
 
@@ -54,6 +57,13 @@ export const quotaCacheMs = 100;
 /** With less free disk space than both of these, a member refuses writes that add data. */
 export const diskFreeBytesMin = 64 * 1024 * 1024;
 export const diskFreeFractionMin = 0.1;
+/**
+ * The disk space that a member keeps free beyond that, so that it can delete its keys. A deleted key is written six times:
+ * twice each in its event and in the undo log, and in a tombstone and a history row. The first values are copied too.
+ */
+export const deletionBytesPerKey = 512;
+export const deletionValueBytesMax = 8 * 1024 * 1024;
+export const deletionBytesMax = 512 * 1024 * 1024;
 
 /** The longest interval between auto-compaction checks, and the most revision samples kept per retention period. */
 export const compactionCheckMaxMs = 30_000;
@@ -62,6 +72,8 @@ export const compactionSamplesMax = 20_000;
 /** Rows removed by one step of the sweep after a compaction, and the pause between steps. */
 export const sweepRowsPerStep = 1_000;
 export const sweepPauseMs = 10;
+/** How often a sweep that a reader holds back is tried again. */
+export const heldSweepRetryMs = 1_000;
 /** While the storage's commits lag, the sweep removes this many rows for each new revision. */
 export const sweepRowsPerRevision = 2;
 
@@ -110,6 +122,9 @@ export const leaseRoundWaitMs = 100;
 
 /** How often a member of a store without an ID looks for a leader, to propose one. */
 export const lineageIdRetryMs = 50;
+/** The backoff between attempts to compare that ID with those of all other members. */
+export const lineageCompareMinMs = 1_000;
+export const lineageCompareMaxMs = 30_000;
 
 /** How often a member offers a session's transaction to a leader that cannot decide on it yet. Then the client retries. */
 export const sessionOffersMax = 4;

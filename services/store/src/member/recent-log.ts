@@ -10,14 +10,17 @@ const sharedLengthMin = 65;
 /** A revision's key-values lie in about two slabs: its segment's, and the one for decoded values. */
 const buffersRemembered = 4;
 
+/** Holds the place of a revision that is too large to decode. */
+type LargeRevision = { readonly revision: number; readonly events?: undefined };
+
 export class RecentLog {
-  readonly #records = new Deque<RevisionRecord>();
+  readonly #records = new Deque<RevisionRecord | LargeRevision>();
   readonly #weights = new Deque<number>();
   /** The buffers that were counted last, oldest first. */
   #buffers: ArrayBufferLike[] = [];
   #bytes = 0;
 
-  push(record: RevisionRecord): void {
+  push(record: RevisionRecord | LargeRevision): void {
     const newest = this.#records.peekBack();
     assert(newest === undefined || record.revision === newest.revision + 1, "revisions are dense", {
       newest: newest?.revision,
@@ -33,13 +36,15 @@ export class RecentLog {
     }
   }
 
-  /** Up to `limit` revisions from `from` on; undefined when `from` is no longer (or was never) here. */
+  /** Up to `limit` revisions from `from` on and before the next large one; undefined when `from` is not here. */
   read(from: number, limit: number): RevisionRecord[] | undefined {
     const oldest = this.#records.peekFront();
     if (oldest === undefined || from < oldest.revision) return undefined;
     const found: RevisionRecord[] = [];
     for (let i = from - oldest.revision; i < this.#records.size && found.length < limit; i++) {
-      found.push(this.#records.at(i));
+      const record = this.#records.at(i);
+      if (record.events === undefined) return found.length === 0 ? undefined : found;
+      found.push(record);
     }
     return found;
   }
@@ -51,7 +56,7 @@ export class RecentLog {
     this.#bytes = 0;
   }
 
-  #weigh({ events }: RevisionRecord): number {
+  #weigh({ events = [] }: RevisionRecord | LargeRevision): number {
     let bytes = 128;
     for (const { kvBytes, prevKvBytes } of events) bytes += 64 + this.#added(kvBytes) + this.#added(prevKvBytes);
     return bytes;

@@ -2,11 +2,11 @@
 // lets a physical compaction respond only when the data is gone.
 import type { StoreState } from "@keelson/etcd";
 import type { Clock, Histogram, Metrics, OrderedStorage, Scope } from "@keelson/ports";
-import { sweepPauseMs, sweepRowsPerRevision, sweepRowsPerStep } from "./limits.ts";
+import { heldSweepRetryMs, sweepPauseMs, sweepRowsPerRevision, sweepRowsPerStep } from "./limits.ts";
 
 const sweepMs = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 4096, 16_384, 65_536];
 
-type SweptState = Pick<StoreState, "sweep" | "sweepPending" | "revision">;
+type SweptState = Pick<StoreState, "sweep" | "sweepPending" | "revision" | "retainedRevision" | "compactedRevision">;
 
 export class SweepLoop {
   readonly #state: SweptState;
@@ -18,6 +18,7 @@ export class SweepLoop {
   /** While the storage's commits lag: the revision at which that began, and the rows removed since. */
   #lag: { readonly revision: number; rows: number } | undefined;
   #running: Promise<void> | undefined;
+  #isRetryScheduled = false;
 
   constructor(
     state: SweptState,
@@ -42,7 +43,8 @@ export class SweepLoop {
 
   /** Starts a sweep when there is something to remove. Called after each applied batch. */
   poke(): void {
-    if (this.#running !== undefined || !this.#state.sweepPending) return;
+    if (this.#running !== undefined) return;
+    if (!this.#state.sweepPending) return this.#retryIfHeld();
     const done = Promise.withResolvers<void>();
     this.#running = done.promise;
     this.#scope.run("sweep", async (scope) => {
@@ -53,6 +55,19 @@ export class SweepLoop {
       this.#totalMs.record(this.#clock.monoMs() - since);
       this.#running = undefined;
       done.resolve();
+      this.#retryIfHeld();
+    });
+  }
+
+  /** A reader may hold compacted revisions back. In an idle store, no batch would start the sweep after it has ended. */
+  #retryIfHeld(): void {
+    const isHeld = this.#state.retainedRevision < this.#state.compactedRevision;
+    if (!isHeld || this.#isRetryScheduled || this.#scope.stopped) return;
+    this.#isRetryScheduled = true;
+    this.#scope.run("sweep-retry", async (scope) => {
+      await scope.sleep(heldSweepRetryMs);
+      this.#isRetryScheduled = false;
+      if (!scope.stopped) this.poke();
     });
   }
 

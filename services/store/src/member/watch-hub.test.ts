@@ -6,7 +6,7 @@ import { createStoreState, encodeProposal, stampClusterTime } from "@keelson/etc
 import { createVirtualClock, MemoryStorage, silentTelemetry } from "@keelson/sim";
 import { etcdserverpb, mvccpb, type storepb } from "@keelson/wire";
 import { beforeEach, describe, expect, it } from "vitest";
-import { watchResponseBytes } from "./limits.ts";
+import { catchUpGraceMs, watchResponseBytes } from "./limits.ts";
 import { ResponseHeaders } from "./response-header.ts";
 import { WatchHub } from "./watch-hub.ts";
 import type { WatchStream } from "./watch-stream.ts";
@@ -404,5 +404,49 @@ describe("a revision that is too large for a step", () => {
     await bench.settle();
     expect(client.responses.map(({ events }) => events.length)).toEqual([0, names.length, 0, 1]);
     expect(client.events).toEqual([...names.map((name) => `-${name}@${revision}`), `a/later@${revision + 1}`]);
+  });
+});
+
+describe("a compaction right after a large delete", () => {
+  const keyCount = 1_100;
+  const all = { key: utf8("k"), rangeEnd: utf8("l") };
+  let client: Client;
+
+  beforeEach(() => {
+    bench.apply(...Array.from({ length: keyCount }, (_, i) => ({ put: { key: utf8(`k${i}`) } })));
+    client = bench.client();
+    for (let i = 0; i < 5; i++) client.create(all);
+  });
+
+  function deleteAndCompact(): void {
+    bench.apply({ deleteRange: all });
+    bench.put("k");
+    bench.compact(bench.state.revision);
+  }
+
+  it("ends no watch that was current, and is swept when they have their events", async () => {
+    deleteAndCompact();
+    await bench.clock.advance(100);
+    expect(client.responses.filter(({ canceled }) => canceled)).toEqual([]);
+    expect(client.events).toHaveLength(5 * (keyCount + 1));
+    expect(bench.state.sweepPending).toBe(true);
+  });
+
+  it("is swept when the stream is closed", () => {
+    deleteAndCompact();
+    expect(bench.state.sweepPending).toBe(false);
+    client.stream.close();
+    expect(bench.state.sweepPending).toBe(true);
+  });
+
+  it("waits only for a limited time for a client that reads nothing", async () => {
+    client.block();
+    client.askProgress();
+    deleteAndCompact();
+    await bench.clock.advance(catchUpGraceMs + 1);
+    expect(bench.state.sweepPending).toBe(true);
+    await client.unblock();
+    await bench.settle();
+    expect(client.responses.filter(({ compactRevision }) => compactRevision > 0)).toHaveLength(5);
   });
 });

@@ -20,7 +20,13 @@ import { WatchStream, type Watcher } from "./watch-stream.ts";
 export type WatchHubOptions = {
   readonly state: Pick<
     StoreState,
-    "revision" | "compactedRevision" | "scanRevisions" | "openRevisionFrom" | "pinRetained" | "stepSize"
+    | "revision"
+    | "compactedRevision"
+    | "retainedRevision"
+    | "scanRevisions"
+    | "openRevisionFrom"
+    | "pinRetained"
+    | "stepSize"
   >;
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -88,8 +94,9 @@ export class WatchHub {
 
   /** Hands applied revisions to all watchers at the head. Called in the same turn in which they were applied. */
   publish(results: readonly Pick<ApplyResult, "record" | "large">[]): void {
+    const first = this.#published + 1;
     this.#published = this.revision;
-    if (this.#watchers > 0) this.#offer(results);
+    if (this.#watchers > 0) this.#offer(results, first);
     else this.#recent.clear();
     for (const stream of this.#owing) stream.answerProgress();
   }
@@ -105,13 +112,13 @@ export class WatchHub {
 
   /**
    * Up to `limit` revisions (from storage: a bounded number of bytes) from `from` on, or the first alone if it is too
-   * large to decode. Undefined when that history is compacted.
+   * large to decode. Undefined when that history is compacted, or for a reader that has pinned it, swept.
    */
-  read(from: number, limit: number): readonly RevisionRecord[] | StoredRevision | undefined {
+  read(from: number, limit: number, { isPinned = false } = {}): readonly RevisionRecord[] | StoredRevision | undefined {
     const recent = this.#recent.read(from, limit);
     if (recent !== undefined) return recent;
-    if (from < this.compactedRevision) return undefined;
     const { state } = this.options;
+    if (from < (isPinned ? state.retainedRevision : state.compactedRevision)) return undefined;
     const first = state.openRevisionFrom(from);
     return first?.isLarge === true ? first : state.scanRevisions(from, limit, catchUpReadBytes);
   }
@@ -142,13 +149,15 @@ export class WatchHub {
     this.#owing.delete(stream);
   }
 
-  #offer(results: readonly Pick<ApplyResult, "record" | "large">[]): void {
+  /** `first` is the first revision of the batch. */
+  #offer(results: readonly Pick<ApplyResult, "record" | "large">[], first: number): void {
     const records: RevisionRecord[] = [];
     for (const result of results) {
       const { large } = result;
       if (large !== undefined) {
         this.#dispatch(records.splice(0));
         this.#passOver(large);
+        for (const stream of this.#streams) stream.pinHistory(first);
         continue;
       }
       const { record } = result;
@@ -161,8 +170,8 @@ export class WatchHub {
 
   /** A large revision is not decoded here. The watchers of its keys leave the head, and read it at their own pace. */
   #passOver(large: StoredRevision): void {
-    this.#recent.clear();
     const { revision } = large;
+    this.#recent.push({ revision });
     for (const { selection, members } of this.#synced.all()) {
       if (large.eventsIn(selection.range).next().done === true) continue;
       for (const watcher of members) if (watcher.next <= revision) watcher.stream.lag(watcher, revision);

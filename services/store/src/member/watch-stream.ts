@@ -1,12 +1,18 @@
 // One Watch RPC: its watchers, its output with backpressure, and the pump that lets watchers catch up. Nothing is
 // buffered while the transport is blocked: watchers with new events fall back to their cursor. Control responses
 // (created, canceled, progress) are sent in the order of their causes. The hub owns it.
-import { readWatchCreate, selectEvents, type WatchSelection } from "@keelson/etcd";
+import { type PinnedRevision, readWatchCreate, selectEvents, type WatchSelection } from "@keelson/etcd";
 import { StoredRevision } from "@keelson/mvcc";
 import type { Timer } from "@keelson/ports";
 import { etcdserverpb, type ExactInt64 } from "@keelson/wire";
 import { sendLargeResponse, type WatchSink } from "./large-watch-response.ts";
-import { catchUpRevisionsMax, fragmentHeadroomBytes, watchersPerStreamMax, watchResponseBytes } from "./limits.ts";
+import {
+  catchUpGraceMs,
+  catchUpRevisionsMax,
+  fragmentHeadroomBytes,
+  watchersPerStreamMax,
+  watchResponseBytes,
+} from "./limits.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
 import type { WatchHub } from "./watch-hub.ts";
 import { selectionName } from "./watch-index.ts";
@@ -60,6 +66,8 @@ export class WatchStream {
   /** While a large revision is being sent: the control responses that must wait for its end. */
   #held: Uint8Array[] | undefined;
   #largeSent: Promise<void> | undefined;
+  /** Keeps compacted revisions readable for the lagging watchers: see `pinHistory`. */
+  #history: { readonly pinned: PinnedRevision; readonly expiry: Timer } | undefined;
   #pumping = false;
   #closed = false;
   #owesProgress = false;
@@ -142,8 +150,26 @@ export class WatchStream {
     this.#pump();
   }
 
+  /**
+   * Keeps the revisions from `from` on until all watchers have caught up, or the grace period ends. A large revision takes
+   * watchers off the head however fast their client reads, so a compaction right after it must not end them.
+   */
+  pinHistory(from: number): void {
+    if (this.#lagging.size === 0 || this.#history !== undefined) return;
+    const { state, clock } = this.#hub.options;
+    const expiry = clock.after(catchUpGraceMs, () => this.#releaseHistory());
+    this.#history = { pinned: state.pinRetained(from), expiry };
+  }
+
+  #releaseHistory(): void {
+    this.#history?.pinned.release();
+    this.#history?.expiry.cancel();
+    this.#history = undefined;
+  }
+
   /** Every watcher at the head has missed the revisions from `next` on (a snapshot was installed). */
   fallBehind(next: number): void {
+    this.#releaseHistory();
     for (const watcher of this.#watchers.values()) if (!watcher.lagging) this.lag(watcher, next);
   }
 
@@ -210,6 +236,7 @@ export class WatchStream {
     else this.#hub.leaveHead(watcher);
     this.#watchers.delete(watcher.id);
     this.#hub.countWatchers(-1);
+    if (this.#lagging.size === 0) this.#releaseHistory();
   }
 
   #pump(): void {
@@ -226,8 +253,9 @@ export class WatchStream {
     if (watcher === undefined) return;
     this.#lagging.delete(watcher);
     if (this.#catchUp(watcher)) this.#lagging.add(watcher);
-    if (this.#lagging.size > 0) this.#pump();
-    else this.answerProgress();
+    if (this.#lagging.size > 0) return this.#pump();
+    this.#releaseHistory();
+    this.answerProgress();
   }
 
   /** Sends the next piece of history. Returns whether the watcher still lags. */
@@ -242,7 +270,8 @@ export class WatchStream {
       this.#write(known.response);
       return this.#stillLags(watcher);
     }
-    const records = watcher.next > revision ? [] : this.#hub.read(watcher.next, catchUpRevisionsMax);
+    const isPinned = this.#history !== undefined;
+    const records = watcher.next > revision ? [] : this.#hub.read(watcher.next, catchUpRevisionsMax, { isPinned });
     if (records === undefined) {
       const { compactedRevision } = this.#hub;
       this.#remove(watcher);
