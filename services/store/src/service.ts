@@ -47,7 +47,7 @@ import { logLostQuorum } from "./lost-quorum.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 import { archiveTransferService } from "./rpc/archive-transfer.ts";
 import { authService } from "./rpc/auth.ts";
-import { drawLineageId } from "./member/lineage-id.ts";
+import { agreeOnLineageId, peerLineageService } from "./member/lineage-id.ts";
 import { backupService } from "./rpc/backup.ts";
 import { clusterService } from "./rpc/cluster.ts";
 import { electionService } from "./rpc/election.ts";
@@ -295,7 +295,10 @@ async function startMember(
     serverTls: config.listenPeerUrls.some(({ secure }) => secure) ? peerTls : undefined,
     clientTls: peerClientTls,
     urlsOf: (peer) => peers.urlsOf(peer),
-    registrations: config.archive && archiveTransferService(() => started.node?.archive),
+    registrations: [
+      peerLineageService(() => started.node),
+      ...(config.archive === undefined ? [] : archiveTransferService(() => started.node?.archive)),
+    ],
   });
   started.node = await startStoreNode({
     clock: world.clock,
@@ -354,7 +357,7 @@ async function startMember(
     onFatal: world.fatal,
     onRemoved: world.removed,
   });
-  drawLineageId(started.node);
+  agreeOnLineageId(started.node, transport);
   return started.node;
 }
 
