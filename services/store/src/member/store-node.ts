@@ -249,6 +249,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     clock,
     telemetry,
     disks: options.disks ?? (() => []),
+    sizes: () => state.sizes(),
     isWaiting: () => group.isWalFull || options.storage.isFull === true,
   });
   const overQuota = (): boolean => quota.exceeded || diskAlarm.isRaised || raised(NOSPACE);

@@ -7,6 +7,10 @@ export const retryMsMax = 30_000;
 /** The size limit is at most this share of the file system, so that the archive alone never fills it. */
 export const diskShareMax = 0.5;
 
+/** A new segment leaves this share of the disk's margin free, and checks that after this many bytes. */
+export const sealMarginShare = 0.75;
+export const sealCheckBytes = 256 * 1024;
+
 /** How many times as fast as the uptime history is removed for its age. */
 export const dropSpeedMax = 4;
 

@@ -67,7 +67,7 @@ export class MemberArchive {
     };
     const requireRoom = (bytes: number): void => {
       const space = diskSpace();
-      if (space !== undefined && isNearlyFull({ ...space, freeBytes: space.freeBytes - bytes }))
+      if (space !== undefined && isNearlyFull({ ...space, freeBytes: space.freeBytes - bytes }, state.sizes()))
         throw new AppError("disk.full", `the disk has no room for ${bytes} more bytes`);
     };
     const onFault = (problem: string): void => logger.log("error", "the archive cannot use a segment", { problem });
@@ -194,8 +194,13 @@ export class MemberArchive {
   #limitSweep({ isOutOfSpace }: RunningMember): void {
     const { state, onReleased } = this.#options;
     this.#pendingAfter = this.isOpen ? this.archivedRevision : state.retainedRevision;
-    state.retainFrom(!this.isSealing && isOutOfSpace() ? Infinity : this.#pendingAfter);
+    state.retainFrom(!this.isSealing && (isOutOfSpace() || this.#isDiskLow()) ? Infinity : this.#pendingAfter);
     if (!this.#options.scope.stopped) onReleased();
+  }
+
+  #isDiskLow(): boolean {
+    const space = this.parts.diskSpace();
+    return space !== undefined && isNearlyFull(space);
   }
 
   async #noteOldestTime(): Promise<void> {

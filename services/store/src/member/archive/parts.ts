@@ -9,6 +9,7 @@ export interface ArchiveSettings extends Retention {
   readonly secrets: { readonly ranges: readonly KeyRange[]; readonly retentionMs: number };
   readonly heartbeats: { readonly ranges: readonly KeyRange[]; readonly retentionMs: number };
 }
+import type { DiskSpace } from "../disk-alarm.ts";
 
 export interface ArchiveParts {
   readonly archive: Archive;
@@ -20,6 +21,8 @@ export interface ArchiveParts {
   readonly compression: Compression;
   /** Lets other work run. Throws AppError once the member stops. */
   readonly pause: () => Promise<void>;
+  /** Undefined if it is unknown. */
+  readonly diskSpace: () => DiskSpace | undefined;
   /** Throws AppError `disk.full` unless this many more bytes leave the store room to accept writes. */
   readonly requireRoom: (bytes: number) => void;
 }

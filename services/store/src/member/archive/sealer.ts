@@ -13,8 +13,9 @@ import { AppError, must } from "@keelson/base";
 import type { PinnedRevision } from "@keelson/etcd";
 import { type StoredRevision, versionOf } from "@keelson/mvcc";
 import type { FlushTime } from "@keelson/ports";
+import { diskMarginBytes } from "../disk-alarm.ts";
 import { eventOf } from "../revision-events.ts";
-import { sealDelayMsMax } from "./limits.ts";
+import { sealCheckBytes, sealDelayMsMax, sealMarginShare } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 import type { RevisionTimes } from "./revision-times.ts";
 import { UnsealedBatch } from "./unsealed-batch.ts";
@@ -74,11 +75,26 @@ export class Sealer {
       await this.#makeDurable(last, flushTime);
       if (pinned.isReplaced) return;
       const chunks = first.isLarge ? this.#largeChunks(first, label) : this.#batchChunks(firstMade, label);
-      await archive.add(untilReplaced(chunks, pinned));
+      await archive.add(this.#whileRoom(untilReplaced(chunks, pinned)));
     } catch (error) {
       if (!pinned.isReplaced) throw error; // otherwise the next attempt finds what the snapshot has left to seal
     } finally {
       pinned.release();
+    }
+  }
+
+  /** The compaction that is to relieve a full disk makes segments due. They must leave the sweep room for its commits. */
+  *#whileRoom(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void> {
+    let uncheckedBytes = sealCheckBytes;
+    for (const chunk of chunks) {
+      uncheckedBytes += chunk.length;
+      if (uncheckedBytes >= sealCheckBytes) {
+        uncheckedBytes = 0;
+        const space = this.#parts.diskSpace();
+        if (space !== undefined && space.freeBytes - chunk.length < sealMarginShare * diskMarginBytes(space))
+          throw new AppError("disk.full", "the disk has no room for another segment");
+      }
+      yield chunk;
     }
   }
 
