@@ -10,7 +10,7 @@ export const archiveBugs: readonly PlantedBug[] = [
     name: "sweep-before-archive",
     what: "the sweep removes compacted revisions that are not archived yet",
     file: `${member}/member-archive.ts`,
-    find: "!this.isSealing && isOutOfSpace() ? Infinity : this.#pendingAfter",
+    find: "!this.isSealing && (isOutOfSpace() || this.#isDiskLow()) ? Infinity : this.#pendingAfter",
     replace: "Infinity",
     // The sweep leaves the revisions of a segment that is being written, and one segment would hold all of a seed's.
     setting: [{ file: `${library}/limits.ts`, find: "batchEventsMax = 8_192", replace: "batchEventsMax = 4" }],

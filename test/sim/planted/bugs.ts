@@ -4,7 +4,18 @@
 import { incidentBugs } from "../../history/incidents/planted-bugs.ts";
 import { rightsBugs } from "../../history/rights/planted-bugs.ts";
 import { twinBugs } from "../../history/twins/planted-bugs.ts";
-import { crashes, deposed, disorder, snapshots, leases, slowReaders, torn } from "../store/corners.ts";
+import {
+  crashes,
+  deposed,
+  disorder,
+  snapshots,
+  largeRevisions,
+  leases,
+  longEntry,
+  rollbacks,
+  slowReaders,
+  torn,
+} from "../store/corners.ts";
 import { archiveBugs } from "./archive-bugs.ts";
 import { clusterBugs } from "./cluster-bugs.ts";
 import { ledgerBugs } from "./ledger-bugs.ts";
@@ -256,7 +267,7 @@ const storeBugs: readonly PlantedBug[] = [
     what: "a proposal is handed to a new leader though the old one may have committed it",
     file: `${driver}/raft-member.ts`,
     find: "this.#parts.reads.leaderChanged();",
-    replace: "this.#parts.reads.leaderChanged(); this.#parts.proposals.termApplied(term, this.#now());",
+    replace: "this.#parts.reads.leaderChanged(); this.#parts.proposals.termCommitted(term, this.#now());",
     narrow: deposed,
     seed: 1,
   },
@@ -281,15 +292,15 @@ const storeBugs: readonly PlantedBug[] = [
     name: "host-clock-in-apply",
     what: "applying an entry looks at the host's clock: members diverge",
     file: "libs/store/etcd/src/apply.ts",
-    find: "deadlineMs: context.clusterTimeMs + ttlSeconds * 1000,",
-    replace: "deadlineMs: Date.now() + ttlSeconds * 1000,",
+    find: "granted(request, context.clusterTimeMs)",
+    replace: "granted(request, Date.now())",
   },
   {
     name: "state-depends-on-waiters",
     what: "what an entry does depends on whether a caller waits on this member",
     file: "libs/store/etcd/src/apply.ts",
-    find: "deadlineMs: context.clusterTimeMs + ttlSeconds * 1000,",
-    replace: "deadlineMs: context.clusterTimeMs + ttlSeconds * 1000 + (context.reads ? 1 : 0),",
+    find: "granted(request, context.clusterTimeMs)",
+    replace: "granted(request, context.clusterTimeMs + (context.reads ? 1 : 0))",
   },
   {
     name: "events-lost-when-blocked",
@@ -419,6 +430,42 @@ const storeBugs: readonly PlantedBug[] = [
     find: "revision === (this.#txn?.readRevision ?? this.revision)",
     replace: "revision >= this.revision",
     narrow: { ...slowReaders, stepRows: 1, keys: 15, faults: [] },
+    seed: 1,
+  },
+  {
+    name: "lost-renewal-waits",
+    what: "a renewal that was lost with its leader is sent again only after a large entry",
+    file: `${driver}/applier.ts`,
+    find: "    onForeseen(last);",
+    replace: "",
+    narrow: longEntry,
+    seed: 1,
+  },
+  {
+    name: "current-watch-compacted",
+    what: "a compaction ends the watches that a large revision took off the head",
+    file: `${store}/watch-hub.ts`,
+    find: "stream.pinHistory(first);",
+    replace: "void stream;",
+    narrow: largeRevisions,
+    seed: 1,
+  },
+  {
+    name: "history-stays-pinned",
+    what: "watchers that have caught up keep compacted revisions from being swept",
+    file: `${store}/watch-stream.ts`,
+    find: "this.#history?.pinned.release();",
+    replace: "",
+    narrow: largeRevisions,
+    seed: 1,
+  },
+  {
+    name: "two-store-ids",
+    what: "a member keeps the store ID that it had before a rollback",
+    file: `${store}/lineage-id.ts`,
+    find: "all.every(({ id }) => id === own.id)",
+    replace: "true",
+    narrow: rollbacks,
     seed: 1,
   },
   {

@@ -100,5 +100,38 @@ export const leases: Corner = {
   faultEveryMs: 400,
 };
 
+/** Leaders are lost during an entry that takes seconds. The network is sound, so a renewal has no reason to wait. */
+export const longEntry: Corner = {
+  ...three,
+  stepRows: 1,
+  holdsEntry: true,
+  snapshotCount: 10_000,
+  heartbeatMs: 25,
+  electionMs: 150,
+  lossShare: 0,
+  spikeShare: 0,
+  reorderShare: 0,
+  safetyMs: 6_000,
+  faults: ["power-loss"],
+  faultEveryMs: 1_500,
+};
+/** Large revisions are compacted at once, while watchers read them and members restart. */
+export const largeRevisions: Corner = {
+  ...slowReaders,
+  stepRows: 1,
+  keys: 15,
+  thinkMs: 20,
+  compactEveryMs: 50,
+  snapshotCount: 10_000,
+};
+/** Members miss the store's ID in an earlier release. */
+export const rollbacks: Corner = {
+  ...three,
+  rollsBack: true,
+  snapshotCount: 10_000,
+  faults: ["kill"],
+  faultEveryMs: 1_000,
+};
+
 /** The presets that any seed may pick. */
 export const corners: readonly Corner[] = [elections, crashes, deposed, disorder, snapshots, torn, slowReaders, leases];

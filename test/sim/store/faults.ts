@@ -226,7 +226,7 @@ export class Faults {
   #nextWithinEntry(): void {
     const { context, members } = this.#parts;
     const kinds = context.options.faults.filter((kind) => kind === "kill" || kind === "power-loss");
-    if (kinds.length === 0) return;
+    if (kinds.length === 0 || context.options.holdsEntry === true) return;
     this.#later(this.#prng.float() * 20, () => {
       const victim = members.find(({ isUp, node }) => isUp && node?.state.isApplying === true);
       if (victim !== undefined && this.#prng.chance(0.5)) {

@@ -43,6 +43,11 @@ export class Ledger {
       for (const { record } of results) if (record !== undefined) this.#take(name, record);
       publish(results);
     };
+    const reset = hub.reset.bind(hub);
+    hub.reset = () => {
+      this.#context.count("snapshot installed");
+      reset();
+    };
     const foresee = state.foresee.bind(state);
     state.foresee = (entries) => {
       const results = foresee(entries);

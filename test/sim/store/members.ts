@@ -26,6 +26,8 @@ import { type Addresses, addressesFile } from "./addresses.ts";
 import { archiveFlags } from "./archive-client.ts";
 import type { SimContext } from "./context.ts";
 import type { Ledger } from "./ledger.ts";
+import { checkRenewalWaits } from "./renewal-waits.ts";
+import { outdateStoreId } from "./stored-rows.ts";
 
 export type MemberParts = {
   readonly context: SimContext;
@@ -185,10 +187,12 @@ export class Member {
   #boot(process: SimProcess, prng: Prng): void {
     const { context, network, ledger, diskCounts } = this.#parts;
     const disk = { disk: this.#disk, process, weather: this.weather, prng: prng.fork("disk"), counts: diskCounts };
-    const { stepRows } = context.options;
+    const { stepRows, holdsEntry = false, rollsBack = false, safetyMs } = context.options;
+    if (rollsBack && this.#hasServed) outdateStoreId(this.#storage, `${this.name}-${this.#lives}`);
     // Members must agree whatever the size of their steps, so one keeps the default.
     const stepSize =
       stepRows === undefined || this.number === 2 ? undefined : { rows: stepRows, bytes: 100 * stepRows };
+    const lag = { lags: stepSize !== undefined, lagsUntilMs: holdsEntry ? safetyMs : 0 };
     const rpc = { network, process, mayMisbehave };
     const fatal = (error: unknown): void => this.#fatal(process, error);
     const scope = createScope(this.name, {
@@ -211,7 +215,7 @@ export class Member {
         readFile: (path) => (path === addressesFile ? (this.#parts.addresses?.file ?? "") : ""),
         createSelfSigned: async () => ({ certificate: "", key: "" }),
         lockDirectory: () => Promise.resolve(),
-        openStorage: () => Promise.resolve(createSimStorage(disk, this.#storage, { lags: stepSize !== undefined })),
+        openStorage: () => Promise.resolve(createSimStorage(disk, this.#storage, lag)),
         openEventBus: () => this.#parts.openEventBus(process),
         fatal,
         removed: () => this.#removed(process),
@@ -225,6 +229,7 @@ export class Member {
             if (process !== this.#process || !process.alive) return;
             this.node = node;
             ledger.observe(this.name, node);
+            if (holdsEntry) checkRenewalWaits(context, this.name, node);
           },
         },
       },

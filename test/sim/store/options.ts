@@ -76,6 +76,10 @@ export type SimOptions = {
   readonly archive?: "whole" | "small";
   /** The rows of a step, so that ordinary requests take several, with pauses in which faults strike. */
   readonly stepRows?: number;
+  /** The first entry that pauses does so until the faults end, and no renewal may wait for it. Only a corner sets it. */
+  readonly holdsEntry?: boolean;
+  /** Members return with an outdated store ID, as from a rollback to release 0.5. Only a corner sets it. */
+  readonly rollsBack?: boolean;
   /** The fraction of bus messages that are lost, duplicated or delayed. */
   readonly busChaos: number;
   /** A minority that stays broken in the liveness phase. */

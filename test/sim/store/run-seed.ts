@@ -19,6 +19,7 @@ import { Ledger } from "./ledger.ts";
 import { Member } from "./members.ts";
 import { Operator } from "./operator.ts";
 import { archiveOf, generateOptions, type SimOptions, stepsOf } from "./options.ts";
+import { unsweptRows } from "./stored-rows.ts";
 import { WatchClient } from "./watchers.ts";
 
 export type SeedResult = WorldResult<SimOptions>;
@@ -209,6 +210,9 @@ class StoreWorldUnderTest {
       if (node.state.revision !== this.#ledger.head)
         return `${member.name} is at revision ${node.state.revision} of ${this.#ledger.head}`;
       if (node.state.stateHash !== base?.stateHash) return `${member.name} has another state hash`;
+      if (node.state.lineage.id !== base.lineage.id) return `${member.name} has another store ID`;
+      const unswept = unsweptRows(node);
+      if (unswept !== undefined) return `${member.name} has compacted ${unswept}, and not freed the space`;
       if (node.state.leases.count > 0)
         return `${node.state.leases.count} leases never ran out: ${describeLeases(node)}`;
     }

@@ -118,6 +118,8 @@ export class WatchClient {
     context.count("watch opened");
     if (this.#prng.chance(0.3)) stream.send({ progressRequest: {} });
     let created = false;
+    let wasCurrent = false;
+    const snapshotsBefore = context.counts.get("snapshot installed");
     for await (const response of stream.responses) {
       if (this.slow) await sleep(this.#process, this.#prng.float() * 300);
       const revision = response.header?.revision ?? 0;
@@ -131,10 +133,14 @@ export class WatchClient {
       if (!created && !response.created) context.violation(`${this.name}: something came before the created response`);
       if (response.created) {
         created = true;
+        wasCurrent = start === 0 || start > revision;
         this.sightings.push({ kind: "created", start, revision });
         if (start === 0) this.#next = revision + 1;
       } else if (response.compactRevision > 0) {
         context.count("watch compacted");
+        // A run has fewer revisions than a member keeps for slow watchers. Only a snapshot can skip some.
+        if (wasCurrent && context.counts.get("snapshot installed") === snapshotsBefore)
+          context.violation(`${this.name}: a watch that was current ended as compacted`);
         this.sightings.push({ kind: "compacted", compactRevision: response.compactRevision });
         this.#next = response.compactRevision;
         stream.cancel();

@@ -43,26 +43,34 @@ const lagPeriodMs = 40;
 
 /**
  * The same for the state machine's storage: only its flushes take time. With `lags`, it reports pressure most of the
- * time, and critical pressure while the disk is stalled, so that work in steps is spread over virtual time.
+ * time, and critical pressure while the disk is stalled, so that work in steps is spread over virtual time. Before
+ * `lagsUntilMs` the pressure never falls. Nothing is flushed while the volume is full.
  */
 export function createSimStorage(
   options: SimDiskOptions,
   storage: MemoryStorage,
-  { lags = false }: { readonly lags?: boolean } = {},
+  { lags = false, lagsUntilMs = 0 }: { readonly lags?: boolean; readonly lagsUntilMs?: number } = {},
 ): OrderedStorage {
   return {
     get pressure() {
       const { nowMs } = options.process.scheduler;
       if (!lags) return "low";
       if (nowMs < options.weather.stalledUntilMs) return "critical";
+      if (nowMs < lagsUntilMs) return "high";
       return nowMs % lagPeriodMs < lagPeriodMs / 4 ? "low" : "high";
+    },
+    get isFull() {
+      return options.weather.full;
     },
     table: (name) => storage.table(name),
     write: (body) => storage.write(body),
     defer: (changes) => storage.defer(changes),
     flush: () => {
       const finish = storage.beginFlush();
-      return synced(options, async () => finish());
+      return synced(options, async () => {
+        if (options.weather.full) throw new AppError("disk.full", "no space left on device");
+        finish();
+      });
     },
     size: () => storage.size(),
     clear: () => storage.clear(),

@@ -1,0 +1,22 @@
+// Reaches into a member's tables, for what no request shows or causes.
+import { emptyBytes, utf8 } from "@keelson/base";
+import { countRecords, currentGeneration, decodeU64, openTables } from "@keelson/mvcc";
+import type { OrderedStorage } from "@keelson/ports";
+import type { StoreNode } from "@keelson/service-store/member";
+import { storepb } from "@keelson/wire";
+
+/** Describes what the member still stores of its compacted revisions; undefined once that space has come back. */
+export function unsweptRows({ state, options: { storage } }: StoreNode): string | undefined {
+  const { retainedRevision, compactedRevision } = state;
+  if (retainedRevision < compactedRevision) return `the revisions from ${retainedRevision} on`;
+  const [oldest] = openTables(storage, currentGeneration(storage)).events.range(emptyBytes, undefined, { limit: 1 });
+  if (oldest === undefined) return undefined;
+  const first = decodeU64(oldest.key);
+  return first + countRecords(oldest.value) <= compactedRevision ? `the segment of revision ${first}` : undefined;
+}
+
+/** Gives a stopped member an ID that the others lack, as if it had ignored their later one while it ran release 0.5. */
+export function outdateStoreId(storage: OrderedStorage, id: string): void {
+  const { settings } = openTables(storage, currentGeneration(storage));
+  storage.write(() => settings.put(utf8("lineage"), storepb.Lineage.encode({ id })));
+}
