@@ -17,8 +17,9 @@ import { encodeProposal, type ForwardedProposal, type ProposalAnswer, proposerMa
 import { persistRecords } from "./persist-records.ts";
 import type { ReadTracker } from "./read-tracker.ts";
 import { type SnapshotHeader, withStallTimeout } from "./snapshot-header.ts";
+import { startSnapshot } from "./start-snapshot.ts";
 import { validateMemberChange } from "./validate-member-change.ts";
-import { snapshotRetryMs, removedLingerMs } from "./limits.ts";
+import { removedLingerMs } from "./limits.ts";
 import type { WalWriter } from "./wal-writer.ts";
 
 export interface MemberParts {
@@ -233,7 +234,7 @@ export class RaftMember {
         this.#parts.reads.dropped(effect.context);
         return;
       case "send-snapshot":
-        this.#sendSnapshot(effect.to);
+        startSnapshot(effect.to, { ...this.#parts, members: this.#members, wake: () => this.wake() });
         return;
     }
   }
@@ -382,36 +383,6 @@ export class RaftMember {
       case "refused":
         return refuse(result.why);
     }
-  }
-
-  #sendSnapshot(to: MemberId): void {
-    const { stateMachine, transport, clock, scope, telemetry } = this.#parts.options;
-    const view = this.raft.view();
-    const snapshot = stateMachine.readSnapshot();
-    const header: SnapshotHeader = {
-      index: snapshot.index,
-      term: snapshot.term,
-      confState: view.conf,
-      members: this.#members,
-      leaderTerm: view.term,
-    };
-    if (header.index !== view.applied)
-      throw new AppError("raft.state-mismatch", "the snapshot is not at the applied index");
-    scope.run("raft-image", async () => {
-      try {
-        await transport.sendSnapshot(to, header, snapshot.chunks);
-        this.raft.snapshotSent(to, true);
-      } catch (error) {
-        // A snapshot holds back the sweep until it is closed, even if the transport never began to read it.
-        void snapshot.chunks[Symbol.asyncIterator]().return?.();
-        telemetry.logger.log("warn", "failed to send a snapshot", { to: to.toString(16), error: String(error) });
-        clock.after(snapshotRetryMs, () => {
-          this.raft.snapshotSent(to, false);
-          this.wake();
-        });
-      }
-      this.wake();
-    });
   }
 
   /** Gives the transport the peers and this member's own URLs, which its entry may not contain yet. */
