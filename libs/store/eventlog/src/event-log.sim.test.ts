@@ -345,6 +345,8 @@ class Simulation {
           case "snapshot":
             this.snapshot(reader, effect.resource);
             break;
+          case "ask-lineage":
+            throw new Error("a follower without the option `lineage` asked for it");
           case "ask-status":
             this.later(2, () => reader.machine.status({ clusterId, revision: this.store.appliedRevision() }, this.now));
         }

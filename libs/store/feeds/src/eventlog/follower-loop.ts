@@ -116,7 +116,11 @@ export class FollowerLoop {
       bus.subscribe(beaconSubject, ({ data }) => this.#tick((now) => this.machine.beacon(data, now))),
     );
     bus.onStatus((connected) => this.#tick((now) => this.machine.connection(connected, now)));
-    measureProblems(this.#options.telemetry.metrics, () => [bus.problem ?? [], this.#lineageProblem ?? []].flat());
+    measureProblems(this.#options.telemetry.metrics, () => {
+      // A reader that knows its lineage also asks when it sees another store's messages, and stays live meanwhile.
+      const ofLineage = this.machine.source === "live" ? undefined : this.#lineageProblem;
+      return [bus.problem, ofLineage].filter((problem) => problem !== undefined);
+    });
   }
 
   #receive(message: BusMessage): void {
