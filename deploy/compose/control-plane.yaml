@@ -1,7 +1,7 @@
 # A control plane on this machine: store, API server, scheduler and controller manager. It has no nodes. Make the image first:
 # npm run images
 #   docker compose -f deploy/compose/control-plane.yaml up -d
-#   docker compose -f deploy/compose/control-plane.yaml cp apiserver:/etc/kubernetes/admin.conf .
+#   docker compose -f deploy/compose/control-plane.yaml cp apiserver:/etc/kubernetes/super-admin.conf admin.conf
 #   kubectl --kubeconfig admin.conf get namespaces
 name: keelson
 

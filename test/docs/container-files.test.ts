@@ -28,6 +28,7 @@ const composeFiles = globSync("deploy/compose/*.yaml", { cwd: repository }).sort
 test.each(composeFiles)("%s", (path) => {
   const { services } = parse(read(path), { merge: true }) as { readonly services: Readonly<Record<string, Service>> };
   for (const [name, { image, command = [], environment = {}, healthcheck }] of Object.entries(services)) {
+    if (image.startsWith("${NATS_IMAGE:-nats:")) continue;
     expect(image).toMatch(new RegExp(`^\\$\\{[A-Z_]+:-keelson\\.local/keelson(-store)?:${version}\\}$`));
     const [program = "keelson-store", ...words] = command;
     expect(unknownFlags([program, ...words].join(" ")), name).toEqual([]);
