@@ -19,6 +19,7 @@ const notCodes: ReadonlySet<string> = new Set([
   "cluster.log",
   "control.sock",
   "http.paths",
+  "kubelet.config",
   "http.route",
   "proxy.kubeconfig",
   "raft.commit",

@@ -182,7 +182,7 @@ export class Endpoints {
     let timer: Timer | undefined;
     let overdueMs = Math.max(resendMs, stuckLatencyFactor * this.#writeLatency.at(calledMs));
     const resend = (): void => {
-      overdueMs *= 2;
+      overdueMs = nextBackoffMs(overdueMs, resendMs, callTimeoutMs);
       hedged.sendCopy();
     };
     const tracked = async (channel: RpcChannel, state: Attempt): Promise<T> => {
