@@ -156,7 +156,7 @@ export const listeners: readonly Listener[] = [
   {
     ...everyMachine,
     port: ports.rollout,
-    purpose: "orders of `upgrade --all` and `reconfigure --all`; files that flags name",
+    purpose: "orders of `upgrade --all`, `reconfigure --all` and drills; files that flags name",
     binds: ["advertised"],
     from: "control planes",
     isOptional: true,
