@@ -47,6 +47,7 @@ test("the sandbox and container with the highest attempt are the newest, whateve
     metadata: { attempt },
     labels,
     annotations: {},
+    mounts: [],
     createdAt: BigInt(9 - attempt) * 10n ** 17n,
     startedAt: 0n,
     finishedAt: 0n,
