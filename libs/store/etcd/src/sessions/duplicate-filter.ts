@@ -10,6 +10,7 @@
 //   1. It was applied, and the session table has its outcome.
 //   2. This leader appended it, and remembers it until it is applied.
 //   3. An earlier leader appended it. Nothing is unwrapped before all entries of earlier terms are applied.
+import { InFlightMap } from "@keelson/base";
 import { storepb } from "@keelson/wire";
 import type { StoreState } from "../contract.ts";
 import { decodeProposal, encodeProposal } from "../proposal.ts";
@@ -23,8 +24,9 @@ const offerTag = encodeProposal({ offer: {} })[0];
 export class DuplicateFilter {
   readonly #state: FilteredState;
   /** The log index of each transaction that was unwrapped in `#term` and may not be applied yet, lowest first. */
-  readonly #appended = new Map<string, number>();
+  readonly #appended = new InFlightMap<string, number>();
   #term = 0;
+  #appliedIndex = 0;
 
   constructor(state: FilteredState) {
     this.#state = state;
@@ -48,6 +50,8 @@ export class DuplicateFilter {
     if (term !== this.#term) this.#appended.clear();
     this.#term = term;
     const { appliedIndex } = this.#state;
+    if (appliedIndex === this.#appliedIndex) return;
+    this.#appliedIndex = appliedIndex;
     for (const [name, index] of this.#appended) {
       if (index > appliedIndex) return;
       this.#appended.delete(name);

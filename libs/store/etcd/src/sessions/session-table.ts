@@ -3,7 +3,7 @@
 // The invariant: if the table has a session, it has seen every entry since the one that opened it. A missing outcome
 // then proves that the transaction was not applied. Dropping a whole session is always safe, and so is the answer to
 // every doubt: age, overflow, a restore, and entries that an earlier release applied without recording them.
-import { equalBytes, prefixEnd, text, utf8 } from "@keelson/base";
+import { equalBytes, InFlightMap, prefixEnd, text, utf8 } from "@keelson/base";
 import type { MvccStore } from "@keelson/mvcc";
 import type { TableEntry } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
@@ -18,7 +18,7 @@ export interface SessionView {
 interface Session extends storepb.SessionOwner {
   readonly openedMs: number;
   lowestOpen: number;
-  readonly outcomes: Map<number, storepb.TxnOutcome>;
+  readonly outcomes: InFlightMap<number, storepb.TxnOutcome>;
 }
 
 /** Rows of the table `settings`: one for each session, and under the bare prefix the log position that they describe. */
@@ -46,7 +46,7 @@ export class SessionTable implements SessionView {
     }
     const stored = rows.map(({ value }) => storepb.SessionRow.decode(value));
     for (const row of stored.sort((a, b) => a.openedMs - b.openedMs)) {
-      const session: Session = { ...row, outcomes: new Map() };
+      const session: Session = { ...row, outcomes: new InFlightMap() };
       this.#sessions.set(session.id, session);
       for (const outcome of row.outcomes) this.#keep(session, outcome);
     }
@@ -66,7 +66,7 @@ export class SessionTable implements SessionView {
   open({ id, user }: storepb.SessionOwner, clusterTimeMs: number): void {
     if (this.#sessions.has(id)) return;
     this.#dropOldestWhile(({ openedMs }) => this.count >= sessionsMax || openedMs + sessionLifetimeMs <= clusterTimeMs);
-    this.#sessions.set(id, { id, user, openedMs: clusterTimeMs, lowestOpen: 0, outcomes: new Map() });
+    this.#sessions.set(id, { id, user, openedMs: clusterTimeMs, lowestOpen: 0, outcomes: new InFlightMap() });
     this.#changed.add(id);
   }
 

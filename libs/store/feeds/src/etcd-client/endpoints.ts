@@ -1,7 +1,7 @@
 // Failover between the endpoints of one store. A call goes to the current endpoint, and moves to the next if that one
 // is unavailable or stuck, until its time budget is spent. The first endpoint is the nearest, and is preferred again
 // once it recovers. A call that is safe to repeat does not wait that long: it also goes to a member that responds.
-import { AppError, DecayingPeak, messageOf, must, nextBackoffMs } from "@keelson/base";
+import { AppError, DecayingPeak, InFlightMap, messageOf, must, nextBackoffMs } from "@keelson/base";
 import {
   type Clock,
   type NetProbe,
@@ -63,7 +63,7 @@ export class Endpoints {
   /** Health of the first endpoint. */
   readonly #health = new MemberHealth();
   /** The pending repeatable calls, each with the channel of its latest attempt. */
-  readonly #repeatable = new Map<Pick<HedgedCall<unknown>, "sendCopy">, RpcChannel>();
+  readonly #repeatable = new InFlightMap<Pick<HedgedCall<unknown>, "sendCopy">, RpcChannel>();
   /** The latency of the attempts that decided repeatable writes. */
   readonly #writeLatency = new DecayingPeak(latencyHalfLifeMs);
   #current = 0;
