@@ -1,6 +1,7 @@
 // The HPACK encoder (RFC 7541 §6). A header list says which of its fields to index. A list with only indexed fields is
 // encoded once and cached by identity until the table changes. Strings are not Huffman-coded: a repeated field takes
 // one byte anyway, and on a fast network the coding costs more than it saves.
+import { allocateBytes } from "@keelson/base";
 import { DynamicTable } from "./dynamic-table.ts";
 import { HeaderField } from "./header-field.ts";
 import { defaultTableBytes, encodedListsMax } from "./limits.ts";
@@ -36,6 +37,7 @@ export class HpackEncoder {
   readonly #inserted = new Map<string, number>();
   #insertions = 0;
   readonly #encoded = new Map<HeaderList, Uint8Array>();
+  #lastFields: { readonly fields: readonly Pair[]; readonly epoch: number; readonly bytes: Uint8Array } | undefined;
   /** Capacities to tell the peer with the next block: the smallest since the last one, then the present one (§4.2). */
   #announced: number[] = [];
   /** The block that is being written, and its length. */
@@ -61,9 +63,10 @@ export class HpackEncoder {
     const announced = this.#announced.length > 0;
     for (const capacity of this.#announced.splice(0)) this.#integer(0x20, 5, capacity);
     if (list.path !== undefined) this.#literal(0x00, 4, ":path", list.path);
-    for (const [name, value] of list.lasting) this.#lasting(name, value);
+    this.#allLasting(list.lasting);
     for (const [name, value] of list.passing) this.#literal(0x00, 4, name, value);
-    const block = this.#out.slice(0, this.#length);
+    const block = allocateBytes(this.#length);
+    block.set(this.#out.subarray(0, this.#length));
     if (epoch !== this.#table.epoch) this.#encoded.clear();
     else if (!announced && list.passing.length === 0 && list.path === undefined) this.#remember(list, block);
     return block;
@@ -71,7 +74,23 @@ export class HpackEncoder {
 
   #remember(list: HeaderList, block: Uint8Array): void {
     if (this.#encoded.size >= encodedListsMax) this.#encoded.clear();
-    this.#encoded.set(list, block);
+    this.#encoded.set(list, block.slice());
+  }
+
+  /** Consecutive requests mostly share these fields, and then need not look each of them up. */
+  #allLasting(fields: readonly Pair[]): void {
+    const { epoch } = this.#table;
+    const last = this.#lastFields;
+    if (last?.fields === fields && last.epoch === epoch) {
+      this.#reserve(last.bytes.length);
+      this.#out.set(last.bytes, this.#length);
+      this.#length += last.bytes.length;
+      return;
+    }
+    const start = this.#length;
+    for (const [name, value] of fields) this.#lasting(name, value);
+    // If the fields have changed the table, this epoch is already out of date.
+    this.#lastFields = { fields, epoch, bytes: this.#out.slice(start, this.#length) };
   }
 
   #lasting(name: string, value: string): void {
