@@ -17,7 +17,7 @@ export const commitChangesMax = 30_000;
 export const burstChangesMin = 1_000;
 export const calmMs = 200;
 /** Bytes of changes that trigger a commit. Under load, a member holds about four times this, garbage included. */
-export const commitBytesMax = 2 * 1024 * 1024;
+export const commitBytesMax = 8 * 1024 * 1024;
 
 /** Uncommitted bytes at which the storage fails, because the disk cannot keep up. */
 export const backlogBytesMax = 512 * 1024 * 1024;
