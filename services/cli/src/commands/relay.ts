@@ -19,7 +19,7 @@ const flags = {
 } as const satisfies FlagSpec;
 
 /** The relay's garbage is short-lived, and by default V8 would let it take more memory than the rest of the process. */
-const heapFlags = ["--semi-space-growth-factor=1", "--heap-growing-percent=30"];
+const heapFlags = ["--semi-space-growth-factor=1", "--heap-growing-percent=15"];
 
 export const relayCommand: Command = {
   name: "relay",
@@ -41,6 +41,7 @@ ${flagsHelp(flags)}`,
       throw new AppError("cli.usage", "--subject-prefix must be a subject without wildcards, such as acme.prod");
     if (healthAddress !== undefined && !(Number(/:(\d+)$/.exec(healthAddress)?.[1]) < 2 ** 16))
       throw new AppError("cli.usage", "--health-address must be HOST:PORT");
+    for (const flag of heapFlags) setFlagsFromString(flag);
     await using world = await createFeedWorld(context, "keelson-relay", "info");
     const { clock, telemetry } = world;
     const source = await openSource(world, parsed);
@@ -54,7 +55,6 @@ ${flagsHelp(flags)}`,
     const relay = new Relay({ source, stream, subjectPrefix, clock, logger: telemetry.logger, onStored });
     if (healthAddress !== undefined)
       await serveHealth(healthAddress, telemetry, () => (relay.problem === undefined ? [] : [relay.problem]));
-    for (const flag of heapFlags) setFlagsFromString(flag);
     await relay.run(world.scope);
     return 0;
   },

@@ -1,8 +1,8 @@
 // Limits of the relay.
 
 /** The relay stops reading its feed while this much is unacknowledged, so a backlog costs it no memory. */
-export const unackedMessagesMax = 512;
-export const unackedCharactersMax = 1024 * 1024;
+export const unackedMessagesMax = 256;
+export const unackedCharactersMax = 512 * 1024;
 
 /** The part of NATS' `max_payload` that is left for headers. */
 export const headerBytesMax = 1024;
