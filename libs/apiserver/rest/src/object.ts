@@ -9,9 +9,10 @@ export function withMeta(
   change: { readonly [Field in keyof ObjectMeta]?: ObjectMeta[Field] | undefined },
 ): KubeObject {
   const metadata: Record<string, unknown> = { ...object.metadata };
-  for (const [name, value] of Object.entries(change)) {
-    if (value === undefined) delete metadata[name];
-    else metadata[name] = value;
+  for (const name in change) {
+    const value = change[name as keyof ObjectMeta];
+    if (value !== undefined) metadata[name] = value;
+    else if (name in metadata) delete metadata[name];
   }
   return { ...object, metadata: metadata as ObjectMeta };
 }

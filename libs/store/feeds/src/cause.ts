@@ -49,11 +49,15 @@ export const causeMetadata = "keelson-cause";
 /** The longest cause (UTF-8 JSON) that the store accepts. Senders shorten longer ones. */
 export const causeBytesMax = 8 * 1024;
 
-/** Percent-encoded JSON: gRPC metadata is ASCII. A cause that is too long goes without agent, trace and reason. */
+/** gRPC metadata is printable ASCII, and a percent sign would be decoded. */
+const needsEscapes = /[^ -$&-~]/;
+
+/** JSON, percent-encoded if it must be. A cause that is too long goes without agent, trace and reason. */
 export function encodeCause(cause: WriteCause): string {
   const whole = JSON.stringify(cause);
   // No character takes more than three bytes.
-  if (whole.length * 3 <= causeBytesMax || utf8(whole).length <= causeBytesMax) return encodeURIComponent(whole);
+  if (whole.length * 3 <= causeBytesMax || utf8(whole).length <= causeBytesMax)
+    return needsEscapes.test(whole) ? encodeURIComponent(whole) : whole;
   const { agent: _agent, trace: _trace, why: _why, ...short } = cause;
   return encodeURIComponent(
     JSON.stringify({

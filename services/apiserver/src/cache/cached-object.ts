@@ -140,9 +140,15 @@ export function parseStored(value: Uint8Array, revision: number): KubeObject {
  * The bytes to store: the object without its resourceVersion, with type and metadata first, as `storedFields` expects.
  */
 export function encodeStored(object: KubeObject): Uint8Array {
-  const { kind, apiVersion, metadata: all, ...rest } = object;
-  const { resourceVersion: _, ...metadata } = all;
-  return utf8(JSON.stringify({ kind, apiVersion, metadata, ...rest }));
+  // These three come first. JSON leaves out what is undefined, which costs less than a copy without the field.
+  const stored: Record<string, unknown> = {
+    kind: undefined,
+    apiVersion: undefined,
+    metadata: undefined,
+    ...(object as object),
+  };
+  stored["metadata"] = { ...object.metadata, resourceVersion: undefined };
+  return utf8(JSON.stringify(stored));
 }
 
 const encodings = new WeakMap<KubeObject, Uint8Array>();

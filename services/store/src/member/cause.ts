@@ -43,6 +43,7 @@ export function withTrace(cause: Uint8Array | undefined, trace: TraceParent): Ui
 }
 
 function decodePercent(text: string): string | undefined {
+  if (!text.includes("%")) return text;
   try {
     return decodeURIComponent(text);
   } catch {
