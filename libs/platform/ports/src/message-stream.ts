@@ -27,7 +27,7 @@ export interface MessageStream {
   /** Resolves with a message's payload, or with undefined if the stream does not have it. */
   get(sequence: number): Promise<Uint8Array | undefined>;
   /**
-   * Resolves when a message with this ID is stored at its sequence, whoever sent it. Rejects with `feed.conflict` if
+   * Resolves when a message with this ID is stored at its sequence, by any publisher. Rejects with `feed.conflict` if
    * the stream ends elsewhere, or with a message whose ID is not `previousId`. Calls are sent in their order.
    */
   append(message: StreamMessage, previousId: string | undefined): Promise<void>;

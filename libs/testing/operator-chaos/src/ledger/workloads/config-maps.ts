@@ -40,7 +40,7 @@ export const patches: Workload = {
   },
 };
 
-/** Removes finalizers by their position, so a repeated patch removes somebody else's. */
+/** Removes finalizers by their position, so a repeated patch removes another writer's. */
 export const finalizers: Workload = {
   // The first finalizer stays, because a patch cannot append to a list that is absent.
   prepare: (writer) =>
