@@ -29,7 +29,7 @@ const marker = "Zq7xK2mWv9RtLp4c";
 const notGenerated: readonly (readonly [names: RegExp, reason: string])[] = [
   [/^(kubectl|at|etcdctl|crictl|node shell)$/, "they run another program, which prints what it is asked for"],
   [
-    /^(up|down|stop|start|kill|pause|resume|restore|node (start|stop|destroy)|certs (renew|rotate-ca))$/,
+    /^(up|down|stop|start|kill|chaos drill|pause|resume|restore|node (start|stop|destroy)|certs (renew|rotate-ca))$/,
     "they interrupt the cluster",
   ],
   [
@@ -41,6 +41,7 @@ const notGenerated: readonly (readonly [names: RegExp, reason: string])[] = [
     "they change settings, and read no objects",
   ],
   [/^(record|dashboard)$/, "they run until they are stopped, so this file starts them itself"],
+  [/^relay( up| down)?$/, "a relay publishes the events that feed prints"],
   [/^mcp$/, "it needs a client, with which mcp.test.ts looks for the same leaks"],
 ];
 

@@ -29,7 +29,8 @@ export async function invoke(
   let output = "";
   const write = (text: string): void => void (output += text);
   try {
-    const { argv, isYaml } = withOutputFormat(command.flags, words);
+    const once = command.flags["follow"]?.default === true ? ["--follow=false"] : [];
+    const { argv, isYaml } = withOutputFormat(command.flags, [...words, ...once]);
     const out = isYaml ? asYaml(write) : write;
     await command.run(argv, { env, out, err: write, problem: write, interactive: false, journal: false });
     return { hasRun: true, output };
