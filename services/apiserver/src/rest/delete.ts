@@ -186,7 +186,11 @@ export async function removeObject(
         }
         case "remove":
           answer = decision.object;
-          isMarkedFirst = parts.config.marksPodsFirst === true && !options.dryRun && needsMarking(kind, object);
+          // What `check` has changed must be stored, or the deletion's event would not show it.
+          isMarkedFirst =
+            (parts.config.marksPodsFirst === true || current !== stored.object) &&
+            !options.dryRun &&
+            needsMarking(kind, object);
           if (isMarkedFirst) return { kind: "write", object: decision.object };
           await parts.hooksOf(kind).beforeCommit?.(undefined, object, transaction);
           return { kind: "remove" };
