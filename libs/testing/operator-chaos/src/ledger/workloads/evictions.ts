@@ -2,7 +2,7 @@
 // The writers also act as the kubelet and the disruption controller. The pods have no node, so they are removed at once.
 import { type JsonObject, numberAt, objectsAt, resources, textAt } from "@keelson/api";
 import type { Reply, Writer } from "../writer.ts";
-import type { Workload } from "./workload.ts";
+import { isTerminating, type Workload } from "./workload.ts";
 
 const { pods, poddisruptionbudgets: budgets } = resources;
 const labels = { workload: "evictions" };
@@ -25,7 +25,10 @@ export const evictions: Workload = {
   },
   violationBy: ({ resource, name, before, object, request }, state) => {
     if (resource === budgets.resource) return disruptionsAllowed(object) < 0 ? "the budget is overdrawn" : undefined;
-    if (resource !== pods.resource || object !== undefined || readinessOf(before) !== "True") return undefined;
+    // The eviction is the first change that marks or removes the pod. A terminating pod counts for no budget.
+    const isEviction =
+      before !== undefined && !isTerminating(before) && (object === undefined || isTerminating(object));
+    if (resource !== pods.resource || !isEviction || readinessOf(before) !== "True") return undefined;
     const taken = state
       .changesOf(request)
       .filter((change) => change.resource === budgets.resource)
