@@ -66,7 +66,7 @@ export type FollowLinesOptions = {
   readonly onRetry: (error: AppError) => void;
 };
 
-/** Yields each line once, across connections, until the scope stops. Throws the errors that a retry cannot mend. */
+/** Yields each line once, across connections, until the scope stops. Throws the errors that a retry cannot fix. */
 export async function* followLines(source: FeedSource, options: FollowLinesOptions): AsyncGenerator<string, void> {
   const { scope, onRetry } = options;
   let { cursor } = options;
