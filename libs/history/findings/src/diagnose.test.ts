@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { builtinRef, displayName } from "./cluster/object-ref.ts";
 import { diagnose } from "./diagnose.ts";
-import { needsOf } from "./edges.ts";
+import { needsOf } from "./graph/edges.ts";
 import { strip } from "./strip.ts";
 import { inputOf, lineOf, type Parts, rootsOf } from "../testing/cases.ts";
 import { ago, app, condition, log, object, ownedBy, states, warning, written } from "../testing/objects.ts";

@@ -3,7 +3,7 @@ import { isTerminating } from "@keelson/api";
 import { Cluster } from "./cluster/cluster.ts";
 import { displayName, type Found, refKey, resourceName } from "./cluster/object-ref.ts";
 import type { Diagnosis, Unknown } from "./finding.ts";
-import type { Input, Read, Scope } from "./input.ts";
+import type { Input, Scope } from "./input.ts";
 import { needDepthMax } from "./limits.ts";
 import { deletionProblems } from "./needs/deletion.ts";
 import { report } from "./report.ts";
@@ -56,20 +56,7 @@ export function diagnose(input: Input, scope: Scope): Diagnosis {
     checked: [...byResource].flatMap(([resource, [first, ...others]]) =>
       first === undefined ? [] : { resource, count: 1 + others.length, what: checkOf(first.ref).what },
     ),
-    unknown: [...unreadIn(cluster), ...doubts.values()].map((one) => ({ ...one, text: presentable(one.text) })),
+    unknown: [...cluster.unread(), ...doubts.values()].map((one) => ({ ...one, text: presentable(one.text) })),
     missed: [...cluster.missed.values()],
   };
-}
-
-function unreadIn({ refused, missed }: Cluster): readonly Unknown[] {
-  const unknown = (reason: Unknown["reason"], { group, resource, namespace, name }: Read, rest: string): Unknown => {
-    const ref = { group, resource, namespace, name };
-    const what = name === "" ? resourceName(ref) : displayName(ref);
-    return { reason, ref, text: `${what}${namespace === "" ? "" : ` in ${namespace}`} ${rest}` };
-  };
-  const all = [
-    ...[...refused].map(({ read, reason }) => unknown("Unreadable", read, `could not be read: ${reason}`)),
-    ...[...missed.values()].map((read) => unknown("NotRead", read, `${read.name === "" ? "were" : "was"} not read`)),
-  ];
-  return [...new Map(all.map((one) => [refKey(one.ref), one])).values()];
 }

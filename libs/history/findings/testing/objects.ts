@@ -30,7 +30,12 @@ function merged(base: JsonObject, patch: JsonObject): JsonObject {
 
 /** The metadata of an object that another controls. */
 export function ownedBy({ ref, object: owner }: Found): JsonObject {
-  const reference = { apiVersion: `${ref.group}/v1`, kind: textAt(owner, "kind"), name: ref.name, controller: true };
+  const reference = {
+    apiVersion: ref.group === "" ? "v1" : `${ref.group}/v1`,
+    kind: textAt(owner, "kind"),
+    name: ref.name,
+    controller: true,
+  };
   return { ownerReferences: [{ ...reference, uid: textAt(owner, "metadata", "uid") }] };
 }
 
@@ -137,3 +142,17 @@ export const base: readonly Found[] = [
   node("n1"),
   node("n2"),
 ];
+
+/** The CustomResourceDefinition of a kind in the group `example.com`. Its plural is its name with an "s". */
+export function crd(kind: string, version: JsonObject = {}): Found {
+  const plural = `${kind.toLowerCase()}s`;
+  const versions = [{ name: "v1", served: true, storage: true, ...version }];
+  const spec = { group: "example.com", scope: "Namespaced", names: { kind, plural }, versions };
+  return object("CustomResourceDefinition", `${plural}.example.com`, { spec });
+}
+
+/** An object of a kind that `crd` defines. */
+export function custom(kind: string, path: string, fields: JsonObject = {}): Found {
+  const metadata = { uid: `${kind}-${path.split("/").at(-1)}` };
+  return object(`${kind.toLowerCase()}s.example.com`, path, merged({ kind, metadata }, fields));
+}

@@ -9,9 +9,10 @@ import {
   pathSegmentProblems,
   textAt,
 } from "@keelson/api";
+import type { Unknown } from "../finding.ts";
 import type { Input, Log, Read, ServedKind, Unreadable } from "../input.ts";
 import { ownerDepthMax } from "../limits.ts";
-import { builtinRef, type Found, type ObjectRef, refKey, resourceName } from "./object-ref.ts";
+import { builtinRef, displayName, type Found, type ObjectRef, refKey, resourceName } from "./object-ref.ts";
 
 type Collection = { readonly all: Found[]; readonly byNamespace: Map<string, Map<string, Found>> };
 
@@ -149,6 +150,22 @@ export class Cluster {
       const defined = definitions.map(({ object }) => kindDefinedBy(object));
       return this.#input.kinds ?? [...builtinKinds.all.filter(isStored), ...defined];
     });
+  }
+
+  /** The reads that the rules wanted and did not get, each as a statement of what is not known. */
+  unread(): readonly Unknown[] {
+    const unknown = (reason: Unknown["reason"], { group, resource, namespace, name }: Read, rest: string): Unknown => {
+      const ref = { group, resource, namespace, name };
+      const what = name === "" ? resourceName(ref) : displayName(ref);
+      return { reason, ref, text: `${what}${namespace === "" ? "" : ` in ${namespace}`} ${rest}` };
+    };
+    const all = [
+      ...[...this.refused].map(({ read, reason }) => unknown("Unreadable", read, `could not be read: ${reason}`)),
+      ...[...this.missed.values()].map((read) =>
+        unknown("NotRead", read, `${read.name === "" ? "were" : "was"} not read`),
+      ),
+    ];
+    return [...new Map(all.map((one) => [refKey(one.ref), one])).values()];
   }
 
   /** The reference to an object that is named by its kind. It is undefined if the kind is not served. */

@@ -1,18 +1,17 @@
-// The graph of needs itself, also where nothing is wrong. A plan uses it to prove that nothing needs what a change
-// removes.
+// The typed references: those whose meaning Kubernetes defines, and the Services that a workload's settings call.
 import { classOfClaim, fieldAt, type PersistentVolumeClaim, textAt } from "@keelson/api";
-import { Cluster } from "./cluster/cluster.ts";
-import { builtinRef, type Found, isCustom, type ObjectRef, resourceName } from "./cluster/object-ref.ts";
-import { accountsOf, grantsIn } from "./cluster/rbac.ts";
-import { admissionNeedsOf, pullSecretsOf, referencesOf } from "./cluster/references.ts";
-import { backendsOfRoute, gatewayGroup, routeResources, supportsOfRoute } from "./cluster/routes.ts";
-import { workloadsBehind } from "./cluster/services.ts";
-import { serviceRefAt, webhookResources, webhooksIn } from "./cluster/webhooks.ts";
-import { podsOf, templateOf, topWorkloadsIn } from "./cluster/workloads.ts";
-import type { Input } from "./input.ts";
-import { metricApisOf, scaleTargetOf } from "./needs/autoscaler.ts";
-import { callsOf } from "./needs/calls.ts";
-import { operatorsOf } from "./needs/operator.ts";
+import { Cluster } from "../cluster/cluster.ts";
+import { builtinRef, type Found, isCustom, type ObjectRef, resourceName } from "../cluster/object-ref.ts";
+import { accountsOf, grantsIn } from "../cluster/rbac.ts";
+import { admissionNeedsOf, pullSecretsOf, referencesOf } from "../cluster/references.ts";
+import { backendsOfRoute, gatewayGroup, routeResources, supportsOfRoute } from "../cluster/routes.ts";
+import { workloadsBehind } from "../cluster/services.ts";
+import { serviceRefAt, webhookResources, webhooksIn } from "../cluster/webhooks.ts";
+import { podsOf, templateOf, topWorkloadsIn } from "../cluster/workloads.ts";
+import type { Input } from "../input.ts";
+import { metricApisOf, scaleTargetOf } from "../needs/autoscaler.ts";
+import { callsOf } from "../needs/calls.ts";
+import { operatorsOf } from "../needs/operator.ts";
 
 /** One object needs another, which may not exist. A pod's needs are those of its topmost workload. */
 export type Edge = {
@@ -23,7 +22,11 @@ export type Edge = {
 
 /** The needs that the objects state. A program can have others, such as a host that is written into its image. */
 export function needsOf(input: Input): readonly Edge[] {
-  const cluster = new Cluster(input);
+  return typedEdges(new Cluster(input));
+}
+
+/** The typed references of all objects of a cluster. */
+export function typedEdges(cluster: Cluster): readonly Edge[] {
   const workloads = topWorkloadsIn(cluster, "").flatMap((workload) => workloadEdges(cluster, workload));
   const others = cluster
     .resources()
