@@ -97,3 +97,26 @@ test.each([
 ])("path %s with rewrite-target %s turns %s into %s", async (path, template, target, expected) => {
   expect(await outcome([ingress(path, { "rewrite-target": template })], target)).toBe(expected);
 });
+
+test("a retry skips the endpoints that were lost during the first attempt", async () => {
+  const table = new RouteTable([ingress("/", {})]);
+  const tried: string[] = [];
+  const pass: RelayExchange["pass"] = ({ address }) => {
+    tried.push(address);
+    return Promise.resolve({ kind: "unreached", reason: "ECONNRESET" });
+  };
+  const inTurn = () => (tried.length === 0 ? ["lost:1", "lost:2", "lost:3", "other:1"] : ["other:1"]);
+  await new RequestProxy({
+    clock: createVirtualClock(() => Promise.resolve()),
+    metrics: silentTelemetry.metrics,
+    endpoints: { inTurn, avoid: () => undefined },
+    find: (host, path) => table.find(host, path),
+    isForwardingNode: () => false,
+    newRequestId: () => "1",
+    bodyBytesMax: 0,
+  }).serve(
+    { method: "GET", target: "/", headers: { host: "a.example" }, remoteAddress: node, answer: () => undefined, pass },
+    "http",
+  );
+  expect(tried).toEqual(["lost:1", "other:1"]);
+});

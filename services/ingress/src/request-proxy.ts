@@ -139,8 +139,11 @@ export class RequestProxy {
     const bodyBytesMax = Math.min(this.#world.bodyBytesMax, sent.bodyBytesMax ?? Infinity);
     if (Number(exchange.headers["content-length"] ?? 0) > bodyBytesMax)
       return refuse(exchange, 413, "the request body is too large");
-    const addresses = backend === undefined ? [] : endpoints.inTurn(backend);
-    if (addresses.length === 0) return refuse(exchange, 503, "the service has no ready endpoints");
+    const tried: string[] = [];
+    // An attempt can take until its node is found to be lost, so each chooses among the endpoints of that moment.
+    const choose = (): string | undefined => backend && endpoints.inTurn(backend).find((one) => !tried.includes(one));
+    let address = choose();
+    if (address === undefined) return refuse(exchange, 503, "the service has no ready endpoints");
     const headers = {
       ...forwarded(exchange, request.host, request.scheme),
       "x-request-id": exchange.headers["x-request-id"] ?? newRequestId(),
@@ -148,11 +151,13 @@ export class RequestProxy {
     };
     const to = { ...sent, headers, bodyBytesMax, connectTimeoutMs, mayResolveTo: isExternalAddress };
     const startedMs = clock.monoMs();
-    for (const address of addresses.slice(0, attemptsMax)) {
+    while (address !== undefined) {
       const leftMs = timeoutMs === undefined ? undefined : Math.max(1, timeoutMs - (clock.monoMs() - startedMs));
       const passed = await exchange.pass({ ...to, address, timeoutMs: leftMs });
       if (passed.kind !== "unreached") return settle(exchange, passed);
       endpoints.avoid(address);
+      tried.push(address);
+      address = tried.length < attemptsMax ? choose() : undefined;
     }
     return refuse(exchange, 502, "no endpoint could be reached");
   }

@@ -18,15 +18,17 @@ import { flattenHeaders } from "../http/request.ts";
 import { Attempt } from "./attempt.ts";
 import { connectionTo } from "./backend-connection.ts";
 import { byName, edited, hasBody, passedHeaders, problemOf, type RequestProblem } from "./headers.ts";
-import { Http2Call } from "./http2-call.ts";
+import { Http2Call, refusedStream } from "./http2-call.ts";
+import type { Http2Pool } from "./http2-pool.ts";
 import { stallTimeoutMs } from "./limits.ts";
+import { ReplayableBody } from "./replayable-body.ts";
 
 export type ClientSide = {
   readonly request: IncomingMessage | Http2ServerRequest;
   readonly response: ServerResponse | Http2ServerResponse;
   /** For an upgrade request: its socket, and the bytes that arrived after the request. */
   readonly upgrade: { readonly socket: Duplex; readonly head: Uint8Array } | undefined;
-  readonly pools: Readonly<Record<"http" | "https", Agent>>;
+  readonly pools: { readonly http: Agent; readonly https: Agent; readonly http2: Http2Pool };
 };
 
 /** Idempotent methods, which may be retried when it is unknown whether they arrived (RFC 9110, section 9.2.2). */
@@ -38,6 +40,8 @@ const serverName = "keelson-ingress";
 export class NodeRelayExchange implements RelayExchange {
   readonly #client: ClientSide;
   readonly #hasBody: boolean;
+  /** The attempts on HTTP/2 backends share it. */
+  #body: ReplayableBody | undefined;
   readonly headers: HttpHeaders;
   readonly target: string;
   /** Set if the request must not be passed on. */
@@ -91,15 +95,14 @@ export class NodeRelayExchange implements RelayExchange {
   async pass(to: RelayTarget): Promise<Passed> {
     const { request, response } = this.#client;
     if (this.#isClientGone()) return { kind: "done", status: 0 };
+    const isRepeatable = !this.#hasBody && this.#client.upgrade === undefined && repeatable.has(this.method);
     if (to.protocol === "h2c" || to.protocol === "grpc" || to.protocol === "grpcs") {
       const isPossible = "stream" in request || (to.protocol === "h2c" && this.#client.upgrade === undefined);
       if (!isPossible) return { kind: "failed", reason: "bad-request" };
-      const authority = to.headers["host"] ?? this.headers["host"] ?? "";
-      return await new Http2Call({ request, response }, to).pass({ authority, target: to.target ?? this.target });
+      return await this.#passOverHttp2(to, isRepeatable);
     }
     // A backend may close an idle connection while a request is in transit, so a request that cannot be retried gets a
     // new connection.
-    const isRepeatable = !this.#hasBody && this.#client.upgrade === undefined && repeatable.has(this.method);
     const outgoing = this.#start(to, isRepeatable);
     if (outgoing === undefined) return { kind: "failed", reason: "bad-request" };
     const { promise, resolve } = Promise.withResolvers<Passed>();
@@ -137,6 +140,17 @@ export class NodeRelayExchange implements RelayExchange {
     clearTimeout(deadline);
     client.removeListener("close", onClose);
     return passed;
+  }
+
+  async #passOverHttp2(to: RelayTarget, isRepeatable: boolean): Promise<Passed> {
+    const { pools, request, response } = this.#client;
+    this.#body ??= new ReplayableBody(request);
+    const client = { request, response, body: this.#body, isRepeatable };
+    const resource = { authority: to.headers["host"] ?? this.headers["host"] ?? "", target: to.target ?? this.target };
+    const passed = await new Http2Call(client, to).pass(pools.http2, resource);
+    if (passed !== refusedStream || this.#isClientGone()) return passed;
+    // A healthy server may close a connection for its age, while a request is in transit.
+    return await new Http2Call(client, to).pass(pools.http2, resource);
   }
 
   #isClientGone(): boolean {

@@ -15,6 +15,7 @@ import { http2Bounds } from "../http/server.ts";
 import { isUpgradeRequest, responseOn } from "../http/upgrade.ts";
 import { type ClientSide, NodeRelayExchange } from "./exchange.ts";
 import { shareWithH2c } from "./h2c.ts";
+import { Http2Pool } from "./http2-pool.ts";
 import { idleServerConnectionMs, idleServerConnectionsMax, requestHeaderBytesMax } from "./limits.ts";
 import { certificateNames, followDefaultCertificate, sniCallback } from "./server-certificates.ts";
 
@@ -27,7 +28,7 @@ export function createNodeHttpRelay(): HttpRelay {
     timeout: idleServerConnectionMs,
     scheduling: "lifo",
   } as const;
-  const pools = { http: new Agent(pooling), https: new SecureAgent(pooling) };
+  const pools = { http: new Agent(pooling), https: new SecureAgent(pooling), http2: new Http2Pool() };
   return {
     listen: async (options, handler) => {
       const server = build(options, pools, handler);
