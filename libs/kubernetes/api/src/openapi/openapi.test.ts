@@ -1,10 +1,11 @@
 // Tests that the documents contain what kubectl looks up, and that every reference resolves.
 import { ByteReader } from "@keelson/wire";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { aggregatedDiscoveryDocument, apiGroupListDocument, apiResourceListDocument } from "../discovery/discovery.ts";
 import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import { allDefinitions } from "../schema/schema.ts";
 import texts from "../../data/descriptions.json" with { type: "json" };
+import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import { encodeOpenApiV2 } from "./openapi-protobuf.ts";
 import { openApiV2Document, openApiV3Document, openApiV3Documents, openApiV3Index } from "./openapi.ts";
 
@@ -127,6 +128,12 @@ describe("OpenAPI", () => {
     const bytes = encodeOpenApiV2(document);
     expect(namesIn(bytes, 9, 1)).toEqual(Object.keys(document.definitions));
     expect(namesIn(bytes, 8, 2)).toEqual(Object.keys(document.paths));
+  });
+  it("v2 in protobuf is written into one buffer", () => {
+    const finish = vi.spyOn(ProtoWriter.prototype, "finish");
+    encodeOpenApiV2(openApiV2Document(builtinKinds, options));
+    expect(finish.mock.calls).toHaveLength(1);
+    finish.mockRestore();
   });
 });
 
