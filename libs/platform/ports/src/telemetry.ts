@@ -53,6 +53,8 @@ export interface Metrics {
   histogram(name: string, help: string, buckets: readonly number[]): Histogram;
   /** Runs before each exposition, to set gauges that are read rather than kept, until the returned function is called. */
   onCollect(callback: () => void): () => void;
+  /** Removes the series of every metric that have all these labels. What `bind` returned for them has no effect any more. */
+  remove?(labels: Readonly<Record<string, string>>): void;
   /** Prometheus text format 0.0.4. */
   expose(): string;
 }

@@ -6,5 +6,9 @@ import type { Collection } from "./collection.ts";
 import type { WatchCache } from "./watch-cache.ts";
 
 export function collectionOf(cache: WatchCache, kind: Kind): Collection {
-  return cache.collection(resourceOfKey(utf8(`${storagePrefix(kind)}x`)));
+  return cache.collection(collectionNameOf(kind));
+}
+
+export function collectionNameOf(kind: Kind): string {
+  return resourceOfKey(utf8(`${storagePrefix(kind)}x`));
 }

@@ -24,7 +24,8 @@ export class WatchCache {
   readonly #clock: Clock;
   #revision = 0;
   #collections = new Map<string, Collection>();
-  #snapshotRevision = 0;
+  /** A resource without a collection has not changed after this revision. */
+  #historyStart = 0;
   readonly #waiters = new Set<Waiter>();
   readonly #listeners = new Set<() => void>();
   readonly #parsed = new ParsedObjects();
@@ -47,10 +48,17 @@ export class WatchCache {
   collection(name: string): Collection {
     let collection = this.#collections.get(name);
     if (collection === undefined) {
-      collection = new Collection(name, this.#snapshotRevision);
+      collection = new Collection(name, this.#historyStart);
       this.#collections.set(name, collection);
     }
     return collection;
+  }
+
+  /** Drops a collection with its history, unless it has objects or watchers. Earlier changes then come from the store. */
+  dropIfUnused({ name, objects, watchers, lastRevision }: Collection): void {
+    if (objects.size > 0 || !watchers.isEmpty) return;
+    this.#collections.delete(name);
+    this.#historyStart = Math.max(this.#historyStart, lastRevision);
   }
 
   collections(): Iterable<Collection> {
@@ -64,7 +72,7 @@ export class WatchCache {
   reset(entries: Iterable<SnapshotEntry>, revision: number): void {
     const before = this.#collections;
     this.#collections = new Map();
-    this.#snapshotRevision = revision;
+    this.#historyStart = revision;
     for (const entry of entries) {
       const collection = this.collection(resourceOfKey(entry.key));
       const key = entry.key.slice();

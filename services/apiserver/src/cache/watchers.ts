@@ -56,6 +56,10 @@ export class Watchers {
   };
   #affected = new Set<WatcherGroup>();
 
+  get isEmpty(): boolean {
+    return Object.values(this.#groups).every((groups) => groups.size === 0);
+  }
+
   /** `end` is the current end of the history. */
   add(watcher: Watcher, topic: Topic, end: number): WatcherGroup {
     const groups = this.#groups[topic.by];

@@ -15,6 +15,7 @@ import { acceptNames, cleanupFinalizer, finishedCleanup } from "@keelson/crd";
 import type { Scope } from "@keelson/ports";
 import { decideDelete } from "@keelson/rest";
 import type { CachedObject } from "../cache/cached-object.ts";
+import { collectionNameOf } from "../cache/collection-of.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { definitionIn, definitionsResource } from "../catalog/served-kinds.ts";
 import { definitionRetryMs, definitionRivalsMax } from "../limits.ts";
@@ -42,6 +43,7 @@ export async function runCrdController(parts: CrdControllerParts, scope: Scope):
   while (!scope.stopped) {
     seen = parts.cache.collection(definitionsResource).lastRevision;
     wakeWatches(parts);
+    dropUnservedCollections(parts);
     const isDone = await reconcileDefinitions(parts);
     if (!isDone) await scope.sleep(definitionRetryMs);
     else if (!isNew())
@@ -57,6 +59,13 @@ export async function runCrdController(parts: CrdControllerParts, scope: Scope):
 /** Makes watches of custom resources check whether their CRD has changed. */
 function wakeWatches(parts: CrdControllerParts): void {
   for (const { name, watchers } of parts.cache.collections()) if (name.includes(".")) watchers.wakeAll();
+}
+
+/** Frees the history of deleted CRDs. One whose watches have not ended yet is freed at the next change of any CRD. */
+export function dropUnservedCollections({ cache, kinds }: CrdControllerParts): void {
+  const served = new Set(kinds().all.map(collectionNameOf));
+  for (const collection of cache.collections())
+    if (collection.name.includes(".") && !served.has(collection.name)) cache.dropIfUnused(collection);
 }
 
 /** Reconciles every CRD. Returns false if work remains. */

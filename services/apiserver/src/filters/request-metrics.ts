@@ -44,8 +44,11 @@ export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): 
   );
   const byKind = new WeakMap<Kind, Map<string, Series>>();
   const others = new Map<string, Series>();
+  const custom = new CustomResourceSeries(metrics);
   const seriesOf = (info: RequestInfo): Series => {
-    const kind = info.isResource ? kinds().byResource(info.group, info.version, info.resource) : undefined;
+    const table = kinds();
+    custom.removeUnserved(table);
+    const kind = info.isResource ? table.byResource(info.group, info.version, info.resource) : undefined;
     const verb = verbs.get(info.verb) ?? "OTHER";
     const scope = scopeOf(info);
     const isKnown =
@@ -64,6 +67,7 @@ export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): 
     };
     known.set(key, series);
     if (kind !== undefined) byKind.set(kind, known);
+    if (kind?.custom !== undefined) custom.add(kind);
     return series;
   };
   // Error-budget rules add the rate of errors, and have no result at all while no such series exists.
@@ -92,6 +96,31 @@ export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): 
         terminations.add(1, { ...series.labels, code: String(code) });
     },
   };
+}
+
+/** Removes the series of deleted CRDs, which would otherwise fill each metric up to its limit. */
+class CustomResourceSeries {
+  readonly #metrics: Metrics;
+  readonly #resources = new Map<string, Pick<Kind, "group" | "version" | "resource">>();
+  #table: KindTable | undefined;
+
+  constructor(metrics: Metrics) {
+    this.#metrics = metrics;
+  }
+
+  add({ group, version, resource }: Kind): void {
+    this.#resources.set(`${group}/${version}/${resource}`, { group, version, resource });
+  }
+
+  removeUnserved(table: KindTable): void {
+    if (table === this.#table) return;
+    this.#table = table;
+    for (const [key, labels] of this.#resources) {
+      if (table.byResource(labels.group, labels.version, labels.resource) !== undefined) continue;
+      this.#resources.delete(key);
+      this.#metrics.remove?.(labels);
+    }
+  }
 }
 
 function scopeOf({ isResource, name, namespace, verb }: RequestInfo): string {

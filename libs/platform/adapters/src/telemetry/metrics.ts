@@ -35,6 +35,9 @@ export function createMetrics(): MetricsRegistry {
       collectors.add(callback);
       return () => collectors.delete(callback);
     },
+    remove: (labels) => {
+      for (const instrument of instruments.values()) instrument.remove(labels);
+    },
     collect,
     expose: () => collect().map(renderMetric).join(""),
   };
@@ -59,6 +62,10 @@ class NumberInstrument {
 
   set(value: number, labels?: Labels): void {
     (this.#table.get(labels) ?? this.#table.overflow()).value = value;
+  }
+
+  remove(labels: Labels): void {
+    this.#table.remove(labels);
   }
 
   clear(): void {
@@ -100,6 +107,10 @@ class HistogramInstrument {
     distribution.counts[bucket] = (distribution.counts[bucket] as number) + 1;
     distribution.sum += value;
     distribution.count++;
+  }
+
+  remove(labels: Labels): void {
+    this.#table.remove(labels);
   }
 
   declare(labels?: Labels): void {

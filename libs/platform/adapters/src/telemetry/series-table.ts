@@ -31,6 +31,17 @@ export class SeriesTable<Value> {
     return branch?.series ?? this.#add({ ...labels });
   }
 
+  /** Removes the series that have all these labels. The tree is dropped with them, and `get` builds it again. */
+  remove(labels: Labels): void {
+    const wanted = Object.entries(labels);
+    for (const [key, series] of this.#series) {
+      if (wanted.some(([name, value]) => series.labels[name] !== value)) continue;
+      this.#series.delete(key);
+      this.#root.children = undefined;
+      this.#root.series = undefined;
+    }
+  }
+
   overflow(): Series<Value> {
     return (this.#overflow ??= { labels: { overflow: "true" }, text: 'overflow="true"', value: this.#initial() });
   }
