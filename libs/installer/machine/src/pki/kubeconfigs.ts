@@ -2,6 +2,7 @@
 // through this machine's own load balancer.
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
+import { AppError, messageOf } from "@keelson/base";
 import { type ClientConfig, parseKubeconfig } from "@keelson/control";
 import {
   componentUsers,
@@ -102,7 +103,15 @@ export async function ensureKubeconfigs(
   return issued.map((name) => name.replace(/\.conf$/, ""));
 }
 
+/** Undefined if the file is missing. Throws AppError `kubeconfig.invalid`, with its path, if it is damaged. */
 export function readKubeconfig(path: string): ClientConfig | undefined {
   if (!existsSync(path)) return undefined;
-  return parseKubeconfig(readFileSync(path, "utf8"), (name) => readFileSync(name, "utf8"));
+  try {
+    return parseKubeconfig(readFileSync(path, "utf8"), (name) => readFileSync(name, "utf8"));
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    const remedy =
+      "Correct it. On a control plane with the CA's key you can delete it instead, and the agent writes a new one";
+    throw new AppError(error.code, `cannot use ${path}: ${messageOf(error)}. ${remedy}`, { cause: error });
+  }
 }

@@ -53,6 +53,15 @@ test.each([300, 3_000, 10_000, -30, -21_900])("a start with the clock off by %i 
   expect([invalidAt(nowMs), invalidAt(nowMs + 364 * dayMs)]).toEqual([[], []]);
 });
 
+test.each(["", "\0\0\0", "clusters: [{"])("a kubeconfig that holds %j is named, and the remedy works", async (text) => {
+  const path = files.kubeconfig("scheduler");
+  writeWhole(path, text);
+  await expect(renewAlone(files, settings, nowMs)).rejects.toThrow(`cannot use ${path}: `);
+  rmSync(path);
+  await renewAlone(files, settings, nowMs);
+  expect(invalidAt(nowMs)).toEqual([]);
+});
+
 test("a certificate that is not yet valid is renewed", async () => {
   const [apiserver] = all();
   if (apiserver === undefined) throw new Error("no certificates");
