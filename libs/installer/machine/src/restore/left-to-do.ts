@@ -89,7 +89,7 @@ function* localVolumes({ settings, nodes, volumes, exists }: RestoredCluster): I
   claimsByHost.delete(ownHost);
   const elsewhere = [...claimsByHost].map(([host, claims]) => `${listed(claims)} on ${host}`);
   if (elsewhere.length > 0)
-    yield `The data of these claims are on the disks of other machines, and not in the backup: ${listed(elsewhere, "; ")}. Where the machine is lost, delete the claim and its pod, or join a machine of that name that has the data.`;
+    yield `The data of these claims are on the disks of other machines, and not in the backup: ${listed(elsewhere, "; ")}. Join a machine of that name that has the data. Only if its disk is lost for good, delete the claim and its pod, which then starts with an empty volume.`;
 }
 
 function* ofNewMachine({ settings, isNewMachine, loadedImages }: RestoredCluster): Iterable<string> {
