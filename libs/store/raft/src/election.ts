@@ -157,6 +157,7 @@ export function onVoteRequest(core: Core, request: VoteRequest): void {
   if (request.type === "pre-vote") {
     send(core, { ...reply, type: "pre-vote-response", term: granted ? request.term : core.term });
     if (granted) withdrawFor(core, request.from);
+    else takeTurnOfRejected(core);
     return;
   }
   if (granted) {
@@ -175,6 +176,13 @@ function withdrawFor(core: Core, rival: MemberId): void {
   if (core.role !== "pre-candidate" || rival > core.id || core.withdrewInTerm === core.term) return;
   core.withdrewInTerm = core.term;
   becomeFollower(core, core.term, undefined);
+}
+
+/** In a fast failover, a member does not wait for an earlier one that it has just refused its pre-vote. */
+function takeTurnOfRejected(core: Core): void {
+  if (core.role !== "follower" || (core.successionIn ?? 0) === 0 || !promotable(core)) return;
+  core.successionIn = 0;
+  campaign(core, "pre-vote");
 }
 
 export function onVoteResponse(core: Core, response: VoteResponse): void {

@@ -194,6 +194,12 @@ export class Raft {
     return this.#core.role === "leader" && quorumActive(this.#core, id);
   }
 
+  /** True when this member leads, is not handing over, and is a quorum together with the chosen members. */
+  canCommitWith(isChosen: (id: MemberId) => boolean): boolean {
+    const { conf, id: self, role, transferee } = this.#core;
+    return role === "leader" && transferee === undefined && hasQuorum(conf, (id) => id === self || isChosen(id));
+  }
+
   /** Leader: true when `id` was active within the last election timeout. */
   hears(id: MemberId): boolean {
     const { progress, now, timing } = this.#core;

@@ -23,9 +23,14 @@ export class CommitNotices {
     this.#waiting.set(member, index);
   }
 
+  isAwaitedBy(member: MemberId): boolean {
+    return this.#waiting.has(member);
+  }
+
   /** Sends messages to one member, holding back commit notices that can wait. */
   send(to: MemberId, messages: readonly PeerMessage[]): void {
     const now: PeerMessage[] = [];
+    let committed = 0;
     for (const message of messages) {
       const commit = noticeOf(message);
       if (commit !== undefined && !this.#waiting.has(to)) {
@@ -35,11 +40,12 @@ export class CommitNotices {
       if (message.kind === "raft" && message.message.type === "append") {
         this.#held.get(to)?.timer.cancel();
         this.#held.delete(to);
-        if (message.message.commit >= (this.#waiting.get(to) ?? Number.POSITIVE_INFINITY)) this.#waiting.delete(to);
+        committed = message.message.commit;
       }
       now.push(message);
     }
     if (now.length > 0) this.#send(to, now);
+    if (committed >= (this.#waiting.get(to) ?? Number.POSITIVE_INFINITY)) this.#waiting.delete(to);
   }
 
   /** The delay counts from the oldest notice that no append has replaced. */

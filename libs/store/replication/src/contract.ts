@@ -139,6 +139,8 @@ export interface RaftGroupOptions {
   readonly onFatal: (error: unknown) => void;
   /** The hash of the state machine at a revision, for peers' corruption checks; undefined when unavailable. */
   readonly stateHash?: (revision: number) => number | undefined;
+  /** Whether clients wait for this member's next entries. If none does, a busy leader may batch them. Default: true. */
+  readonly hasWatchers?: () => boolean;
   /** The cluster has removed this member. The process should exit, and its data can be deleted. */
   readonly onRemoved?: () => void;
 }

@@ -93,6 +93,15 @@ export const positionMax = 2 ** 48;
 export const frameBytesMax = 256 << 20;
 /** How long a commit notice waits for entries to be sent with. */
 export const commitNoticeMs = 3;
+/** A leader is busy once it has replicated this many rounds in a window, and until the next window ends. */
+export const busyLeader = { rounds: 10, windowMs: 500 } as const;
+/** A follower that a busy leader does not need for its quorum gets a batch this often, or at this size. */
+export const followerBatchMs = 50;
+export const followerBatchBytesMax = 128 << 10;
+/** A follower stands in for another in the quorum only if it is at most this much slower. */
+export const slowerFollowerMarginMs = 2;
+/** A follower accepts no batches for this long after a linearizable read. */
+export const readersRememberedMs = 100;
 /** How long a repeated acknowledgement waits for a newer one to replace it. */
 export const repeatedAckMs = 20;
 /** The largest WAL batch whose buffer is reused for the next one. */

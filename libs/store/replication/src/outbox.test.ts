@@ -2,7 +2,7 @@
 import type { Clock } from "@keelson/ports";
 import { expect, test } from "vitest";
 import type { MemberId } from "./member.ts";
-import { Outbox } from "./outbox.ts";
+import { Outbox, type OutboxOptions } from "./outbox.ts";
 
 const [self, leader] = [1n as MemberId, 2n as MemberId];
 
@@ -11,12 +11,13 @@ function setUp() {
   const frames: string[] = [];
   const after: Clock["after"] = (_, callback) => (timers.add(callback), { cancel: () => void timers.delete(callback) });
   const clock: Clock = { after, monoMs: () => 0, wallMs: () => 0, soon: () => undefined };
-  const outbox = new Outbox(clock, (_, messages) => {
+  const send: OutboxOptions["send"] = (_, messages) => {
     const names = messages.map((one) =>
       one.kind === "raft" && "index" in one.message ? `${one.message.term}/${one.message.index}` : one.kind,
     );
     frames.push(names.join(" "));
-  });
+  };
+  const outbox = new Outbox({ clock, send, isQuorumWith: () => false, acceptsBatches: () => false });
   const ack = (term: number, index: number): void => {
     outbox.addRaft([{ type: "append-accepted", from: self, to: leader, term, index }]);
     outbox.flush();

@@ -8,7 +8,12 @@ import type { SnapshotHeader } from "./snapshot-header.ts";
 
 /** Everything that travels between two members besides snapshots. */
 export type PeerMessage =
-  | { readonly kind: "raft"; readonly message: Message }
+  | {
+      readonly kind: "raft";
+      readonly message: Message;
+      /** With an acknowledgement of entries: no client waits for this follower's next ones (follower-batches.ts). */
+      readonly acceptsBatches?: boolean;
+    }
   | {
       readonly kind: "proposals";
       readonly bootId: bigint;

@@ -47,7 +47,7 @@ const outcomeNames = new Map(
 export function encodePeerMessage(message: PeerMessage): Init<raftpb.PeerMessage> {
   switch (message.kind) {
     case "raft":
-      return { raft: encodeRaftMessage(message.message) };
+      return { raft: encodeRaftMessage(message.message), acceptsBatches: message.acceptsBatches };
     case "proposals":
       return {
         proposals: {
@@ -73,8 +73,9 @@ export function encodePeerMessage(message: PeerMessage): Init<raftpb.PeerMessage
 }
 
 export function decodePeerMessage(message: raftpb.PeerMessage): PeerMessage {
-  const { raft, proposals, answers } = message;
-  if (raft !== undefined) return { kind: "raft", message: decodeRaftMessage(raft) };
+  const { raft, proposals, answers, acceptsBatches } = message;
+  if (raft !== undefined)
+    return { kind: "raft", message: decodeRaftMessage(raft), ...(acceptsBatches && { acceptsBatches }) };
   if (proposals !== undefined) {
     return {
       kind: "proposals",

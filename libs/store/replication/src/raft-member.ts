@@ -19,7 +19,7 @@ import type { ReadTracker } from "./read-tracker.ts";
 import { type SnapshotHeader, withStallTimeout } from "./snapshot-header.ts";
 import { startSnapshot } from "./start-snapshot.ts";
 import { validateMemberChange } from "./validate-member-change.ts";
-import { removedLingerMs } from "./limits.ts";
+import { readersRememberedMs, removedLingerMs } from "./limits.ts";
 import type { WalWriter } from "./wal-writer.ts";
 
 export interface MemberParts {
@@ -53,6 +53,8 @@ export class RaftMember {
   #committedTerm: number;
   /** Counts the snapshots that leaders have begun to send. */
   #snapshotOffers = 0;
+  /** When a linearizable read was last confirmed. */
+  #readAtMs = Number.NEGATIVE_INFINITY;
   #scheduled = false;
   #ended = false;
   #reported: { role: string; leader: MemberId | undefined; term: number; members: readonly Member[] } | undefined;
@@ -60,9 +62,14 @@ export class RaftMember {
 
   constructor(parts: MemberParts) {
     this.#parts = parts;
-    const { clock, transport } = parts.options;
-    this.#outbox = new Outbox(clock, (to, messages) => {
-      if (!this.#ended) transport.send(to, messages);
+    const { clock, transport, hasWatchers } = parts.options;
+    this.#outbox = new Outbox({
+      clock,
+      send: (to, messages) => {
+        if (!this.#ended) transport.send(to, messages);
+      },
+      isQuorumWith: (isChosen) => parts.raft.canCommitWith(isChosen),
+      acceptsBatches: () => hasWatchers?.() === false && this.#now() - this.#readAtMs > readersRememberedMs,
     });
     this.#mark = proposerMark(parts.raft.view().id, parts.bootId);
     this.#cachedStatus = parts.raft.view();
@@ -145,8 +152,10 @@ export class RaftMember {
     for (const message of messages) {
       switch (message.kind) {
         case "raft":
-          if (message.message.from === from && message.message.to === this.raft.view().id)
-            this.raft.step(message.message);
+          if (message.message.from !== from || message.message.to !== this.raft.view().id) break;
+          this.raft.step(message.message);
+          if (message.message.type === "append-accepted")
+            this.#outbox.batches.accepted(message.message, message.acceptsBatches === true);
           break;
         case "proposals":
           this.#takeForwarded(from, message);
@@ -228,6 +237,7 @@ export class RaftMember {
         this.applier.apply(effect.entries);
         return;
       case "read-confirmed":
+        this.#readAtMs = this.#now();
         this.#parts.reads.confirmed(effect.context, effect.index);
         return;
       case "read-dropped":

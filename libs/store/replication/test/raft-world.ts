@@ -66,6 +66,7 @@ export class World {
   readonly machines = new Map(ids.map((id) => [id, new ListMachine()]));
   readonly groups = new Map<bigint, RaftGroup>();
   readonly fatal: unknown[] = [];
+  readonly watched = new Set<bigint>();
   readonly removed: bigint[] = [];
   /** How long each durable write takes, by member. */
   readonly slow = new Map<bigint, number | (() => number)>();
@@ -88,6 +89,7 @@ export class World {
       onFatal: (error) => {
         if (!life.over) this.fatal.push(error);
       },
+      hasWatchers: () => this.watched.has(id),
       onRemoved: () => this.removed.push(id),
       config: {
         clusterId: 77n,

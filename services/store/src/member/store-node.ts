@@ -206,6 +206,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     config: raft,
     proposalStamp: (leads) => clusterTimeStamp(time.stamp(leads)),
     proposalFilter: (payload, leads, index) => duplicates.filter(payload, leads, index),
+    hasWatchers: () => hub.hasStreams,
     onFatal: options.onFatal,
     stateHash: (revision) => state.openRevision(revision)?.stateHash,
     ...(options.onRemoved === undefined ? {} : { onRemoved: options.onRemoved }),

@@ -85,6 +85,10 @@ export class WatchHub {
     return this.options.state.compactedRevision;
   }
 
+  get hasStreams(): boolean {
+    return this.#streams.size > 0;
+  }
+
   /** A stream that writes to `sink`; the owner passes requests in and closes it. */
   open(sink: WatchSink): WatchStream {
     const stream = new WatchStream(this, sink);

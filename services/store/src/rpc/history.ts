@@ -32,8 +32,8 @@ type Call = Sources & { readonly node: StoreNode; readonly context: RpcCallConte
 
 export function historyService(node: StoreNode): RpcRegistration[] {
   const { state, archive, barrier } = node;
-  const read = async <T>(answer: () => Promise<T>): Promise<T> => {
-    await barrier.wait();
+  const read = async <T>(answer: () => Promise<T>, neededRevision = Infinity): Promise<T> => {
+    if (state.revision < neededRevision) await barrier.wait();
     try {
       return await answer();
     } catch (error) {
@@ -48,7 +48,8 @@ export function historyService(node: StoreNode): RpcRegistration[] {
     unary(storepb.History.Revisions, async (request, context) => {
       if (request.revisions.length > revisionsMax)
         throw new RpcError(rpcStatus.invalidArgument, `at most ${revisionsMax} revisions can be requested at once`);
-      return read(() => storedRevisions(callOf(request, context), request));
+      const needed = request.asOf > 0 ? Math.max(request.asOf, ...request.revisions) : Infinity;
+      return read(() => storedRevisions(callOf(request, context), request), needed);
     }),
     unary(storepb.History.Scan, (request, context) => read(() => scan(callOf(request, context), request))),
     unary(storepb.History.Range, (request) => read(() => pastRange(node, request))),

@@ -407,6 +407,7 @@ export type PeerMessage = {
   readonly raft: RaftMessage | undefined;
   readonly proposals: Proposals | undefined;
   readonly answers: ProposalAnswers | undefined;
+  readonly acceptsBatches: boolean;
 };
 
 export const PeerMessage = {
@@ -438,6 +439,10 @@ export const PeerMessage = {
         w.close(start);
       };
     }
+    if (m.acceptsBatches === true) {
+      w.uint32(32);
+      w.bool(m.acceptsBatches);
+    }
   },
   encode(message: Init<PeerMessage>): Uint8Array {
     const w = new ByteWriter();
@@ -448,6 +453,7 @@ export const PeerMessage = {
     let raft: RaftMessage | undefined = undefined;
     let proposals: Proposals | undefined = undefined;
     let answers: ProposalAnswers | undefined = undefined;
+    let acceptsBatches: boolean = false;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -463,11 +469,15 @@ export const PeerMessage = {
           answers = ProposalAnswers.read(r.nested());
           break;
         }
+        case 32: {
+          acceptsBatches = r.bool();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { raft, proposals, answers };
+    return { raft, proposals, answers, acceptsBatches };
   },
   decode(bytes: Uint8Array): PeerMessage {
     return PeerMessage.read(new ByteReader(bytes));

@@ -762,6 +762,7 @@ export type RevisionsRequest = {
   readonly revisions: readonly number[];
   readonly bytesMax: number;
   readonly archived: boolean;
+  readonly asOf: number;
 };
 
 export const RevisionsRequest = {
@@ -780,6 +781,10 @@ export const RevisionsRequest = {
       w.uint32(24);
       w.bool(m.archived);
     }
+    if (m.asOf !== undefined && m.asOf !== 0) {
+      w.uint32(32);
+      w.int64(m.asOf);
+    }
   },
   encode(message: Init<RevisionsRequest>): Uint8Array {
     const w = new ByteWriter();
@@ -790,6 +795,7 @@ export const RevisionsRequest = {
     let revisions: number[] = [];
     let bytesMax: number = 0;
     let archived: boolean = false;
+    let asOf: number = 0;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -810,11 +816,15 @@ export const RevisionsRequest = {
           archived = r.bool();
           break;
         }
+        case 32: {
+          asOf = r.int64();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { revisions, bytesMax, archived };
+    return { revisions, bytesMax, archived, asOf };
   },
   decode(bytes: Uint8Array): RevisionsRequest {
     return RevisionsRequest.read(new ByteReader(bytes));
