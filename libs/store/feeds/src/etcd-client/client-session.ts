@@ -1,7 +1,8 @@
 // The client's side of a session with the store: its ID, and the sequences of its transactions that have no outcome yet.
 import type { Clock } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
-import { type Endpoints, storeError } from "./endpoints.ts";
+import type { Endpoints } from "./endpoints.ts";
+import { storeError } from "./store-errors.ts";
 import { sessionRetryMs, sessionUsedMs } from "./limits.ts";
 
 export class ClientSession {

@@ -1,18 +1,8 @@
 // Failover between the endpoints of one store. A call goes to the current endpoint, and moves to the next if that one
 // is unavailable or stuck, until its time budget is spent. The first endpoint is the nearest, and is preferred again
 // once it recovers. A call that is safe to repeat does not wait that long: it also goes to a member that responds.
-import { AppError, DecayingPeak, InFlightMap, messageOf, must, nextBackoffMs } from "@keelson/base";
-import {
-  type Clock,
-  type NetProbe,
-  type RpcChannel,
-  type RpcClient,
-  RpcError,
-  rpcStatus,
-  type Telemetry,
-  type Timer,
-  type TlsMaterial,
-} from "@keelson/ports";
+import { AppError, DecayingPeak, InFlightMap, must, nextBackoffMs } from "@keelson/base";
+import type { Clock, NetProbe, RpcChannel, RpcClient, Telemetry, Timer, TlsMaterial } from "@keelson/ports";
 import { MemberHealth } from "../members/member-health.ts";
 import { commits, serves } from "../members/serves.ts";
 import { FailureDetector, type MemberFailure } from "./failure-detector.ts";
@@ -27,6 +17,7 @@ import {
   resendMs,
   stuckLatencyFactor,
 } from "./limits.ts";
+import { asAmbiguous, mayHaveEffect, storeError } from "./store-errors.ts";
 
 export type EndpointsOptions = {
   readonly rpcClient: RpcClient;
@@ -67,6 +58,8 @@ export class Endpoints {
   /** The latency of the attempts that decided repeatable writes. */
   readonly #writeLatency = new DecayingPeak(latencyHalfLifeMs);
   #current = 0;
+  /** While calls go to the leader by choice: the member that they would go to otherwise. */
+  #nearest: Member | undefined;
   #closed = false;
 
   constructor(options: EndpointsOptions) {
@@ -118,8 +111,25 @@ export class Endpoints {
     return this.#members.map(({ channel }) => channel);
   }
 
+  /** Sends new calls to the leader, until `leaveLeader` or its first failure or silence. */
+  useLeader(channel: RpcChannel): void {
+    const index = this.#members.findIndex((member) => member.channel === channel);
+    if (index < 0) return;
+    this.leaveLeader();
+    if (index !== this.#current) this.#nearest = this.#at(this.#current);
+    this.#current = index;
+  }
+
+  /** Returns false if calls did not go to the leader by choice. */
+  leaveLeader(): boolean {
+    if (this.#nearest === undefined) return false;
+    this.#current = Math.max(0, this.#members.indexOf(this.#nearest));
+    this.#nearest = undefined;
+    return true;
+  }
+
   leave(index: number): void {
-    if (this.#current !== index) return;
+    if (this.#current !== index || this.leaveLeader()) return;
     this.#current = (index + 1) % this.#members.length;
     if (index === 0) this.#health.failed(this.#clock.monoMs());
   }
@@ -130,6 +140,7 @@ export class Endpoints {
     if (!isBack) return;
     this.#tell("switched back to the first store endpoint", this.#at(0));
     this.#current = 0;
+    this.#nearest = undefined;
   }
 
   /** Retries `attempt` until it succeeds; throws AppError `store.*`. */
@@ -216,6 +227,11 @@ export class Endpoints {
     const waiting = () => [...this.#repeatable].filter(([, sentTo]) => sentTo === channel);
     const others = this.#members.filter((other) => other !== silent);
     if (others.length === 0 || waiting().length === 0) return;
+    // The nearest member is the first to learn of a new leader, and needs no probe.
+    if (this.#at(this.#current) === silent && this.leaveLeader()) {
+      for (const [call] of waiting()) call.sendCopy();
+      return;
+    }
     const own = serves(channel);
     const serving = await firstServing(others);
     if (serving === undefined) return;
@@ -287,64 +303,6 @@ function firstServing(members: readonly Member[]): Promise<Member | undefined> {
     });
     void Promise.all(probes).then(() => resolve(undefined));
   });
-}
-
-/** etcd's errors for compacted and future revisions, which differ only in their text on the wire. */
-export const compactedText = "etcdserver: mvcc: required revision has been compacted";
-export const futureRevisionText = "etcdserver: mvcc: required revision is a future revision";
-const noSpaceText = "etcdserver: mvcc: database space exceeded";
-const learnerText = "etcdserver: rpc not supported for learner";
-
-const refusedTexts: ReadonlySet<string> = new Set([
-  "etcdserver: no leader",
-  "etcdserver: too many requests",
-  learnerText,
-]);
-
-/** "Too many requests" implies that nothing was written, which is not known after an ambiguous attempt. */
-function asAmbiguous(failure: AppError): AppError {
-  if (failure.code !== "store.overloaded") return failure;
-  return new AppError("store.unavailable", failure.message, { retryable: true, cause: failure });
-}
-
-/** False if the request was never sent, or was rejected before anything was proposed. */
-export function mayHaveEffect(error: unknown): boolean {
-  return !(error instanceof RpcError && (error.unsent || refusedTexts.has(error.message) || isTooLarge(error)));
-}
-
-export function isUnimplemented(error: unknown): boolean {
-  return error instanceof RpcError && error.status === rpcStatus.unimplemented;
-}
-
-/** gRPC reports a request beyond the server's message limit with the status that otherwise means overload. */
-function isTooLarge({ status, message }: RpcError): boolean {
-  return status === rpcStatus.resourceExhausted && message.includes("message larger than max");
-}
-
-/** Maps a failed call to `store.unavailable`, `store.timeout`, `store.compacted`, `store.future`, `store.no-space`, `store.too-large` or `store.failed`. */
-export function storeError(error: unknown): AppError {
-  if (error instanceof AppError) return error;
-  const message = messageOf(error);
-  if (!(error instanceof RpcError)) return new AppError("store.failed", message, { cause: error });
-  if (message === compactedText) return new AppError("store.compacted", message, { cause: error });
-  if (message === futureRevisionText) return new AppError("store.future", message, { cause: error });
-  if (message === noSpaceText) return new AppError("store.no-space", message, { cause: error });
-  if (message === learnerText) return new AppError("store.unavailable", message, { retryable: true, cause: error });
-  if (isTooLarge(error)) return new AppError("store.too-large", message, { cause: error });
-  switch (error.status) {
-    case rpcStatus.unavailable:
-    case rpcStatus.canceled:
-    case rpcStatus.aborted:
-      return new AppError("store.unavailable", message, { retryable: true, cause: error });
-    case rpcStatus.deadlineExceeded:
-      return new AppError("store.timeout", message, { retryable: true, cause: error });
-    case rpcStatus.resourceExhausted:
-      return new AppError("store.overloaded", message, { retryable: true, cause: error });
-    case rpcStatus.invalidArgument:
-      return new AppError("store.too-large", message, { cause: error });
-    default:
-      return new AppError("store.failed", message, { cause: error });
-  }
 }
 
 function bareAddress(endpoint: string): string {

@@ -30,3 +30,8 @@ export const sessionUsedMs = 60_000;
 export const sessionRetryMs = 10_000;
 /** A transaction goes without a session once the store has forgotten this many under it. */
 export const sessionsPerTransactionMax = 2;
+/** A client that makes this many writes in a window uses the leader. */
+export const busyClient = { writes: 40, windowMs: 2_000 } as const;
+/** The timeout of asking a member whether it leads, and the least time between two rounds of asking. */
+export const leaderLookupMs = 1_000;
+export const leaderLookupRetryMs = 5_000;

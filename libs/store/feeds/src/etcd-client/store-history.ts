@@ -2,7 +2,8 @@
 import { AppError, concatBytes, utf8 } from "@keelson/base";
 import { erasuresPrefix, etcdserverpb, storepb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
-import { compactedText, type Endpoints, isUnimplemented } from "./endpoints.ts";
+import type { Endpoints } from "./endpoints.ts";
+import { compactedText, isUnimplemented } from "./store-errors.ts";
 import type { StoreEntry, StoreRange, StoreRangeOptions } from "./etcd-client.ts";
 
 /** With `archived`, a read continues beyond the compacted revision. A store without an archive ignores it. */
@@ -12,8 +13,14 @@ export type HistoryReadOptions = { readonly archived?: boolean };
 export interface StoreHistory {
   /** The next revisions after `after`, without values. A store of an earlier release ignores `until`. */
   scan(after: number, options?: HistoryReadOptions & { readonly until?: number }): Promise<storepb.ScanResponse>;
-  /** Those of the revisions that are still kept, in the given order. Values are as stored, and may be encrypted. */
-  revisions(revisions: readonly number[], options?: HistoryReadOptions): Promise<readonly storepb.StoredRevision[]>;
+  /**
+   * Those of the revisions that are still kept, in the given order. Values are as stored, and may be encrypted. With
+   * `asOf`, the read needs no quorum, and may miss erasures after that revision.
+   */
+  revisions(
+    revisions: readonly number[],
+    options?: HistoryReadOptions & { readonly asOf?: number },
+  ): Promise<readonly storepb.StoredRevision[]>;
   /**
    * Like the etcd API's, at a revision that may be archived. The result is not counted. Throws AppError
    * `store.compacted` if the archive does not have the revision either, or if there is no archive.
@@ -46,13 +53,14 @@ export function createStoreHistory(endpoints: Endpoints, createPlain: StoreHisto
           return undefined;
         }),
       ),
-    revisions: async (wanted, { archived = false } = {}) => {
+    revisions: async (wanted, { archived = false, asOf = 0 } = {}) => {
       const found: storepb.StoredRevision[] = [];
       for (let next = 0; next < wanted.length;) {
         const request = {
           revisions: wanted.slice(next, next + revisionsPerRequest),
           bytesMax: bytesPerResponse,
           archived,
+          asOf,
         };
         const { revisions, remaining } = await endpoints.call((channel, { timeoutMs }) =>
           channel.unary(storepb.History.Revisions, request, { timeoutMs }).catch(explainUnimplemented),

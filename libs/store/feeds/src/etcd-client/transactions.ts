@@ -9,7 +9,9 @@ import { type Clock, RpcError, type RpcMetadata, rpcStatus, type RpcStatusCode }
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
 import { type ClientSession, ClientSessions } from "./client-session.ts";
-import { type Endpoints, isUnimplemented, mayHaveEffect, storeError } from "./endpoints.ts";
+import type { Endpoints } from "./endpoints.ts";
+import { isUnimplemented, mayHaveEffect, storeError } from "./store-errors.ts";
+import { LeaderAffinity } from "./leader-affinity.ts";
 import { sessionsPerTransactionMax } from "./limits.ts";
 
 export type Transaction = Init<etcdserverpb.TxnRequest>;
@@ -24,6 +26,7 @@ export type Transact = (transaction: Transaction, options?: TransactOptions) => 
 
 export function createTransact(endpoints: Endpoints, clock: Clock): Transact {
   const sessions = new ClientSessions(endpoints, clock);
+  const affinity = new LeaderAffinity(endpoints, clock);
   return async (transaction, options = {}) => {
     const attempts = new Attempts(endpoints, transaction, options);
     // Another session would not recognize an attempt that is in doubt.
@@ -33,7 +36,10 @@ export function createTransact(endpoints: Endpoints, clock: Clock): Transact {
       const outcome = await attempts.inSession(session);
       if (outcome === "forgotten") sessions.forgotten(session);
       else if (outcome === "unsupported") sessions.unsupported();
-      else return outcome;
+      else {
+        affinity.wrote(outcome.header);
+        return outcome;
+      }
     }
     return attempts.withoutSession();
   };

@@ -3,7 +3,8 @@
 import { messageOf, nextBackoffMs } from "@keelson/base";
 import type { Clock, Scope, Telemetry, Timer } from "@keelson/ports";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
-import { compactedText, type Endpoints, storeError } from "./endpoints.ts";
+import type { Endpoints } from "./endpoints.ts";
+import { compactedText, storeError } from "./store-errors.ts";
 import { backoffMaxMs, backoffMinMs, progressEveryMs } from "./limits.ts";
 
 export type StoreWatchOptions = {

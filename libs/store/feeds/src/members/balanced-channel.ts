@@ -13,7 +13,7 @@ import {
   type RpcStream,
 } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import { mayHaveEffect } from "../etcd-client/endpoints.ts";
+import { mayHaveEffect } from "../etcd-client/store-errors.ts";
 import { namesKeptMs, namesRetryMs, hedgeDelayMs } from "./limits.ts";
 import { type Credentials, Login } from "./login.ts";
 import { MemberHealth } from "./member-health.ts";

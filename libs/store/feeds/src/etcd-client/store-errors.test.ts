@@ -1,7 +1,7 @@
 // Proves which of the store's rejections are final, and which make the client ask another member.
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { expect, test } from "vitest";
-import { mayHaveEffect, storeError } from "./endpoints.ts";
+import { mayHaveEffect, storeError } from "./store-errors.ts";
 
 test("a message that is too large had no effect", () => {
   const error = new RpcError(
