@@ -53,19 +53,23 @@ export class History {
   async #scan(): Promise<RevisionIndex> {
     let target = Infinity;
     let ahead: Promise<ScannedPage> | undefined;
+    let after = 0;
     while (this.#index.revision < target) {
-      const scanned = await (ahead ?? this.source.scan(this.#index.revision));
+      // The index may grow from the event log meanwhile, and overtake the response.
+      if (ahead === undefined) after = this.#index.revision;
+      const scanned = await (ahead ?? this.source.scan(after));
       target = Math.min(target, scanned.currentRevision);
       ahead = undefined;
       const isRestored = this.#takeLineage(scanned);
-      if (isRestored || this.#isOfAnotherHistory(scanned)) {
+      if (isRestored || this.#isOfAnotherHistory(scanned, after)) {
         this.#index = new RevisionIndex(this.#options);
         target = scanned.currentRevision;
         continue;
       }
       // The store prepares the next page while this one is added.
       const last = scanned.revisions.at(-1)?.revision ?? target;
-      if (last < target) ahead = this.source.scan(last);
+      after = last;
+      if (Math.max(last, this.#index.revision) < target) ahead = this.source.scan(last);
       this.#index.add(scanned);
     }
     await this.#followThinning();
@@ -84,10 +88,10 @@ export class History {
    * A store that was restored from a backup can be behind the index. And one member can reach much further back than
    * another, as during the upgrade that brings the archive.
    */
-  #isOfAnotherHistory({ currentRevision, compactedRevision }: Scanned): boolean {
+  #isOfAnotherHistory({ currentRevision, compactedRevision }: Scanned, scannedAfter: number): boolean {
     const { revision, storeStart, isFull } = this.#index;
     const gain = isFull ? 0 : storeStart - compactedRevision;
-    return currentRevision < revision || gain > Math.max(0, revision - storeStart) * reachGainMin;
+    return currentRevision < scannedAfter || gain > Math.max(0, revision - storeStart) * reachGainMin;
   }
 
   /** Without this, a month's heartbeats would be nine tenths of the index. */

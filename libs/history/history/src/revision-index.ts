@@ -47,7 +47,10 @@ export type IndexOptions = {
 };
 
 /** What queries use of the index. */
-export type IndexView = Omit<RevisionIndex, "add" | "thin" | "bytes" | "isFull" | "unthinned" | "storeStart">;
+export type IndexView = Omit<
+  RevisionIndex,
+  "add" | "addRevision" | "thin" | "bytes" | "isFull" | "unthinned" | "storeStart"
+>;
 
 const flag = { create: 1, delete: 2, component: 4, status: 8, reaction: 16 } as const;
 
@@ -118,16 +121,7 @@ export class RevisionIndex {
   /** Adds the next revisions, and drops those that have left the history. */
   add({ revisions, compactedRevision, currentRevision, thinnedRevision = 0, startMs }: Scanned): void {
     const isThinnedAlike = Math.max(this.#followedThinning, compactedRevision) >= this.#revision;
-    for (const { revision, cause, keys } of revisions) {
-      if (revision <= this.#revision) continue;
-      const parsed = parseCause(cause);
-      this.#timeMs = parsed.at ?? this.#timeMs;
-      for (const [position, { key: bytes, version }] of keys.entries()) {
-        const key = text(bytes);
-        this.#append(revision, key, version, causeOfKey(parsed, key, position));
-      }
-      this.#revision = revision;
-    }
+    for (const revision of revisions) this.addRevision(revision);
     if (revisions.length === 0) this.#revision = Math.max(this.#revision, currentRevision);
     this.#thinned = Math.max(this.#thinned, thinnedRevision);
     this.#storeThinned = thinnedRevision;
@@ -138,6 +132,18 @@ export class RevisionIndex {
     while (this.bytes > this.#bytesMax && this.#rows.end - this.#rows.first > pageIds)
       this.#dropThrough(this.#row(this.#rows.from(this.#rows.first + pageIds - 1))?.revision ?? this.#revision);
     this.#startMs = this.isFull ? undefined : startMs;
+  }
+
+  /** Adds the next revision. One that the index has already is ignored. */
+  addRevision({ revision, cause, keys }: storepb.ScannedRevision): void {
+    if (revision <= this.#revision) return;
+    const parsed = parseCause(cause);
+    this.#timeMs = parsed.at ?? this.#timeMs;
+    for (const [position, { key: bytes, version }] of keys.entries()) {
+      const key = text(bytes);
+      this.#append(revision, key, version, causeOfKey(parsed, key, position));
+    }
+    this.#revision = revision;
   }
 
   /**

@@ -1,8 +1,8 @@
 // The API server's copy of the store: every key, at one revision, with recent history per resource. It is fed in
 // order and without gaps by the event log or the store's watch; everything here is synchronous.
 import { text, utf8 } from "@keelson/base";
-import { erasuresPrefix, resourceOfKey } from "@keelson/wire";
-import type { RevisionRecord } from "@keelson/wire";
+import { erasuresPrefix, mvccpb, resourceOfKey } from "@keelson/wire";
+import type { RevisionRecord, storepb } from "@keelson/wire";
 import type { Clock, Timer } from "@keelson/ports";
 import { CachedObject } from "./cached-object.ts";
 import { Collection } from "./collection.ts";
@@ -18,6 +18,8 @@ export type SnapshotEntry = {
 
 type Waiter = { readonly revision: number; readonly settle: (reached: boolean) => void; readonly timer: Timer };
 
+type RevisionListener = (revision: storepb.StoredRevision | undefined) => void;
+
 const erasuresResource = resourceOfKey(utf8(erasuresPrefix));
 
 export class WatchCache {
@@ -28,6 +30,7 @@ export class WatchCache {
   #historyStart = 0;
   readonly #waiters = new Set<Waiter>();
   readonly #listeners = new Set<() => void>();
+  readonly #revisionListeners = new Set<RevisionListener>();
   readonly #parsed = new ParsedObjects();
   readonly ownWrites = new OwnWrites();
 
@@ -82,6 +85,7 @@ export class WatchCache {
         new CachedObject(key, entry.value.slice(), entry.modRevision, entry.createRevision, parts),
       );
     }
+    for (const listener of this.#revisionListeners) listener(undefined);
     this.#advance(revision);
     for (const collection of before.values()) collection.watchers.wakeAll();
   }
@@ -97,6 +101,7 @@ export class WatchCache {
     const touched = new Set<Collection>();
     const cause = record.cause === undefined ? undefined : text(record.cause);
     const { revision } = record;
+    const described = this.#revisionListeners.size === 0 ? undefined : this.#describe(record);
     for (const { type, key, value, createRevision } of record.events) {
       const collection = this.collection(resourceOfKey(key));
       touched.add(collection);
@@ -111,8 +116,41 @@ export class WatchCache {
         collection.put(new CachedObject(ownKey, own?.value ?? value.slice(), revision, createRevision, parts), nowMs);
       } else collection.remove(key, revision, nowMs);
     }
+    for (const listener of this.#revisionListeners) listener(described);
     this.#advance(revision);
     for (const collection of touched) collection.watchers.wakeAffected();
+  }
+
+  /** Adds the values that a record is about to replace. The cache does not know their versions and leases. */
+  #describe({ revision, cause, events }: RevisionRecord): storepb.StoredRevision | undefined {
+    if (cause === undefined) return undefined;
+    const described = events.map(({ type, ...kv }) => {
+      const old = this.collection(resourceOfKey(kv.key)).objects.get(kv.key);
+      return {
+        type: type === "put" ? mvccpb.EventType.PUT : mvccpb.EventType.DELETE,
+        kv: {
+          ...kv,
+          key: new Uint8Array(kv.key),
+          value: new Uint8Array(kv.value),
+          version: type === "put" ? kv.version : 0,
+        },
+        prevKv: old && {
+          key: old.key,
+          value: old.value,
+          createRevision: old.createRevision,
+          modRevision: old.revision,
+          version: 0,
+          lease: 0n,
+        },
+      };
+    });
+    return { revision, cause: new Uint8Array(cause), events: described };
+  }
+
+  /** The listener gets each revision, or undefined for a snapshot and for a revision that came without its cause. */
+  onRevision(listener: RevisionListener): () => void {
+    this.#revisionListeners.add(listener);
+    return () => this.#revisionListeners.delete(listener);
   }
 
   /** True as soon as everything up to `revision` has been applied; false after `timeoutMs`. */

@@ -2,7 +2,7 @@
 import { must } from "@keelson/base";
 import type { FeedEvent } from "@keelson/history/feed-events";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
-import { beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it, vi } from "vitest";
 import { historyRoot } from "../testing/history-client.ts";
 import { createTestServer, type TestAnswer, type TestRequest, type TestServer } from "../testing/test-server.ts";
 
@@ -90,6 +90,22 @@ it("resumes from cursors in a snapshot and among changes, over several pages and
   test.store.archive(await test.store.revision());
   for (const at of [0, 10, 250, 260, events.length - 531, events.length - 2])
     expect(await read(`${query}&cursor=${events[at]?.cursor}`)).toEqual(events.slice(at + 1));
+});
+
+it("a feed that has caught up does not read the store, and sends what a resumed one reads from it", async () => {
+  const query = await resumed("kinds=*");
+  const feed = await open(query);
+  const history = must(test.store.history, "the memory store has a history");
+  const reads = [vi.spyOn(history, "scan"), vi.spyOn(history, "revisions")];
+  await create(maps, "a");
+  await write("PATCH", `${maps}/a`, { data: { size: "2" } });
+  await clock.advance(20);
+  await create("/api/v1/namespaces/default/services", "web", { spec: { ports: [{ port: 80 }] } });
+  await write("DELETE", `${maps}/a`);
+  await clock.advance(20);
+  for (const spy of reads) expect(spy).not.toHaveBeenCalled();
+  expect(eventsIn(feed)).toHaveLength(5);
+  expect(eventsIn(feed)).toEqual(await read(query));
 });
 
 it("marks the changes of one transaction, and resumes between them", async () => {

@@ -27,6 +27,7 @@ import { historyIndexWaitMs } from "../limits.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
+import type { LiveRevisions } from "./live-revisions.ts";
 import { taggedRevision } from "./tags.ts";
 
 export type HistoryRequestParts = {
@@ -49,14 +50,19 @@ export class HistoryRequest {
   /** The lineage ID of the store whose history `reader` reads; empty if it is unknown. */
   readonly lineage: string;
 
-  /** The request sees every revision that was committed before it arrived. */
-  static async open(parts: HistoryRequestParts, context: RequestContext): Promise<HistoryRequest> {
+  /** The request sees every revision that was committed before it arrived, or with `live`, those of the watch cache. */
+  static async open(
+    parts: HistoryRequestParts,
+    context: RequestContext,
+    live?: LiveRevisions,
+  ): Promise<HistoryRequest> {
     const asked = attributesOf(context.info, context.user);
     const { clock } = parts.world;
     const endMs = clock.monoMs() + context.settings.timeoutMs;
+    const isLive = live?.extendIndex() === true;
     const reader = new Reader({
-      source: parts.history.source,
-      index: await currentIndex(parts),
+      source: isLive ? live.source : parts.history.source,
+      index: isLive ? parts.history.index : await currentIndex(parts),
       kinds: parts.kinds(),
       showsSecrets: flag(context.query, "showSecrets"),
       nodeName: nodeNameOf(context.user),

@@ -13,6 +13,8 @@ export class PastStore implements HistorySource {
   readonly #transformer: Transformer | undefined;
   /** The latest revision that only the archive had. It saves asking the etcd API for earlier ones. */
   #archived = 0;
+  /** The store's revision at the last scan. Every request begins with a scan, so its reads need no later one. */
+  #scanned = 0;
 
   /** `store` decrypts what it reads through the etcd API. */
   constructor(store: EtcdClient, transformer: Transformer | undefined) {
@@ -22,11 +24,12 @@ export class PastStore implements HistorySource {
 
   async scan(after: number, { until = 0 } = {}): Promise<Scanned> {
     const scanned = await historyClientOf(this.#store).scan(after, { archived: true, until });
+    this.#scanned = scanned.currentRevision;
     return scanned.hasArchive ? { ...scanned, compactedRevision: scanned.archivedFrom } : scanned;
   }
 
   async revisions(wanted: readonly number[]): Promise<readonly storepb.StoredRevision[]> {
-    const revisions = await historyClientOf(this.#store).revisions(wanted, { archived: true });
+    const revisions = await historyClientOf(this.#store).revisions(wanted, { archived: true, asOf: this.#scanned });
     return Promise.all(
       revisions.map(async (one) => ({
         ...one,

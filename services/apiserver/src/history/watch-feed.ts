@@ -6,6 +6,7 @@ import { first, flag } from "@keelson/rest";
 import { historyWatchMs } from "../limits.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { HistoryRequest } from "./history-request.ts";
+import { LiveRevisions } from "./live-revisions.ts";
 import type { WatchChangesParts } from "./watch-changes.ts";
 
 export const feedParameters: ReadonlySet<string> = new Set([
@@ -14,8 +15,18 @@ export const feedParameters: ReadonlySet<string> = new Set([
 ]);
 
 export async function watchFeed(parts: WatchChangesParts, context: RequestContext): Promise<void> {
+  const live = new LiveRevisions(parts.history, parts.world.clock);
+  const unsubscribe = parts.cache.onRevision((revision) => live.add(revision));
+  try {
+    await sendPages(feedLogOf(parts, context, live), context);
+  } finally {
+    unsubscribe();
+  }
+}
+
+async function sendPages(log: FeedLog, context: RequestContext): Promise<void> {
   const { response, query } = context;
-  const pages = readFeed(feedLogOf(parts, context), resumePosition(first(query, "cursor")));
+  const pages = readFeed(log, resumePosition(first(query, "cursor")));
   // An error in the first page becomes the response's status.
   let page = await pages.next();
   response.head(200, { "content-type": "application/json", "audit-id": context.auditId }, { flush: true });
@@ -29,7 +40,7 @@ export async function watchFeed(parts: WatchChangesParts, context: RequestContex
   response.end();
 }
 
-function feedLogOf(parts: WatchChangesParts, context: RequestContext): FeedLog {
+function feedLogOf(parts: WatchChangesParts, context: RequestContext, live: LiveRevisions): FeedLog {
   const { response, query } = context;
   const { clock } = parts.world;
   const listed = (name: string): string[] => (query.get(name) ?? []).flatMap((value) => value.split(","));
@@ -44,7 +55,7 @@ function feedLogOf(parts: WatchChangesParts, context: RequestContext): FeedLog {
     clock,
     isOpen: () => !response.closed && !parts.draining() && clock.monoMs() < endMs,
     view: async () => {
-      const { reader, lineage } = await HistoryRequest.open(parts, context);
+      const { reader, lineage } = await HistoryRequest.open(parts, context, live);
       return clusterView(reader, scope, lineage);
     },
     changed: ({ revision }, timeoutMs) => parts.cache.reached(revision + 1, timeoutMs),

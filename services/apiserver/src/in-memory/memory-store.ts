@@ -76,12 +76,13 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     if (effective.length === 0) return revision;
     revision++;
     const events = effective.map(({ key, value }) => change(utf8(key), value));
-    log.push({ revision, cause: causes.at(-1), events });
+    const cause = causes.at(-1);
+    log.push({ revision, cause, events });
     onChange({
       revision,
       term: 1,
       prev: new Map(),
-      cause: undefined,
+      cause: cause === undefined ? undefined : utf8(JSON.stringify(cause)),
       events: events.map((event) => ({ ...entryIn(event), type: event.type === 1 ? "delete" : "put" })),
     });
     for (const wake of waiting) wake();

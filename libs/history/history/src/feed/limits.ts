@@ -11,7 +11,7 @@ export const pageRevisionsMax = 100_000;
 export const collectionsMax = 1_000;
 
 /** A feed that has caught up reads at most this often, so that one read serves several writes. */
-export const readIntervalMs = 10;
+export const readIntervalMs = 5;
 /** A feed without changes checks its store and its rights, and sends a bookmark, this often. */
 export const bookmarkIntervalMs = 1_000;
 
