@@ -4,7 +4,9 @@ import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { connect as connectToNats, type NatsConnection } from "nats";
+import { streamName } from "@keelson/eventlog";
+import { decodeEnvelope } from "@keelson/wire";
+import { connect as connectToNats, type NatsConnection, nkeyAuthenticator } from "nats";
 import { type FeedEvent, follow } from "../../services/cli/src/feed/mod.ts";
 import { eventually, keelson, type LocalCluster, startLocalCluster } from "../e2e/local-cluster.ts";
 import { cpuSeconds } from "../harness/process-usage.ts";
@@ -31,6 +33,8 @@ const maps = "/api/v1/namespaces/default/configmaps";
 const objects = 500;
 const padding = "x".repeat(600);
 const backlogWriters = 32;
+/** What the cluster itself writes during a measurement. */
+const otherWritesMax = 500;
 const limitMs = 300_000;
 
 type Bench = { readonly cluster: LocalCluster; readonly api: ApiClient; readonly nats: NatsConnection };
@@ -42,7 +46,7 @@ export async function feed(args: readonly string[]): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const cluster = await startLocalCluster(["--port-base=25800", `--store-members=${values.members}`, ...shape]);
   cleanup.defer(() => cluster.remove());
-  const api = connect(cluster.report.apiservers[0] ?? "", adminKeys(cluster.dataDir));
+  const api = connect(cluster.report.apiservers[0] ?? "", adminKeys(cluster.dataDir), 1);
   cleanup.defer(api.close);
   for (let i = 0; i < objects; i++) await api.ask("POST", maps, { metadata: { name: `map-${i}` } });
   const url = new URL(await control(cluster, "relay", "up", "--kinds=configmaps"));
@@ -100,18 +104,17 @@ async function measureDelays({ cluster, api, nats }: Bench, load: Load): Promise
   async function* relayed(): AsyncGenerator<FeedEvent> {
     for await (const message of await consumer.consume()) yield message.json<{ data: FeedEvent }>().data;
   }
-  await measureDelay("a JetStream consumer", relayed(), { api, ...load });
+  await measureDelay("a JetStream consumer", relayed(), { cluster, api, ...load });
   await control(cluster, "stop", "relay");
   const followed = followMaps(cluster, undefined);
   while ((await followed.next()).value?.type !== "synced");
-  await measureDelay("follow()", followed, { api, ...load });
+  await measureDelay("follow()", followed, { cluster, api, ...load });
 }
 
-/** A write commits between its request and its response, so the delay from the commit lies between the two figures. */
 async function measureDelay(
   consumer: string,
   events: AsyncIterable<FeedEvent>,
-  load: Load & Pick<Bench, "api">,
+  load: Load & Pick<Bench, "api" | "cluster">,
 ): Promise<void> {
   const count = load.rate * load.seconds;
   const arrivals = new Map<number, number>();
@@ -120,17 +123,46 @@ async function measureDelay(
       if (type === "update" && arrivals.set(revision, performance.now()).size === count) break;
   })();
   const pending: Promise<Write>[] = [];
-  for (const startedMs = performance.now(); pending.length < count; await sleep(1))
+  for (const startedMs = performance.now(); pending.length < count; await sleep(1_000 / load.rate))
     while (pending.length < Math.min(count, ((performance.now() - startedMs) * load.rate) / 1_000))
       pending.push(update(load.api, pending.length));
   const writes = await Promise.all(pending);
   await Promise.race([reading, sleep(limitMs, undefined, { ref: false })]);
-  const since = (moment: "sentMs" | "answeredMs"): string => {
-    const delays = writes.map((one) => (arrivals.get(one.revision) ?? Infinity) - one[moment]).sort((a, b) => a - b);
+  const published = await publicationTimes(load.cluster, count);
+  const since = (momentOf: (write: Write) => number): string => {
+    const delays = writes.map((one) => (arrivals.get(one.revision) ?? Infinity) - momentOf(one)).sort((a, b) => a - b);
     return [50, 99].map((rank) => `p${rank} ${delays[Math.floor((count * rank) / 100)]?.toFixed(1)} ms`).join(", ");
   };
   print(`to ${consumer} at ${load.rate} writes a second`);
-  print(`  from the write's request:  ${since("sentMs")}\n  from the write's response: ${since("answeredMs")}`);
+  print(`  from the write's request: ${since(({ sentMs }) => sentMs)}`);
+  print(
+    `  from its commit:          ${since((one) => Math.min(one.answeredMs, published.get(one.revision) ?? one.sentMs))}`,
+  );
+}
+
+/**
+ * When the event log's NATS server received each of the last revisions, on the clock of `performance.now()`. The leader
+ * publishes a revision as soon as it has applied it, so this is the first sign of a commit outside the store.
+ */
+async function publicationTimes({ dataDir, report }: LocalCluster, count: number): Promise<Map<number, number>> {
+  const nats = await connectToNats({
+    servers: [...report.nats.servers],
+    tls: { caFile: `${dataDir}/pki/nats-ca.crt` },
+    authenticator: nkeyAuthenticator(Buffer.from(readFileSync(`${dataDir}/pki/nats-admin.seed`, "utf8").trim())),
+  });
+  const times = new Map<number, number>();
+  try {
+    const { state } = await (await nats.jetstreamManager()).streams.info(streamName);
+    const first = Math.max(1, state.last_seq - count - otherWritesMax);
+    const consumer = await nats.jetstream().consumers.get(streamName, { opt_start_seq: first });
+    for await (const { data, info, seq } of await consumer.consume()) {
+      times.set(decodeEnvelope(data)?.record.revision ?? 0, info.timestampNanos / 1e6 - performance.timeOrigin);
+      if (seq >= state.last_seq) break;
+    }
+  } finally {
+    await nats.close();
+  }
+  return times;
 }
 
 function followMaps({ report }: LocalCluster, cursor: string | undefined): AsyncGenerator<FeedEvent, void> {

@@ -1,72 +1,110 @@
 // `npm run bench -- NAME`: benchmarks are programs that print figures, never tests with a time limit.
-import { apiserver } from "./apiserver.ts";
-import { cluster } from "./cluster.ts";
-import { dashboard } from "./dashboard.ts";
-import { dns } from "./dns.ts";
-import { envtest } from "./envtest.ts";
-import { feed } from "./feed.ts";
-import { footprint } from "./footprint.ts";
-import { history } from "./history.ts";
-import { kubelets } from "./kubelets.ts";
-import { libraries } from "./libraries.ts";
-import { logs } from "./logs.ts";
-import { nodes } from "./nodes.ts";
-import { overload } from "./overload.ts";
-import { plan } from "./plan.ts";
-import { proxy } from "./proxy.ts";
-import { recording } from "./recording.ts";
 import { repeatRuns } from "./repeat-runs.ts";
-import { scale } from "./scale.ts";
-import { scheduler } from "./scheduler.ts";
-import { stalls } from "./stalls.ts";
-import { storeSize } from "./store-size.ts";
-import { storeCpu } from "./store-cpu.ts";
-import { storeGo } from "./store-go.ts";
-import { store } from "./store.ts";
-import { why } from "./why.ts";
 
-const benches: Readonly<
-  Record<string, { readonly what: string; readonly run: (args: readonly string[]) => Promise<void> }>
-> = {
-  apiserver: { what: "one API server against kube-apiserver: requests and watchers, by CPU time", run: apiserver },
+type Bench = (args: readonly string[]) => Promise<void>;
+
+/** Only the chosen benchmark is loaded, because a large heap would add its pauses to what the client measures. */
+const benches: Readonly<Record<string, { readonly what: string; readonly load: () => Promise<Bench> }>> = {
+  apiserver: {
+    what: "one API server against kube-apiserver: requests and watchers, by CPU time",
+    load: async () => (await import("./apiserver.ts")).apiserver,
+  },
   cluster: {
     what: "10,000 pods of one Deployment on 1,000 simulated nodes: rate, CPU per pod by process",
-    run: cluster,
+    load: async () => (await import("./cluster.ts")).cluster,
   },
-  dashboard: { what: "100,000 pods in a browser: first page, scrolling, filtering, what is sent", run: dashboard },
-  dns: { what: "cluster DNS: responses per second, and CPU time per response", run: dns },
-  envtest: { what: "the start of envtest beside upstream's programs, and the reset of a test cluster", run: envtest },
-  feed: { what: "the change feed and its relay: delay to a consumer, catching up, memory", run: feed },
-  footprint: { what: "time from `up` to Ready nodes; memory and idle CPU of every process", run: footprint },
+  dashboard: {
+    what: "100,000 pods in a browser: first page, scrolling, filtering, what is sent",
+    load: async () => (await import("./dashboard.ts")).dashboard,
+  },
+  dns: {
+    what: "cluster DNS: responses per second, and CPU time per response",
+    load: async () => (await import("./dns.ts")).dns,
+  },
+  envtest: {
+    what: "the start of envtest beside upstream's programs, and the reset of a test cluster",
+    load: async () => (await import("./envtest.ts")).envtest,
+  },
+  feed: {
+    what: "the change feed and its relay: delay to a consumer, catching up, memory",
+    load: async () => (await import("./feed.ts")).feed,
+  },
+  footprint: {
+    what: "time from `up` to Ready nodes; memory and idle CPU of every process",
+    load: async () => (await import("./footprint.ts")).footprint,
+  },
   history: {
     what: "a month of 100 nodes: its archive, its index, and log, blame and why at its far end",
-    run: history,
+    load: async () => (await import("./history.ts")).history,
   },
-  kubelets: { what: "API server CPU time per kubelet, in a small and a large cluster", run: kubelets },
-  libraries: { what: "metrics, the DNS codec and HTTP/2 beside the libraries that could replace them", run: libraries },
-  logs: { what: "20,000 log lines a second from one node, and API write latency with and without them", run: logs },
-  nodes: { what: "real containers: time to Running, a full node, a rolling restart under load", run: nodes },
-  overload: { what: "leases and elections while one client floods an API server or the store", run: overload },
-  plan: { what: "keelson plan on 1,000 and 10,000 pods: an apply, a drain and a lost zone", run: plan },
-  proxy: { what: "nftables sync of 10,000 Services, and an update of one", run: proxy },
-  recording: { what: "the memory of keelson record with 10,000 pods; plan prints it too", run: recording },
-  scale: { what: "clusterloader2 on 5,000 nodes and 150,000 pods, while the store's leaders are killed", run: scale },
+  kubelets: {
+    what: "API server CPU time per kubelet, in a small and a large cluster",
+    load: async () => (await import("./kubelets.ts")).kubelets,
+  },
+  libraries: {
+    what: "metrics, the DNS codec and HTTP/2 beside the libraries that could replace them",
+    load: async () => (await import("./libraries.ts")).libraries,
+  },
+  logs: {
+    what: "20,000 log lines a second from one node, and API write latency with and without them",
+    load: async () => (await import("./logs.ts")).logs,
+  },
+  nodes: {
+    what: "real containers: time to Running, a full node, a rolling restart under load",
+    load: async () => (await import("./nodes.ts")).nodes,
+  },
+  overload: {
+    what: "leases and elections while one client floods an API server or the store",
+    load: async () => (await import("./overload.ts")).overload,
+  },
+  plan: {
+    what: "keelson plan on 1,000 and 10,000 pods: an apply, a drain and a lost zone",
+    load: async () => (await import("./plan.ts")).plan,
+  },
+  proxy: {
+    what: "nftables sync of 10,000 Services, and an update of one",
+    load: async () => (await import("./proxy.ts")).proxy,
+  },
+  recording: {
+    what: "the memory of keelson record with 10,000 pods; plan prints it too",
+    load: async () => (await import("./recording.ts")).recording,
+  },
+  scale: {
+    what: "clusterloader2 on 5,000 nodes and 150,000 pods, while the store's leaders are killed",
+    load: async () => (await import("./scale.ts")).scale,
+  },
   scheduler: {
     what: "scheduling throughput with the workloads of upstream's scheduler_perf",
-    run: scheduler,
+    load: async () => (await import("./scheduler.ts")).scheduler,
   },
   stalls: {
     what: "small requests beside each of the largest operations, on 10 GB: waits, elections, memory",
-    run: stalls,
+    load: async () => (await import("./stalls.ts")).stalls,
   },
-  store: { what: "the store against etcd: throughput, watchers, failover, as ratios", run: store },
-  "store-cpu": { what: "CPU time per put, by member and thread", run: storeCpu },
+  store: {
+    what: "the store against etcd: throughput, watchers, failover, as ratios",
+    load: async () => (await import("./store.ts")).store,
+  },
+  "store-cluster": {
+    what: "the store's CPU time in a cluster of 1,000 nodes, beside another checkout's",
+    load: async () => (await import("./store-cluster.ts")).storeCluster,
+  },
+  "store-cpu": {
+    what: "CPU time per put, by member and thread",
+    load: async () => (await import("./store-cpu.ts")).storeCpu,
+  },
   "store-go": {
     what: "the store against etcd with mutual TLS and the official Go client: rates, memory",
-    run: storeGo,
+    load: async () => (await import("./store-go.ts")).storeGo,
   },
-  "store-size": { what: "a million keys: memory, restart, pauses, reading everything", run: storeSize },
-  why: { what: "keelson why against kube-apiserver: a namespace of 100 pods, and a cluster of 10,000", run: why },
+  "store-size": {
+    what: "a million keys: memory, restart, pauses, reading everything",
+    load: async () => (await import("./store-size.ts")).storeSize,
+  },
+  why: {
+    what: "keelson why against kube-apiserver: a namespace of 100 pods, and a cluster of 10,000",
+    load: async () => (await import("./why.ts")).why,
+  },
 };
 
 const runsMax = 99;
@@ -81,5 +119,5 @@ if (bench === undefined || !Number.isInteger(runs) || runs < 1 || runs > runsMax
   process.stderr.write(`--runs=N, up to ${runsMax}, repeats it, and ends with the median and range of each figure.\n`);
   process.exit(1);
 }
-if (runs === 1) await bench.run(args);
+if (runs === 1) await (await bench.load())(args);
 else if (!(await repeatRuns([...process.execArgv, import.meta.filename, name, ...args], runs))) process.exitCode = 1;
