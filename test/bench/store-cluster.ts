@@ -57,7 +57,7 @@ async function measure(checkout: string, load: Load): Promise<number> {
     );
     shares.push(share);
   }
-  return median(shares);
+  return median(shares) ?? Number.NaN;
 }
 
 /** Creates a Deployment every second, and returns the revision of the last one. */
