@@ -157,7 +157,7 @@ function withDefaults(values: Values): Values {
 type Findings = { readonly problems: string[]; readonly warnings: string[] };
 
 function dataFormatOf(values: Values, problems: string[]): DataFormat | undefined {
-  const format = ([1, 2, 3] as const).find((number) => String(number) === values["data-format"]);
+  const format = ([1, 2, 3, 4] as const).find((number) => String(number) === values["data-format"]);
   const index = values["history-index"];
   if (format !== undefined && index === (format === 1 ? "sparse" : "full"))
     problems.push(`--history-index=${index} contradicts --data-format=${format}`);

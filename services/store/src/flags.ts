@@ -102,8 +102,8 @@ export const storeFlags = {
   "data-format": {
     kind: "string",
     default: "keep",
-    oneOf: ["keep", "1", "2", "3"],
-    help: "convert the data directory at startup: 3 takes the least space, 2 can also be read by 0.1 to 0.4; keep uses the existing format (3 if new)",
+    oneOf: ["keep", "1", "2", "3", "4"],
+    help: "convert the data directory at startup: 4 takes the least space, 3 can also be read by 0.5 and 0.6, and 2 by 0.1 to 0.4; keep uses the existing format (4 if new)",
   },
   "snapshot-count": count("applied entries between two log compactions", 10_000),
   "snapshot-catchup-entries": count(

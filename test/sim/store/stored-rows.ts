@@ -1,6 +1,6 @@
 // Reaches into a member's tables, for what no request shows or causes.
 import { emptyBytes, utf8 } from "@keelson/base";
-import { countRecords, currentGeneration, decodeU64, openTables } from "@keelson/mvcc";
+import { currentGeneration, decodeU64, openTables } from "@keelson/mvcc";
 import type { OrderedStorage } from "@keelson/ports";
 import type { StoreNode } from "@keelson/service-store/member";
 import { storepb } from "@keelson/wire";
@@ -9,10 +9,9 @@ import { storepb } from "@keelson/wire";
 export function unsweptRows({ state, options: { storage } }: StoreNode): string | undefined {
   const { retainedRevision, compactedRevision } = state;
   if (retainedRevision < compactedRevision) return `the revisions from ${retainedRevision} on`;
-  const [oldest] = openTables(storage, currentGeneration(storage)).events.range(emptyBytes, undefined, { limit: 1 });
-  if (oldest === undefined) return undefined;
-  const first = decodeU64(oldest.key);
-  return first + countRecords(oldest.value) <= compactedRevision ? `the segment of revision ${first}` : undefined;
+  const { events } = openTables(storage, currentGeneration(storage));
+  const firsts = Array.from(events.range(emptyBytes, undefined, { limit: 2 }), ({ key }) => decodeU64(key));
+  return (firsts[1] ?? Infinity) <= compactedRevision ? `the segment of revision ${firsts[0]}` : undefined;
 }
 
 /** Gives a stopped member an ID that the others lack, as if it had ignored their later one while it ran release 0.5. */

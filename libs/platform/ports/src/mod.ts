@@ -54,7 +54,9 @@ export type { NetProbe, ProbeAnswer } from "./net-probe.ts";
 export type {
   DeferredChanges,
   FlushTime,
+  StorageFiles,
   StoragePressure,
+  StoredFile,
   OrderedStorage,
   OrderedTable,
   RangeOptions,

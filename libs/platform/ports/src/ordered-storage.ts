@@ -48,7 +48,35 @@ export type FlushTime = "now" | "soon";
  */
 export type StoragePressure = "low" | "high" | "critical";
 
+/** An immutable file. It can be read until it is removed. Reads throw AppError `file.unreadable`. */
+export interface StoredFile {
+  readonly size: number;
+  /** The bytes are valid only until the next use of any file, and never beyond this turn of the event loop. Copy them. */
+  read(offset: number, length: number): Uint8Array;
+  /** Reads a little-endian number. */
+  readU32(offset: number): number;
+}
+
+/**
+ * Immutable files that rows can refer to. A crash leaves every file that existed at the commit which it goes back to. It
+ * may leave others too, whole or torn, and the caller removes those. A write that throws need not undo its changes here.
+ */
+export interface StorageFiles {
+  list(): readonly string[];
+  open(name: string): StoredFile | undefined;
+  /** Copies the parts into a new file. A name that is used again must have the same contents. Only inside `write`. */
+  create(name: string, parts: readonly Uint8Array[]): void;
+  /** Only inside `write`. The disk space comes back after the next commit. */
+  remove(name: string): void;
+  /** Until the returned function is called, the files that exist now stay readable for those who have opened them. */
+  hold(): () => void;
+  /** The disk space that is left for more files. */
+  readonly roomBytes: number;
+}
+
 export interface OrderedStorage {
+  /** Absent where there are only tables. */
+  readonly files?: StorageFiles;
   /** A named table, created when missing. Keys are at most 1,900 bytes (lmdb's limit); longer keys are the caller's to map. */
   table(name: string): OrderedTable;
   /**

@@ -1,8 +1,9 @@
 // OrderedStorage in memory, for tests and the simulator. A write that throws is undone. `crash` reverts the tables to
 // the last completed `flush`, the oldest state that a real machine can restart with. The port's key size limit is
 // enforced, so code that passes here also passes on LMDB. Every few writes it commits, which stores the deferred rows.
-import { assert, emptyBytes, must, OrderedMap } from "@keelson/base";
+import { assert, emptyBytes, must, OrderedMap, type Prng } from "@keelson/base";
 import type { DeferredChanges, OrderedStorage, OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
+import { MemoryFiles } from "./memory-files.ts";
 
 /** The port's limit on keys, in bytes. */
 const keyBytesMax = 1900;
@@ -19,6 +20,7 @@ export class MemoryStorage implements OrderedStorage {
   /** The undo log since the last commit. */
   #uncommitted: Undo[] = [];
   #writes = 0;
+  readonly files = new MemoryFiles((undo) => must(this.#undo, "files change only inside write").push(undo));
 
   table(name: string): OrderedTable {
     const known = this.#tables.get(name);
@@ -78,20 +80,23 @@ export class MemoryStorage implements OrderedStorage {
   beginFlush(): () => void {
     this.#commit();
     const copies = [...this.#tables.values()].map((table) => [table, table.entries()] as const);
+    const finishFiles = this.files.beginFlush();
     return () => {
+      finishFiles();
       for (const [table, entries] of copies) table.markDurable(entries);
     };
   }
 
-  /** What a crash of the machine may leave: everything since the last flush is gone. */
-  crash(): void {
+  /** What a crash of the machine may leave: everything since the last flush is gone. With `prng` it tears files, and counts them. */
+  crash(prng?: Prng): number {
     this.#deferred = undefined;
     this.#uncommitted = [];
     for (const table of this.#tables.values()) table.revert();
+    return this.files.crash(prng);
   }
 
   size(): { readonly totalBytes: number; readonly usedBytes: number } {
-    let bytes = this.#deferred?.bytes ?? 0;
+    let bytes = this.files.bytes + (this.#deferred?.bytes ?? 0);
     for (const table of this.#tables.values()) bytes += table.bytes;
     return { totalBytes: bytes, usedBytes: bytes };
   }

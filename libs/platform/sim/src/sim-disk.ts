@@ -62,6 +62,7 @@ export function createSimStorage(
     get isFull() {
       return options.weather.full;
     },
+    files: storage.files,
     table: (name) => storage.table(name),
     write: (body) => storage.write(body),
     defer: (changes) => storage.defer(changes),

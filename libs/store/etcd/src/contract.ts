@@ -18,6 +18,7 @@ import type {
 } from "@keelson/mvcc";
 import type { authpb, etcdserverpb, mvccpb, storepb } from "@keelson/wire";
 import type { DataFormat } from "./data-format.ts";
+import type { LogMaintenance } from "./log-maintenance.ts";
 import type { Permissions } from "./permissions.ts";
 import type { SessionView } from "./sessions/session-table.ts";
 
@@ -328,6 +329,7 @@ export interface StoreState {
   /** Converts the index in steps. The caller flushes after each step and applies nothing until the last. */
   reindex(kind: HistoryIndexKind): Iterable<void>;
   readonly dataFormat: DataFormat;
+  readonly logMaintenance: LogMaintenance;
   /**
    * Converts the tables in steps, between which the caller flushes. Nothing else may change the state until the last
    * one. After an interruption the state is whole, and can be converted again.

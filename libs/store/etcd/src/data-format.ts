@@ -2,7 +2,7 @@
 // and responses are the same in all of them.
 import type { HistoryIndexKind, ValueLayout } from "@keelson/mvcc";
 
-export type DataFormat = 1 | 2 | 3;
+export type DataFormat = 1 | 2 | 3 | 4;
 
 export interface TableLayout {
   readonly historyIndex: HistoryIndexKind;
@@ -13,9 +13,11 @@ export const dataFormats: Readonly<Record<DataFormat, TableLayout>> = {
   1: { historyIndex: "full", valueLayout: "inline" },
   2: { historyIndex: "sparse", valueLayout: "inline" },
   3: { historyIndex: "sparse", valueLayout: "separate" },
+  4: { historyIndex: "sparse", valueLayout: "log" },
 };
 
 export function dataFormatOf({ historyIndex, valueLayout }: TableLayout): DataFormat {
+  if (valueLayout === "log") return 4;
   if (valueLayout === "separate") return 3;
   return historyIndex === "sparse" ? 2 : 1;
 }

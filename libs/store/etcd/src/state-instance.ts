@@ -1,5 +1,6 @@
 // One complete state: the MVCC, lease, alarm, auth, downgrade, lineage and session stores on one set of tables. The state machine owns
 // the current one, and a loader fills a second one beside it.
+import type { AppError } from "@keelson/base";
 import type { OrderedStorage } from "@keelson/ports";
 import {
   clearTables,
@@ -33,10 +34,18 @@ export interface StateOptions {
   readonly historyIndex?: HistoryIndexKind;
   readonly valueLayout?: ValueLayout;
   readonly stepSize: StepSize | undefined;
+  readonly onDamage?: ((error: AppError) => void) | undefined;
 }
 
 export function openState(storage: OrderedStorage, generation: Generation, options: StateOptions): StateInstance {
-  const store = new MvccStore(storage, generation, options.historyIndex, options.valueLayout, options.stepSize);
+  const store = new MvccStore(
+    storage,
+    generation,
+    options.historyIndex,
+    options.valueLayout,
+    options.stepSize,
+    options.onDamage,
+  );
   const { tables } = store;
   return {
     generation,
@@ -53,6 +62,15 @@ export function openState(storage: OrderedStorage, generation: Generation, optio
 /** Empties a generation's tables, in a write of its own. */
 export function clearState(storage: OrderedStorage, generation: Generation): void {
   storage.write(() => clearTables(openTables(storage, generation)));
+}
+
+/** Removes what a crash has left beside the state: files that it does not know, and a generation that was being loaded. */
+export function removeLeftovers(storage: OrderedStorage, { generation, store }: StateInstance): void {
+  const { files } = store.tables;
+  if (files === undefined) return;
+  const stray = store.entries?.strayFiles() ?? files.list();
+  if (stray.length > 0) storage.write(() => stray.forEach((name) => files.remove(name)));
+  if (storage.files?.list().length !== files.list().length) clearState(storage, otherGeneration(generation));
 }
 
 export function otherGeneration(generation: Generation): Generation {

@@ -56,15 +56,18 @@ import { EntryApplier } from "./entry-applier.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
 import { hashSteps } from "./hash-kv.ts";
 import { convertStepBytes } from "./limits.ts";
+import { LogMaintenance } from "./log-maintenance.ts";
 import { Pin, readTxnSteps } from "./pinned-revision.ts";
 import { answerRange, queryOf, revisionError } from "./range-request.ts";
 import type { SessionView } from "./sessions/session-table.ts";
-import { clearState, openState, otherGeneration, type StateInstance } from "./state-instance.ts";
+import { clearState, openState, otherGeneration, removeLeftovers, type StateInstance } from "./state-instance.ts";
 
 export interface StoreStateOptions {
   readonly storage: OrderedStorage;
   /** Tests make it small, so that small requests take many steps. Members may differ in it. */
   readonly stepSize?: StepSize | undefined;
+  /** Is told when a read finds a damaged file, before that read throws AppError `storage.damaged`. */
+  readonly onDamage?: ((error: AppError) => void) | undefined;
 }
 
 /** Opens the state that `storage` holds; an empty storage is a fresh store at revision 1. */
@@ -82,17 +85,27 @@ export function* openStoreState(options: StoreStateOptions): Steps<StoreState> {
 class StateMachine implements StoreState, DeferredChanges {
   readonly #storage: OrderedStorage;
   readonly #stepSize: StepSize | undefined;
+  readonly #onDamage: StoreStateOptions["onDamage"];
+  readonly logMaintenance = new LogMaintenance({
+    store: () => this.#state.store,
+    root: () => this.#storage.table("root"),
+    write: (body) => this.#write(body),
+  });
   #state: StateInstance;
   #applier: EntryApplier;
   #broken: string | undefined;
   /** On a nearly full disk, a whole step can be more than one commit has room for. */
   readonly #mustPause = (): boolean => this.#storage.pressure === "critical";
 
-  constructor({ storage, stepSize }: StoreStateOptions) {
+  constructor({ storage, stepSize, onDamage }: StoreStateOptions) {
     this.#storage = storage;
     this.#stepSize = stepSize;
+    this.#onDamage = onDamage;
     storage.defer(this);
-    this.#state = openState(storage, currentGeneration(storage), { stepSize });
+    this.#state = openState(storage, currentGeneration(storage), { stepSize, onDamage });
+    removeLeftovers(storage, this.#state);
+    // A conversion to an earlier format may have been interrupted.
+    if (this.logMaintenance.hasValuesInFreePages) clearState(storage, otherGeneration(this.#state.generation));
     this.#applier = new EntryApplier(this.#state, this.#mustPause);
   }
 
@@ -270,7 +283,7 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   reindex(kind: HistoryIndexKind): Generator<void, void> {
-    return this.convert(kind === "full" ? 1 : this.dataFormat === 3 ? 3 : 2);
+    return this.convert(kind === "full" ? 1 : this.dataFormat === 1 ? 2 : this.dataFormat);
   }
 
   get dataFormat(): DataFormat {
@@ -289,6 +302,7 @@ class StateMachine implements StoreState, DeferredChanges {
 
   /** Loads a dump of the state into the other generation, so that an interruption leaves the current one as it is. */
   *#copyTo(layout: TableLayout): Generator<void, void> {
+    this.logMaintenance.converting();
     const firstRevision = this.#state.store.meta().sweptRevision;
     const { state, makeCurrent } = this.#createSibling(layout);
     const loader = new DumpLoader(this.#storage, state, { makeCurrent, firstRevision });
@@ -339,7 +353,7 @@ class StateMachine implements StoreState, DeferredChanges {
       setCurrentGeneration(this.#storage, generation);
       const old = this.#state.generation;
       const { sweepLimit } = this.#state.store;
-      this.#state = openState(this.#storage, generation, { stepSize });
+      this.#state = openState(this.#storage, generation, { stepSize, onDamage: this.#onDamage });
       this.#applier = new EntryApplier(this.#state, this.#mustPause);
       this.retainFrom(sweepLimit);
       this.#broken = undefined;
@@ -362,8 +376,9 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   sizes(): StorageSizes {
-    const { liveBytes, keyCount, replacedBytes } = this.#state.store;
-    return { ...this.#storage.size(), replacedBytes, liveBytes, keys: keyCount };
+    const { liveBytes, keyCount, replacedBytes, entries } = this.#state.store;
+    const { totalBytes, usedBytes } = this.#storage.size();
+    return { totalBytes, usedBytes: usedBytes - (entries?.freedBytes ?? 0), replacedBytes, liveBytes, keys: keyCount };
   }
 
   flush(when?: FlushTime): Promise<void> {

@@ -84,6 +84,11 @@ test.each<DataFormat[]>([
   [1, 3, 2],
   [2, 3, 1],
   [3, 2, 3],
+  [4, 4, 4],
+  [1, 4, 1],
+  [2, 4, 2],
+  [3, 4, 3],
+  [4, 3, 4],
 ])("formats %d, %d and %d in turn show what format 2 does", async (...formats) => {
   const [reference, harness] = [await harnessOf(2), new Harness()];
   for (const [round, format] of formats.entries()) {
@@ -108,6 +113,9 @@ test.each<DataFormat[]>([
   [3, 2],
   [3, 3],
   [2, 3],
+  [3, 4],
+  [4, 2],
+  [4, 4],
 ])("a snapshot of format %d loads into format %d, which it keeps, and leaves no value behind", async (from, to) => {
   const [sender, prng] = [await harnessOf(from), createPrng(`snapshot ${from} ${to}`)];
   for (let step = 0; step < 40; step++) change(sender, prng);
@@ -128,7 +136,7 @@ test.each<DataFormat[]>([
 });
 
 test("a large value is stored once, until the change that replaced it is compacted", async () => {
-  const harness = new Harness();
+  const harness = await harnessOf(3);
   for (const mark of ["<one>", "<two>", "<three>"]) harness.put("key", mark.padEnd(4_096));
   harness.put("other");
   await harness.state.flush();
@@ -141,14 +149,14 @@ test("a large value is stored once, until the change that replaced it is compact
 });
 
 test("a small change to a small value stores the previous one as a difference", async () => {
-  const harness = new Harness();
+  const harness = await harnessOf(3);
   for (let i = 0; i < 100; i++) harness.put("lease", `${"x".repeat(200)}${1_000 + i}${"y".repeat(300)}${2_000 + i}`);
   await harness.state.flush();
   expect(stored(harness).length).toBeLessThan(100 * 620);
 });
 
 test.each([100, 1_024, 4_096])("an erasure overwrites every row of a value of %d bytes", async (size) => {
-  const harness = new Harness();
+  const harness = await harnessOf(3);
   for (let i = 0; i < 80; i++) {
     if (i === 40) harness.apply({ deleteRange: { key: utf8("secret") } });
     harness.put("secret", `${"leaked".repeat(size).slice(0, size - 2)}${10 + i}`);
@@ -182,7 +190,7 @@ test("a conversion that is broken off changes nothing, and can be repeated", asy
   harness.state.convert(2)[Symbol.iterator]().next();
   await harness.state.flush();
   const again = createStoreState({ storage });
-  expect(again.dataFormat).toBe(3);
+  expect(again.dataFormat).toBe(4);
   await convert(again, 2);
   expect([again.dataFormat, again.stateHash, again.scanRevisions(2, 9).length]).toEqual([2, before, 4]);
 });

@@ -3,6 +3,7 @@
 //
 //   varint length of the result │ repeated: varint length, literal bytes │ unless complete: varint offset, varint length
 import { allocateBytes, assert, putVarint, readVarint } from "@keelson/base";
+import { keySpan } from "./key-value-bytes.ts";
 
 /** The shortest run worth copying, and the step of the search. */
 const matchBytesMin = 8;
@@ -39,6 +40,15 @@ export function encodeDelta(base: Uint8Array, target: Uint8Array): Uint8Array | 
   if (used + target.length - done > room) return undefined;
   if (done < target.length) used = putLiteral(used, target, done, target.length);
   return scratch.subarray(0, used);
+}
+
+/** `encodeDelta` for two key-values of one key that have no values: it copies the key, and searches nothing. */
+export function encodeKeyDelta(base: Uint8Array, target: Uint8Array): Uint8Array | undefined {
+  const keyEnd = keySpan(base, 0).end;
+  if (keyEnd < matchBytesMin) return undefined;
+  const afterLiteral = putLiteral(putVarint(scratch, 0, target.length), target, 0, 0);
+  const afterCopy = putVarint(scratch, putVarint(scratch, afterLiteral, 0), keyEnd);
+  return scratch.subarray(0, putLiteral(afterCopy, target, keyEnd, target.length));
 }
 
 function matches(base: Uint8Array, baseAt: number, target: Uint8Array, at: number): boolean {

@@ -19,7 +19,7 @@ export function* segmentsBetween(log: EventLog, from: number, to: number): Gener
   for (let next = from; next <= to;) {
     const stored = log.segmentFrom(next);
     if (stored === undefined || stored.first > to) return;
-    const plain = rewriteSegment(stored, { replace: log.whole, deltas: false, from: next, to, bytesMax: segmentBytes });
+    const plain = rewriteSegment(stored, { replace: log.whole, from: next, to, bytesMax: segmentBytes });
     next = lastOf(plain) + 1;
     yield plain;
   }

@@ -8,8 +8,7 @@ import { eraseStepBytes } from "./limits.ts";
 import { rewriteSegment } from "./rewrite-segment.ts";
 import { decodeU64, historyKey } from "./row-keys.ts";
 import type { StoreParts } from "./store-parts.ts";
-import { hasValue, putValue, whole } from "./value-rows.ts";
-import type { WideTable } from "./wide-table.ts";
+import type { ValueStore } from "./value-store.ts";
 
 export interface Erasure {
   readonly key: Uint8Array;
@@ -23,8 +22,10 @@ export function* eraseSteps({ tables, log, counts }: StoreParts, erasure: Erasur
   const { key, revision, replacement } = erasure;
   const kept = storedAt({ tables, log, counts, revision, isCurrent: () => false }, key);
   const keptFrom = kept === undefined ? revision : modRevisionOf(kept);
-  // A chain of versions ends at the kept value or at a deletion, and every deletion has a history row.
+  // A chain of versions ends at the kept value or at a deletion, and every deletion has a history row or a tombstone.
   const pending = [keptFrom];
+  const tombstone = tables.graves.get(key);
+  if (tombstone !== undefined) pending.push(decodeU64(tombstone));
   for (const row of tables.history.range(historyKey(key, 0), historyKey(key, revision)))
     pending.push(decodeU64(row.key, row.key.length - 8));
   const visited = new Set<number>();
@@ -47,7 +48,7 @@ export function* eraseSteps({ tables, log, counts }: StoreParts, erasure: Erasur
       if (!equalBytes(after, kv)) changes++;
       return after;
     };
-    const copy = rewriteSegment(segment, { replace, onlyKey: key, deltas: log.values !== undefined });
+    const copy = rewriteSegment(segment, { replace, onlyKey: key, values: log.values });
     if (changes > 0) log.replace(copy);
     yield;
     if (log.values !== undefined) yield* eraseValues(log.values, references.values(), replacement);
@@ -55,18 +56,14 @@ export function* eraseSteps({ tables, log, counts }: StoreParts, erasure: Erasur
 }
 
 function* eraseValues(
-  values: WideTable,
+  values: ValueStore,
   references: Iterable<Uint8Array>,
   replacement: Uint8Array,
 ): Generator<void, void> {
   let bytes = 0;
   for (const reference of references) {
-    if (!hasValue(values, reference)) continue;
-    const before = whole(values, reference);
-    const after = erased(before, replacement);
-    const kv = mvccpb.KeyValue.decode(after);
-    if (!equalBytes(after, before)) putValue(values, kv, kv.value);
-    bytes += before.length;
+    values.erase(reference, replacement);
+    bytes += valueSpan(reference).length;
     if (bytes < eraseStepBytes) continue;
     bytes = 0;
     yield;

@@ -1,12 +1,12 @@
 // All revisions in order, grouped into segments. The newest segments are in memory. A segment is written as a row of
 // the event table, keyed by its first revision, when the storage commits (`settle`). It then stays cached for a while,
 // because most readers want recent revisions.
-import type { OrderedTable } from "@keelson/ports";
 import { assert, keyAfter, must } from "@keelson/base";
 import type { RevisionRecord } from "./contract.ts";
 import type { KeyValueFields } from "./key-value-bytes.ts";
 import { LargeSegments } from "./large-segments.ts";
 import { cachedSegmentBytesMax, defaultStepSize, indexMarksPerStep } from "./limits.ts";
+import type { Rows } from "./log/logged-rows.ts";
 import { RecordIndex } from "./record-index.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import {
@@ -27,14 +27,13 @@ import {
 import { type RecordEnd, SegmentWriter } from "./segment-writer.ts";
 import type { StepSize } from "./steps.ts";
 import { type RevisionSource, StoredRevision } from "./stored-revision.ts";
-import { whole } from "./value-rows.ts";
-import type { WideTable } from "./wide-table.ts";
+import { type ValueStore, whole, writeWhole } from "./value-store.ts";
 
 export class EventLog implements RevisionSource {
   readonly stepSize: StepSize;
-  readonly #table: OrderedTable;
-  /** The table of large values; undefined when segments are plain. */
-  readonly values: WideTable | undefined;
+  readonly #table: Rows;
+  /** Where references lead; undefined when segments are plain. */
+  readonly values: ValueStore | undefined;
   readonly #writer: SegmentWriter;
   /** Closed segments in memory, oldest first. Those from index `#settled` on are not stored yet. */
   #cached: Segment[] = [];
@@ -51,7 +50,7 @@ export class EventLog implements RevisionSource {
   /** The revision of the last record that is not open. */
   lastFinished = 0;
 
-  constructor(table: OrderedTable, values?: WideTable, stepSize = defaultStepSize) {
+  constructor(table: Rows, values?: ValueStore, stepSize = defaultStepSize) {
     this.stepSize = stepSize;
     this.#table = table;
     this.values = values;
@@ -61,6 +60,10 @@ export class EventLog implements RevisionSource {
   /** The whole key-value for a stored one. */
   readonly whole = (stored: Uint8Array): Uint8Array =>
     this.values === undefined ? stored : whole(this.values, stored);
+
+  /** Writes the whole key-value for a stored one to `out[at]`. */
+  readonly writeWhole = (stored: Uint8Array, out: Uint8Array, at: number): void =>
+    this.values === undefined ? out.set(stored, at) : writeWhole(this.values, stored, out, at);
 
   /** Bytes that are not stored yet. */
   get unsettledBytes(): number {

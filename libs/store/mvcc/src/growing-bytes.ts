@@ -2,8 +2,12 @@
 import { lengthOfVarint, putVarint } from "@keelson/base";
 
 export class GrowingBytes {
-  #buffer = new Uint8Array(0);
+  #buffer: Uint8Array;
   length = 0;
+
+  constructor(capacity = 0) {
+    this.#buffer = new Uint8Array(capacity);
+  }
 
   /** A view of what was appended from `start` to `end`. */
   view(start = 0, end = this.length): Uint8Array {

@@ -29,7 +29,7 @@ export function storedAt(view: PastView, key: Uint8Array): Uint8Array | undefine
 
 /**
  * The stored key-value of a key that has changed since the view's revision. It walks the key's chain backwards. Every
- * deletion has a row, so none lies between the revision and the start of the walk: a key created since did not exist.
+ * deletion is indexed, so none lies between the revision and the start of the walk: a key created since did not exist.
  */
 export function valueBefore(view: PastView, key: Uint8Array, current: Uint8Array | undefined): Uint8Array | undefined {
   let kv = nearestKnown(view, key, current);
@@ -63,5 +63,8 @@ function nearestKnown(view: PastView, key: Uint8Array, current: Uint8Array | und
     const change = log.firstChange(decodeU64(row.key, row.key.length - 8), key, revision);
     if (change !== undefined) return change.previous;
   }
-  return current;
+  if (current !== undefined) return current;
+  const tombstone = tables.graves.get(key);
+  const deleted = tombstone === undefined ? 0 : decodeU64(tombstone);
+  return deleted > revision ? log.segmentFrom(deleted) && log.firstChange(deleted, key, revision)?.previous : undefined;
 }

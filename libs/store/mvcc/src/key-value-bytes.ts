@@ -1,9 +1,10 @@
 // Encodes mvccpb.KeyValue in one allocation, and reads single fields without decoding it. Fields are in tag order, so
 // key, create revision, mod revision and version come before value and lease.
 //
-// A reference is a key-value whose value is stored apart (value-rows.ts): it has `tagReference` in place of the value's
-// tag, and lacks the value's bytes. The functions here read both forms. The generated decoder rejects a reference.
-import { allocateBytes, assert, concatBytes, crc32c, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
+// A reference is a key-value whose value is stored apart (value-store.ts). It has `tagReference` in place of the value's
+// tag and lacks the value's bytes, or it has `tagLogged` and the varint ID of a log entry in their place. The functions
+// here read all forms. The generated decoder rejects a reference.
+import { allocateBytes, assert, crc32c, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
 
 const tagKey = 0x0a;
@@ -12,9 +13,10 @@ const tagMod = 0x18;
 const tagVersion = 0x20;
 export const tagValue = 0x2a;
 const tagReference = 0x2b;
+const tagLogged = 0x2c;
 const tagLease = 0x30;
-/** The most that follows the key in a reference: five tags with a varint each. */
-const referenceFieldsBytesMax = 5 * 11;
+/** The most that follows the key in a reference: five tags and six varints. */
+const referenceFieldsBytesMax = 5 + 6 * 10;
 
 export interface KeyValueFields {
   readonly key: Uint8Array;
@@ -43,13 +45,8 @@ export function keyValueLength(kv: KeyValueFields): number {
   return kv.lease === 0n ? size : size + 1 + leaseLength(kv.lease);
 }
 
-/** Writes the encoded key-value, or the reference to it, at `start`; returns the offset after it. */
-export function writeKeyValue(
-  out: Uint8Array,
-  start: number,
-  kv: KeyValueFields,
-  form: "whole" | "reference" = "whole",
-): number {
+/** Writes the encoded key-value at `start`, or with an `id` from `ValueStore.put` its reference. Returns its end. */
+export function writeKeyValue(out: Uint8Array, start: number, kv: KeyValueFields, id?: number): number {
   out[start] = tagKey;
   let at = putVarint(out, start + 1, kv.key.length);
   out.set(kv.key, at);
@@ -57,13 +54,24 @@ export function writeKeyValue(
   if (kv.createRevision !== 0) at = putVarint(out, putVarint(out, at, tagCreate), kv.createRevision);
   if (kv.modRevision !== 0) at = putVarint(out, putVarint(out, at, tagMod), kv.modRevision);
   if (kv.version !== 0) at = putVarint(out, putVarint(out, at, tagVersion), kv.version);
-  if (form === "reference") at = putVarint(out, putVarint(out, at, tagReference), kv.value.length);
+  if (id !== undefined) at = putReference(out, at, kv.value.length, id);
   else if (kv.value.length > 0) {
     at = putVarint(out, putVarint(out, at, tagValue), kv.value.length);
     out.set(kv.value, at);
     at += kv.value.length;
   }
   return kv.lease === 0n ? at : putLease(out, putVarint(out, at, tagLease), kv.lease);
+}
+
+/** The bytes that a reference has in place of its value's. */
+export function idLength(id: number): number {
+  return id === 0 ? 0 : lengthOfVarint(id);
+}
+
+function putReference(out: Uint8Array, at: number, length: number, id: number): number {
+  out[at] = id === 0 ? tagReference : tagLogged;
+  const end = putVarint(out, at + 1, length);
+  return id === 0 ? end : putVarint(out, end, id);
 }
 
 function leaseLength(lease: bigint): number {
@@ -121,6 +129,10 @@ export function readFront(kv: Uint8Array, out: KeyValueFront): void {
     else if (tag === tagValue) {
       out.valueLength = number.value;
       at += number.value;
+    } else if (tag === tagLogged) {
+      out.valueLength = number.value;
+      readVarint(kv, at, number);
+      at = number.next;
     } else if (tag === tagReference) out.valueLength = number.value;
     else if (tag === tagLease) out.hasLease = true;
   }
@@ -169,41 +181,51 @@ export interface ValueSpan {
   readonly start: number;
   readonly length: number;
   readonly isReference: boolean;
+  /** Where the fields after the value begin in these bytes. */
+  readonly end: number;
+  /** The log entry that has the value; 0 if none has. */
+  readonly id: number;
 }
 
 export function valueSpan(kv: Uint8Array): ValueSpan {
   const tagAt = fieldOffset(kv, tagValue);
-  if (tagAt === kv.length || kv[tagAt] === tagLease) return { tagAt, start: tagAt, length: 0, isReference: false };
+  if (tagAt === kv.length || kv[tagAt] === tagLease)
+    return { tagAt, start: tagAt, length: 0, isReference: false, end: tagAt, id: 0 };
   readVarint(kv, tagAt + 1, number);
-  return { tagAt, start: number.next, length: number.value, isReference: kv[tagAt] === tagReference };
+  const { value: length, next: start } = number;
+  if (kv[tagAt] === tagValue) return { tagAt, start, length, isReference: false, end: start + length, id: 0 };
+  if (kv[tagAt] === tagReference) return { tagAt, start, length, isReference: true, end: start, id: 0 };
+  readVarint(kv, start, number);
+  return { tagAt, start, length, isReference: true, end: number.next, id: number.value };
 }
 
 /** The lease, 0n without one. */
 export function leaseOf(kv: Uint8Array): bigint {
-  const { start, length, isReference } = valueSpan(kv);
-  return mvccpb.KeyValue.decode(kv.subarray(isReference ? start : start + length)).lease;
+  const { end } = valueSpan(kv);
+  return end === kv.length ? 0n : mvccpb.KeyValue.decode(kv.subarray(end)).lease;
 }
 
 /** The reference for a whole key-value that has a value. */
-export function referenceTo(kv: Uint8Array): Uint8Array {
-  const { tagAt, start, length } = valueSpan(kv);
-  const reference = concatBytes([kv.subarray(0, start), kv.subarray(start + length)]);
-  reference[tagAt] = tagReference;
+export function referenceTo(kv: Uint8Array, id = 0): Uint8Array {
+  const { tagAt, length, end } = valueSpan(kv);
+  const reference = allocateBytes(kv.length - length + idLength(id));
+  reference.set(kv.subarray(0, tagAt));
+  reference.set(kv.subarray(end), putReference(reference, tagAt, length, id));
   return reference;
 }
 
 /** The length of the key-value with its value. */
 export function wholeLengthOf(kv: Uint8Array): number {
   if (kv.length - keySpan(kv, 0).end > referenceFieldsBytesMax) return kv.length;
-  const { length, isReference } = valueSpan(kv);
-  return isReference ? kv.length + length : kv.length;
+  const { start, length, end } = valueSpan(kv);
+  return start + length + kv.length - end;
 }
 
 /** Continues a CRC-32C over the whole key-value that a reference and its value make. */
 export function checksumWith(reference: Uint8Array, value: Uint8Array, seed: number): number {
-  const { tagAt, start } = valueSpan(reference);
+  const { tagAt, start, end } = valueSpan(reference);
   const front = crc32c(reference, crc32c(valueTag, crc32c(reference, seed, 0, tagAt)), tagAt + 1, start);
-  return crc32c(reference, crc32c(value, front), start);
+  return crc32c(reference, crc32c(value, front), end);
 }
 
 const valueTag = Uint8Array.of(tagValue);

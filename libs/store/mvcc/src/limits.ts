@@ -8,6 +8,8 @@ export const defaultStepSize: StepSize = { rows: 1_000, bytes: 1024 * 1024 };
 export const historyLookupRows = 4;
 export const countedEventsPerRow = 50;
 export const comparisonsPerRow = 64;
+/** Likewise, an entry that is copied to another file of the log. */
+export const copiedEntriesPerRow = 4;
 
 /** A count at a past revision passes over this many events for each key of its range, before it scans the range instead. */
 export const countedEventsPerKey = 10;
@@ -66,7 +68,7 @@ export const segmentBytes = 32 * 1024;
 export const segmentSlabBytes = 256 * 1024;
 
 /** Bytes of stored segments that stay cached, so that up-to-date watchers read from memory. */
-export const cachedSegmentBytesMax = 4 * 1024 * 1024;
+export const cachedSegmentBytesMax = 2 * 1024 * 1024;
 
 /** A value of at least this size is stored apart. Smaller ones stay in the current table, where ranges read them faster. */
 export const separateValueBytesMin = 1024;
@@ -84,3 +86,28 @@ export const liveBytesPerKey = 64;
 
 /** About what a decoded event takes in memory, beside its key-values. */
 export const decodedEventBytes = 200;
+
+/** The size of a segment in data format 4. Its records have no values, so it holds about as many as a larger one with them. */
+export const loggedSegmentBytes = 8 * 1024;
+
+/** A file of the log is closed before it exceeds either of these. A larger value gets a file of its own. */
+export const logFileBytes = 4 * 1024 * 1024;
+export const logFileEntriesMax = 30_000;
+
+/** A large record is stored in entries of at most this size. */
+export const logPieceBytesMax = 1024 * 1024;
+
+/** When the files of the log are rewritten (log/reclaim-plan.ts). */
+export const reclaiming = {
+  /** A file is rewritten once this share of it is freed, so each byte that is copied returns at least one. */
+  freedShare: 1 / 2,
+  /** With less free disk space than `ampleRoomBytes`, this share is enough. */
+  urgentFreedShare: 1 / 16,
+  ampleRoomBytes: 256 * 1024 * 1024,
+  /** A copy leaves this much of the disk free, for the commit that removes its sources. */
+  spareBytes: 2 * 1024 * 1024,
+  /** Small files are joined in these numbers, once the result is `joinGrowthMin` times the largest of them. */
+  joinedFilesMin: 8,
+  joinedFilesMax: 64,
+  joinGrowthMin: 4,
+} as const;

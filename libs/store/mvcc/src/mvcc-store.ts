@@ -8,23 +8,23 @@ import { mvccpb, storepb } from "@keelson/wire";
 import { storedSegmentsBetween } from "./changes.ts";
 import type { RevisionRecord } from "./contract.ts";
 import { eraseSteps, type Erasure } from "./erase.ts";
-import { EventLog } from "./event-log.ts";
+import type { EventLog } from "./event-log.ts";
 import type { PastView } from "./history.ts";
-import { HistoryIndex, type HistoryIndexKind } from "./history-index.ts";
-import { KeyCounts } from "./key-counts.ts";
+import type { HistoryIndexKind } from "./history-index.ts";
+import type { KeyCounts } from "./key-counts.ts";
 import { runRange, type RangeQuery, type RangeResult } from "./range-query.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import { reindexStepSegments } from "./limits.ts";
 import { SegmentLoader } from "./segment-loader.ts";
 import type { Steps, StepSize } from "./steps.ts";
 import { openTables, type Generation, type Tables } from "./tables.ts";
-import type { StoreParts } from "./store-parts.ts";
+import { type DamageListener, openParts, type StoreParts } from "./store-parts.ts";
 import type { StoredRevision } from "./stored-revision.ts";
 import { sweepSteps } from "./sweep.ts";
 import { keyOf, modRevisionOf } from "./key-value-bytes.ts";
 import { readFormat, type TableFormat, type ValueLayout, writeFormat } from "./table-format.ts";
-import { undoEvents, UndoLog } from "./undo-log.ts";
-import { deleteValue, separated } from "./value-rows.ts";
+import { undoEvents } from "./undo-log.ts";
+import { Reclaimer } from "./log/reclaimer.ts";
 import {
   type LeaseChange,
   liveBytesOf,
@@ -49,6 +49,10 @@ const metaKey = new Uint8Array([1]);
 export class MvccStore {
   readonly tables: Tables;
   readonly log: EventLog;
+  readonly valueLayout: ValueLayout;
+  /** These two are undefined unless the layout is `log`. */
+  readonly entries: StoreParts["entries"];
+  readonly reclaimer: Reclaimer | undefined;
   readonly #counts: KeyCounts;
   readonly #parts: StoreParts;
   readonly #counters: StoreCounters;
@@ -71,16 +75,18 @@ export class MvccStore {
     storage: OrderedStorage,
     generation: Generation,
     historyIndex: HistoryIndexKind = "sparse",
-    valueLayout: ValueLayout = historyIndex === "full" ? "inline" : "separate",
+    valueLayout: ValueLayout = historyIndex === "full" ? "inline" : storage.files === undefined ? "separate" : "log",
     stepSize?: StepSize,
+    onDamage?: DamageListener,
   ) {
     this.tables = openTables(storage, generation);
     const row = this.tables.meta.get(metaKey);
     const format: TableFormat =
       row === undefined ? { historyIndex, fullUpTo: 0, valueLayout } : readFormat(this.tables);
-    const history = new HistoryIndex(this.tables, format.historyIndex, format.fullUpTo);
+    this.valueLayout = format.valueLayout;
+    this.#parts = openParts(this.tables, format, { stepSize, onDamage });
     const meta = row === undefined ? freshMeta : storepb.MetaRow.decode(row);
-    this.#counts = new KeyCounts(this.tables.current, this.tables.counts);
+    this.#counts = this.#parts.counts;
     const heads = new Map<string, number>();
     for (const { key, value } of this.tables.heads.range(emptyBytes, undefined)) heads.set(text(key), decodeU64(value));
     const { revision, stateHash, liveBytes } = meta;
@@ -88,11 +94,10 @@ export class MvccStore {
     this.#compacted = meta.compactedRevision;
     this.#swept = meta.sweptRevision;
     this.#position = meta;
-    const values = format.valueLayout === "separate" ? this.tables.values : undefined;
-    this.log = new EventLog(this.tables.events, values, stepSize);
+    this.log = this.#parts.log;
     this.log.lastFinished = revision;
-    const undo = new UndoLog(this.tables.meta);
-    this.#parts = { tables: this.tables, log: this.log, history, counts: this.#counts, undo };
+    this.entries = this.#parts.entries;
+    this.reclaimer = this.entries && new Reclaimer(this.entries, this.log.stepSize);
     this.#writer = new WriteTxn(this.#parts, this.#counters);
     // A segment's revisions count as swept before its rows are deleted, so a restart may have come in between.
     const [leftOver] = this.tables.events.range(encodeU64(0), encodeU64(this.#swept), { limit: 1, keysOnly: true });
@@ -200,13 +205,14 @@ export class MvccStore {
 
   /** The approximate number of bytes that `settle` will write. */
   get unsettledBytes(): number {
-    return this.log.unsettledBytes;
+    return this.log.unsettledBytes + (this.entries?.unsettledBytes ?? 0);
   }
 
   /** Writes the deferred rows (events, counts, heads and metadata), which makes the tables consistent. */
   settle(): void {
     this.log.settle();
     this.log.ageCache();
+    this.entries?.settle();
     this.#counts.persist();
     for (const resource of this.#counters.headsChanged) {
       this.tables.heads.put(utf8(resource), encodeU64(this.#counters.heads.get(resource) ?? 0));
@@ -286,7 +292,7 @@ export class MvccStore {
     };
   }
 
-  /** Bytes of the large values that the compacted revision replaced. Only a later compaction frees them. */
+  /** Bytes of the separate values that the compacted revision replaced. Only a later compaction frees them. */
   get replacedBytes(): number {
     const revision = this.#compacted;
     if (this.#replaced.revision !== revision)
@@ -317,10 +323,6 @@ export class MvccStore {
     return this.#parts.history.kind;
   }
 
-  get valueLayout(): ValueLayout {
-    return this.log.values === undefined ? "inline" : "separate";
-  }
-
   /**
    * Converts the history index to the other kind. Each step runs inside a write and leaves the tables consistent.
    * Nothing else may change them until the last step.
@@ -348,9 +350,9 @@ export class MvccStore {
   loadCurrent(bytes: Uint8Array): mvccpb.KeyValue {
     const kv = mvccpb.KeyValue.decode(bytes);
     const key = new Uint8Array(kv.key);
-    const { values } = this.log;
-    const own = new Uint8Array(bytes);
-    this.tables.current.put(key, values === undefined ? own : separated(values, own));
+    // The log copies a value, whereas a table keeps the bytes that it is given.
+    const own = this.valueLayout === "log" && kv.value.length > 0 ? bytes : new Uint8Array(bytes);
+    this.tables.current.put(key, this.log.values?.load(own, "current") ?? own);
     this.#counts.added(key);
     this.#counters.liveBytes += liveBytesOf(kv);
     return kv;
@@ -391,7 +393,7 @@ export class MvccStore {
     const stored = this.tables.current.get(key);
     if (stored === undefined) return undefined;
     const kv = mvccpb.KeyValue.decode(this.log.whole(stored));
-    if (this.log.values !== undefined) deleteValue(this.log.values, stored);
+    this.log.values?.delete(stored);
     this.tables.current.delete(key);
     this.#counts.removed(key);
     this.#counters.liveBytes -= liveBytesOf(kv);

@@ -29,7 +29,7 @@ export function* plainRunsBetween(log: EventLog, from: number, to: number): Gene
     const plain =
       log.values === undefined
         ? stored
-        : rewriteSegment(stored, { ...span, replace: log.whole, deltas: false, bytesMax: segmentBytes });
+        : rewriteSegment(stored, { ...span, replace: log.whole, bytesMax: segmentBytes });
     const records = recordsBetween(plain, span.from, span.to);
     next = first + records.length;
     yield { revisions: records.length, bytes: concatBytes(records) };
@@ -72,7 +72,7 @@ export function* plainPieces(
   writeU32(piece.view(), 0, length);
   for (const event of revision.events()) {
     const previous = event.previous && revision.whole(event.previous);
-    appendEvent(piece, { deleted: event.deleted, kv: revision.whole(event.kv), previous }, { deltas: false });
+    appendEvent(piece, { deleted: event.deleted, kv: revision.whole(event.kv), previous });
     if (!meter.add(1, wholeBytesOf(event))) continue;
     yield piece.view();
     piece = new GrowingBytes();

@@ -8,7 +8,6 @@ import { KeySorter, type TieBreak } from "./key-sorter.ts";
 import { keyOf, newFront, readFront, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
 import { count, scan } from "./scan.ts";
 import { StepMeter, type Steps } from "./steps.ts";
-import { writeWhole } from "./value-rows.ts";
 
 export interface RangeQuery extends KeyBounds {
   /** Only the key `from`; `to` is ignored. */
@@ -190,10 +189,9 @@ function encoderOf({ log }: PastView, query: RangeQuery): (kv: Uint8Array) => Ui
   return (kv) => mvccpb.KeyValue.encode({ ...mvccpb.KeyValue.decode(log.whole(kv)), value: emptyBytes });
 }
 
-function withWriter<Result extends RangeResult>({ tables }: PastView, query: RangeQuery, result: Result): Result {
+function withWriter<Result extends RangeResult>({ log }: PastView, query: RangeQuery, result: Result): Result {
   if (query.references !== true) return result;
-  const write: WriteWhole = (kv, out, at) => writeWhole(tables.values, kv, out, at);
-  return { ...result, writeWhole: write };
+  return { ...result, writeWhole: log.writeWhole };
 }
 
 function isFiltered(query: RangeQuery): boolean {

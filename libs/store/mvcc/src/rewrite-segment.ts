@@ -1,6 +1,5 @@
 // Copies the records of a segment with other key-values: between the plain and the stored form, or with erased values.
 // Everything else in a record, including its state hash, stays as it is.
-import { encodeDelta } from "./delta.ts";
 import { GrowingBytes } from "./growing-bytes.ts";
 import {
   eventCountAt,
@@ -17,14 +16,15 @@ import {
   writeU32,
 } from "./segment.ts";
 import type { LoggedEvent } from "./stored-revision.ts";
+import type { ValueStore } from "./value-store.ts";
 
 export interface Rewriting {
   /** Returns the replacement for a new or previous key-value. */
   readonly replace: (kv: Uint8Array) => Uint8Array;
   /** If set, the events on other keys are copied as they are. */
   readonly onlyKey?: Uint8Array;
-  /** Whether previous key-values may become differences. */
-  readonly deltas: boolean;
+  /** Encodes previous key-values as differences. Without it they stay as they are. */
+  readonly values?: Pick<ValueStore, "encodePrevious"> | undefined;
   /** The first and the last revision to copy; by default all. */
   readonly from?: number;
   readonly to?: number;
@@ -70,9 +70,9 @@ function appendRecord(out: GrowingBytes, record: Uint8Array, rewriting: Rewritin
 export function appendEvent(
   out: GrowingBytes,
   { deleted, kv, previous }: Pick<LoggedEvent, "deleted" | "kv" | "previous">,
-  { deltas }: Pick<Rewriting, "deltas">,
+  { values }: Pick<Rewriting, "values"> = {},
 ): void {
-  const delta = deltas && previous !== undefined ? encodeDelta(kv, previous) : undefined;
+  const delta = previous && values?.encodePrevious(kv, previous);
   out.appendVarint((deleted ? flagDeleted : 0) | (previous ? flagPrevious : 0) | (delta ? flagDelta : 0));
   out.appendVarint(kv.length);
   out.append(kv);

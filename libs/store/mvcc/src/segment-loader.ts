@@ -5,7 +5,6 @@ import { AppError, concatBytes, readVarint } from "@keelson/base";
 import { GrowingBytes } from "./growing-bytes.ts";
 import { keyOf, versionOf } from "./key-value-bytes.ts";
 import { appendEvent } from "./rewrite-segment.ts";
-import { encodeU64 } from "./row-keys.ts";
 import {
   eventCountAt,
   flagDeleted,
@@ -19,7 +18,6 @@ import {
   writeU32,
 } from "./segment.ts";
 import type { StoreParts } from "./store-parts.ts";
-import { keptByDeletion, separated } from "./value-rows.ts";
 
 /** The record that is arriving. */
 interface Arriving {
@@ -114,21 +112,22 @@ export class SegmentLoader {
   }
 
   #store({ revision, start }: Arriving, event: Parameters<typeof appendEvent>[1]): void {
-    const { tables, log, history } = this.#parts;
+    const { log, history } = this.#parts;
     const { values } = log;
     const { deleted } = event;
     let { kv, previous } = event;
     if (values !== undefined) {
-      kv = separated(values, kv);
-      previous &&= separated(values, previous);
+      previous &&= values.load(previous, "previous");
+      kv = values.load(kv, "put");
       const record = { bytes: this.#segment.length - start, stepSize: log.stepSize };
-      if (deleted) previous &&= keptByDeletion(values, previous, record);
+      if (deleted) previous &&= values.keptByDeletion?.(previous, record) ?? previous;
     }
-    appendEvent(this.#segment, { deleted, kv, previous }, { deltas: values !== undefined });
+    appendEvent(this.#segment, { deleted, kv, previous }, { values });
     const key = keyOf(kv);
-    history.add(key, versionOf(kv), this.#first ?? revision);
-    if (deleted) tables.graves.put(key, encodeU64(revision));
-    else if (previous === undefined) tables.graves.delete(key);
+    const first = this.#first ?? revision;
+    if (deleted) return history.addDeletion(key, { revision, first });
+    history.add(key, versionOf(kv), first);
+    if (previous === undefined) history.addCreation(key);
   }
 
   #takeTrailer({ start, bytesLeft }: Arriving, bytes: Uint8Array): number | undefined {

@@ -1,12 +1,10 @@
 // Appends revisions to the open segment. Key-values are encoded in place, so a change allocates only a view. Written
 // bytes are never overwritten, so views stay valid.
 import { assert, crc32c, utf8, lengthOfVarint, putVarint } from "@keelson/base";
-import { encodeDelta } from "./delta.ts";
-import { checksumWith, type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
+import { checksumWith, idLength, type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
 import { pageHeadBytes, segmentBytes, segmentSlabBytes } from "./limits.ts";
 import { flagDeleted, flagDelta, flagPrevious, recordHeadBytes, type Segment, writeU32 } from "./segment.ts";
-import { isLarge, putValue } from "./value-rows.ts";
-import type { WideTable } from "./wide-table.ts";
+import type { ValueStore } from "./value-store.ts";
 
 const two32 = 0x1_0000_0000;
 
@@ -23,7 +21,7 @@ export interface RecordEnd {
 }
 
 export class SegmentWriter {
-  readonly #values: WideTable | undefined;
+  readonly #values: ValueStore | undefined;
   #slab = new Uint8Array(0);
   #used = 0;
   /** Where the open segment begins in the slab. */
@@ -38,7 +36,7 @@ export class SegmentWriter {
   readonly #names = new Map<string, Uint8Array>();
 
   /** Without `values`, segments are plain. */
-  constructor(values?: WideTable) {
+  constructor(values?: ValueStore) {
     this.#values = values;
   }
 
@@ -60,7 +58,7 @@ export class SegmentWriter {
   /** True if another record like the last would begin a further page, most of which would stay empty. */
   get full(): boolean {
     const lastRecordLength = this.length - (this.#offsets.at(-1) ?? 0);
-    return pageHeadBytes + this.length + lastRecordLength > segmentBytes;
+    return pageHeadBytes + this.length + lastRecordLength > (this.#values?.segmentBytes ?? segmentBytes);
   }
 
   /** The bytes of the open record so far, with its number of events; undefined without one. */
@@ -95,24 +93,23 @@ export class SegmentWriter {
 
   /** Adds an event; returns the key-value as it is stored. */
   event(deleted: boolean, kv: KeyValueFields, previous: Uint8Array | undefined): Uint8Array {
-    const values = isLarge(kv.value.length) ? this.#values : undefined;
+    const id = this.#values?.put(kv);
     const wholeLength = keyValueLength(kv);
-    const length = values === undefined ? wholeLength : wholeLength - kv.value.length;
+    const length = id === undefined ? wholeLength : wholeLength - kv.value.length + idLength(id);
     const previousLength = previous === undefined ? 0 : previous.length + lengthOfVarint(previous.length);
-    this.#reserve(1 + lengthOfVarint(wholeLength) + length + previousLength);
+    this.#reserve(1 + lengthOfVarint(Math.max(wholeLength, length)) + length + previousLength);
     const slab = this.#slab;
     const at = this.#used;
     slab[at] = (deleted ? flagDeleted : 0) | (previous === undefined ? 0 : flagPrevious);
     // The hash is that of the plain form, so it takes the whole length before the stored one overwrites it.
     const hash = crc32c(slab, this.#hash, at, putVarint(slab, at + 1, wholeLength));
     const start = putVarint(slab, at + 1, length);
-    this.#used = writeKeyValue(slab, start, kv, values === undefined ? "whole" : "reference");
+    this.#used = writeKeyValue(slab, start, kv, id);
     assert(this.#used === start + length, "a key-value has its computed length");
     const stored = slab.subarray(start, this.#used);
-    this.#hash = values === undefined ? crc32c(stored, hash) : checksumWith(stored, kv.value, hash);
-    if (values !== undefined) putValue(values, kv, kv.value);
+    this.#hash = id === undefined ? crc32c(stored, hash) : checksumWith(stored, kv.value, hash);
     if (previous !== undefined) {
-      const delta = this.#values === undefined ? undefined : encodeDelta(stored, previous);
+      const delta = this.#values?.encodePrevious(stored, previous);
       if (delta !== undefined) slab[at] |= flagDelta;
       const replaced = delta ?? previous;
       this.#used = putVarint(slab, this.#used, replaced.length);

@@ -1,9 +1,16 @@
 // The parts of a store, for code that changes several of them together: transactions, sweeping and loading.
-import type { EventLog } from "./event-log.ts";
-import type { HistoryIndex } from "./history-index.ts";
-import type { KeyCounts } from "./key-counts.ts";
+import { type AppError, must } from "@keelson/base";
+import { EventLog } from "./event-log.ts";
+import { HistoryIndex } from "./history-index.ts";
+import { KeyCounts } from "./key-counts.ts";
+import { EntryLog } from "./log/entry-log.ts";
+import { LoggedRows } from "./log/logged-rows.ts";
+import { LoggedValues } from "./log/logged-values.ts";
+import type { StepSize } from "./steps.ts";
+import type { TableFormat } from "./table-format.ts";
 import type { Tables } from "./tables.ts";
-import type { UndoLog } from "./undo-log.ts";
+import { UndoLog } from "./undo-log.ts";
+import { ValueRows } from "./value-rows.ts";
 
 export interface StoreParts {
   readonly tables: Tables;
@@ -11,4 +18,36 @@ export interface StoreParts {
   readonly history: HistoryIndex;
   readonly counts: KeyCounts;
   readonly undo: UndoLog;
+  /** The log of data format 4; undefined in earlier formats. */
+  readonly entries: EntryLog | undefined;
+}
+
+/** Is told of a damaged file of the log, before the read that found it throws. */
+export type DamageListener = (error: AppError) => void;
+
+/** Assembles the parts for tables of this format. */
+export function openParts(
+  tables: Tables,
+  format: TableFormat,
+  { stepSize, onDamage }: { readonly stepSize: StepSize | undefined; readonly onDamage: DamageListener | undefined },
+): StoreParts {
+  const common = {
+    tables,
+    history: new HistoryIndex(tables, format),
+    counts: new KeyCounts(tables.current, tables.counts),
+  };
+  if (format.valueLayout !== "log") {
+    const values = format.valueLayout === "separate" ? new ValueRows(tables.values) : undefined;
+    return {
+      ...common,
+      log: new EventLog(tables.events, values, stepSize),
+      undo: new UndoLog(tables.meta),
+      entries: undefined,
+    };
+  }
+  const entries = new EntryLog(tables.meta, must(tables.files, "a storage of data format 4 has files"), onDamage);
+  const segments = new LoggedRows(tables.events, entries);
+  const log = new EventLog(segments, new LoggedValues(entries, tables), stepSize);
+  const undo = new UndoLog(tables.meta, { saved: new LoggedRows(tables.meta, entries), segments });
+  return { ...common, log, undo, entries };
 }

@@ -3,7 +3,7 @@
 import { compareBytes, emptyBytes, MinHeap } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
 import type { KeyBounds, RevisionRecord, StoredEvent } from "./contract.ts";
-import { encodeKeyValue, keyOf, leaseOf, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
+import { encodeKeyValue, keyOf, leaseOf, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
 import { decodedEventBytes, largeRevisionSteps, replacedSampleEvents } from "./limits.ts";
 import type { RecordIndex, Run } from "./record-index.ts";
 import {
@@ -110,7 +110,8 @@ export class StoredRevision {
     let bytes = 0;
     for (let sub = 0; sub < this.eventCount; sub += stride) {
       const [event] = this.events(sub);
-      if (event?.previous !== undefined) bytes += stride * (wholeLengthOf(event.previous) - event.previous.length);
+      const span = event?.previous && valueSpan(event.previous);
+      if (span?.isReference === true) bytes += stride * span.length;
     }
     return bytes;
   }

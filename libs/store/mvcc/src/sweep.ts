@@ -1,14 +1,11 @@
 // Physical compaction. No read needs events below the compacted revision (the value at R is the previous value of the
 // first event after R). So the sweep deletes the oldest segments with their history and tombstone rows, in bounded
-// steps. A segment is deleted only when all of it is compacted. A large value is deleted as soon as the event that
+// steps. A segment is deleted only when all of it is compacted. A value that is stored apart is deleted as soon as the event that
 // replaced it is compacted, because one small segment may refer to hundreds of them.
-import { decodeU64 } from "./row-keys.ts";
 import { lastOf, recordsBetween } from "./segment.ts";
 import type { Steps } from "./steps.ts";
 import type { StoreParts } from "./store-parts.ts";
 import { StoredRevision } from "./stored-revision.ts";
-import type { Tables } from "./tables.ts";
-import { deleteValue } from "./value-rows.ts";
 
 export interface SweepProgress {
   /** Revisions from here on must stay. It may change between two steps. */
@@ -22,7 +19,7 @@ export interface SweepProgress {
  * is deleted, because a large one takes many steps. The sweep always begins at the oldest segment, so it also finishes
  * one that a restart interrupted.
  */
-export function* sweepSteps({ tables, log, history }: StoreParts, progress: SweepProgress): Steps {
+export function* sweepSteps({ log, history }: StoreParts, progress: SweepProgress): Steps {
   for (let segment = log.segmentFrom(0); segment !== undefined; segment = log.segmentFrom(lastOf(segment) + 1)) {
     if (segment.first >= progress.end()) break;
     const to = Math.min(progress.end(), lastOf(segment) + 1);
@@ -31,10 +28,10 @@ export function* sweepSteps({ tables, log, history }: StoreParts, progress: Swee
     for (const record of recordsBetween(segment, segment.first, to - 1)) {
       const stored = new StoredRevision(record, log);
       for (const { deleted, key, kv, previous } of stored.events()) {
-        if (log.values !== undefined && previous !== undefined) deleteValue(log.values, previous);
+        if (previous !== undefined) log.values?.delete(previous);
         if (!staysInPart) {
-          if (deleted) dropTombstone(tables, key, stored.revision);
-          history.remove(kv, segment.first);
+          if (deleted) history.removeDeletion(key, { revision: stored.revision, first: segment.first });
+          else history.remove(kv, segment.first);
         }
         yield;
       }
@@ -43,10 +40,4 @@ export function* sweepSteps({ tables, log, history }: StoreParts, progress: Swee
     log.remove(segment);
   }
   progress.reached(progress.end());
-}
-
-/** Deletes the tombstone of this deletion, but keeps that of a later one. */
-function dropTombstone(tables: Tables, key: Uint8Array, revision: number): void {
-  const tombstone = tables.graves.get(key);
-  if (tombstone !== undefined && decodeU64(tombstone) === revision) tables.graves.delete(key);
 }

@@ -2,14 +2,14 @@
 // tables whose row begins with a number that it does not know.
 //
 //   2: full index │ 3: sparse index, then a u64 (history-index.ts) │ 4: separate values, then one of the other two
-//   5: a transaction is unfinished (undo-log.ts), then one of the other three
+//   6: values and records are in the log, then 2 or 3 │ 5: a transaction is unfinished (undo-log.ts), then any other
 import { AppError, concatBytes } from "@keelson/base";
 import type { HistoryIndexKind } from "./history-index.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import type { Tables } from "./tables.ts";
 
-/** `inline`: whole key-values in the current table and the events. `separate`: see value-rows.ts and delta.ts. */
-export type ValueLayout = "inline" | "separate";
+/** `inline`: whole key-values in the current table and the events. `separate`: value-rows.ts. `log`: log/entry-log.ts. */
+export type ValueLayout = "inline" | "separate" | "log";
 
 export interface TableFormat {
   readonly historyIndex: HistoryIndexKind;
@@ -18,19 +18,19 @@ export interface TableFormat {
 }
 
 const formatKey = new Uint8Array([0]);
-const formats = { full: 2, sparse: 3, separate: 4, unfinished: 5 } as const;
+const formats = { full: 2, sparse: 3, separate: 4, unfinished: 5, log: 6 } as const;
 
 /** The format of existing tables. Throws AppError `store.other-format` for one that would be misread. */
 export function readFormat(tables: Tables): TableFormat {
   const marked = tables.meta.get(formatKey) ?? new Uint8Array([1]);
   const row = marked[0] === formats.unfinished ? marked.subarray(1) : marked;
-  const valueLayout = row[0] === formats.separate ? "separate" : "inline";
-  const index = valueLayout === "separate" ? row.subarray(1) : row;
+  const valueLayout = (["separate", "log"] as const).find((layout) => formats[layout] === row[0]) ?? "inline";
+  const index = valueLayout === "inline" ? row : row.subarray(1);
   if (index[0] === formats.full) return { historyIndex: "full", fullUpTo: 0, valueLayout };
   if (index[0] === formats.sparse) return { historyIndex: "sparse", fullUpTo: decodeU64(index, 1), valueLayout };
   throw new AppError(
     "store.other-format",
-    `the data directory has tables of format ${row[0]}, this version reads format ${formats.full} to ${formats.unfinished}: ` +
+    `the data directory has tables of format ${row[0]}, this version reads format ${formats.full} to ${formats.log}: ` +
       "start the version that wrote it, save a snapshot with etcdctl, and restore that here",
   );
 }
@@ -42,7 +42,7 @@ export function writeFormat(
   { isUnfinished }: { readonly isUnfinished: boolean },
 ): void {
   const parts: Uint8Array[] = isUnfinished ? [Uint8Array.of(formats.unfinished)] : [];
-  if (valueLayout === "separate") parts.push(Uint8Array.of(formats.separate));
+  if (valueLayout !== "inline") parts.push(Uint8Array.of(formats[valueLayout]));
   parts.push(Uint8Array.of(formats[historyIndex]));
   if (historyIndex === "sparse") parts.push(encodeU64(fullUpTo));
   tables.meta.put(formatKey, concatBytes(parts));

@@ -2,6 +2,7 @@
 // while a snapshot is installed. The root row names the current one.
 import type { OrderedStorage, OrderedTable } from "@keelson/ports";
 import { text, utf8 } from "@keelson/base";
+import { GenerationFiles } from "./log/generation-files.ts";
 import { WideTable } from "./wide-table.ts";
 
 /** Which of the storage's two sets of tables a state uses. */
@@ -10,11 +11,11 @@ export type Generation = "a" | "b";
 export interface Tables {
   /** key -> encoded mvccpb.KeyValue, or a reference to it. */
   readonly current: WideTable;
-  /** (mod revision, part, key) -> a part of a large value: value-rows.ts. */
+  /** (mod revision, part, key) -> a part of a large value: value-rows.ts. For data format 4, see log/logged-values.ts. */
   readonly values: WideTable;
   /** Tombstones: key -> revision that deleted it, for deleted keys that existed at a readable revision. */
   readonly graves: WideTable;
-  /** First revision of a segment -> its records, see segment.ts. */
+  /** First revision of a segment -> its records, see segment.ts, or where the log has them. */
   readonly events: OrderedTable;
   /** (escaped key, first revision of a segment) -> nothing, for some segments with an event on the key: history-index.ts. */
   readonly history: WideTable;
@@ -22,7 +23,7 @@ export interface Tables {
   readonly counts: WideTable;
   /** resource -> last revision that touched it. */
   readonly heads: OrderedTable;
-  /** The format row, the row of storepb.MetaRow, and the rows of undo-log.ts. */
+  /** The format row, the row of storepb.MetaRow, and the rows of undo-log.ts and log/entry-log.ts. */
   readonly meta: OrderedTable;
   /** lease id -> storepb.LeaseRow. */
   readonly leases: OrderedTable;
@@ -32,6 +33,8 @@ export interface Tables {
   readonly alarms: OrderedTable;
   /** Small cluster-wide state (users, roles, the downgrade target), by name. */
   readonly settings: OrderedTable;
+  /** The files of the log; undefined if the storage cannot have any. */
+  readonly files: GenerationFiles | undefined;
 }
 
 const rootKey = utf8("current");
@@ -67,10 +70,11 @@ export function openTables(storage: OrderedStorage, generation: Generation): Tab
     leaseKeys: wide("lease-keys"),
     alarms: table("alarms"),
     settings: table("settings"),
+    files: storage.files && new GenerationFiles(storage.files, generation),
   };
 }
 
-/** Empties every table of a state. Inside `write`. */
+/** Empties every table of a state, and removes its files. Inside `write`. */
 export function clearTables(tables: Tables): void {
-  for (const table of Object.values(tables) as { clear(): void }[]) table.clear();
+  for (const table of Object.values(tables) as ({ clear(): void } | undefined)[]) table?.clear();
 }

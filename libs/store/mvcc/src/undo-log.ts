@@ -4,26 +4,32 @@
 // goes on committing while the transaction pauses between its steps, and a crash can leave a part of it on disk:
 //   1. Before each pause, the events since the last one are saved here, in the same write as the rows that they changed.
 //   2. Until the transaction ends, the metadata row names the revision and the Raft index before it.
-//   3. The write that ends it stores its record and deletes the saved events.
+//   3. The write that ends it stores its record and deletes the saved events. In data format 4 they are entries of the
+//      log, and become pieces of the record without being written again.
 //   4. A member that finds saved events when it starts undoes them, last first. Raft then applies the entry again.
 import { concatBytes, prefixEnd } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
 import { keyOf, leaseOf, modRevisionOf } from "./key-value-bytes.ts";
+import type { LoggedRows, Rows } from "./log/logged-rows.ts";
 import { encodeU32, encodeU64, historyKey } from "./row-keys.ts";
-import { flagDeleted, newCursor, previousAt, seekEvent } from "./segment.ts";
+import { flagDeleted, newCursor, previousAt, recordHeadBytes, seekEvent } from "./segment.ts";
 import type { StoreParts } from "./store-parts.ts";
-import { deleteValue, rejoined } from "./value-rows.ts";
 import type { LeaseChange } from "./write-txn.ts";
 
 /** The rows share the table of the metadata: this byte, then their number. */
 const rowPrefix = Uint8Array.of(2);
 
+/** In data format 4: the same table with its values in the log, and the table of the segments. */
+type LoggedTables = { readonly saved: LoggedRows; readonly segments: LoggedRows };
+
 export class UndoLog {
-  readonly #table: OrderedTable;
+  readonly #table: Rows;
+  readonly #logged: LoggedTables | undefined;
   #rows = 0;
 
-  constructor(table: OrderedTable) {
-    this.#table = table;
+  constructor(table: OrderedTable, logged?: LoggedTables) {
+    this.#table = logged?.saved ?? table;
+    this.#logged = logged;
     for (const _ of table.range(rowPrefix, prefixEnd(rowPrefix), { keysOnly: true })) this.#rows++;
   }
 
@@ -45,8 +51,18 @@ export class UndoLog {
     return events;
   }
 
-  clear(): void {
-    while (!this.isEmpty) this.#table.delete(rowKey(--this.#rows));
+  /** Ends the transaction of this revision, whose record begins a segment. */
+  finish(revision: number): void {
+    if (this.isEmpty) return;
+    const keys = Array.from({ length: this.#rows }, (_, number) => rowKey(number));
+    this.#rows = 0;
+    if (this.#logged === undefined) {
+      for (const key of keys) this.#table.delete(key);
+      return;
+    }
+    const { saved, segments } = this.#logged;
+    const pieces = keys.flatMap((key) => saved.detach(key));
+    segments.adopt({ key: encodeU64(revision), offset: recordHeadBytes, pieces });
   }
 }
 
@@ -71,20 +87,19 @@ export function undoEvents(parts: StoreParts, saved: Uint8Array): LeaseChange[] 
   return events.toReversed().map((event) => undoEvent(parts, event));
 }
 
-function undoEvent({ tables, log, counts }: StoreParts, { deleted, kv, previous }: SavedEvent): LeaseChange {
+function undoEvent({ tables, log, history, counts }: StoreParts, { deleted, kv, previous }: SavedEvent): LeaseChange {
   const key = keyOf(kv);
   const revision = modRevisionOf(kv);
-  // A transaction that may pause begins a segment, so no earlier revision shares this row.
-  tables.history.delete(historyKey(key, revision));
-  if (log.values !== undefined) deleteValue(log.values, kv);
+  log.values?.delete(kv);
   if (previous === undefined) {
     tables.current.delete(key);
     counts.removed(key);
-    // The put may have removed a tombstone. One that is too recent is harmless: it only makes a read consult the history.
-    tables.graves.put(key, encodeU64(revision - 1));
+    history.undoCreation(key, revision);
   } else {
-    tables.current.put(key, log.values === undefined ? previous : rejoined(log.values, previous));
+    tables.current.put(key, log.values?.rejoined?.(previous) ?? previous);
   }
+  // A transaction that may pause begins a segment, so no earlier revision shares this row.
+  tables.history.delete(historyKey(key, revision));
   if (deleted) {
     counts.added(key);
     tables.graves.delete(key);

@@ -12,13 +12,11 @@ import type { HistoryIndex } from "./history-index.ts";
 import type { KeyCounts } from "./key-counts.ts";
 import { type KeyValueFields, keyOf, leaseOf, newFront, readFront } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
-import { encodeU64 } from "./row-keys.ts";
 import { recordHeadBytes } from "./segment.ts";
 import type { PreviousHead } from "./segment-writer.ts";
 import type { StoreParts } from "./store-parts.ts";
 import type { Tables } from "./tables.ts";
 import type { UndoLog } from "./undo-log.ts";
-import { keptByDeletion } from "./value-rows.ts";
 
 /** What a transaction changes besides rows; owned by the store. They change only at `commit`. */
 export interface StoreCounters {
@@ -183,7 +181,7 @@ export class WriteTxn {
       counters.heads.set(resource, this.#revision);
       counters.headsChanged.add(resource);
     }
-    this.#undo.clear();
+    this.#undo.finish(this.#revision);
     return true;
   }
 
@@ -208,21 +206,19 @@ export class WriteTxn {
     const revision = this.#revision;
     const kv = { key, createRevision: 0, modRevision: revision, version: 0, value: nothing, lease: 0n };
     const { values, stepSize, openRecordLength: bytes } = this.#log;
-    const kept = values === undefined ? before : keptByDeletion(values, before, { bytes, stepSize });
+    const kept = values?.keptByDeletion?.(before, { bytes, stepSize }) ?? before;
     const ownKey = keyOf(this.#log.event(true, kv, kept));
     this.#tables.current.delete(ownKey);
     this.#counts.removed(ownKey);
     this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
-    this.#history.add(key, 0, this.#log.openFirst);
-    this.#tables.graves.put(ownKey, encodeU64(revision));
+    this.#history.addDeletion(ownKey, { revision, first: this.#log.openFirst });
     if (front.hasLease) this.#leaseChanges.push({ key: ownKey, from: leaseOf(before), to: 0n });
     this.#touched(key);
   }
 
   #created(key: Uint8Array): void {
-    const { graves } = this.#tables;
     this.#counts.added(key);
-    if (graves.get(key) !== undefined) graves.delete(key);
+    this.#history.addCreation(key);
   }
 
   #touched(key: Uint8Array): void {

@@ -33,7 +33,7 @@ export function listErasures(state: Pick<StoreState, "range">): Erasure[] {
   }));
 }
 
-type ErasingState = Pick<StoreState, "range" | "heads" | "retainedRevision" | "erase">;
+type ErasingState = Pick<StoreState, "range" | "heads" | "retainedRevision" | "erase" | "logMaintenance">;
 
 /** Carries out erasures in the background. Progress is not stored: a member repeats them when it starts. */
 export class EraseLoop {
@@ -58,6 +58,8 @@ export class EraseLoop {
     this.#scope.run("erase", async (scope) => {
       await scope.sleep(sweepPauseMs);
       if (!scope.stopped) await this.#erase(after, scope);
+      // A snapshot that has replaced the state meanwhile has reset `#done`, and its erasures are still to come.
+      if (!scope.stopped && this.#done === head) this.#state.logMaintenance.purgeErased(head);
       this.#isRunning = false;
       if (!scope.stopped) this.poke();
     });

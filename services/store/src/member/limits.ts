@@ -128,3 +128,12 @@ export const lineageCompareMaxMs = 30_000;
 
 /** How often a member offers a session's transaction to a leader that cannot decide on it yet. Then the client retries. */
 export const sessionOffersMax = 4;
+
+/** How often a member looks for files of the log to rewrite, and the pause between two steps of that while commits lag. */
+export const reclaimCheckMs = 1_000;
+export const reclaimLagPauseMs = 50;
+/** One file of the log is checked for damage at this interval, a multiple of `reclaimCheckMs`. */
+export const logScrubMs = 30_000;
+
+/** A conversion to another data format is given up with less free disk space, while it can still commit its own removal. */
+export const conversionRoomBytesMin = 32 * 1024 * 1024;

@@ -69,7 +69,7 @@ function around(front: Uint8Array, slice: KeyValues & { readonly field?: KvsFiel
     const length = writeWhole === undefined ? kv.length : wholeLengthOf(kv);
     out[at] = tag;
     at = putVarint(out, at + 1, length);
-    if (writeWhole === undefined || length === kv.length) out.set(kv, at);
+    if (writeWhole === undefined) out.set(kv, at);
     else writeWhole(kv, out, at);
     at += length;
   }

@@ -1,7 +1,7 @@
 // Assembles one store member: the state machine, the Raft group and the loops around them. Request handlers use nothing
 // else. Start order: the state, the loops that the state machine calls, the Raft group, then whatever needs the group.
 // `stop` transfers leadership before it closes anything.
-import { clusterTimeStamp, openStoreState, type DataFormat, type ApplyResult, type StoreState } from "@keelson/etcd";
+import { clusterTimeStamp, type DataFormat, type ApplyResult, type StoreState } from "@keelson/etcd";
 import { DuplicateFilter } from "@keelson/etcd/internal";
 import type { HistoryIndexKind, StepSize } from "@keelson/mvcc";
 import type { Clock, Compression, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
@@ -14,7 +14,6 @@ import {
   type RaftGroupConfig,
   type RaftStatus,
   createRaftGroup,
-  isDiskFull,
 } from "@keelson/replication";
 import { Admission } from "./admission/admission.ts";
 import { createStoreStateMachine } from "./apply-loop.ts";
@@ -32,9 +31,11 @@ import { LeaderWatch } from "./leader-watch.ts";
 import { runLeaseLoop } from "./lease-loop.ts";
 import { LeaseRenewals } from "./lease-renewals.ts";
 import { requestTimeoutBaseMs } from "./limits.ts";
+import { flushIfItFits, openState } from "./open-state.ts";
 import { Proposer } from "./proposer.ts";
 import { Quota } from "./quota.ts";
 import { ReadBarrier } from "./read-barrier.ts";
+import { runReclaimLoop } from "./reclaim-loop.ts";
 import { ResponseHeaders } from "./response-header.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
 import { registerStoreMetrics } from "./store-metrics.ts";
@@ -235,6 +236,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     appliedTime: () => state.clusterTimeMs,
     leads,
   });
+  runReclaimLoop({ state, scope, storage: options.storage });
   runCorruptionCheck({ scope, logger, metrics, state, group, proposer });
   if (options.autoCompaction !== undefined) {
     const { storage, autoCompaction: policy } = options;
@@ -295,29 +297,6 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       await options.storage.close();
     },
   };
-}
-
-async function flushIfItFits(storage: OrderedStorage): Promise<void> {
-  await storage.flush().catch((error: unknown) => {
-    if (!isDiskFull(error)) throw error;
-  });
-}
-
-async function openState(options: StoreNodeOptions): Promise<StoreState> {
-  const { storage, historyIndex, dataFormat, telemetry } = options;
-  const opening = openStoreState(options);
-  let step = opening.next();
-  if (step.done !== true) telemetry.logger.log("info", "undoing an interrupted entry, which is then applied again");
-  for (; step.done !== true; step = opening.next()) if (storage.pressure !== "low") await flushIfItFits(storage);
-  const state = step.value;
-  if (dataFormat !== undefined && dataFormat !== state.dataFormat) {
-    telemetry.logger.log("info", "converting the data directory", { from: state.dataFormat, to: dataFormat });
-    for (const _ of state.convert(dataFormat)) await state.flush();
-  }
-  if (historyIndex === undefined || historyIndex === state.historyIndex) return state;
-  telemetry.logger.log("info", "changing the history index", { from: state.historyIndex, to: historyIndex });
-  for (const _ of state.reindex(historyIndex)) await state.flush();
-  return state;
 }
 
 function randomU32(entropy: Entropy): number {

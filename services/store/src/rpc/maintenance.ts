@@ -10,6 +10,7 @@ import {
   type Secrets,
 } from "@keelson/ports";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
+import { purgeLog } from "../member/reclaim-loop.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
 import { messageOf, valueOf } from "./outcome.ts";
@@ -124,6 +125,7 @@ async function defragment(node: StoreNode): Promise<void> {
   await node.archive?.compactedArchived();
   await node.sweep.finished();
   try {
+    await purgeLog({ ...node.options, state: node.state });
     await node.options.storage.defragment?.();
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== "storage.defragment-failed") throw error;

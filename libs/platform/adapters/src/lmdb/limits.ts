@@ -71,3 +71,13 @@ export const denseValueBytesMin = 1024 * 1024;
  */
 export const commitRoomShare = 0.25;
 export const criticalRoomShare = 0.5;
+
+/** Bytes of new files that trigger a commit. They are written before it, so this only bounds the replay after a restart. */
+export const commitFileBytesMax = 64 * 1024 * 1024;
+
+/** The buffers that are kept for files which wait to be written. */
+export const fileBufferBytes = 4 * 1024 * 1024;
+export const fileBuffersMax = 2;
+
+/** Beyond this many mapped files the oldest mapping ends. Linux allows a process 65,530 by default. */
+export const mappedFilesMax = 30_000;

@@ -18,6 +18,7 @@ import {
   commitBytesMax,
   commitChangesMax,
   commitDelayMs,
+  commitFileBytesMax,
   commitRoomShare,
   commitRowsMax,
   commitSpareBytes,
@@ -33,6 +34,7 @@ import {
   rowPagesBytes,
 } from "./limits.ts";
 import { LmdbTable, type OpenChanges, type TreeStats } from "./lmdb-table.ts";
+import { type FileChanges, LogDirectory } from "./log-directory.ts";
 import { requireWholeFile } from "./whole-file.ts";
 
 export type LmdbOptions = {
@@ -49,6 +51,7 @@ export function openLmdbStorage(options: LmdbOptions): OrderedStorage {
 }
 
 class LmdbStorage implements OrderedStorage {
+  readonly files: LogDirectory;
   readonly #directory: string;
   #root: Root;
   #reserve: FileReserve;
@@ -56,7 +59,6 @@ class LmdbStorage implements OrderedStorage {
   /** The defragmentation that follows the next commit. It resolves with its failure, if any. */
   #defragmentation: PromiseWithResolvers<AppError | undefined> | undefined;
   readonly #onCommit: (seconds: number) => void;
-  readonly #freeDiskBytes: () => number;
   #isFull = false;
   /** By how much the database could grow when the last commit ended. */
   #roomBytes: number;
@@ -77,9 +79,13 @@ class LmdbStorage implements OrderedStorage {
   #closed = false;
 
   constructor({ directory, onCommit = () => {}, freeDiskBytes }: LmdbOptions) {
-    this.#freeDiskBytes = freeDiskBytes ?? (() => diskSpace(directory).freeBytes);
+    this.files = new LogDirectory({
+      path: join(directory, "log"),
+      freeDiskBytes: freeDiskBytes ?? (() => diskSpace(directory).freeBytes),
+      onFailure: (error) => this.#fail(messageOf(error), error),
+    });
     this.#onCommit = onCommit;
-    requireWholeFile(directory);
+    requireWholeFile(directory, { hasLog: this.files.bytes > 0 });
     removeCompactCopy(directory);
     this.#directory = directory;
     this.#root = openRoot(directory);
@@ -140,11 +146,13 @@ class LmdbStorage implements OrderedStorage {
     if (this.#isFull) throw new AppError("disk.full", `the disk of ${this.#directory} is full`);
     // A commit can be read before it is on the disk.
     await this.#root.flushed;
+    await this.files.idle();
   }
 
   size(): Sizes {
-    const { totalBytes, usedBytes } = (this.#committedSizes ??= this.#readSizes());
-    return { totalBytes, usedBytes: usedBytes + this.#waiting + this.#sealedBytes };
+    const { totalBytes, usedBytes } = this.#tableSizes;
+    const { bytes } = this.files;
+    return { totalBytes: totalBytes + bytes, usedBytes: usedBytes + bytes + this.#unsealedBytes + this.#sealedBytes };
   }
 
   async defragment(): Promise<void> {
@@ -170,13 +178,22 @@ class LmdbStorage implements OrderedStorage {
       clearTimeout(this.#timer);
       clearTimeout(this.#calmTimer);
       const bytes = databaseBytes(this.#root);
+      await this.files.close();
       await this.#root.close();
       if (this.#failure === undefined) await this.#reserve.release(bytes);
     }
   }
 
-  /** Bytes that are not yet part of a commit. */
+  get #tableSizes(): Sizes {
+    return (this.#committedSizes ??= this.#readSizes());
+  }
+
+  /** Bytes that are neither part of a commit nor written to a file. */
   get #waiting(): number {
+    return this.#unsealedBytes + this.files.unwrittenBytes;
+  }
+
+  get #unsealedBytes(): number {
     return this.#open.bytes + (this.#deferred?.bytes ?? 0);
   }
 
@@ -198,7 +215,10 @@ class LmdbStorage implements OrderedStorage {
     if (this.#commit !== undefined || !this.#written || this.#failure !== undefined || this.#closed) return;
     if (this.#isFull) return; // the retry is scheduled
     const isLarge =
-      this.#waiting >= commitBytesMax || this.#open.rows >= commitRowsMax || this.#open.count >= commitChangesMax;
+      this.#unsealedBytes >= commitBytesMax ||
+      this.files.uncommittedBytes >= commitFileBytesMax ||
+      this.#open.rows >= commitRowsMax ||
+      this.#open.count >= commitChangesMax;
     if (isLarge || this.#needsRoom(commitRoomShare)) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
@@ -232,23 +252,42 @@ class LmdbStorage implements OrderedStorage {
   async #commitIfItFits(): Promise<void> {
     const fileBytesBefore = this.#reserve.fileBytes;
     try {
+      if (this.#isFull && !(await this.#retryFiles())) return this.#postponeCommit();
       // Writes continue while the file is extended, so the need is determined again afterwards.
       for (let needed = this.#settle(); this.#reservedBytes < needed; needed = this.#settle()) {
         if (!(await this.#reserveRoom(needed))) return this.#postponeCommit();
       }
+      const changes = this.files.changes();
+      const unseal = this.#seal();
+      if (await this.files.sync(changes)) return await this.#committed(changes, fileBytesBefore);
+      unseal();
+      this.#postponeCommit();
     } catch (error) {
-      return this.#fail(messageOf(error), error);
+      this.#fail(messageOf(error), error);
     }
-    this.#isFull = false;
+  }
+
+  /** Writes the files for which the disk had no room. They may need the space that is reserved for lmdb. */
+  async #retryFiles(): Promise<boolean> {
+    if (this.files.roomBytes < 0) this.#reserve.shrinkTo(databaseBytes(this.#root) + commitSpareBytes);
+    return this.files.roomBytes >= 0 && (await this.files.sync(this.files.changes()));
+  }
+
+  /** Sets the changes so far aside for a commit. Returns a function that takes them back. */
+  #seal(): () => void {
+    const sealed = { ...this.#open };
+    const totals = ["count", "rows", "bytes", "denseBytes"] as const;
     for (const table of this.#tables.values()) table.seal();
-    this.#sealedBytes = this.#open.bytes;
-    this.#open.bytes = 0;
-    this.#open.denseBytes = 0;
-    this.#open.count = 0;
-    this.#open.rows = 0;
+    for (const total of totals) this.#open[total] = 0;
+    this.#sealedBytes = sealed.bytes;
     this.#written = false;
     this.#announceCommit();
-    await this.#committed(fileBytesBefore);
+    return () => {
+      for (const table of this.#tables.values()) table.unseal();
+      for (const total of totals) this.#open[total] += sealed[total];
+      this.#sealedBytes = 0;
+      this.#written = true;
+    };
   }
 
   /** Writes the deferred changes, and returns how much a commit could then add to the file. */
@@ -256,7 +295,7 @@ class LmdbStorage implements OrderedStorage {
     const deferred = this.#deferred;
     if (deferred !== undefined) this.#attempt(() => deferred.settle());
     // Pages are copied on write, and a commit copies each page of the file at most once.
-    const copiedBytes = Math.min(this.#open.rows * rowPagesBytes, this.size().totalBytes);
+    const copiedBytes = Math.min(this.#open.rows * rowPagesBytes, this.#tableSizes.totalBytes);
     return copiedBytes + 2 * this.#open.bytes - this.#open.denseBytes + commitSpareBytes;
   }
 
@@ -266,22 +305,24 @@ class LmdbStorage implements OrderedStorage {
    */
   #needsRoom(share: number): boolean {
     if (!this.#written && !this.#open.writing) return false;
-    return this.#open.rows * rowPagesBytes + 2 * this.#waiting > share * this.#roomBytes;
+    return (
+      this.#open.rows * rowPagesBytes + 2 * this.#unsealedBytes + this.files.uncommittedBytes > share * this.#roomBytes
+    );
   }
 
   #measureRoom(): number {
-    return Math.max(0, this.#reservedBytes + this.#freeDiskBytes() - commitSpareBytes);
+    return Math.max(0, this.#reservedBytes + this.files.roomBytes - commitSpareBytes);
   }
 
   get #reservedBytes(): number {
-    return this.#reserve.fileBytes - this.size().totalBytes;
+    return this.#reserve.fileBytes - this.#tableSizes.totalBytes;
   }
 
   /** Returns false if the disk has no room. What is free is then left to the WAL. */
   async #reserveRoom(needed: number): Promise<boolean> {
-    const available = this.#reservedBytes + this.#freeDiskBytes();
+    const available = this.#reservedBytes + this.files.roomBytes;
     if (available < needed) return false;
-    await this.#reserve.extendTo(this.size().totalBytes + Math.min(Math.ceil(needed * reserveFactor), available));
+    await this.#reserve.extendTo(this.#tableSizes.totalBytes + Math.min(Math.ceil(needed * reserveFactor), available));
     return this.#reservedBytes >= needed;
   }
 
@@ -307,7 +348,9 @@ class LmdbStorage implements OrderedStorage {
     this.#nextCommit.resolve();
   }
 
-  async #committed(fileBytesBefore: number): Promise<void> {
+  async #committed(changes: FileChanges, fileBytesBefore: number): Promise<void> {
+    if (this.#failure !== undefined) return; // a file's first sync failed, so a later one proves nothing
+    this.#isFull = false;
     const since = performance.now();
     const defragmentation = this.#defragmentation;
     this.#defragmentation = undefined;
@@ -317,12 +360,13 @@ class LmdbStorage implements OrderedStorage {
       });
       this.#onCommit((performance.now() - since) / 1000);
       this.#root.resetReadTxn();
+      this.files.committed(changes, Promise.resolve(this.#root.flushed));
       for (const table of this.#tables.values()) table.committed();
       this.#sealedBytes = 0;
       this.#committedSizes = undefined;
       // The WAL needs the last of the disk too, so the file does not keep what this commit took of it in vain.
-      if (this.#reservedBytes > this.#freeDiskBytes())
-        this.#reserve.shrinkTo(Math.max(fileBytesBefore, this.size().totalBytes + commitSpareBytes));
+      if (this.#reservedBytes > this.files.roomBytes)
+        this.#reserve.shrinkTo(Math.max(fileBytesBefore, this.#tableSizes.totalBytes + commitSpareBytes));
       this.#isDefragmenting = defragmentation !== undefined;
       defragmentation?.resolve(await this.#moveToCompactCopy());
       this.#isDefragmenting = false;
@@ -337,13 +381,13 @@ class LmdbStorage implements OrderedStorage {
   async #moveToCompactCopy(): Promise<AppError | undefined> {
     const old = this.#root;
     await old.flushed;
-    const stepBytes = 2 * Math.min(this.size().usedBytes, copyBytesMax) + commitSpareBytes;
+    const stepBytes = 2 * Math.min(this.#tableSizes.usedBytes, copyBytesMax) + commitSpareBytes;
     try {
-      if (this.#freeDiskBytes() < this.size().usedBytes + stepBytes)
+      if (this.files.roomBytes < this.#tableSizes.usedBytes + stepBytes)
         throw new Error("the disk has no space for a copy");
       await writeCompactCopy(old, this.#directory, () => {
         if (this.#closing) throw new Error("the storage is closing");
-        if (this.#freeDiskBytes() < stepBytes) throw new Error("the disk is full");
+        if (this.files.roomBytes < stepBytes) throw new Error("the disk is full");
         if (this.#waiting > defragmentBacklogBytesMax || this.#open.rows > defragmentBacklogRowsMax)
           throw new Error("too much was written meanwhile");
       });

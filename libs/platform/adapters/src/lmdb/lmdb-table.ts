@@ -143,6 +143,18 @@ export class LmdbTable implements OrderedTable {
     this.#open = new ChangeLayer({ cleared: false });
   }
 
+  /** Takes the sealed changes back, because their commit cannot begin. */
+  unseal(): void {
+    const sealed = this.#sealed;
+    this.#sealed = undefined;
+    if (sealed === undefined || this.#open.cleared) return;
+    const joined = new ChangeLayer({ cleared: sealed.cleared });
+    for (const layer of [sealed, this.#open])
+      for (const [key, value] of layer.range(empty, undefined, false)) joined.set(key, value);
+    joined.keep();
+    this.#open = joined;
+  }
+
   /** Adds the sealed changes to lmdb's current batch. */
   enqueue(): void {
     const sealed = this.#sealed;

@@ -1,7 +1,7 @@
 // Validates a database file before lmdb maps it, since a missing page would kill the process with SIGBUS. The file
 // starts with a meta record (MDB_meta in lmdb's mdb.c), and half a page later has the one written after the last flush.
 // What that record describes was synced and must be present: the file's length and the roots of its two trees.
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
 import { unwrittenPagesMax } from "./limits.ts";
@@ -19,9 +19,10 @@ const offsets = {
   transaction: 152,
 } as const;
 
-/** Throws AppError `storage.damaged`; a file that is missing or empty is a new one. */
-export function requireWholeFile(directory: string): void {
+/** Throws AppError `storage.damaged`; a file that is missing or empty is a new one, unless there is a log that it must index. */
+export function requireWholeFile(directory: string, { hasLog = false } = {}): void {
   const path = join(directory, "data.mdb");
+  if (hasLog && (statSync(path, { throwIfNoEntry: false })?.size ?? 0) === 0) throw damaged(path);
   let file: number;
   try {
     file = openSync(path, "r");
@@ -34,8 +35,12 @@ export function requireWholeFile(directory: string): void {
   } finally {
     closeSync(file);
   }
+  throw damaged(path);
+}
+
+function damaged(path: string): AppError {
   const text = `${path} is damaged, or only a part of it was copied: restore a backup, or replace the member`;
-  throw new AppError("storage.damaged", text);
+  return new AppError("storage.damaged", text);
 }
 
 function isWhole(file: number, size: number): boolean {

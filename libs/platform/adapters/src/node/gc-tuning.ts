@@ -2,6 +2,7 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { type HeapSample, busySampleMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
+import { mappedFileBytes } from "./map-file.ts";
 import { takeYoungCollections } from "./young-collection.ts";
 
 type Tuning = HeapSize | "streaming";
@@ -46,7 +47,7 @@ function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes"> {
   const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
   return {
     oldBytes: heap.used_heap_size - (young?.space_used_size ?? 0),
-    heldBytes: heap.total_physical_size + heap.external_memory,
+    heldBytes: heap.total_physical_size + Math.max(0, heap.external_memory - mappedFileBytes()),
   };
 }
 

@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { constants, monitorEventLoopDelay, PerformanceObserver } from "node:perf_hooks";
 import { kubernetesGitVersion, productVersion } from "@keelson/base";
 import type { Metrics } from "@keelson/ports";
+import { mappedFileBytes } from "../node/map-file.ts";
 import { eventLoopSampleMs } from "./limits.ts";
 
 const pageBytes = 4096;
@@ -47,7 +48,7 @@ function registerUsage(metrics: Metrics): void {
     resident.set(memory.rss);
     heap.set(memory.heapUsed);
     heapTotal.set(memory.heapTotal);
-    external.set(memory.external);
+    external.set(Math.max(0, memory.external - mappedFileBytes()));
     const used = usage.user + usage.system;
     cpu.add((used - counted) / 1e6);
     counted = used;

@@ -1,0 +1,90 @@
+// StorageFiles in memory, with the worst that the port allows in a crash: a file that no flush has covered is missing,
+// cut short or has lost a part, and a removed one may be back.
+import { assert, concatBytes, must, type Prng } from "@keelson/base";
+import type { StorageFiles, StoredFile } from "@keelson/ports";
+
+export class MemoryFiles implements StorageFiles {
+  roomBytes = Number.POSITIVE_INFINITY;
+  #files = new Map<string, Uint8Array>();
+  #durable: ReadonlyMap<string, Uint8Array> = new Map();
+  /** The files of the flush before the last one. Those that were removed since may not be unlinked yet. */
+  #earlier: ReadonlyMap<string, Uint8Array> = new Map();
+  #holds = 0;
+  readonly #onChange: (undo: () => void) => void;
+
+  constructor(onChange: (undo: () => void) => void) {
+    this.#onChange = onChange;
+  }
+
+  get bytes(): number {
+    return this.#files.values().reduce((sum, { length }) => sum + length, 0);
+  }
+
+  list(): readonly string[] {
+    return [...this.#files.keys()];
+  }
+
+  open(name: string): StoredFile | undefined {
+    const bytes = this.#files.get(name);
+    if (bytes === undefined) return undefined;
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const read = (offset: number, length: number): Uint8Array => {
+      assert(this.#holds > 0 || this.#files.has(name), "a file is not read after its removal", { name });
+      return bytes.subarray(offset, offset + length);
+    };
+    return { size: bytes.length, read, readU32: (offset) => view.getUint32(offset, true) };
+  }
+
+  create(name: string, parts: readonly Uint8Array[]): void {
+    assert(!this.#files.has(name), "a file has a new name", { name });
+    this.#onChange(() => void this.#files.delete(name));
+    this.#files.set(name, concatBytes(parts).slice());
+  }
+
+  remove(name: string): void {
+    const bytes = must(this.#files.get(name), "a removed file exists");
+    this.#onChange(() => void this.#files.set(name, bytes));
+    this.#files.delete(name);
+  }
+
+  hold(): () => void {
+    let isHeld = true;
+    this.#holds++;
+    return () => {
+      if (isHeld) this.#holds--;
+      isHeld = false;
+    };
+  }
+
+  /** Captures the files, which become durable when the returned function is called. */
+  beginFlush(): () => void {
+    const files = new Map(this.#files);
+    return () => {
+      this.#earlier = this.#durable;
+      this.#durable = files;
+    };
+  }
+
+  /** Returns how many files were torn. Without `prng`, exactly the durable files are left. */
+  crash(prng?: Prng): number {
+    const left = new Map(this.#durable);
+    let tornFiles = 0;
+    for (const [name, bytes] of this.#earlier) if (!left.has(name) && prng?.chance(0.5) === true) left.set(name, bytes);
+    for (const [name, bytes] of this.#files) {
+      if (left.has(name) || prng === undefined || prng.chance(0.2)) continue;
+      const end = prng.below(bytes.length + 1);
+      left.set(name, prng.chance(0.5) ? bytes.slice(0, end) : bytes.slice().fill(0, end >> 1, end));
+      tornFiles++;
+    }
+    this.#files = left;
+    return tornFiles;
+  }
+
+  /** Damages a file for good, as a faulty disk does: it flips a bit, or cuts the file short. */
+  damage(name: string, prng: Prng): void {
+    const bytes = must(this.#files.get(name), "a damaged file exists");
+    const at = prng.below(Math.max(1, bytes.length));
+    if (prng.chance(0.9)) bytes[at] = (bytes[at] ?? 0) ^ (1 << prng.below(8));
+    else this.#files.set(name, bytes.slice(0, at));
+  }
+}

@@ -1,0 +1,73 @@
+// The background work on the log of data format 4, as a member's loops see it. In earlier formats there is none.
+import { utf8 } from "@keelson/base";
+import type { MvccStore, Steps } from "@keelson/mvcc";
+import type { OrderedTable } from "@keelson/ports";
+
+/** This row of the root table exists from the start of a conversion until the next defragmentation in format 4. */
+const convertedKey = utf8("converted");
+
+/** The state machine's current store, which a snapshot may replace, and its way to write. */
+export interface MaintainedState {
+  store(): MvccStore;
+  root(): OrderedTable;
+  write(body: () => void): void;
+}
+
+export class LogMaintenance {
+  readonly #state: MaintainedState;
+
+  constructor(state: MaintainedState) {
+    this.#state = state;
+  }
+
+  /** True while freed values that must leave the disk are still in a file. */
+  get isPurging(): boolean {
+    return this.#state.store().reclaimer?.isPurging === true;
+  }
+
+  /** True if the database has format 4, but its free pages may have values from a time in another format. */
+  get hasValuesInFreePages(): boolean {
+    return this.#state.store().entries !== undefined && this.#state.root().get(convertedKey) !== undefined;
+  }
+
+  /** Call it before the tables are copied into another format. */
+  converting(): void {
+    this.#state.write(() => this.#state.root().put(convertedKey, Uint8Array.of(1)));
+  }
+
+  defragmented(): void {
+    this.#state.write(() => this.#state.root().delete(convertedKey));
+  }
+
+  /** Does one step of rewriting files. Returns false if there was nothing to do, or the disk has no room for it. */
+  reclaim(): boolean {
+    const { reclaimer, sweepPending } = this.#state.store();
+    if (reclaimer?.plan({ isSweeping: sweepPending }) !== true) return false;
+    this.#state.write(() => reclaimer.step());
+    return true;
+  }
+
+  /** Has `reclaim` remove every value that is swept or erased by now. */
+  purge(): void {
+    const { reclaimer } = this.#state.store();
+    if (reclaimer !== undefined) this.#state.write(() => reclaimer.purge());
+  }
+
+  /**
+   * Call it when the erasures up to this revision are done. Their keys may also have swept values in any file, so all
+   * files are purged. That happens once, although a member repeats its erasures at each start.
+   */
+  purgeErased(revision: number): void {
+    const { entries } = this.#state.store();
+    if (entries === undefined || revision <= entries.purgedRevision) return;
+    this.purge();
+    this.#state.write(() => (entries.purgedRevision = revision));
+  }
+
+  /** Checks the next file, after the last one the first. Throws AppError `storage.damaged`. */
+  *scrub(): Steps {
+    const store = this.#state.store();
+    const steps = store.reclaimer?.scrub();
+    while (store === this.#state.store() && steps?.next().done === false) yield;
+  }
+}

@@ -1,0 +1,196 @@
+// The log of data format 4: entries of bytes in immutable files. An entry is a value or a piece of the revisions' records.
+// It keeps its ID for life, so a file can be rewritten without its freed entries, and nothing that refers to the others
+// changes. The manifest, a row for each file, is committed together with the rows that hold those IDs.
+// Methods that change the log run inside a write.
+import { AppError, assert, concatBytes, must, prefixEnd } from "@keelson/base";
+import type { OrderedTable, StorageFiles } from "@keelson/ports";
+import { logFileBytes, logFileEntriesMax } from "../limits.ts";
+import { decodeU64, encodeU64 } from "../row-keys.ts";
+import { FileBuilder } from "./file-builder.ts";
+import { fileName, type FileSource, LogFile, slotBytes } from "./log-file.ts";
+
+/** The manifest shares the table of the metadata. A file's row has this prefix, then its first ID. */
+const filePrefix = Uint8Array.of(3);
+/** This row holds the next ID, the next sequence number, `purgedRevision` and `scrubbedId`. */
+const countersKey = Uint8Array.of(4);
+
+export class EntryLog {
+  /** The files were marked to be purged for the erasures up to this revision. */
+  purgedRevision = 0;
+  /** The check for damage continues after this ID. */
+  scrubbedId = 0;
+  readonly #manifest: OrderedTable;
+  readonly #storage: StorageFiles;
+  readonly #source: FileSource;
+  /** By ID. Their ranges do not overlap. */
+  readonly #files: LogFile[] = [];
+  /** The files whose rows are out of date. */
+  readonly #changed = new Set<LogFile>();
+  /** The newest entries, which are in no file yet, and the IDs of those that have been freed. */
+  readonly #open = new FileBuilder();
+  readonly #freedInOpen = new Set<number>();
+  /** An ID is never given out twice, because the sweep may free an entry again after a restart. */
+  #nextId = 1;
+  #nextSequence = 1;
+  #freedBytes = 0;
+
+  /** Throws AppError `storage.damaged` if a file is missing or has another size. */
+  constructor(manifest: OrderedTable, storage: StorageFiles, onDamage?: (error: AppError) => void) {
+    this.#manifest = manifest;
+    this.#storage = storage;
+    let isOpen = false;
+    this.#source = {
+      open: (name) => storage.open(name),
+      damaged: (name, problem) => {
+        const text = `the file ${name} of data/log is damaged, because ${problem}: replace the member, or restore a backup`;
+        const error = new AppError("storage.damaged", text);
+        if (isOpen) onDamage?.(error);
+        return error;
+      },
+    };
+    for (const { value } of manifest.range(filePrefix, prefixEnd(filePrefix))) {
+      const file = LogFile.fromRow(value, this.#source);
+      this.#files.push(file);
+      this.#freedBytes += file.freedBytes;
+    }
+    isOpen = true;
+    const counters = manifest.get(countersKey);
+    if (counters === undefined) return;
+    this.#nextId = decodeU64(counters, 0);
+    this.#nextSequence = decodeU64(counters, 8);
+    this.purgedRevision = decodeU64(counters, 16);
+    this.scrubbedId = decodeU64(counters, 24);
+  }
+
+  get files(): readonly LogFile[] {
+    return this.#files;
+  }
+  /** The bytes of freed entries that the files still have. */
+  get freedBytes(): number {
+    return this.#freedBytes;
+  }
+  get unsettledBytes(): number {
+    return this.#open.size;
+  }
+  get roomBytes(): number {
+    return this.#storage.roomBytes;
+  }
+
+  /** The files that the manifest lacks. A crash leaves them, whole or torn, and they must go before the next one is made. */
+  strayFiles(): readonly string[] {
+    const known = new Set(this.#files.map(({ name }) => name));
+    return this.#storage.list().filter((name) => !known.has(name));
+  }
+
+  /** Copies the bytes into the log, and returns their ID. */
+  append(bytes: Uint8Array): number {
+    assert(bytes.length > 0, "an entry is not empty");
+    const open = this.#open;
+    if (open.size + bytes.length + slotBytes > logFileBytes || open.entries >= logFileEntriesMax) this.seal();
+    open.add(this.#nextId, bytes);
+    return this.#nextId++;
+  }
+
+  /** The entry's bytes, valid until the next use of the log; undefined once it is freed. Throws AppError `storage.damaged`. */
+  read(id: number): Uint8Array | undefined {
+    if (id >= this.#firstOpenId) return this.#freedInOpen.has(id) ? undefined : this.#open.read(id - this.#firstOpenId);
+    const file = this.#fileOf(id);
+    const slot = file?.find(id) ?? -1;
+    return slot < 0 ? undefined : file?.read(slot);
+  }
+
+  /** Throws for an entry that must exist and was not found. Either its file is damaged, or that is a programming error. */
+  missing(id: number): never {
+    this.#fileOf(id)?.checkTable();
+    assert(false, "an entry is not read after it was freed", { id });
+  }
+
+  /** Returns false if the entry was freed before. */
+  free(id: number): boolean {
+    if (id >= this.#firstOpenId) {
+      const wasLive = !this.#freedInOpen.has(id);
+      this.#freedInOpen.add(id);
+      return wasLive;
+    }
+    const file = this.#fileOf(id);
+    const slot = file?.find(id) ?? -1;
+    if (file === undefined || slot < 0) return false;
+    this.#freedBytes += file.free(slot);
+    this.#changed.add(file);
+    if (file.liveEntries === 0) this.#remove(file);
+    return true;
+  }
+
+  /** Has the file rewritten if it has freed entries, also after a restart. */
+  markForPurge(file: LogFile): void {
+    if (file.freedBytes === 0) return;
+    file.mustPurge = true;
+    this.#changed.add(file);
+  }
+
+  /** Puts the entries that are in no file yet into one. */
+  seal(): void {
+    if (this.#open.entries === 0) return;
+    this.#files.push(this.#create(this.#open));
+    for (const id of this.#freedInOpen) this.free(id);
+    this.#freedInOpen.clear();
+  }
+
+  /** Replaces adjacent files with one that has all their live entries. */
+  replace(sources: readonly LogFile[], copy: FileBuilder): void {
+    const at = this.#files.indexOf(must(sources[0], "a copy has a source"));
+    assert(
+      sources.every((source, i) => this.#files[at + i] === source),
+      "the sources are adjacent files of the log",
+    );
+    for (const source of sources) this.#remove(source);
+    this.#files.splice(at, 0, this.#create(copy));
+  }
+
+  /** Makes the files and the manifest complete. Call it before each commit of the storage. */
+  settle(): void {
+    this.seal();
+    for (const file of this.#changed) this.#manifest.put(rowKey(file), file.toRow());
+    this.#changed.clear();
+    this.#manifest.put(
+      countersKey,
+      concatBytes([this.#nextId, this.#nextSequence, this.purgedRevision, this.scrubbedId].map(encodeU64)),
+    );
+  }
+
+  get #firstOpenId(): number {
+    return this.#nextId - this.#open.entries;
+  }
+
+  #create(builder: FileBuilder): LogFile {
+    const { facts, parts } = builder.finish(this.#nextSequence++);
+    this.#storage.create(fileName(facts), parts);
+    const file = new LogFile(facts, this.#source);
+    this.#changed.add(file);
+    return file;
+  }
+
+  #remove(file: LogFile): void {
+    this.#files.splice(this.#files.indexOf(file), 1);
+    this.#changed.delete(file);
+    this.#freedBytes -= file.freedBytes;
+    this.#manifest.delete(rowKey(file));
+    this.#storage.remove(file.name);
+  }
+
+  /** The last file that begins at or before the ID, or else the first. */
+  #fileOf(id: number): LogFile | undefined {
+    const files = this.#files;
+    let low = 0;
+    for (let high = files.length - 1; low < high;) {
+      const middle = (low + high + 1) >> 1;
+      if ((files[middle] as LogFile).facts.firstId <= id) low = middle;
+      else high = middle - 1;
+    }
+    return files[low];
+  }
+}
+
+function rowKey({ facts }: LogFile): Uint8Array {
+  return concatBytes([filePrefix, encodeU64(facts.firstId)]);
+}

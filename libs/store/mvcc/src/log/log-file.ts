@@ -1,0 +1,173 @@
+// One immutable file of the log, and which of its entries have been freed.
+//
+//   the entries' bytes │ for each entry: u32 its ID minus the file's first, u32 where it ends, u32 checksum
+//
+// Numbers are little-endian, and IDs ascend. An entry's checksum is the CRC-32C of its bytes, continued from its ID, so
+// it also fails if the table leads to another entry. Everything else about the file is in its row of the manifest:
+//
+//   varints: sequence, first ID, last ID, entries, size, the table's CRC-32C, freed entries, their bytes, 1 if it must be
+//   purged │ if any entry is freed: one bit for each entry
+import { type AppError, crc32c, emptyBytes, readVarint } from "@keelson/base";
+import type { StoredFile } from "@keelson/ports";
+import { GrowingBytes } from "../growing-bytes.ts";
+
+/** The bytes that each entry has in the table, and where its fields are. */
+export const slotBytes = 12;
+export const slotFields = { id: 0, end: 4, checksum: 8 } as const;
+
+/** What never changes about a file. */
+export interface FileFacts {
+  /** Counts the files that the log has made. */
+  readonly sequence: number;
+  readonly firstId: number;
+  readonly lastId: number;
+  readonly entries: number;
+  readonly size: number;
+  readonly tableChecksum: number;
+}
+
+export interface FileSource {
+  open(name: string): StoredFile | undefined;
+  /** Reports damage, and returns the error to throw. */
+  damaged(name: string, problem: string): AppError;
+}
+
+export function checksumOfEntry(id: number, bytes: Uint8Array): number {
+  return crc32c(bytes, id >>> 0);
+}
+
+/** The checksum makes a name stand for its contents, also after a crash and between members. */
+export function fileName({ sequence, tableChecksum }: FileFacts): string {
+  return `${String(sequence).padStart(12, "0")}-${tableChecksum.toString(16).padStart(8, "0")}.log`;
+}
+
+/** Its methods throw AppError `storage.damaged`. A slot is an entry's position in the file. */
+export class LogFile {
+  readonly facts: FileFacts;
+  readonly name: string;
+  /** Its freed entries must leave the disk, however few they are. */
+  mustPurge = false;
+  readonly #source: FileSource;
+  readonly #stored: StoredFile;
+  readonly #tableAt: number;
+  #isTableChecked = false;
+  #freed: Uint8Array = emptyBytes;
+  #freedEntries = 0;
+  #freedBytes = 0;
+
+  static fromRow(row: Uint8Array, source: FileSource): LogFile {
+    const varint = { value: 0, next: 0 };
+    const next = (): number => {
+      readVarint(row, varint.next, varint);
+      return varint.value;
+    };
+    const facts = {
+      sequence: next(),
+      firstId: next(),
+      lastId: next(),
+      entries: next(),
+      size: next(),
+      tableChecksum: next(),
+    };
+    const file = new LogFile(facts, source);
+    file.#freedEntries = next();
+    file.#freedBytes = next();
+    file.mustPurge = next() === 1;
+    file.#freed = row.slice(varint.next);
+    return file;
+  }
+
+  constructor(facts: FileFacts, source: FileSource) {
+    this.facts = facts;
+    this.name = fileName(facts);
+    this.#source = source;
+    this.#tableAt = facts.size - facts.entries * slotBytes;
+    const stored = source.open(this.name);
+    if (stored === undefined) throw source.damaged(this.name, "it is missing");
+    if (stored.size !== facts.size)
+      throw source.damaged(this.name, `it has ${stored.size} bytes instead of ${facts.size}`);
+    this.#stored = stored;
+  }
+
+  get freedBytes(): number {
+    return this.#freedBytes;
+  }
+  get liveBytes(): number {
+    return this.facts.size - this.#freedBytes;
+  }
+  get liveEntries(): number {
+    return this.facts.entries - this.#freedEntries;
+  }
+
+  toRow(): Uint8Array {
+    const { sequence, firstId, lastId, entries, size, tableChecksum } = this.facts;
+    const row = new GrowingBytes();
+    for (const number of [sequence, firstId, lastId, entries, size, tableChecksum]) row.appendVarint(number);
+    for (const number of [this.#freedEntries, this.#freedBytes, Number(this.mustPurge)]) row.appendVarint(number);
+    row.append(this.#freed);
+    return row.view();
+  }
+
+  /** The slot of an entry; -1 if the file lacks it or it has been freed. */
+  find(id: number): number {
+    const { firstId, lastId, entries } = this.facts;
+    if (id < firstId || id > lastId) return -1;
+    if (!this.#isTableChecked) this.checkTable();
+    // In a file that was never rewritten the IDs have no gaps, and these bounds are equal.
+    let low = Math.max(0, entries - 1 - (lastId - id));
+    let high = Math.min(entries - 1, id - firstId);
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (this.idAt(middle) < id) low = middle + 1;
+      else high = middle;
+    }
+    return this.idAt(low) === id && !this.isFreed(low) ? low : -1;
+  }
+
+  idAt(slot: number): number {
+    return this.facts.firstId + this.#field(slot, slotFields.id);
+  }
+
+  isFreed(slot: number): boolean {
+    return this.#freedEntries > 0 && ((this.#freed[slot >> 3] as number) & (1 << (slot & 7))) !== 0;
+  }
+
+  /** The entry's checked bytes, which are valid until the next use of any file. */
+  read(slot: number): Uint8Array {
+    const id = this.idAt(slot);
+    const start = this.#startOf(slot);
+    const end = this.#startOf(slot + 1);
+    const checksum = this.#field(slot, slotFields.checksum);
+    if (start >= end || end > this.#tableAt) throw this.#source.damaged(this.name, `entry ${id} has wrong bounds`);
+    const bytes = this.#stored.read(start, end - start);
+    if (checksumOfEntry(id, bytes) !== checksum)
+      throw this.#source.damaged(this.name, `the entry at byte ${start} has a wrong checksum`);
+    return bytes;
+  }
+
+  /** Marks a live entry as freed, and returns the bytes that it takes. */
+  free(slot: number): number {
+    if (this.#freedEntries++ === 0) this.#freed = new Uint8Array(Math.ceil(this.facts.entries / 8));
+    this.#freed[slot >> 3] = (this.#freed[slot >> 3] as number) | (1 << (slot & 7));
+    const bytes = this.#startOf(slot + 1) - this.#startOf(slot) + slotBytes;
+    if (bytes <= slotBytes || bytes > this.liveBytes)
+      throw this.#source.damaged(this.name, "an entry has wrong bounds");
+    this.#freedBytes += bytes;
+    return bytes;
+  }
+
+  checkTable(): void {
+    const { size, tableChecksum } = this.facts;
+    if (crc32c(this.#stored.read(this.#tableAt, size - this.#tableAt)) !== tableChecksum)
+      throw this.#source.damaged(this.name, "its table has a wrong checksum");
+    this.#isTableChecked = true;
+  }
+
+  #startOf(slot: number): number {
+    return slot === 0 ? 0 : this.#field(slot - 1, slotFields.end);
+  }
+
+  #field(slot: number, field: number): number {
+    return this.#stored.readU32(this.#tableAt + slot * slotBytes + field);
+  }
+}

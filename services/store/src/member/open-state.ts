@@ -1,0 +1,85 @@
+// Opens a member's state before it serves: undoes an interrupted entry, and converts the data format if the flags say so.
+import { AppError } from "@keelson/base";
+import { type DataFormat, openStoreState, type StoreState } from "@keelson/etcd";
+import type { HistoryIndexKind, StepSize } from "@keelson/mvcc";
+import type { OrderedStorage, Telemetry } from "@keelson/ports";
+import { isDiskFull } from "@keelson/replication";
+import { conversionRoomBytesMin } from "./limits.ts";
+
+export interface OpenStateOptions {
+  readonly storage: OrderedStorage;
+  readonly telemetry: Telemetry;
+  /** Without these two, the data keeps its format. */
+  readonly historyIndex?: HistoryIndexKind | undefined;
+  readonly dataFormat?: DataFormat | undefined;
+  readonly stepSize?: StepSize | undefined;
+  readonly onFatal: (error: unknown) => void;
+}
+
+/** Throws AppError `disk.full` if a conversion does not fit. */
+export async function openState(options: OpenStateOptions): Promise<StoreState> {
+  const { storage, historyIndex, dataFormat, stepSize, telemetry } = options;
+  const opening = openStoreState({ storage, stepSize, onDamage: options.onFatal });
+  let step = opening.next();
+  if (step.done !== true) telemetry.logger.log("info", "undoing an interrupted entry, which is then applied again");
+  for (; step.done !== true; step = opening.next()) if (storage.pressure !== "low") await flushIfItFits(storage);
+  const state = step.value;
+  if (dataFormat !== undefined && dataFormat !== state.dataFormat) {
+    telemetry.logger.log("info", "converting the data directory", { from: state.dataFormat, to: dataFormat });
+    await convert(state, state.convert(dataFormat), options);
+  }
+  if (historyIndex !== undefined && historyIndex !== state.historyIndex) {
+    telemetry.logger.log("info", "changing the history index", { from: state.historyIndex, to: historyIndex });
+    await convert(state, state.reindex(historyIndex), options);
+  }
+  await dropConvertedPages(state, options);
+  return state;
+}
+
+export async function flushIfItFits(storage: OrderedStorage): Promise<void> {
+  await storage.flush().catch((error: unknown) => {
+    if (!isDiskFull(error)) throw error;
+  });
+}
+
+async function convert(state: StoreState, steps: Iterable<void>, { storage }: OpenStateOptions): Promise<void> {
+  const from = state.dataFormat;
+  try {
+    await state.flush(); // this returns the space of an interrupted conversion
+    for (const _ of steps) {
+      await state.flush();
+      const isShortOfRoom = (storage.files?.roomBytes ?? Infinity) < conversionRoomBytesMin;
+      if (isShortOfRoom && state.dataFormat === from) throw new AppError("disk.full", "the disk is nearly full");
+    }
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+    await flushIfItFits(storage); // ending the steps has removed the copy
+    if (state.dataFormat !== from && storage.isFull !== true) return;
+    // A copy in the tables leaves free pages, which only this returns to the disk.
+    if (state.dataFormat === from && from === 4) await defragment(storage);
+    const text = `the disk has no room to convert the data directory, which keeps format ${from}: free some space, or start without --data-format`;
+    throw new AppError("disk.full", text, { cause: error });
+  }
+}
+
+/** The free pages of a converted database still have its values, where no erasure would reach them. */
+async function dropConvertedPages(state: StoreState, { storage, telemetry }: OpenStateOptions): Promise<void> {
+  if (!state.logMaintenance.hasValuesInFreePages) return;
+  const failure = await defragment(storage);
+  if (failure === undefined) state.logMaintenance.defragmented();
+  else
+    telemetry.logger.log("warn", "the database keeps the pages of its earlier format until a defragmentation", {
+      cause: failure,
+    });
+}
+
+/** Resolves with its failure, if any. */
+async function defragment(storage: OrderedStorage): Promise<AppError | undefined> {
+  try {
+    await storage.defragment?.();
+    return undefined;
+  } catch (error) {
+    if (error instanceof AppError && error.code === "storage.defragment-failed") return error;
+    throw error;
+  }
+}

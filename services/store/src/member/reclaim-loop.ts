@@ -1,0 +1,63 @@
+// Rewrites the files of the log without their swept and erased values, and checks them for damage. It works in steps
+// between batches, so that neither writes nor reads wait for it.
+import { AppError } from "@keelson/base";
+import type { StoreState } from "@keelson/etcd";
+import type { OrderedStorage, Scope } from "@keelson/ports";
+import { isDiskFull } from "@keelson/replication";
+import { logScrubMs, reclaimCheckMs, reclaimLagPauseMs, sweepPauseMs } from "./limits.ts";
+
+export interface ReclaimParts {
+  readonly state: Pick<StoreState, "logMaintenance" | "flush">;
+  readonly storage: Pick<OrderedStorage, "pressure" | "isFull">;
+  readonly scope: Scope;
+}
+
+/** Runs until the scope stops. */
+export function runReclaimLoop(parts: ReclaimParts): void {
+  const { logMaintenance } = parts.state;
+  parts.scope.run("reclaim", async (scope) => {
+    try {
+      for (let round = 1; !scope.stopped; round++) {
+        while (!scope.stopped && mayWrite(parts) && logMaintenance.reclaim()) await pause({ ...parts, scope });
+        if (round % (logScrubMs / reclaimCheckMs) === 0) {
+          const steps = logMaintenance.scrub();
+          while (!scope.stopped && steps.next().done !== true) await scope.sleep(sweepPauseMs);
+        }
+        await scope.sleep(reclaimCheckMs);
+      }
+    } catch (error) {
+      // The state has reported the damage, which ends the member.
+      if (!(error instanceof AppError && error.code === "storage.damaged")) throw error;
+    }
+  });
+}
+
+/** Returns the space of all swept values. Throws AppError `storage.defragment-failed` if the disk has no room for a copy. */
+export async function purgeLog(parts: ReclaimParts): Promise<void> {
+  const { state, scope } = parts;
+  const { logMaintenance } = state;
+  const failure = (why: string): AppError => new AppError("storage.defragment-failed", `cannot defragment: ${why}`);
+  logMaintenance.purge();
+  for (let hasFlushed = false; logMaintenance.isPurging; await pause(parts)) {
+    if (scope.stopped) throw failure("the member is stopping");
+    if (mayWrite(parts) && logMaintenance.reclaim()) {
+      hasFlushed = false;
+      continue;
+    }
+    if (hasFlushed) throw failure("the disk has no space for a copy");
+    // The files that have been replaced take their space until a commit.
+    await state.flush().catch((error: unknown) => {
+      throw isDiskFull(error) ? failure("the disk is full") : error;
+    });
+    hasFlushed = true;
+  }
+}
+
+function mayWrite({ storage }: ReclaimParts): boolean {
+  return storage.isFull !== true && storage.pressure !== "critical";
+}
+
+/** While commits lag, the work slows down. It does not stop, or a store under constant load would grow without end. */
+function pause({ storage, scope }: ReclaimParts): Promise<unknown> {
+  return scope.sleep(storage.pressure === "high" ? reclaimLagPauseMs : sweepPauseMs);
+}
