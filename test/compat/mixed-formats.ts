@@ -46,20 +46,21 @@ export async function mixedFormats(earlier: string): Promise<string[]> {
       states.add(lines.filter((line) => line.startsWith("revision ")).join("\n"));
     }
     if (states.size > 1 || states.has("")) problems.push("the members have different keys or revisions");
-    if (readsFormat3(earlier)) return problems;
+    if (newestFormatOf(earlier) >= 4) return problems;
     store.spawn(2, { main: earlier });
     await store.ended(2);
-    if (!store.logOf(2).includes("tables of format 4")) problems.push("the earlier release did not reject format 3");
+    if (!store.logOf(2).includes("tables of format 6")) problems.push("the earlier release did not reject format 4");
     return problems;
   } finally {
     await store.stop();
   }
 }
 
-/** Release 0.5 introduced it. Such a member would start on that directory, and never end. */
-function readsFormat3(main: string): boolean {
+/** The newest data format that the release with this `main.ts` reads. */
+export function newestFormatOf(main: string): number {
   const { version } = JSON.parse(readFileSync(join(main, "../../../../package.json"), "utf8")) as { version: string };
-  return !/^0\.[0-4]\./.test(version);
+  if (/^0\.[0-4]\./.test(version)) return 2;
+  return /^0\.[56]\./.test(version) ? 3 : 4;
 }
 
 async function lead(store: StoreProcesses, member: number): Promise<void> {

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type StoreClient } from "@keelson/client";
 import { storeMain } from "../harness/store-members.ts";
 import { StoreProcesses } from "../e2e/store-processes.ts";
-import { mixedFormats } from "./mixed-formats.ts";
+import { mixedFormats, newestFormatOf } from "./mixed-formats.ts";
 
 const perSecond = 200;
 const largeValueBytes = 4_096;
@@ -76,8 +76,8 @@ export async function upgrade(checkout: string): Promise<number> {
     for (const [direction, main, flags] of [
       ["upgrade", storeMain, {}],
       ["way back", earlier, {}],
-      ["upgrade to format 3", storeMain, { "data-format": "3" }],
-      ["back to format 2", storeMain, { "data-format": "2" }],
+      ["upgrade to format 4", storeMain, { "data-format": "4" }],
+      ["back to the earlier format", storeMain, { "data-format": String(newestFormatOf(earlier)) }],
       ["way back again", earlier, {}],
     ] as const) {
       for (const member of members) {

@@ -15,6 +15,7 @@ const mayMount = process.platform === "linux" && process.getuid?.() === 0;
 test.skipIf(!mayMount).each([
   { mebibytes: 200, valueBytes: 900, archive: "false" },
   { mebibytes: 200, valueBytes: 900, archive: "true" },
+  { mebibytes: 700, valueBytes: 900, archive: "true" },
   { mebibytes: 200, valueBytes: 50_000, archive: "false" },
   { mebibytes: 120, valueBytes: 30, archive: "false" },
 ])(

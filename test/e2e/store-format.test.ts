@@ -75,7 +75,14 @@ test.each(["first", "second"])(
 test("the directory stays one that its release reads, until a flag says otherwise", async () => {
   const before = (await read(44)).kvs;
   const formats: unknown[] = [];
-  const starts = [{ "history-index": "sparse" }, { "data-format": "3" }, {}, { "history-index": "full" }, {}];
+  const starts = [
+    { "history-index": "sparse" },
+    { "data-format": "4" },
+    {},
+    { "data-format": "3" },
+    { "history-index": "full" },
+    {},
+  ];
   for (const next of starts) {
     await store.kill(1);
     const storage = openLmdbStorage({ directory: join(store.directory, "m1/data") });
@@ -85,7 +92,7 @@ test("the directory stays one that its release reads, until a flag says otherwis
     await store.ready();
     expect((await retried(() => read(44))).kvs).toEqual(before);
   }
-  expect(formats).toEqual([2, 3, 4, 4, 2]);
+  expect(formats).toEqual([2, 3, 6, 6, 4, 2]);
 }, 60_000);
 
 test("a member that was killed while it took over the state of another has its own, and then that", async () => {

@@ -20,6 +20,7 @@ import { archiveBugs } from "./archive-bugs.ts";
 import { clusterBugs } from "./cluster-bugs.ts";
 import { ledgerBugs } from "./ledger-bugs.ts";
 import { lifecycleBugs } from "./lifecycle-bugs.ts";
+import { logBugs } from "./log-bugs.ts";
 import type { PlantedBug } from "./planted-bug.ts";
 
 const raft = "libs/store/raft/src";
@@ -509,6 +510,7 @@ const storeBugs: readonly PlantedBug[] = [
 export const plantedBugs: readonly PlantedBug[] = [
   ...storeBugs,
   ...archiveBugs,
+  ...logBugs,
   ...clusterBugs,
   ...ledgerBugs,
   ...lifecycleBugs,

@@ -32,14 +32,18 @@ export function unsettledArchives(run: ArchiveRun): string | undefined {
   }
   for (const member of core) {
     const left = valueLeftOver(run, member);
-    if (left !== undefined) return `${member.name} still has ${left} in its archive`;
+    if (left !== undefined) return `${member.name} still has ${left} in its files`;
   }
   return undefined;
 }
 
 /** An erased or expired value that one of the member's segments still has. */
-function valueLeftOver({ context, client, ledger }: ArchiveRun, { disk, node }: Member): string | undefined {
+function valueLeftOver(
+  { context, client, ledger }: ArchiveRun,
+  { disk, node, files: log }: Member,
+): string | undefined {
   const files = disk.paths().flatMap((path) => (path.includes("/archive/") ? [text(disk.peek(path))] : []));
+  const logged = log.list().map((name) => text(log.open(name)?.read(0, Infinity) ?? none));
   // A clock that was set back delays the expiry, and a hold may have been made without an answer.
   const hasHold = [...ledger.entries.values()].find(({ record }) =>
     text(record.events[0]?.key ?? none).includes("Holds"),
@@ -51,7 +55,9 @@ function valueLeftOver({ context, client, ledger }: ArchiveRun, { disk, node }: 
       const name = text(key);
       const isDue = name === erasedKey ? client.isErased : name.startsWith(secretPrefix) && record.revision <= expired;
       const value = isDue && prevKvBytes !== undefined ? text(mvccpb.KeyValue.decode(prevKvBytes).value) : undefined;
-      if (value !== undefined && files.some((file) => file.includes(value))) return `the old value ${value} of ${name}`;
+      const searched = name === erasedKey ? [...files, ...logged] : files;
+      if (value !== undefined && searched.some((file) => file.includes(value)))
+        return `the old value ${value} of ${name}`;
     }
   }
   return undefined;

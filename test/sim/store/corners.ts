@@ -133,5 +133,19 @@ export const rollbacks: Corner = {
   faultEveryMs: 1_000,
 };
 
+/** Power losses tear the files of data/log, while compactions have them rewritten. */
+export const tornFiles: Corner = { ...crashes, compactEveryMs: 200, snapshotCount: 100, faultEveryMs: 600 };
+/** Bits flip in the files of data/log, while clients and watchers read them. */
+export const damagedFiles: Corner = {
+  ...three,
+  damagesFiles: true,
+  bigShare: 0.5,
+  keys: 15,
+  snapshotCount: 10,
+  compactEveryMs: 0,
+  faults: ["log-rot"],
+  faultEveryMs: 600,
+};
+
 /** The presets that any seed may pick. */
 export const corners: readonly Corner[] = [elections, crashes, deposed, disorder, snapshots, torn, slowReaders, leases];

@@ -30,6 +30,7 @@ export function damage(kind: DamageKind, victim: Member, parts: DamageParts): bo
       else operator.replace(victim);
       return true;
     case "log-rot":
+      if (context.options.damagesFiles === true) return damageFiles(victim, parts);
       victim.kill();
       victim.suspect = corruptWal(victim, prng);
       again();
@@ -60,4 +61,18 @@ function corruptWal(victim: Member, prng: Prng): boolean {
     return true;
   }
   return false;
+}
+
+/** The member must end when it reads the damage. If it has not after a second, the operator replaces it all the same. */
+function damageFiles(victim: Member, { prng, context }: DamageParts): boolean {
+  const { files } = victim;
+  if (files.list().length === 0) return false;
+  for (const name of files.list()) files.damage(name, prng);
+  victim.hasDamagedFiles = true;
+  context.scheduler.schedule(1_000, 5, () => {
+    if (victim.files !== files || victim.lost) return;
+    victim.lost = true;
+    victim.kill();
+  });
+  return true;
 }

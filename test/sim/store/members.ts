@@ -73,6 +73,8 @@ export class Member {
   suspect = false;
   /** It was started without the data that it had. */
   forgot = false;
+  /** Bits of its data/log have flipped. */
+  hasDamagedFiles = false;
 
   constructor(parts: MemberParts, number: number) {
     const { options } = parts.context;
@@ -86,11 +88,14 @@ export class Member {
 
   /** Its data are all there, as far as anybody can tell. */
   get sound(): boolean {
-    return !this.lost && !this.suspect && !this.forgot;
+    return !this.lost && !this.suspect && !this.forgot && !this.hasDamagedFiles;
   }
 
   get disk(): MemoryDisk {
     return this.#disk;
+  }
+  get files(): MemoryStorage["files"] {
+    return this.#storage.files;
   }
   get logDirectory(): string {
     return `/${this.name}/wal`;
@@ -126,7 +131,8 @@ export class Member {
       host: this.name,
       number: this.number,
       wallOffsetMs: () => this.wallOffsetMs,
-      onUncaught: (_process, error) => context.violation(`${this.name}: uncaught ${describe(error)}`),
+      onUncaught: (_process, error) =>
+        this.#isOwnDamage(error) || context.violation(`${this.name}: uncaught ${describe(error)}`),
     });
     this.#process = process;
     process.wake("work", 1, () => this.#boot(process, prng));
@@ -150,7 +156,7 @@ export class Member {
       this.#moves = true;
     }
     this.#disk.crash(this.#prng);
-    this.#storage.crash();
+    if (this.#storage.crash(this.#prng.fork(`crash-${this.#lives}`)) > 0) this.#parts.context.count("files torn");
   }
 
   /** The data directory is empty, as on a new machine of that name. */
@@ -160,6 +166,7 @@ export class Member {
     this.#storage = new MemoryStorage();
     this.suspect = false;
     this.forgot = false;
+    this.hasDamagedFiles = false;
   }
 
   /** Restarts it with its old flags and an empty data directory. */
@@ -197,7 +204,8 @@ export class Member {
     const fatal = (error: unknown): void => this.#fatal(process, error);
     const scope = createScope(this.name, {
       clock: process.clock,
-      onFailure: (path, error) => process.alive && context.violation(`${path} failed: ${describe(error)}`),
+      onFailure: (path, error) =>
+        process.alive && !this.#isOwnDamage(error) && context.violation(`${path} failed: ${describe(error)}`),
     });
     const service = createStoreService(
       {
@@ -248,6 +256,11 @@ export class Member {
     );
   }
 
+  /** A real process exits before such an error is thrown. Here the rest of the turn still runs. */
+  #isOwnDamage(error: unknown): boolean {
+    return this.hasDamagedFiles && (error as { readonly code?: string }).code === "storage.damaged";
+  }
+
   /** The member has learned that it was removed. */
   #removed(process: SimProcess): void {
     if (process !== this.#process || !process.alive) return;
@@ -262,13 +275,14 @@ export class Member {
     if (process !== this.#process || !process.alive) return;
     const { context } = this.#parts;
     const code = (error as { readonly code?: string }).code ?? "";
-    const damaged = (this.suspect || this.forgot) && refusalsOfDamage.includes(code);
+    const damaged = ((this.suspect || this.forgot) && refusalsOfDamage.includes(code)) || this.#isOwnDamage(error);
     const excused = code === "disk.sync" || code === "disk.full" || this.lost || !this.belongs;
     if (!damaged && !excused && !(this.joins !== undefined && code === "store.cannot-join"))
       return context.violation(`${this.name} ended itself: ${describe(error)}`);
     context.story(`${this.name} ends itself: ${messageOf(error)}`);
     context.count(`ended itself: ${code}`);
     if (damaged) this.lost = true;
+    if (this.#isOwnDamage(error)) process.kill(); // it answers nobody any more
     // Deferred, so that the rest of this turn does not see a half-dead process.
     context.scheduler.schedule(0, 7, () => process === this.#process && this.kill());
     // Its supervisor starts it again.
@@ -318,7 +332,7 @@ function configOf(context: SimContext, { name, joins, peerUrl }: Member): StoreC
       ["--election-timeout", String(options.electionMs)],
       ["--snapshot-count", String(options.snapshotCount)],
       // Snapshots and state hashes must agree between the formats.
-      name.endsWith("3") ? ["--data-format", "2"] : [],
+      name.endsWith("3") ? ["--data-format", options.seed % 2 === 1 ? "2" : "3"] : [],
       ["--experimental-watch-progress-notify-interval", "1s"],
       ["--event-log-servers", "nats://bus:4222"],
       ["--initial-cluster-state", joins === undefined ? "new" : "existing"],

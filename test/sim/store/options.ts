@@ -80,6 +80,8 @@ export type SimOptions = {
   readonly holdsEntry?: boolean;
   /** Members return with an outdated store ID, as from a rollback to release 0.5. Only a corner sets it. */
   readonly rollsBack?: boolean;
+  /** `log-rot` hits the files of data/log in a running member, instead of its WAL. */
+  readonly damagesFiles?: boolean;
   /** The fraction of bus messages that are lost, duplicated or delayed. */
   readonly busChaos: number;
   /** A minority that stays broken in the liveness phase. */
@@ -142,6 +144,11 @@ export function archiveOf(seed: number): Pick<SimOptions, "archive"> {
 /** Which seeds take tiny steps. Like `archiveOf`, it draws no random number and spares the low seeds. */
 export function stepsOf(seed: number): Pick<SimOptions, "stepRows"> {
   return seed < 1_000 || seed % 4 !== 1 ? {} : { stepRows: seed % 8 === 1 ? 1 : 3 };
+}
+
+/** Which seeds damage the files of data/log. Like `archiveOf`, it draws no random number and spares the low seeds. */
+export function damageOf(seed: number): Pick<SimOptions, "damagesFiles"> {
+  return seed < 1_000 || seed % 3 !== 0 ? {} : { damagesFiles: true };
 }
 
 function subset<T>(prng: Prng, all: readonly T[]): T[] {

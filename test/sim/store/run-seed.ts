@@ -18,7 +18,7 @@ import { checkLateLeases, checkLeases, LeaseClient } from "./leases.ts";
 import { Ledger } from "./ledger.ts";
 import { Member } from "./members.ts";
 import { Operator } from "./operator.ts";
-import { archiveOf, generateOptions, type SimOptions, stepsOf } from "./options.ts";
+import { archiveOf, damageOf, generateOptions, type SimOptions, stepsOf } from "./options.ts";
 import { unsweptRows } from "./stored-rows.ts";
 import { WatchClient } from "./watchers.ts";
 
@@ -41,7 +41,7 @@ const livenessMs = 15_000;
 const eventsPerCheck = 200;
 
 export function runSeed(seed: number, how: RunOptions = {}): Promise<SeedResult> {
-  const generated = { ...generateOptions(seed), ...archiveOf(seed), ...stepsOf(seed) };
+  const generated = { ...generateOptions(seed), ...archiveOf(seed), ...stepsOf(seed), ...damageOf(seed) };
   const options = how.change?.(generated) ?? generated;
   const tell = how.tell ?? (() => undefined);
   return runWorld({
@@ -211,6 +211,8 @@ class StoreWorldUnderTest {
         return `${member.name} is at revision ${node.state.revision} of ${this.#ledger.head}`;
       if (node.state.stateHash !== base?.stateHash) return `${member.name} has another state hash`;
       if (node.state.lineage.id !== base.lineage.id) return `${member.name} has another store ID`;
+      if (member.hasDamagedFiles) return `${member.name} has damaged files`;
+      if (member.files.torn.length > 0) return `${member.name} keeps the torn file ${member.files.torn[0]}`;
       const unswept = unsweptRows(node);
       if (unswept !== undefined) return `${member.name} has compacted ${unswept}, and not freed the space`;
       if (node.state.leases.count > 0)

@@ -10,6 +10,7 @@ export class MemoryFiles implements StorageFiles {
   /** The files of the flush before the last one. Those that were removed since may not be unlinked yet. */
   #earlier: ReadonlyMap<string, Uint8Array> = new Map();
   #holds = 0;
+  readonly #torn = new WeakSet<Uint8Array>();
   readonly #onChange: (undo: () => void) => void;
 
   constructor(onChange: (undo: () => void) => void) {
@@ -18,6 +19,11 @@ export class MemoryFiles implements StorageFiles {
 
   get bytes(): number {
     return this.#files.values().reduce((sum, { length }) => sum + length, 0);
+  }
+
+  /** The files that a crash has torn, and nobody has removed. */
+  get torn(): readonly string[] {
+    return [...this.#files].flatMap(([name, bytes]) => (this.#torn.has(bytes) ? [name] : []));
   }
 
   list(): readonly string[] {
@@ -73,18 +79,19 @@ export class MemoryFiles implements StorageFiles {
     for (const [name, bytes] of this.#files) {
       if (left.has(name) || prng === undefined || prng.chance(0.2)) continue;
       const end = prng.below(bytes.length + 1);
-      left.set(name, prng.chance(0.5) ? bytes.slice(0, end) : bytes.slice().fill(0, end >> 1, end));
+      const torn = prng.chance(0.5) ? bytes.slice(0, end) : bytes.slice().fill(0, end >> 1, end);
+      this.#torn.add(torn);
+      left.set(name, torn);
       tornFiles++;
     }
     this.#files = left;
     return tornFiles;
   }
 
-  /** Damages a file for good, as a faulty disk does: it flips a bit, or cuts the file short. */
+  /** Flips a bit of a file for good, as a faulty disk does. */
   damage(name: string, prng: Prng): void {
     const bytes = must(this.#files.get(name), "a damaged file exists");
     const at = prng.below(Math.max(1, bytes.length));
-    if (prng.chance(0.9)) bytes[at] = (bytes[at] ?? 0) ^ (1 << prng.below(8));
-    else this.#files.set(name, bytes.slice(0, at));
+    bytes[at] = (bytes[at] ?? 0) ^ (1 << prng.below(8));
   }
 }

@@ -74,6 +74,13 @@ function stored({ storage }: Harness): string {
     .join("");
 }
 
+/** The files of the log, as text. */
+async function filesAfterReclaiming({ state, storage: { files } }: Harness): Promise<string> {
+  await state.flush();
+  for (let steps = 0; steps < 1_000 && state.logMaintenance.reclaim(); steps++);
+  return Buffer.concat(files.list().flatMap((name) => files.open(name)?.read(0, Infinity) ?? [])).toString("latin1");
+}
+
 function compact(harness: Harness, revision: number): void {
   harness.apply({ compaction: { revision } });
   for (let steps = 0; steps < 1_000 && harness.state.sweep(5); steps++);
@@ -133,6 +140,8 @@ test.each<DataFormat[]>([
   receiver.put("last");
   compact(receiver, receiver.state.revision);
   expect([...openTables(storage, currentGeneration(storage)).values.range(emptyBytes, undefined)]).toEqual([]);
+  receiver.state.logMaintenance.purge();
+  expect(await filesAfterReclaiming(receiver)).not.toContain("vvvv");
 });
 
 test("a large value is stored once, until the change that replaced it is compacted", async () => {
@@ -193,4 +202,70 @@ test("a conversion that is broken off changes nothing, and can be repeated", asy
   expect(again.dataFormat).toBe(4);
   await convert(again, 2);
   expect([again.dataFormat, again.stateHash, again.scanRevisions(2, 9).length]).toEqual([2, before, 4]);
+});
+
+test("format 4 stores each value once and in no row, also after a conversion", async () => {
+  const harness = await harnessOf(2);
+  for (const mark of ["<one>", "<two>"]) harness.put("key", mark);
+  await convert(harness.state, 4);
+  harness.put("key", "<three>");
+  harness.apply({ deleteRange: everything });
+  expect((await filesAfterReclaiming(harness)).match(/<[a-z]+>/g)?.sort()).toEqual(["<one>", "<three>", "<two>"]);
+  expect(stored(harness)).not.toMatch(/<[a-z]+>/);
+});
+
+test("an erasure in format 4 also removes swept values from the files, across a crash", async () => {
+  const harness = new Harness();
+  for (let i = 0; i < 4; i++) {
+    harness.put("secret", `leaked ${i}`);
+    harness.put(`other ${i}`, "o".repeat(5_000));
+    await harness.state.flush();
+  }
+  compact(harness, 6);
+  harness.apply({ deleteRange: { key: utf8("secret") } });
+  harness.put("marker");
+  const { revision } = harness.state;
+  for (const _ of harness.state.erase({ key: utf8("secret"), revision, replacement: utf8("{}") }));
+  expect(await filesAfterReclaiming(harness)).toContain("leaked 0");
+  harness.state.logMaintenance.purgeErased(revision);
+  await harness.state.flush();
+  harness.storage.crash();
+  harness.state = createStoreState({ storage: harness.storage });
+  expect(await filesAfterReclaiming(harness)).not.toContain("leaked");
+  expect(harness.range({ key: utf8("secret"), revision: 8 }).values).toEqual(["{}      "]);
+  compact(harness, revision);
+  expect(stored(harness)).not.toContain("{}");
+});
+
+test.each<DataFormat[]>([
+  [1, 4],
+  [3, 4],
+  [4, 3],
+])("a power loss after any write of a conversion from %d to %d leaves one whole state", async (from, to) => {
+  const formatsLeft = new Set<DataFormat>();
+  for (let writes = 1, isInterrupted = true; isInterrupted; writes++) {
+    const harness = await harnessOf(from);
+    const { storage } = harness;
+    const prng = createPrng("conversion");
+    for (let step = 0; step < 6; step++) change(harness, prng);
+    const before = visible(harness.state);
+    const write = storage.write.bind(storage);
+    let left = writes;
+    storage.write = (body) => {
+      const result = write(body);
+      if (--left === 0) storage.beginFlush()();
+      return result;
+    };
+    await storage.flush();
+    for (const _ of harness.state.convert(to));
+    isInterrupted = left < 0;
+    storage.crash(prng);
+    const state = createStoreState({ storage });
+    formatsLeft.add(state.dataFormat);
+    expect(visible(state)).toEqual(before);
+    expect(storage.files.list().length > 0).toBe(state.dataFormat === 4);
+    await convert(state, to);
+    expect(visible(state)).toEqual(before);
+  }
+  expect([...formatsLeft]).toEqual([from, to]);
 });

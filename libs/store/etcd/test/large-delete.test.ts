@@ -38,6 +38,7 @@ test("a revision of more than 4 GiB is loaded as it arrives, although its length
   new DataView(records.buffer).setUint32(0, 100, true);
 
   const { state } = new Harness();
+  for (const _ of state.convert(3)); // its size shows each value at once
   const loader = state.beginLoad();
   for (const byte of concatBytes([...chunks.slice(0, at), frameHead])) loader.push(Uint8Array.of(byte));
   for (let from = 0; from < records.length; from += 30_000) loader.push(records.subarray(from, from + 30_000));

@@ -43,7 +43,7 @@ class Twins {
     this.#prng = createPrng(`steps-${seed}`);
     this.#stepSize = { rows: this.#prng.pick([1, 2, 5, 40]), bytes: this.#prng.pick([20, 200, 5_000]) };
     this.#stepped = this.#open(this.#storage);
-    if (seed % 4 === 0) runAtOnce(this.#stepped.convert(2) as Generator<void, void>);
+    if (seed % 4 === 0 || seed === 1) runAtOnce(this.#stepped.convert(seed === 4 ? 2 : 3) as Generator<void, void>);
   }
 
   async run(): Promise<void> {
@@ -79,6 +79,7 @@ class Twins {
       reach("pause");
       if (prng.chance(0.2)) foresee();
       if (prng.chance(0.3)) this.#stepped.sweep(3);
+      this.#stepped.logMaintenance.reclaim();
       if (prng.chance(0.3)) this.#compare(this.#stepped);
       if (prng.chance(0.03)) this.#compareAfterDump();
       if (crashes < 2 && prng.chance(0.08)) {
@@ -93,7 +94,7 @@ class Twins {
     reach("crash");
     await this.#storage.flush();
     if (this.#isMarkedUnfinished()) reach("marked format");
-    this.#storage.crash();
+    this.#storage.crash(this.#prng.fork("crash"));
     this.#stepped = this.#open(this.#storage);
     this.#compare(this.#stepped);
     this.#compareLeaseKeys(this.#stepped);
@@ -157,11 +158,15 @@ class Twins {
     state.applyBatch([this.#whole.entry(last)]);
     state.applyBatch([this.#whole.entry({ compaction: { revision: state.revision } })]);
     while (state.sweep(7));
+    state.logMaintenance.purge();
+    while (state.logMaintenance.reclaim());
     await this.#storage.flush();
     const rows = (name: string) =>
       ["a", "b"].flatMap((generation) => [...this.#storage.table(`${generation}.${name}`).range(key(""), undefined)]);
     deepEqual(["values", "graves", "history", "lease-keys"].flatMap(rows), []);
-    deepEqual(rows("meta").length, 2);
+    // Format 4 also has its counters, and one file with the last record.
+    deepEqual(rows("meta").length, state.dataFormat === 4 ? 4 : 2);
+    deepEqual(this.#storage.files.bytes < 60, true);
     deepEqual(this.#isMarkedUnfinished(), false);
   }
 
