@@ -13,7 +13,7 @@ export const archiveBugs: readonly PlantedBug[] = [
     find: "!this.isSealing && (isOutOfSpace() || this.#isDiskLow()) ? Infinity : this.#pendingAfter",
     replace: "Infinity",
     // The sweep leaves the revisions of a segment that is being written, and one segment would hold all of a seed's.
-    setting: [{ file: `${library}/limits.ts`, find: "batchEventsMax = 8_192", replace: "batchEventsMax = 4" }],
+    setting: [{ file: `${member}/limits.ts`, find: "sealKeysMax = 24_576", replace: "sealKeysMax = 3" }],
     narrow: { ...crashes, archive: "whole" },
     seed: 7,
   },

@@ -44,10 +44,15 @@ export const mergeGrowthMin = 4;
 /** A store counts as busy if its newest segment has this many revisions, made at this rate. */
 export const busyStore = { revisionsMin: 1_000, perSecond: 100 } as const;
 /**
- * A segment that was sealed with this size, within this time, has values that neither compress nor resemble their
+ * A segment of this size, in all and for each revision, within this time, has values that neither compress nor resemble their
  * previous versions. A merge would save little, so it is left alone, unless more than `filesMax` fit the size limit.
  */
-export const incompressible = { bytesMin: 0.75 * batchBytesMax, spanMsMax: 60_000, filesMax: 1_024 } as const;
+export const incompressible = {
+  bytesMin: 0.75 * batchBytesMax,
+  revisionBytesMin: 512,
+  spanMsMax: 60_000,
+  filesMax: 1_024,
+} as const;
 /** Segments in one merge. One block of each is in memory. */
 export const mergedSegmentsMax = 16;
 

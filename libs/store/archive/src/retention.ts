@@ -2,7 +2,7 @@
 import type { SegmentSummary } from "./contract.ts";
 import type { Horizon } from "./file-names.ts";
 import { mergedSegmentsMax, segmentBytesMax, segmentSpanMsMax, smallSegmentBytes } from "./limits.ts";
-import { batchRevisionsMax, busyStore, incompressible, mergeGrowthMin } from "./limits.ts";
+import { busyStore, incompressible, mergeGrowthMin } from "./limits.ts";
 import { segmentsPerRetention, segmentsPerSizeLimit } from "./limits.ts";
 
 /** Infinity stands for no limit. */
@@ -39,6 +39,11 @@ export function segmentSpanMs({ retentionMs }: Retention): number {
   return Math.min(segmentSpanMsMax, retentionMs / segmentsPerRetention);
 }
 
+/** The size up to which segments are written and merged. */
+export function segmentSizeMax({ bytesMax }: Retention): number {
+  return Math.min(segmentBytesMax, bytesMax / segmentsPerSizeLimit);
+}
+
 /**
  * Adjacent segments to merge; empty if there are none. Of those that together fit one segment, the newest are merged
  * with an older one once that makes it `mergeGrowthMin` times as large, so a revision is rewritten a logarithmic number
@@ -55,7 +60,7 @@ export function nextMerge<S extends SizedSegment>(segments: readonly S[], retent
 }
 
 function groupsOf<S extends SizedSegment>(segments: readonly S[], retention: Retention): S[][] {
-  const bytesMax = Math.min(segmentBytesMax, retention.bytesMax / segmentsPerSizeLimit);
+  const bytesMax = segmentSizeMax(retention);
   const groups: S[][] = [];
   let groupBytes = 0;
   for (const segment of segments) {
@@ -82,7 +87,7 @@ function mayFollow(older: SegmentSummary, newer: SegmentSummary): boolean {
 function isIncompressible({ summary, bytes }: SizedSegment, { bytesMax }: Retention): boolean {
   return (
     bytes >= Math.max(incompressible.bytesMin, bytesMax / incompressible.filesMax) &&
-    summary.revisions <= batchRevisionsMax &&
+    bytes >= summary.revisions * incompressible.revisionBytesMin &&
     summary.lastTimeMs - summary.firstTimeMs <= incompressible.spanMsMax
   );
 }

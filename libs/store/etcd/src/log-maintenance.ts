@@ -65,18 +65,9 @@ export class LogMaintenance {
   }
 
   /** Checks the next file, after the last one the first. Throws AppError `storage.damaged`. */
-  scrub(): Steps {
-    return this.#untilReplaced((store) => store.reclaimer?.scrub());
-  }
-
-  /** Checks all files, so that no damage is copied to another member. Throws AppError `storage.damaged`. */
-  verify(): Steps {
-    return this.#untilReplaced((store) => store.reclaimer?.verify());
-  }
-
-  *#untilReplaced(begin: (store: MvccStore) => Steps | undefined): Steps {
+  *scrub(): Steps {
     const store = this.#state.store();
-    const steps = begin(store);
+    const steps = store.reclaimer?.scrub();
     while (store === this.#state.store() && steps?.next().done === false) yield;
   }
 }

@@ -216,9 +216,12 @@ export function referenceTo(kv: Uint8Array, id = 0): Uint8Array {
 
 /** The length of the key-value with its value. */
 export function wholeLengthOf(kv: Uint8Array): number {
-  if (kv.length - keySpan(kv, 0).end > referenceFieldsBytesMax) return kv.length;
-  const { start, length, end } = valueSpan(kv);
-  return start + length + kv.length - end;
+  if (kv.length - keyEnd(kv) > referenceFieldsBytesMax) return kv.length;
+  // A range asks this several times for each key, so it decodes only the length.
+  const tagAt = fieldOffset(kv, tagValue);
+  if (tagAt === kv.length || (kv[tagAt] !== tagLogged && kv[tagAt] !== tagReference)) return kv.length;
+  readVarint(kv, tagAt + 1, number);
+  return kv.length + number.value - (kv[tagAt] === tagLogged ? afterVarint(kv, number.next) - number.next : 0);
 }
 
 /** Continues a CRC-32C over the whole key-value that a reference and its value make. */
@@ -239,7 +242,18 @@ function numberField(kv: Uint8Array, tag: number): number {
 
 /** The offset at which a field is or would be. Only the key and varint fields may precede it. */
 function fieldOffset(kv: Uint8Array, tag: number): number {
-  let at = keySpan(kv, 0).end;
-  for (; at < kv.length && (kv[at] as number) < tag; at = number.next) readVarint(kv, at + 1, number);
+  let at = keyEnd(kv);
+  while (at < kv.length && (kv[at] as number) < tag) at = afterVarint(kv, at + 1);
   return at;
+}
+
+function keyEnd(kv: Uint8Array): number {
+  const length = kv[1] as number;
+  return kv[0] === tagKey && length < 0x80 ? 2 + length : keySpan(kv, 0).end;
+}
+
+function afterVarint(bytes: Uint8Array, start: number): number {
+  let at = start;
+  while ((bytes[at] as number) >= 0x80) at++;
+  return at + 1;
 }

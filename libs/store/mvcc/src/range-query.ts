@@ -100,7 +100,7 @@ function findInKeyOrder(view: PastView, query: RangeQuery, found: Found): Steps 
   let bytes = 0;
   const visit = (kv: Uint8Array): boolean => {
     if (filters && !passes(kv, query)) return true;
-    bytes += wholeLengthOf(kv);
+    if (query.maxBytes > 0) bytes += wholeLengthOf(kv);
     found.more = keys >= limit || (query.maxBytes > 0 && bytes > query.maxBytes && keys > 0);
     if (found.more) return false;
     keys++;

@@ -10,6 +10,9 @@ const matchBytesMin = 8;
 const hashedBytes = 32;
 const hashStride = 16;
 const tableCellsMax = 256 * 1024;
+/** The last probe is the end, where two versions of a JSON object tend to agree. The start is left out: ciphertexts share a prefix. */
+const probes = 8;
+const probeBytes = 2;
 
 /** The difference that turns `base` into `target`; undefined when over half of the target is new. */
 export function differenceOf(base: Uint8Array, target: Uint8Array): Uint8Array | undefined {
@@ -28,6 +31,22 @@ export function differenceOf(base: Uint8Array, target: Uint8Array): Uint8Array |
   }
   const difference = out.finish();
   return newBytesLeft < 0 ? undefined : difference;
+}
+
+/** Whether the two agree in any of a few places, counted from their start or from their end. It searches nothing. */
+export function mayResemble(base: Uint8Array, target: Uint8Array): boolean {
+  const toEnd = base.length - target.length;
+  for (let probe = 1; probe <= probes; probe++) {
+    const at = Math.floor(((target.length - probeBytes) * probe) / probes);
+    if (agreeAt(base, at, target, at) || agreeAt(base, at + toEnd, target, at)) return true;
+  }
+  return false;
+}
+
+function agreeAt(base: Uint8Array, baseAt: number, target: Uint8Array, at: number): boolean {
+  if (at < 0 || baseAt < 0 || baseAt + probeBytes > base.length) return false;
+  for (let i = 0; i < probeBytes; i++) if (base[baseAt + i] !== target[at + i]) return false;
+  return true;
 }
 
 /** Throws WireError when `difference` does not fit `base`. */

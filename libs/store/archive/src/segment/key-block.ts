@@ -5,7 +5,7 @@ import { compareBytes, emptyBytes, equalBytes, fnv32, must } from "@keelson/base
 import { ByteReader, ByteWriter, WireError } from "@keelson/wire";
 import { chainStoredBytes, chainValueBytes, chainVersionsMax, chainVersionsMin } from "../limits.ts";
 import { type Change, compareKeys, type Version, type VersionHead } from "./change.ts";
-import { applyDifference, differenceOf } from "./difference.ts";
+import { applyDifference, differenceOf, mayResemble } from "./difference.ts";
 
 /** A version whose value is the `slot`-th of its block. */
 export interface StoredVersion extends VersionHead {
@@ -43,6 +43,8 @@ export class KeyBlockBuilder {
   #last: Change | undefined;
   #createdMin = Number.MAX_SAFE_INTEGER;
   #chain = { versions: 0, valueBytes: 0, storedBytes: 0 };
+  /** The last search for a difference found none, as with ciphertext. */
+  #wasUnlike = false;
   rows = 0;
   /** The approximate size so far. */
   bytes = 0;
@@ -104,7 +106,7 @@ export class KeyBlockBuilder {
   }
 
   /** Numbers are written relative to `base`, so that those of an ordinary update are the same each time. */
-  #addVersion(version: Version, base: Version | undefined, stored = storedValueOf(version, base)): void {
+  #addVersion(version: Version, base: Version | undefined, stored = this.#storedValueOf(version, base)): void {
     const { createRevision, modRevision, value } = version;
     this.#heads.int64(createRevision - (base?.createRevision ?? modRevision));
     this.#heads.int64(version.version - (base?.version ?? 0));
@@ -118,11 +120,15 @@ export class KeyBlockBuilder {
     this.#chain.valueBytes += value.length;
     this.#chain.storedBytes += storedBytes;
   }
-}
 
-function storedValueOf({ value }: Version, base: Version | undefined): StoredValue {
-  const difference = base && differenceOf(base.value, value);
-  return { isDifference: difference !== undefined, bytes: difference ?? value };
+  #storedValueOf({ value }: Version, base: Version | undefined): StoredValue {
+    // A search that fails costs more than all else that is done for a change.
+    if (base === undefined || (this.#wasUnlike && !mayResemble(base.value, value)))
+      return { isDifference: false, bytes: value };
+    const difference = differenceOf(base.value, value);
+    this.#wasUnlike = difference === undefined;
+    return { isDifference: difference !== undefined, bytes: difference ?? value };
+  }
 }
 
 /** Throws WireError. */

@@ -101,7 +101,6 @@ test("a flipped bit anywhere in an open file is found, and never read as data", 
     stored[at] = byte ^ (1 << prng.below(8));
     expect(readAll).toThrow("is damaged");
     expect(() => runAtOnce(reclaimer.scrub())).toThrow("is damaged");
-    expect(() => runAtOnce(reclaimer.verify())).toThrow("is damaged");
     stored[at] = byte;
   }
 });

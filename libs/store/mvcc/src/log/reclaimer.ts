@@ -60,12 +60,6 @@ export class Reclaimer {
     if (this.#exists(file)) log.markForPurge(file);
   }
 
-  /** Checks all files. One that is rewritten meanwhile is checked by that. Throws AppError `storage.damaged`. */
-  *verify(): Steps {
-    const meter = new StepMeter(this.#stepSize);
-    for (const file of this.#log.files.slice()) yield* this.#visitLive(file, () => undefined, meter);
-  }
-
   *#rewrite(sources: readonly LogFile[]): Steps {
     const copy = new FileBuilder(sources.reduce((sum, { liveBytes }) => sum + liveBytes, 0));
     const copied = sources.map((source) => ({ source, slots: [] as number[], ids: [] as number[] }));

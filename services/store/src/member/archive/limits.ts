@@ -17,6 +17,17 @@ export const dropSpeedMax = 4;
 /** The longest time that an applied revision waits to be archived. */
 export const sealDelayMsMax = 5 * 60_000;
 
+/**
+ * Until then the store's own log is the archive of up to this many revisions. A segment has each key's previous value and
+ * is merged with its like, so one large segment costs much less to write than many small ones.
+ */
+export const sealRevisionsMax = 65_536;
+/** A new segment also ends at these: its keys, which are sorted in one step, and the bytes of its events in memory. */
+export const sealKeysMax = 24_576;
+export const sealHeldBytesMax = 8 * 1024 * 1024;
+/** Its values are at most this share of the free disk space, unless they fit a small batch. */
+export const sealFreeShareMax = 0.25;
+
 /** A merge rests this many times as long as it has worked, in pauses of this length. */
 export const mergeRest = { factor: 2, minMs: 10, maxMs: 50 } as const;
 

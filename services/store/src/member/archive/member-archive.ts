@@ -1,6 +1,6 @@
 // A member's archive: the directory of segments, the loop that seals new revisions, and the loop that maintains the
 // rest. Both run in the background, and nothing in the write path waits for them.
-import { Archive, batchRevisionsMax } from "@keelson/archive";
+import { Archive } from "@keelson/archive";
 import { AppError } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
 import type { Clock, Compression, Disk, FlushTime, Scope, Telemetry } from "@keelson/ports";
@@ -9,7 +9,7 @@ import { type DiskSpace, isNearlyFull } from "../disk-alarm.ts";
 import { CatchUp } from "./catch-up.ts";
 import { Eraser } from "./eraser.ts";
 import { Failures } from "./failures.ts";
-import { diskShareMax, tickMs } from "./limits.ts";
+import { diskShareMax, sealRevisionsMax, tickMs } from "./limits.ts";
 import type { ArchiveParts, ArchiveSettings } from "./parts.ts";
 import { RevisionTimes } from "./revision-times.ts";
 import { Sealer } from "./sealer.ts";
@@ -148,7 +148,7 @@ export class MemberArchive {
   applied(): void {
     const { revision, compactedRevision } = this.parts.state;
     this.#times.applied(revision);
-    const isDue = compactedRevision > this.#pendingAfter || revision - this.#pendingAfter >= batchRevisionsMax;
+    const isDue = compactedRevision > this.#pendingAfter || revision - this.#pendingAfter >= sealRevisionsMax;
     if (isDue && this.isSealing) void this.#seal();
   }
 

@@ -1,7 +1,7 @@
 // Writes applied revisions into new segments. A compaction makes revisions unreadable for the etcd API at once, but the
 // sweep leaves them in the database until they are archived, so no compaction and no crash loses any.
 import {
-  batchRevisionsMax,
+  batchBytesMax,
   type EncodeOptions,
   largeSegmentChunks,
   segmentChunks,
@@ -9,13 +9,14 @@ import {
   streamedSegmentChunks,
   type RevisionRange,
 } from "@keelson/archive";
+import { segmentSizeMax } from "@keelson/archive/internal";
 import { AppError, must } from "@keelson/base";
 import type { PinnedRevision } from "@keelson/etcd";
 import { type StoredRevision, versionOf } from "@keelson/mvcc";
 import type { FlushTime } from "@keelson/ports";
 import { diskMarginBytes } from "../disk-alarm.ts";
 import { eventOf } from "../revision-events.ts";
-import { sealCheckBytes, sealDelayMsMax, sealMarginShare } from "./limits.ts";
+import { sealCheckBytes, sealDelayMsMax, sealFreeShareMax, sealMarginShare, sealRevisionsMax } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 import type { RevisionTimes } from "./revision-times.ts";
 import { UnsealedBatch } from "./unsealed-batch.ts";
@@ -51,7 +52,7 @@ export class Sealer {
     }
     this.#waitingSinceMs ??= clock.monoMs();
     const isLate = clock.monoMs() - this.#waitingSinceMs >= this.#delayMs;
-    const isLarge = pending.last - pending.after >= batchRevisionsMax;
+    const isLarge = pending.last - pending.after >= sealRevisionsMax;
     if (!isLate && !isLarge && pending.after >= state.compactedRevision) return false;
     await this.#seal(pending, flushTime);
     if ((this.pending?.after ?? Infinity) >= pending.last) this.#waitingSinceMs = undefined;
@@ -68,7 +69,7 @@ export class Sealer {
       await this.#makeDurable(last, flushTime);
       return void (await archive.add(segmentChunks([], { clusterId, after: pending.after, last, compression })));
     }
-    const last = first.isLarge ? firstMade : Math.min(pending.last, firstMade - 1 + batchRevisionsMax);
+    const last = first.isLarge ? firstMade : Math.min(pending.last, firstMade - 1 + sealRevisionsMax);
     const label = { clusterId, after: pending.after, last, compression };
     const pinned = state.pinRetained(firstMade);
     try {
@@ -100,7 +101,9 @@ export class Sealer {
 
   #batchChunks(first: number, label: EncodeOptions): Iterator<Uint8Array> {
     const open = (revision: number): StoredRevision | undefined => this.#parts.state.openRevision(revision);
-    const source = { open, times: this.#times, earliestMs: this.#lastTimeMs(label.after) };
+    const roomBytes = sealFreeShareMax * (this.#parts.diskSpace()?.freeBytes ?? Infinity);
+    const bytesMax = Math.max(batchBytesMax, Math.min(segmentSizeMax(this.#parts.settings), roomBytes));
+    const source = { open, bytesMax, times: this.#times, earliestMs: this.#lastTimeMs(label.after) };
     return streamedSegmentChunks(new UnsealedBatch({ after: first - 1, last: label.last }, source), label);
   }
 

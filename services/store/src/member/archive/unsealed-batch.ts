@@ -1,17 +1,11 @@
-// The revisions of one new segment, read from the database as the segment's writer asks for them. Only their records and
-// keys are held; values are decoded one event at a time.
-import {
-  batchBytesMax,
-  batchEventsMax,
-  type LogRow,
-  type PlacedEvent,
-  type RevisionRange,
-  type StreamedRevisions,
-} from "@keelson/archive";
+// The revisions of one new segment, read from the database as the segment's writer asks for them. Their stored key-values
+// are held, packed and chained by key. In data format 4 those have no values, and each value is read once.
+import { type LogRow, type PlacedEvent, type RevisionRange, type StreamedRevisions } from "@keelson/archive";
 import { byteString, must } from "@keelson/base";
-import { type StoredRevision, versionOf, wholeBytesOf } from "@keelson/mvcc";
-import { eventOf } from "../revision-events.ts";
-import { stepRevisionsMax } from "./limits.ts";
+import { type LoggedEvent, type StoredRevision, versionOf, wholeLengthOf } from "@keelson/mvcc";
+import { GrowingBytes } from "@keelson/mvcc/internal";
+import { mvccpb } from "@keelson/wire";
+import { sealHeldBytesMax, sealKeysMax, sealRevisionsMax, stepRevisionsMax } from "./limits.ts";
 import type { RevisionTimes } from "./revision-times.ts";
 
 export interface BatchSource {
@@ -20,15 +14,27 @@ export interface BatchSource {
   readonly times: RevisionTimes;
   /** No revision gets an earlier time. */
   readonly earliestMs: number;
+  /** The batch ends with the revision that brings its values to this size. */
+  readonly bytesMax: number;
 }
 
-type Place = { readonly key: string; readonly stored: StoredRevision; readonly sub: number };
+/** In place of an event's position: its revision has no other event; it is no event, but the version before a key's first. */
+const alone = -1;
+const replaced = -2;
 
 /** It has the first revision of its range, which must not be large, and ends before a large one, a gap or a limit. */
 export class UnsealedBatch implements StreamedRevisions {
   readonly #source: BatchSource;
   readonly #last: number;
-  readonly #places: Place[] = [];
+  /** Key-value n lies from `starts[n]` to `starts[n + 1]`. Objects for them would outlive the young generation. */
+  readonly #packed = new GrowingBytes();
+  readonly #starts = [0];
+  readonly #positions: number[] = [];
+  /** For each key-value, the one before it of the same key; -1 for the first. */
+  readonly #earlier: number[] = [];
+  readonly #lastByKey = new Map<string, number>();
+  /** Any of the revisions resolves the references of all. */
+  #resolver: StoredRevision | undefined;
   #next: number;
   #bytes = 0;
 
@@ -49,10 +55,20 @@ export class UnsealedBatch implements StreamedRevisions {
   }
 
   *eventsByKey(): Generator<PlacedEvent, void> {
-    for (const { stored, sub } of this.#places.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)))) {
-      const [logged] = stored.events(sub);
-      const event = eventOf(stored.decode(must(logged, "the revision has the event")));
-      yield { event, revision: stored.revision, sub, isAlone: stored.eventCount === 1 };
+    for (const key of [...this.#lastByKey.keys()].sort()) {
+      const chain: number[] = [];
+      for (let at = this.#lastByKey.get(key) ?? -1; at >= 0; at = this.#earlier[at] as number) chain.push(at);
+      let prevKv: mvccpb.KeyValue | undefined;
+      for (const at of chain.reverse()) {
+        const stored = this.#packed.view(this.#starts[at], this.#starts[at + 1]);
+        const kv = mvccpb.KeyValue.decode(must(this.#resolver, "the rows were read").whole(stored));
+        const position = this.#positions[at] as number;
+        const isDeletion = kv.version === 0;
+        const event = { type: isDeletion ? mvccpb.EventType.DELETE : mvccpb.EventType.PUT, kv, prevKv };
+        if (position !== replaced)
+          yield { event, revision: kv.modRevision, sub: Math.max(position, 0), isAlone: position === alone };
+        prevKv = isDeletion ? undefined : kv;
+      }
     }
   }
 
@@ -61,11 +77,11 @@ export class UnsealedBatch implements StreamedRevisions {
     for (; rows.length < stepRevisionsMax && this.#next <= this.#last && !this.#isFull; this.#next++) {
       const stored = this.#source.open(this.#next);
       if (stored === undefined || stored.isLarge) break;
+      this.#resolver ??= stored;
       const keys: LogRow["keys"][number][] = [];
       for (const event of stored.events()) {
         keys.push({ key: event.key, version: versionOf(event.kv) });
-        this.#places.push({ key: byteString(event.key), stored, sub: event.sub });
-        this.#bytes += wholeBytesOf(event);
+        this.#addEvent(event, stored.eventCount === 1 ? alone : event.sub);
       }
       const { cause } = stored.readTrailer();
       this.#bytes += cause.length;
@@ -74,7 +90,24 @@ export class UnsealedBatch implements StreamedRevisions {
     return rows;
   }
 
+  #addEvent({ key, kv, previous }: LoggedEvent, position: number): void {
+    const name = byteString(key);
+    const earlier = this.#lastByKey.get(name) ?? (previous === undefined ? -1 : this.#hold(previous, replaced, -1));
+    this.#lastByKey.set(name, this.#hold(kv, position, earlier));
+  }
+
+  /** Returns the key-value's number. */
+  #hold(kv: Uint8Array, position: number, earlier: number): number {
+    this.#bytes += wholeLengthOf(kv);
+    this.#packed.append(kv);
+    this.#starts.push(this.#packed.length);
+    this.#positions.push(position);
+    return this.#earlier.push(earlier) - 1;
+  }
+
   get #isFull(): boolean {
-    return this.#places.length >= batchEventsMax || this.#bytes >= batchBytesMax;
+    const isMemoryFull =
+      this.#packed.length >= sealHeldBytesMax || this.#earlier.length >= sealRevisionsMax + sealKeysMax;
+    return isMemoryFull || this.#lastByKey.size >= sealKeysMax || this.#bytes >= this.#source.bytesMax;
   }
 }

@@ -1,0 +1,2 @@
+// Names that only Keelson's own packages use. No release promises them.
+export { segmentSizeMax } from "./retention.ts";
