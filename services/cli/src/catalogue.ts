@@ -49,6 +49,8 @@ import { restoreCommand } from "./commands/restore.ts";
 import { downCommand, processCommands, statusCommand } from "./commands/running.ts";
 import { snapshotRestoreCommand, snapshotStatusCommand } from "./commands/snapshot.ts";
 import { storeBackupCommand } from "./commands/store-backup.ts";
+import { storeImportCommand } from "./commands/store-import.ts";
+import { storeImportStatusCommand, storeImportSwitchCommand } from "./commands/store-import-switch.ts";
 import { testClusterCommands } from "./commands/test-cluster.ts";
 import { etcdctlCommand, kubectlCommand } from "./commands/tools.ts";
 import { storeUpCommand, upCommand } from "./commands/up.ts";
@@ -117,6 +119,9 @@ export const commands: readonly Command[] = [
   chaosOperatorCommand,
   chaosCommand,
   storeBackupCommand,
+  storeImportStatusCommand,
+  storeImportSwitchCommand,
+  storeImportCommand,
   snapshotStatusCommand,
   snapshotRestoreCommand,
   memberReplaceCommand,

@@ -1,3 +1,4 @@
 // Names that only Keelson's own packages use. No release promises them.
 export { DuplicateFilter } from "./sessions/duplicate-filter.ts";
 export { rebuildResponse } from "./sessions/txn-outcome.ts";
+export { type ImportEnd, readDatabaseSettings, StateImport } from "./database/state-import.ts";

@@ -163,7 +163,7 @@ async function restoreHistory(disk: Disk, options: RestoreOptions, resumesAt: nu
 }
 
 /** Writes a WAL that starts after the backup, so a member that joins later gets a snapshot, not an incomplete log. */
-async function writeFirstLog(world: RestoreWorld, { dataDir, identity }: RestoreOptions): Promise<void> {
+export async function writeFirstLog(world: RestoreWorld, { dataDir, identity }: RestoreOptions): Promise<void> {
   const failed = Promise.withResolvers<never>();
   const { wal } = await openWal({
     ...world,

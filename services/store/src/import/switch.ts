@@ -1,0 +1,156 @@
+// The switch: a two-phase commit over all members of the new cluster, which any one of them coordinates.
+//   1. It reads etcd's revision. Every member stops there and completes its comparison.
+//   2. It reads the leases, users and roles, and checks that etcd has not changed meanwhile. If it has, or anything has
+//      failed, the members follow etcd again, and nothing is lost.
+//   3. Every member completes its data directory. Then it checks etcd once more, since it cannot lock writers out.
+import { AppError, messageOf, toHex } from "@keelson/base";
+import type { ImportEnd } from "@keelson/etcd/internal";
+import type { Entropy, Scope } from "@keelson/ports";
+import type { ImportingMember } from "./importing-member.ts";
+import { catchUpMs, quietMs, switchAttemptsMax } from "./limits.ts";
+import type { Participant, SwitchResult } from "./protocol.ts";
+import { type ImportSource, quoteKey, type SourceRevision } from "./source.ts";
+
+export type Coordinator = {
+  readonly scope: Scope;
+  readonly entropy: Entropy;
+  readonly source: ImportSource;
+  readonly own: ImportingMember;
+  /** All members by name, including `own`. */
+  readonly members: ReadonlyMap<string, Participant>;
+};
+
+/** Throws an AppError. After `import.late-write` and `import.uncertain` members have switched, and after any other none has. */
+export async function coordinateSwitch(coordinator: Coordinator): Promise<SwitchResult> {
+  const members = [...coordinator.members.values()];
+  await requireReady(coordinator);
+  for (let attempts = 0; attempts < switchAttemptsMax; attempts++) {
+    const attempt = toHex(coordinator.entropy.bytes(8));
+    let end: ImportEnd | undefined;
+    try {
+      end = await prepareAll(coordinator, attempt);
+    } finally {
+      // A member that misses this call goes on after its timeout.
+      if (end === undefined) await Promise.allSettled(members.map((member) => member.abort({ attempt })));
+    }
+    if (end === undefined) continue;
+    await commitAll(coordinator, { attempt, end });
+    await requireNoLateWrite(coordinator, end);
+    return {
+      revision: end.revision,
+      keys: coordinator.own.state.keyCount,
+      leases: end.leases.length,
+      users: end.auth.users.length,
+      roles: end.auth.roles.length,
+      members: members.length,
+    };
+  }
+  throw stillWritten(`a lease ended during each of ${switchAttemptsMax} attempts`);
+}
+
+async function requireReady({ own, members }: Coordinator): Promise<void> {
+  const expected = await own.status();
+  const check = async ([name, member]: readonly [string, Participant]): Promise<void> => {
+    const status = await member.status({});
+    const notReady = (problem: string): AppError =>
+      new AppError("import.not-ready", `the import of ${name} ${problem}`);
+    if (status.release !== expected.release) throw notReady(`is of release ${status.release}, not ${expected.release}`);
+    if (status.clusterId !== expected.clusterId || status.name !== name)
+      throw notReady("has another --initial-cluster or --initial-cluster-token");
+    if (status.phase !== "ready") throw notReady(`is ${status.phase}, not ready`);
+    if (status.sourceId !== expected.sourceId) throw notReady("reads another etcd cluster");
+  };
+  await Promise.all([...members].map(check));
+}
+
+/** Returns undefined if only the ends of leases have changed etcd meanwhile. Nobody can stop those. */
+async function prepareAll(coordinator: Coordinator, attempt: string): Promise<ImportEnd | undefined> {
+  const { scope, source, own, members } = coordinator;
+  const auth = await own.snapshots.currentAuth();
+  const revision = await source.revision();
+  const quiet = scope.sleep(quietMs);
+  const preparing = [...members.values()].map((member) => member.prepare({ attempt, revision }));
+  await Promise.allSettled(preparing); // an abort must not overtake one of them
+  const prepared = await Promise.all(preparing);
+  // A member of etcd lists leases without asking its leader, so its list may lack one that a key has.
+  const leases = await source.leases([...(await source.leaseIds()), ...own.state.leaseIds]);
+  const negative = leases.find(({ id }) => id < 0n);
+  if (negative !== undefined)
+    throw new AppError("import.not-ready", `the lease ID ${negative.id} is not positive: revoke that lease`);
+  const resources = [...new Set(prepared.flatMap((result) => result?.resources ?? []))];
+  const end = { revision, lastEvents: own.lastEvents, leases, auth, resources };
+  await quiet;
+  const since = await changesSince(coordinator, end);
+  if (since.write !== undefined) throw stillWritten(since.write);
+  return since.revision === revision && !prepared.includes(null) ? end : undefined;
+}
+
+async function commitAll({ members }: Coordinator, request: Parameters<Participant["commit"]>[0]): Promise<void> {
+  const problems: string[] = [];
+  await Promise.all(
+    [...members].map(([name, member]) =>
+      member.commit(request).catch((error: unknown) => problems.push(`${name}: ${messageOf(error)}`)),
+    ),
+  );
+  if (problems.length === 0) return;
+  const outcome = `${members.size - problems.length} of ${members.size} members have confirmed the switch`;
+  throw new AppError("import.uncertain", `${outcome} (${problems.join("; ")}). ${startOver}`);
+}
+
+async function requireNoLateWrite(coordinator: Coordinator, end: ImportEnd): Promise<void> {
+  const switched = `the members switched at revision ${end.revision}`;
+  const { write } = await changesSince(coordinator, end).catch((cause: unknown) => {
+    const problem = `${switched}, but it is unknown whether etcd took a later write: ${messageOf(cause)}`;
+    throw new AppError("import.uncertain", problem, { cause });
+  });
+  if (write !== undefined)
+    throw new AppError("import.late-write", `${switched}, and lack a later write to etcd: ${write}. ${startOver}`);
+}
+
+/** Returns etcd's revision, and describes a write that `end` lacks. The end of a lease does not count as one. */
+async function changesSince(
+  coordinator: Coordinator,
+  end: ImportEnd,
+): Promise<{ readonly revision: number; readonly write: string | undefined }> {
+  const { source, own } = coordinator;
+  const known = new Set(end.leases.map(({ id }) => id));
+  const [ids, hasAuthChanged] = await Promise.all([source.leaseIds(), own.snapshots.hasAuthChanged(end.auth)]);
+  const [granted] = await source.leases(ids.filter((id) => !known.has(id)));
+  const revision = await source.revision();
+  const write = revision === end.revision ? undefined : await findWrite(coordinator, { after: end.revision, revision });
+  if (write !== undefined) return { revision, write };
+  if (granted !== undefined) return { revision, write: `the lease ${granted.id.toString(16)} was granted` };
+  return { revision, write: hasAuthChanged === true ? "users or roles have changed" : undefined };
+}
+
+/** Describes the first revision up to `revision` that is not the end of a lease. */
+async function findWrite(
+  { scope: parent, source }: Coordinator,
+  { after, revision }: { readonly after: number; readonly revision: number },
+): Promise<string | undefined> {
+  const scope = parent.child("find-write");
+  let found: string | undefined = `its revision went from ${after} to ${revision}`;
+  const following = source.follow(scope, after + 1, async (change) => {
+    const [key] = change.events.flatMap(({ kv }) => kv?.key ?? []);
+    if (key !== undefined && !(await isEndOfLease(source, change)))
+      found = `revision ${change.revision} changed ${quoteKey(key)}`;
+    else if (change.revision < revision) return;
+    else found = undefined;
+    await scope.stop();
+  });
+  await Promise.race([following, scope.sleep(catchUpMs)]).finally(() => scope.stop());
+  return found;
+}
+
+async function isEndOfLease(source: ImportSource, { events }: SourceRevision): Promise<boolean> {
+  const lease = events[0]?.prevKv?.lease ?? 0n;
+  const deletesItsKeys = lease !== 0n && events.every(({ kv, prevKv }) => kv?.version === 0 && prevKv?.lease === lease);
+  return deletesItsKeys && (await source.leases([lease])).length === 0;
+}
+
+const startOver = "Keep the clients on etcd, stop the new members, remove their data directories, and import again";
+
+function stillWritten(write: string): AppError {
+  const remedy = "Nothing was switched, and the imports go on. Stop all writers, and switch again";
+  return new AppError("import.written", `etcd was written during the switch: ${write}. ${remedy}`);
+}

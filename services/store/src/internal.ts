@@ -1,0 +1,4 @@
+// Names that only Keelson's own packages use. No release promises them.
+export { importClient, type ImportService, type ImportStatus } from "./import/protocol.ts";
+export { type ImportOptions, runImport } from "./import/run-import.ts";
+export { parseUrls } from "./urls.ts";
