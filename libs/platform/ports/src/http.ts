@@ -129,6 +129,10 @@ export type OriginOptions = {
   readonly proxy?: ProxyChoice | undefined;
   /** The server was written for Go's HTTP client, as a webhook is: redirects are followed, and gzip is decoded. */
   readonly isThirdParty?: boolean;
+  /** Follows redirects, but none that would change the method or the query of a write. */
+  readonly followsRedirects?: boolean;
+  /** Asks for gzip, and decodes it. */
+  readonly acceptsGzip?: boolean;
 };
 
 export interface HttpClient {

@@ -42,4 +42,6 @@ export interface Terminal {
   run(command: string, args: readonly string[], options: TerminalOptions): string;
   /** Like `run`, for a caller that has other work to do while the program waits for a login. */
   start?(command: string, args: readonly string[], options: TerminalOptions): Promise<string>;
+  /** Shows a warning, once in the life of the process. */
+  warn?(text: string): void;
 }

@@ -19,7 +19,15 @@ export function clusterSource(loadConfig: () => ClientConfig, selection: FeedSel
     // Each connection tries another server first, since one that is cut off from the store still accepts requests.
     const first = connections++ % config.servers.length;
     const servers = [...config.servers.slice(first), ...config.servers.slice(0, first)];
-    return new ApiTransport({ ...config, servers }, options);
+    const turned = {
+      ...config,
+      servers,
+      // It changes when it is renewed after a rejection.
+      get token() {
+        return config.token;
+      },
+    };
+    return new ApiTransport(turned, options);
   };
   return apiSource(connect, selection, clock);
 }

@@ -2,13 +2,14 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
-import { createNodeClock, createNodeTerminal, readTextFile } from "@keelson/adapters/node";
+import { createNodeClock, readTextFile } from "@keelson/adapters/node";
 import { parseExactJson } from "@keelson/api";
 import { type ClientConfig, currentContextOf, loadUserKubeconfig } from "@keelson/control";
 import type { FeedEvent, FeedObject, FeedSelection } from "@keelson/history/feed-events";
 import { followLines } from "@keelson/history/internal";
 import { createScope } from "@keelson/process";
 import { clusterSource } from "./cluster-source.ts";
+import { kubeconfigOptions } from "./kubeconfig-options.ts";
 import { loadPodConfig } from "./pod-config.ts";
 
 export type * from "@keelson/history/feed-events";
@@ -58,6 +59,5 @@ function configLoader({ kubeconfig, context }: FollowOptions): () => ClientConfi
   // As in kubectl, missing files are skipped. If all are missing, reading the first one names the cause.
   const paths = kubeconfig !== undefined ? [kubeconfig] : present.length > 0 ? present : listed;
   const pinned = context ?? currentContextOf(paths, readTextFile);
-  return () =>
-    loadUserKubeconfig(paths, { readFile: readTextFile, terminal: createNodeTerminal(env), context: pinned });
+  return () => loadUserKubeconfig(paths, kubeconfigOptions(pinned, env));
 }

@@ -83,18 +83,15 @@ export class Connection extends HistoryClient {
 /** A cluster whose history is in a recording. */
 class RecordedCluster extends ApiTransport {
   readonly router: RecordingRouter;
+  readonly #commandHeaders: HttpHeaders;
 
   constructor(config: ClientConfig, options: TransportOptions, recording: ApiTransport) {
     super(config, options);
+    this.#commandHeaders = options.headers;
     this.router = new RecordingRouter(recording, (request) => super.request(request));
   }
 
   override request(request: HttpClientRequest): Promise<HttpClientResponse> {
     return this.router.request({ ...request, headers: { ...this.#commandHeaders, ...request.headers } });
-  }
-
-  get #commandHeaders(): HttpHeaders {
-    const { authorization: _, ...rest } = this.headers;
-    return rest;
   }
 }

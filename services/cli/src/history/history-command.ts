@@ -7,7 +7,7 @@ import { withLongFlags, withWholeTimes } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { Connection } from "./connection.ts";
 import { requireKnown } from "./known-names.ts";
-import { loadKubeconfig } from "./kubeconfig.ts";
+import { followUserKubeconfig } from "./kubeconfig.ts";
 import { Output, printable } from "./output.ts";
 
 export const clusterFlags = {
@@ -157,7 +157,7 @@ export async function connect(values: ClusterChoice, name: string, command: Comm
     return connectToLiveRecording(choice, { command: `keelson ${name}`, usesCluster, context: command });
   }
   if (location === undefined)
-    return new Connection(loadKubeconfig({ dataDir, kubeconfig, context }, env), {
+    return new Connection(await followUserKubeconfig({ dataDir, kubeconfig, context }, env), {
       command: `keelson ${name}`,
       as,
       onIndexing: (message) => command.err(`${printable(message)}\n`),

@@ -1,4 +1,5 @@
 // Proves that the history commands read kubeconfigs as kubectl does.
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -65,7 +66,7 @@ test("a renewal runs the plug-in while the process goes on", async () => {
 contexts: [{name: c, context: {cluster: c, user: u}}]
 clusters: [{name: c, cluster: {server: "https://one:6443"}}]
 users: [{name: u, user: {exec: {command: ${once}}}}]`;
-  const config = followUserKubeconfig(
+  const config = await followUserKubeconfig(
     { dataDir: undefined, kubeconfig: file("third", text), context: undefined },
     process.env,
   );
@@ -74,4 +75,21 @@ users: [{name: u, user: {exec: {command: ${once}}}}]`;
   file("once.go", "");
   expect(await renewed).toBe(true);
   expect(config.token).not.toBe(firstToken);
+});
+
+test.skipIf(process.getuid?.() !== 0)("a pod without a kubeconfig uses its ServiceAccount", { timeout: 60_000 }, () => {
+  const script = `import { contextOf, loadKubeconfig } from ${JSON.stringify(join(import.meta.dirname, "kubeconfig.ts"))};
+    process.stdout.write(JSON.stringify(loadKubeconfig({ context: contextOf({}, process.env) }, process.env)));`;
+  const inPod = `mount -t tmpfs tmpfs /var/run; account=/var/run/secrets/kubernetes.io/serviceaccount; mkdir -p $account
+    for name in token namespace ca.crt; do echo "my $name" > $account/$name; done; exec "$0" -e "$1"`;
+  const env = { PATH: process.env["PATH"], HOME: folder, KUBERNETES_SERVICE_HOST: "::1" };
+  const printed = execFileSync("unshare", ["--mount", "sh", "-ec", inPod, process.execPath, script], {
+    env,
+    cwd: folder,
+  });
+  expect(JSON.parse(String(printed))).toMatchObject({
+    servers: ["https://[::1]:443"],
+    token: "my token",
+    namespace: "my namespace",
+  });
 });

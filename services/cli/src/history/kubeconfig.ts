@@ -1,8 +1,9 @@
-// Finds the user's kubeconfig files: those that the flags name, those of $KUBECONFIG, or the default one.
+// Finds the user's kubeconfig files: those that the flags name, those of $KUBECONFIG, or the default one. Without
+// any, a command in a pod uses its ServiceAccount, as kubectl does.
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
-import { createNodeClock, createNodeTerminal, readTextFile } from "@keelson/adapters/node";
+import { createNodeClock, readTextFile } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import {
   type ClientConfig,
@@ -13,6 +14,8 @@ import {
   RenewingConfig,
 } from "@keelson/control";
 import { layoutOf } from "@keelson/supervisor";
+import { kubeconfigOptions } from "../feed/kubeconfig-options.ts";
+import { hasServiceAccount, loadPodConfig } from "../feed/pod-config.ts";
 import { checkUsualKubeconfig, localContext, usualKubeconfig } from "../found-kubeconfig.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -24,27 +27,55 @@ export type KubeconfigChoice = {
 };
 
 export function loadKubeconfig(choice: KubeconfigChoice, env: Env): ClientConfig {
-  return loadUserKubeconfig(pathsOf(choice, env), loadOptions(choice, env));
+  return podConfigOf(choice, env) ?? loadUserKubeconfig(pathsOf(choice, env), kubeconfigOptions(choice.context, env));
 }
 
-function loadOptions({ context }: KubeconfigChoice, env: Env): Parameters<typeof loadUserKubeconfig>[1] {
-  return { readFile: readTextFile, terminal: createNodeTerminal(env), context };
+/** The loads that are under way, so that concurrent calls of `keelson mcp` ask for one login. */
+const loading = new Map<string, Promise<ClientConfig>>();
+
+/** Like `loadKubeconfig`, but the process goes on while a credential plug-in runs. */
+async function reloadKubeconfig(choice: KubeconfigChoice, env: Env): Promise<ClientConfig> {
+  const inPod = podConfigOf(choice, env);
+  if (inPod !== undefined) return inPod;
+  const paths = pathsOf(choice, env);
+  const key = JSON.stringify([paths, choice.context]);
+  const load =
+    loading.get(key) ??
+    reloadUserKubeconfig(paths, kubeconfigOptions(choice.context, env)).finally(() => loading.delete(key));
+  loading.set(key, load);
+  return load;
 }
 
-/** For a command that outlasts its credentials. It stays with its context when the current one changes. */
-export function followUserKubeconfig(
+/**
+ * Returns a configuration that renews its credentials, and stays with its context when the current one changes. It never
+ * blocks the process.
+ */
+export async function followUserKubeconfig(
   choice: KubeconfigChoice,
   env: Env,
   onFailure?: (message: string) => void,
-): ClientConfig {
+): Promise<ClientConfig> {
   const pinned = { ...choice, context: contextOf(choice, env) };
-  const reload = async (): Promise<ClientConfig> =>
-    reloadUserKubeconfig(pathsOf(pinned, env), loadOptions(pinned, env));
-  return new RenewingConfig(() => loadKubeconfig(pinned, env), { clock: createNodeClock(), reload, onFailure });
+  const reload = (): Promise<ClientConfig> => reloadKubeconfig(pinned, env);
+  // A plug-in does not keep the process running, and nothing else may do so yet.
+  const keepAlive = setInterval(() => undefined, 60_000);
+  const first = await reload().finally(() => clearInterval(keepAlive));
+  return new RenewingConfig(() => first, { clock: createNodeClock(), reload, onFailure });
 }
 
 export function contextOf(choice: KubeconfigChoice, env: Env): string | undefined {
+  if (podConfigOf(choice, env) !== undefined) return undefined;
   return choice.context ?? currentContextOf(pathsOf(choice, env), readTextFile);
+}
+
+function podConfigOf({ dataDir, kubeconfig, context }: KubeconfigChoice, env: Env): ClientConfig | undefined {
+  const isChosen = (dataDir ?? kubeconfig ?? context) !== undefined;
+  if (isChosen || existsSync(usualKubeconfig()) || existsSync(homeKubeconfig(env))) return undefined;
+  return hasServiceAccount(env) ? loadPodConfig(env) : undefined;
+}
+
+function homeKubeconfig(env: Env): string {
+  return join(env["HOME"] ?? homedir(), ".kube/config");
 }
 
 /** The files that the choice leads to, in kubectl's order. Throws AppError `cli.usage`. */
@@ -52,7 +83,7 @@ export function pathsOf({ dataDir, kubeconfig, context }: KubeconfigChoice, env:
   if (dataDir !== undefined) return [layoutOf(resolve(dataDir)).adminKubeconfig];
   if (kubeconfig !== undefined) return [kubeconfig];
   const listed = (env["KUBECONFIG"] ?? "").split(delimiter).filter((path) => path !== "");
-  const home = join(env["HOME"] ?? homedir(), ".kube/config");
+  const home = homeKubeconfig(env);
   // `--context prod` means the user's own cluster, whatever lies in the current directory.
   const isOwn = listed.length === 0 && context !== undefined && context !== localContext;
   const prefersHome = isOwn && existsSync(home) && definesContext(home, context, readTextFile);

@@ -4,7 +4,7 @@ import type { ClientConfig } from "@keelson/control";
 import type { RecordingStatus, Retention } from "@keelson/history";
 import type { CommandContext } from "../command.ts";
 import { Connection } from "../history/connection.ts";
-import { contextOf, type KubeconfigChoice, loadKubeconfig } from "../history/kubeconfig.ts";
+import { contextOf, followUserKubeconfig, type KubeconfigChoice, loadKubeconfig } from "../history/kubeconfig.ts";
 import { printable } from "../history/output.ts";
 import { isShared, type OpenedRecording, openRecording, requireRecordedCluster } from "./open.ts";
 
@@ -19,12 +19,10 @@ export type ReachedRecording = OpenedRecording & {
 export async function reachRecording(choice: RecordingChoice, { env, err }: CommandContext): Promise<ReachedRecording> {
   const { location } = choice;
   const pinned = isShared(location) ? contextOf(choice, env) : choice.context;
+  const viewer = { ...choice, context: pinned };
+  const loadViewer = isShared(location) ? await loaderOf(viewer, env) : () => loadKubeconfig(viewer, env);
   await using cleanup = new AsyncDisposableStack();
-  const opened = cleanup.use(
-    await openRecording({ ...choice, isNamed: namesCluster(choice) }, () =>
-      loadKubeconfig({ ...choice, context: pinned }, env),
-    ),
-  );
+  const opened = cleanup.use(await openRecording({ ...choice, isNamed: namesCluster(choice) }, loadViewer));
   const connection = new Connection(opened.load(), {
     command: "keelson",
     as: undefined,
@@ -35,12 +33,18 @@ export async function reachRecording(choice: RecordingChoice, { env, err }: Comm
   const findCluster = async (): Promise<() => ClientConfig> => {
     const isChosen = choice.dataDir !== undefined || choice.kubeconfig !== undefined;
     const context = pinned ?? (isChosen ? contextOf(choice, env) : status.context);
-    const load = (): ClientConfig => loadKubeconfig({ ...choice, context }, env);
+    const load = await loaderOf({ ...choice, context }, env);
     await requireRecordedCluster(load(), status, location);
     return load;
   };
   const kept = cleanup.move();
   return { load: opened.load, status, findCluster, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+/** The configuration renews itself, so that no load waits for a credential plug-in. */
+async function loaderOf(choice: KubeconfigChoice, env: CommandContext["env"]): Promise<() => ClientConfig> {
+  const config = await followUserKubeconfig(choice, env);
+  return () => config;
 }
 
 /** Whether a flag says which cluster is meant. */

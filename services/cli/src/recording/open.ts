@@ -77,6 +77,8 @@ async function openShared(
 ): Promise<OpenedRecording> {
   const recorder = { ...none, servers: [server], ca, token: undefined, namespace: undefined };
   const cluster = loadCluster();
+  if (cluster.impersonation !== undefined)
+    throw new AppError("cli.usage", "a shared recording checks your own rights, and this context impersonates a user");
   const withTokenOf = ({ token, namespace, servers }: ClientConfig): ClientConfig => {
     if (servers[0] !== cluster.servers[0])
       throw new AppError("record.other-cluster", `the kubeconfig now names ${servers[0]}, so its token is not sent`);
@@ -88,7 +90,14 @@ async function openShared(
   };
   withTokenOf(cluster);
   await requireOwnRecording({ recorder, cluster, isNamed });
-  return { load: () => withTokenOf(loadCluster()), [Symbol.asyncDispose]: async () => undefined };
+  const load = (): ClientConfig => ({
+    ...withTokenOf(loadCluster()),
+    get token() {
+      return withTokenOf(loadCluster()).token;
+    },
+    renew: () => cluster.renew?.() ?? false,
+  });
+  return { load, [Symbol.asyncDispose]: async () => undefined };
 }
 
 async function accessTo(directory: RecordingDirectory, cleanup: AsyncDisposableStack): Promise<OwnerAccess> {

@@ -73,8 +73,17 @@ export class Api extends ApiTransport {
   }
 
   webSocket(target: string, protocol: string): WebSocket {
-    const { ca, certificate: cert, key } = this.config;
-    const options = { ca, cert, key, headers: this.headers, handshakeTimeout: requestTimeoutMs };
+    const { ca, certificate: cert, key, isUnverified, impersonation } = this.config;
+    // The library passes lists on to Node.js, although its types do not say so.
+    const headers = { ...this.headers, ...impersonation?.repeated } as Headers;
+    const options = {
+      ca,
+      cert,
+      key,
+      headers,
+      rejectUnauthorized: isUnverified !== true,
+      handshakeTimeout: requestTimeoutMs,
+    };
     return new WebSocket(this.server.replace(/^http/, "ws") + target, protocol, options);
   }
 

@@ -77,6 +77,19 @@ const status = (code: number, reason: string): Answer => ({
   body: { kind: "Status", code, reason, message: `because ${reason}` },
 });
 
+it("a page that is too large to read is asked for again with fewer objects", async () => {
+  const mebibyte = " ".repeat(2 ** 20);
+  const { client, clock, sent } = world(({ target }) => {
+    if (!target.includes("continue")) return { status: 200, body: { items: [pod], metadata: { continue: "c" } } };
+    return {
+      status: 200,
+      body: target.includes("limit=500") ? Array.from({ length: 72 }, () => mebibyte) : { items: [pod] },
+    };
+  });
+  expect(await finish(clock, client.list(resources.pods))).toMatchObject({ object: { items: [pod, pod] } });
+  expect(sent.map((line) => line.split("?")[1])).toEqual(["limit=500", "limit=500&continue=c", "limit=125&continue=c"]);
+});
+
 describe("requests", () => {
   it("are not sent again once their sender may not act any more", async () => {
     let leads = true;

@@ -2,7 +2,7 @@
 import { keyOf, type ObjectLike, type PatchType, type ResourceType } from "@keelson/api";
 import { AppError, utf8 } from "@keelson/base";
 import type { Clock, HttpClient, HttpClientResponse } from "@keelson/ports";
-import { readWatchLines } from "./body.ts";
+import { OversizedResponse, readWatchLines } from "./body.ts";
 import type {
   ApiClient,
   ApiOutcome,
@@ -17,9 +17,10 @@ import type {
 } from "./contract.ts";
 import { AttemptTimeout } from "./attempt-timeout.ts";
 import { callJson, type Exchange, openStream } from "./exchange.ts";
+import { identityHeaders } from "./identity.ts";
 import { formatApiJson } from "./json.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
-import { listPageSize } from "./limits.ts";
+import { listPageShrink, listPageSize } from "./limits.ts";
 import { dropManagedFields, podsWithoutOwners } from "./managed-fields.ts";
 import { collectionPath, objectPath, withQuery } from "./paths.ts";
 import { createServers } from "./servers.ts";
@@ -42,7 +43,14 @@ export type ApiClientOptions = {
 export function createApiClient(options: ApiClientOptions): ApiClient {
   const { config } = options;
   const preferred = options.preferredServer ?? 0;
-  const servers = createServers({ ...options, urls: config.servers, tls: config, proxy: config.proxy, preferred });
+  const servers = createServers({
+    ...options,
+    urls: config.servers,
+    tls: config,
+    proxy: config.proxy,
+    person: config.person,
+    preferred,
+  });
   const exchange: Exchange = {
     servers,
     clock: options.clock,
@@ -53,8 +61,9 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     headers: () => ({
       "user-agent": options.userAgent,
       "keelson-watch-trace": "true",
-      ...(config.token === undefined ? {} : { authorization: `Bearer ${config.token}` }),
+      ...identityHeaders(config),
     }),
+    repeated: config.impersonation?.repeated,
   };
   return { ...reads(exchange), ...writes(exchange), close: () => servers.close() };
 }
@@ -202,6 +211,7 @@ async function listAll<T extends ObjectLike>(
 ): Promise<ApiOutcome<ObjectList<T>>> {
   const items: T[] = [];
   let next: string | undefined;
+  let limit = options.pageSize ?? listPageSize;
   let resourceVersion: string | undefined;
   const isOfPods = type.group === "" && type.resource === "pods";
   const shorten = isOfPods && options.withoutOwners === true ? podsWithoutOwners : undefined;
@@ -209,12 +219,20 @@ async function listAll<T extends ObjectLike>(
     const target = withQuery(collectionPath(type, options.namespace), {
       labelSelector: options.labelSelector,
       fieldSelector: options.fieldSelector,
-      limit: options.pageSize ?? listPageSize,
+      limit,
       ...(next === undefined
         ? { resourceVersion: options.resourceVersion, resourceVersionMatch: options.resourceVersionMatch }
         : { continue: next }),
     });
-    const outcome = await callJson(exchange, { method: "GET", target, repeatable: true, options, shorten });
+    let outcome: ApiOutcome<unknown>;
+    try {
+      const canShrink = limit > 1;
+      outcome = await callJson(exchange, { method: "GET", target, repeatable: true, options, shorten, canShrink });
+    } catch (error) {
+      if (!(error instanceof OversizedResponse)) throw error;
+      limit = Math.ceil(limit * listPageShrink);
+      continue;
+    }
     if (!outcome.ok) return outcome;
     const page = outcome.object as RawList;
     for (const item of page.items ?? []) {

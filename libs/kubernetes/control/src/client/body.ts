@@ -7,6 +7,9 @@ import { responseBytesMax, watchLineBytesMax } from "./limits.ts";
 import { LineSplitter } from "./lines.ts";
 import { withoutOwners } from "./managed-fields.ts";
 
+/** A response that was too large to read: for the memory (`api.malformed`), or for the link within the timeout (`net.timeout`). */
+export class OversizedResponse extends AppError {}
+
 /** Reads and parses the whole response, after `shorten` has seen its JSON. Throws AppError `api.malformed`, or the connection's error. */
 export async function readJson(response: HttpClientResponse, shorten = (json: string) => json): Promise<unknown> {
   const bytes = await readAll(response);
@@ -23,7 +26,7 @@ async function readAll(response: HttpClientResponse): Promise<Uint8Array> {
     length += part.length;
     if (length > responseBytesMax) {
       response.cancel();
-      throw new AppError("api.malformed", `response is larger than ${responseBytesMax} bytes`);
+      throw new OversizedResponse("api.malformed", `response is larger than ${responseBytesMax} bytes`);
     }
     parts.push(part);
   }

@@ -54,7 +54,7 @@ export type ListOptions<T = never> = CallOptions & {
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
-  /** Objects per page; all pages are fetched at one revision. Default 500. */
+  /** Objects per page, or fewer if they are too large to read; all pages are fetched at one revision. Default 500. */
   readonly pageSize?: number | undefined;
   /** Drops metadata.managedFields from each page as it arrives, to limit peak memory. */
   readonly withoutOwners?: boolean | undefined;

@@ -49,7 +49,7 @@ function invocationOf(terminal: Terminal, user: Entry, cluster: PluginCluster): 
   };
   const args = listAt(exec, "args").map((word) => textAt(word));
   // A bare name is looked up in PATH.
-  return [command.includes("/") ? resolvePath(user, command) : command, args, { env, interactive }];
+  return [/[\\/]/.test(command) ? resolvePath(user, command) : command, args, { env, interactive }];
 }
 
 function credentialsIn(printed: string, user: Entry): Credentials {
@@ -74,6 +74,7 @@ function clusterInfo({ fields, ca }: PluginCluster): JsonObject {
   return {
     server: fields["server"],
     "tls-server-name": fields["tls-server-name"],
+    "insecure-skip-tls-verify": fields["insecure-skip-tls-verify"],
     "proxy-url": fields["proxy-url"],
     "certificate-authority-data": ca === undefined ? undefined : encodeBase64(utf8(ca)),
     config: objectAt(own)["extension"],

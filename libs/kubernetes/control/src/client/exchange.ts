@@ -4,7 +4,7 @@
 import { AppError, nextBackoffMs } from "@keelson/base";
 import type { Clock, HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
 import type { AttemptTimeout } from "./attempt-timeout.ts";
-import { failureOf, readJson } from "./body.ts";
+import { failureOf, OversizedResponse, readJson } from "./body.ts";
 import type { ApiFailure, ApiOutcome, CallOptions } from "./contract.ts";
 import {
   attemptTimeoutMs,
@@ -24,6 +24,8 @@ export type Call = {
   /** Safe to send twice: it is a read, or its preconditions reject the second attempt. */
   readonly repeatable: boolean;
   readonly options?: CallOptions | undefined;
+  /** The caller can ask for less, so an `OversizedResponse` is thrown at once. */
+  readonly canShrink?: boolean;
   /** Removes from the response's JSON what is not worth parsing. */
   readonly shorten?: ((json: string) => string) | undefined;
 };
@@ -38,6 +40,7 @@ export type Exchange = {
   readonly renewCredentials?: (() => boolean | Promise<boolean>) | undefined;
   /** User agent and authorization; a function because the token may be rotated. */
   readonly headers: () => HttpHeaders;
+  readonly repeated?: HttpClientRequest["repeated"];
 };
 
 /** Retries until a server responds, and reads the whole response. */
@@ -82,7 +85,9 @@ async function readWhole(
   } finally {
     timer.cancel();
   }
-  throw new AppError("net.timeout", `the response was not complete after ${timeoutMs} ms`, { retryable: true });
+  throw new OversizedResponse("net.timeout", `the response was not complete after ${timeoutMs} ms`, {
+    retryable: true,
+  });
 }
 
 async function withRetries<T>(
@@ -115,10 +120,14 @@ async function withRetries<T>(
           outcome = await attempt(server, timeoutMs);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
+        const isWorthLess = call.canShrink === true && error instanceof OversizedResponse;
+        if (isWorthLess && error.code !== "net.timeout") throw error;
         last = error;
         const isSilent = error.code === "net.timeout" && timeoutMs === wholeAttemptMs;
         if (isSilent && isWrite) attemptTimeout.writeTimedOut(timeoutMs, clock.monoMs());
         exchange.servers.failed(server, isSilent);
+        // The server may have stalled instead, so the smaller request goes to the next one.
+        if (isWorthLess) throw error;
         isInDoubt ||= isWrite && error.code !== "net.unreachable";
         if (isInDoubt && !call.repeatable) throw givenUp(error.message);
         continue;
@@ -174,6 +183,7 @@ function requestOf(exchange: Exchange, server: Server, call: Call, timeoutMs: nu
       ...(cause?.parentRevision === undefined ? {} : { "keelson-parent-revision": String(cause.parentRevision) }),
       ...(cause?.why === undefined || cause.why === "" ? {} : { "keelson-why": headerText(cause.why) }),
     },
+    ...(exchange.repeated === undefined ? {} : { repeated: exchange.repeated }),
     ...(call.body === undefined ? {} : { body: call.body }),
   };
 }

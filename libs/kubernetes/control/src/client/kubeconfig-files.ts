@@ -7,6 +7,7 @@ import { parseYaml } from "@keelson/process/yaml";
 export type EntryKind = "context" | "cluster" | "user";
 
 export type KubeconfigFile = Readonly<Record<EntryKind, ReadonlyMap<string, JsonObject>>> & {
+  readonly path: string | undefined;
   /** With its last slash. Relative paths in the file start here. */
   readonly folder: string;
   readonly currentContext: string | undefined;
@@ -35,7 +36,8 @@ export function parseFile(text: string, path?: string): KubeconfigFile {
     return found;
   };
   return {
-    folder: path?.slice(0, path.lastIndexOf("/") + 1) ?? "",
+    path,
+    folder: path?.slice(0, Math.max(path.lastIndexOf("/"), path.lastIndexOf("\\")) + 1) ?? "",
     currentContext: setting(root, "current-context"),
     context: entries("context"),
     cluster: entries("cluster"),
@@ -58,8 +60,9 @@ export function setting(fields: JsonObject, name: string): string | undefined {
   return typeof value === "string" && value !== "" ? value : undefined;
 }
 
+/** Both may be paths of Windows. */
 export function resolvePath({ file }: Entry, path: string): string {
-  return path.startsWith("/") ? path : `${file.folder}${path}`;
+  return /^(?:[a-z]:)?[\\/]/i.test(path) ? path : `${file.folder}${path}`;
 }
 
 export function invalid(problem: string): AppError {

@@ -187,3 +187,17 @@ users: [{name: u, user: ${user}}]`;
     expect(() => load({ config: own("{exec: {command: login}}") }, silent)).toThrow("it printed no credential");
   });
 });
+
+it("paths of Windows are absolute, or relative to their file", () => {
+  const user = { "client-certificate": "D:\\ada.crt", "client-key": "keys\\ada.key" };
+  const text = JSON.stringify({
+    contexts: [{ name: "c", context: { cluster: "c", user: "u" } }],
+    clusters: [{ name: "c", cluster: { server: "https://a" } }],
+    users: [{ name: "u", user }],
+  });
+  const readFile = (path: string): string => (path.endsWith("config") ? text : path);
+  expect(loadUserKubeconfig(["C:\\kube\\config"], { readFile, context: "c" })).toMatchObject({
+    certificate: "D:\\ada.crt",
+    key: "C:\\kube\\keys\\ada.key",
+  });
+});

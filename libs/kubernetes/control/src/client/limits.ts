@@ -10,6 +10,8 @@ export const attemptTimeoutMaxMs = 34_000;
 export const latencyHalfLifeMs = 30_000;
 /** Objects per page of a list. */
 export const listPageSize = 500;
+/** A page that is too large to read is asked for again with this fraction of the objects. */
+export const listPageShrink = 1 / 4;
 /** Initial and maximum backoff between passes over all servers. */
 export const retryBaseMs = 50;
 export const retryMaxMs = 1_000;

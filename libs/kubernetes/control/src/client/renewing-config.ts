@@ -25,6 +25,9 @@ export class RenewingConfig implements ClientConfig {
   readonly namespace: string | undefined;
   readonly serverName: string | undefined;
   readonly proxy: ProxyChoice | undefined;
+  readonly isUnverified: boolean;
+  readonly impersonation: ClientConfig["impersonation"];
+  readonly person: ClientConfig["person"];
   readonly #load: () => ClientConfig;
   readonly #options: RenewalOptions;
   #loaded: ClientConfig;
@@ -47,6 +50,9 @@ export class RenewingConfig implements ClientConfig {
       namespace: this.namespace,
       serverName: this.serverName,
       proxy: this.proxy,
+      isUnverified: this.isUnverified = false,
+      impersonation: this.impersonation,
+      person: this.person,
     } = this.#loaded);
   }
 
@@ -64,6 +70,10 @@ export class RenewingConfig implements ClientConfig {
 
   get token(): string | undefined {
     return this.#current().token;
+  }
+
+  get basicAuth(): string | undefined {
+    return this.#current().basicAuth;
   }
 
   /** Requests that were rejected together share one renewal. */

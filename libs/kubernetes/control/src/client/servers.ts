@@ -1,6 +1,8 @@
 // Chooses the API server for the next request. The client sticks to one server while it responds, so that it reads its
 // own writes from one watch cache. An unreachable server is briefly tried last.
 import type { ClientTls, Clock, HttpClient, HttpClientResponse, HttpOrigin, ProxyChoice } from "@keelson/ports";
+import { advisingOnRejection } from "./identity.ts";
+import type { ClientConfig } from "./kubeconfig.ts";
 import { serverCooldownMs } from "./limits.ts";
 
 export type Server = {
@@ -27,6 +29,7 @@ export type ServersOptions = {
   readonly urls: readonly string[];
   readonly tls: ClientTls | undefined;
   readonly proxy?: ProxyChoice | undefined;
+  readonly person?: ClientConfig["person"];
   /** Index of the initially preferred server, modulo the number of servers; spreads clients across them. */
   readonly preferred: number;
 };
@@ -37,7 +40,7 @@ export function createServers(options: ServersOptions): Servers {
     return {
       url,
       path: path.replace(/\/+$/, ""),
-      origin: options.http.origin(url, options.tls, { proxy: options.proxy }),
+      origin: openOrigin(url, options),
     };
   });
   const cooldownUntil = new Map<Server, number>();
@@ -74,6 +77,12 @@ export function createServers(options: ServersOptions): Servers {
       for (const server of servers) server.origin.close();
     },
   };
+}
+
+function openOrigin(url: string, { http, tls, proxy, person }: ServersOptions): HttpOrigin {
+  if (person === undefined) return http.origin(url, tls, { proxy });
+  const origin = http.origin(url, tls, { proxy, followsRedirects: true, acceptsGzip: person.acceptsGzip });
+  return advisingOnRejection(origin, person.loginAdvice);
 }
 
 async function* untilEnd(body: AsyncIterable<Uint8Array>, onEnd: () => void): AsyncGenerator<Uint8Array> {

@@ -4,6 +4,7 @@
 import { isJsonObject, type JsonObject, parseExactJson, textAt } from "@keelson/api";
 import { AppError, concatBytes, messageOf, text, utf8 } from "@keelson/base";
 import type { Clock, HttpClient, HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
+import { identityHeaders } from "./identity.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
 import { attemptTimeoutMs, plainMessageLengthMax } from "./limits.ts";
 import { createServers, type Server, type Servers } from "./servers.ts";
@@ -60,8 +61,7 @@ export class ApiTransport {
 
   /** Those of every request, with the credentials. */
   get headers(): HttpHeaders {
-    const { token } = this.#config;
-    return { ...this.#options.headers, ...(token !== undefined && { authorization: `Bearer ${token}` }) };
+    return { ...identityHeaders(this.#config), ...this.#options.headers };
   }
 
   /** Resolves with any response. Rejects with the AppError `net.*` of the last server that was tried. */
@@ -71,7 +71,7 @@ export class ApiTransport {
     let failure: unknown;
     for (const server of servers.order()) {
       try {
-        const response = await this.#attempt(server, request);
+        const response = await this.#attemptWithRenewal(server, request);
         servers.answered(server);
         return response;
       } catch (error) {
@@ -122,7 +122,14 @@ export class ApiTransport {
 
   #connect(): Servers {
     const config = this.#config;
-    return createServers({ ...this.#options, urls: config.servers, tls: config, proxy: config.proxy, preferred: 0 });
+    return createServers({
+      ...this.#options,
+      urls: config.servers,
+      tls: config,
+      proxy: config.proxy,
+      person: config.person,
+      preferred: 0,
+    });
   }
 
   /** A query may be slow, so its timeout is long. A cheap request finds out sooner that a server hangs. */
@@ -139,9 +146,20 @@ export class ApiTransport {
     }
   }
 
+  /** A request that was answered with 401 has had no effect, so a write can be sent again too. */
+  async #attemptWithRenewal(server: Server, request: HttpClientRequest): Promise<HttpClientResponse> {
+    const response = await this.#attempt(server, request);
+    if (response.status !== 401 || request.pieces !== undefined || (await this.#config.renew?.()) !== true)
+      return response;
+    response.cancel();
+    return this.#attempt(server, request);
+  }
+
   #attempt({ origin, path }: Server, request: HttpClientRequest): Promise<HttpClientResponse> {
     const headers = { accept: "application/json", ...this.headers, ...request.headers };
-    return origin.request({ timeoutMs: this.#options.timeoutMs, ...request, target: path + request.target, headers });
+    const { repeated } = this.#config.impersonation ?? {};
+    const defaults = { timeoutMs: this.#options.timeoutMs, ...(repeated !== undefined && { repeated }) };
+    return origin.request({ ...defaults, ...request, target: path + request.target, headers });
   }
 }
 

@@ -17,11 +17,14 @@ export type NodeHttpClientOptions = {
 
 export function createNodeHttpClient({ http2 = false, socketsMax }: NodeHttpClientOptions = {}): HttpClient {
   return {
-    origin: (address, tls, { proxy, isThirdParty = false }: OriginOptions = {}) => {
+    origin: (address, tls, options: OriginOptions = {}) => {
+      const { proxy, isThirdParty = false, followsRedirects = isThirdParty, acceptsGzip = isThirdParty } = options;
       const url = new URL(address);
-      if (isThirdParty) {
+      if (followsRedirects || acceptsGzip) {
         const open = (other: URL): HttpOrigin => http1First(other, tls, { proxy, socketsMax });
-        return acceptingGzip(followingRedirects(open(url), { url, open }));
+        const home = open(url);
+        const origin = followsRedirects ? followingRedirects(home, { url, open, keepsWrites: !isThirdParty }) : home;
+        return acceptsGzip ? acceptingGzip(origin) : origin;
       }
       // Probes skip verification and send a single request, so they stay on HTTP/1.1.
       const takesHttp2 = http2 && url.protocol === "https:" && tls?.isUnverified !== true && proxy === undefined;

@@ -9,8 +9,18 @@ export type OpenOrigin = (url: URL) => HttpOrigin;
 const keepsMethod: ReadonlySet<number> = new Set([307, 308]);
 const becomesGet: ReadonlySet<number> = new Set([301, 302, 303]);
 
+type RedirectOptions = {
+  readonly url: URL;
+  readonly open: OpenOrigin;
+  /**
+   * A write is redirected only as it is. As a GET it would seem to succeed without any effect, and without its query a
+   * dry run would take effect.
+   */
+  readonly keepsWrites: boolean;
+};
+
 /** `home` is the origin at `url`. */
-export function followingRedirects(home: HttpOrigin, { url, open }: { url: URL; open: OpenOrigin }): HttpOrigin {
+export function followingRedirects(home: HttpOrigin, { url, open, keepsWrites }: RedirectOptions): HttpOrigin {
   return {
     upgrade: (request) => home.upgrade(request),
     close: () => home.close(),
@@ -25,6 +35,8 @@ export function followingRedirects(home: HttpOrigin, { url, open }: { url: URL; 
         const isAway = next?.origin !== start.origin;
         // A request with a Host header is for a Service, and must not lead out of it. A stream cannot be sent again.
         if (next === undefined || (isAway && host !== undefined) || request.pieces !== undefined) return response;
+        const isAltered = !keepsMethod.has(response.status) || next.search !== at.search;
+        if (keepsWrites && request.method !== "GET" && isAltered) return response;
         response.cancel();
         if (requests === redirectsMax) throw new AppError("net.unreachable", `stopped after ${redirectsMax} redirects`);
         const timeoutMs = Math.max(1, Math.round(deadlineMs - performance.now()));
@@ -47,7 +59,8 @@ function redirected(request: HttpClientRequest, status: number, isAway: boolean)
   const dropped = [...(isAway ? ["authorization", "cookie"] : []), ...(isSame ? [] : ["content-type"])];
   const headers = Object.fromEntries(Object.entries(request.headers ?? {}).filter(([name]) => !dropped.includes(name)));
   if (isSame) return { ...request, headers };
-  return { method: request.method === "HEAD" ? "HEAD" : "GET", target: request.target, headers };
+  const { body: _body, ...rest } = request;
+  return { ...rest, method: request.method === "HEAD" ? "HEAD" : "GET", headers };
 }
 
 /** Closes the origin when the response ends. */

@@ -5,6 +5,7 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { AppError, messageOf } from "@keelson/base";
 import type { Programs, Terminal, TerminalOptions } from "@keelson/ports";
+import { commandLineOf } from "./command-line.ts";
 
 const timeoutDefaultMs = 30_000;
 /** A login that nobody completes is ended, so that its caller can ask again. */
@@ -45,6 +46,8 @@ export function createNodePrograms(): Programs {
   };
 }
 
+const shownWarnings = new Set<string>();
+
 export function createNodeTerminal(inherited: NodeJS.ProcessEnv = process.env): Required<Terminal> {
   const spawnOptions = ({ env, interactive }: TerminalOptions): SpawnOptions => ({
     env: { ...inherited, ...env },
@@ -54,8 +57,14 @@ export function createNodeTerminal(inherited: NodeJS.ProcessEnv = process.env): 
     new AppError("program.failed", error?.message ?? signal ?? `exit code ${status}`, { cause: error });
   return {
     isInteractive: isatty(0),
+    warn: (text) => {
+      if (!shownWarnings.has(text)) process.stderr.write(`keelson: warning: ${text}\n`);
+      shownWarnings.add(text);
+    },
     run: (command, args, options) => {
-      const { error, status, signal, stdout } = spawnSync(command, args, {
+      const line = commandLineOf(command, args, inherited);
+      const { error, status, signal, stdout } = spawnSync(line.file, line.args, {
+        ...line.options,
         ...spawnOptions(options),
         encoding: "utf8",
       });
@@ -64,7 +73,8 @@ export function createNodeTerminal(inherited: NodeJS.ProcessEnv = process.env): 
     },
     start: (command, args, options) =>
       new Promise((resolve, reject) => {
-        const child = spawn(command, args, spawnOptions(options));
+        const line = commandLineOf(command, args, inherited);
+        const child = spawn(line.file, line.args, { ...line.options, ...spawnOptions(options) });
         // A login that is still open must not keep the process from ending, nor outlive it.
         child.unref();
         (child.stdout as Socket).unref();

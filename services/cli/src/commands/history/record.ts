@@ -73,7 +73,7 @@ ${flagsHelp(flags)}`,
     const directory = new RecordingDirectory(path);
     await record({
       directory,
-      config: followUserKubeconfig(choice, commandContext.env, (message) => output.hint(`warning: ${message}`)),
+      config: await followUserKubeconfig(choice, commandContext.env, (message) => output.hint(`warning: ${message}`)),
       context: contextOf(choice, commandContext.env),
       namespace: values.namespace,
       recordsSecretValues: values["secret-values"],

@@ -1,0 +1,3 @@
+// Names that only Keelson's own packages use. No release promises them.
+export type { OidcRenewalRequest } from "./identity/oidc-renewal-main.ts";
+export { commandLineOf } from "./node/command-line.ts";
