@@ -38,10 +38,11 @@ function handOver(command, args, options) {
     process.exit(1);
   });
   if (child.pid === undefined) return;
-  const watchdog = startWatchdog(child.pid);
+  // On Windows, Node.js puts its children into a job that ends with it.
+  const watchdog = process.platform === "win32" ? undefined : startWatchdog(child.pid);
   child.once("exit", (code, signal) => {
     process.exitCode = signal === null ? code : 1;
-    if (watchdog.pid !== undefined) watchdog.kill("SIGKILL");
+    if (watchdog?.pid !== undefined) watchdog.kill("SIGKILL");
   });
 }
 

@@ -5,7 +5,8 @@
 const { writeFileSync } = require("node:fs");
 const { homedir } = require("node:os");
 const { join } = require("node:path");
-const { environment, isCheckout, nodeBinary, root } = require("./toolchain.cjs");
+const { pathToFileURL } = require("node:url");
+const { environment, isCheckout, nodeBinary, root, userEnvironment } = require("./toolchain.cjs");
 const { handOver, replaceProcess } = require("./hand-over.cjs");
 
 const sources = isCheckout ? root : join(root, "dist");
@@ -17,12 +18,14 @@ const ending = isCheckout ? ".ts" : ".js";
  */
 function handToMain(folder, args, { isServer = false } = {}) {
   // As `keelson up` starts them (libs/installer/supervisor/src/installation.ts).
-  const quick = `--import=${join(sources, "libs/installer/supervisor/src/own-modules", `main${ending}`)}`;
+  const hooks = join(sources, "libs/installer/supervisor/src/own-modules", `main${ending}`);
+  const quick = `--import=${process.platform === "win32" ? pathToFileURL(hooks).href : hooks}`;
+  const env = { ...compileCache(), ...userEnvironment() };
   const main = join(sources, folder, `main${ending}`);
   // systemd accepts notifications only from the process that it started.
-  if (isServer || process.env.NOTIFY_SOCKET) replaceProcess(nodeBinary(), [quick, main, ...args], compiledOnce());
+  if (isServer || process.env.NOTIFY_SOCKET) replaceProcess(nodeBinary(), [quick, main, ...args], env);
   nameLauncher();
-  handOver(nodeBinary(), [quick, main, ...args], { env: compiledOnce() });
+  handOver(nodeBinary(), [quick, main, ...args], { env });
 }
 
 /** For `top` and `ps`, which would show this process as `MainThread`. */
@@ -34,7 +37,7 @@ function nameLauncher() {
   }
 }
 
-/** The environment that enables Node's compile cache, for a process and its children. */
+/** The environment of the checkout's scripts. It enables Node's compile cache, for a process and its children. */
 function compiledOnce() {
   return { ...compileCache(), ...environment() };
 }

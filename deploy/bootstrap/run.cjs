@@ -17,6 +17,7 @@ const {
   ensureTool,
   environment,
   fail,
+  install,
   nodeBinary,
   root,
   say,
@@ -69,6 +70,10 @@ const commands = {
   vm: (args) => {
     if (!asksForHelp(args)) ensureVmPrograms();
     handOver(nodeBinary(), [join(root, "test/vm/main.ts"), ...args], { env: environment(), cwd: root });
+  },
+  platforms: (args) => {
+    if (!install(["mmdebstrap", "iproute2", "qemu-user", "libstdc++6-arm64-cross"])) fail("this needs root on Debian");
+    handOver(nodeBinary(), [join(root, "test/platforms/main.ts"), ...args], { env: environment() });
   },
   "plan-parity": (args) => {
     ensureFromCondaForge("kube-apiserver");

@@ -83,7 +83,7 @@ function ensureNightlyPrograms() {
   ensureTestPrograms(true);
   if (ensureTools({ pg_lsclusters: "postgresql" }).length > 0)
     say("PostgreSQL is missing; the power cut test will be skipped");
-  ensureTools({ tcpdump: "tcpdump", wg: "wireguard-tools", "wireguard-go": "wireguard-go" });
+  ensureTools({ patroni: "patroni", tcpdump: "tcpdump", wg: "wireguard-tools", "wireguard-go": "wireguard-go" });
   ensureFromCondaForge("go");
   ensureCrictl();
   ensureFromCondaForge("helm");

@@ -10,6 +10,8 @@ const { delimiter, join, resolve } = require("node:path");
 const root = resolve(__dirname, "../..");
 const stamp = join(root, "node_modules", ".keelson-lock");
 const wantedNodeMajor = 24;
+/** The official builds of that Node need glibc 2.28. */
+const glibcMinorMin = 28;
 /** Programs for tests that Debian does not package. */
 const toolsFolder = join(root, ".cache/tools");
 
@@ -19,6 +21,7 @@ const serviceUnits = {
   "docker-registry": "docker-registry.service",
   "etcd-server": "etcd.service",
   "nats-server": "nats-server.service",
+  patroni: "patroni.service",
   postgresql: "postgresql.service",
 };
 
@@ -28,6 +31,8 @@ const isCheckout = existsSync(join(root, "services"));
 /** Installs dependencies when node_modules is missing or older than the lock file. */
 function ensureDependencies() {
   if (!isCheckout) return requireBuilt();
+  if (process.platform === "win32")
+    fail("a checkout cannot be run or packed on Windows: install a release's package file, or run npm pack in WSL");
   const lock = createHash("sha256")
     .update(readFileSync(join(root, "package-lock.json")))
     .digest("hex");
@@ -67,8 +72,20 @@ function installedByHand() {
 function nodeBinary() {
   if (Number(process.versions.node.split(".")[0]) >= wantedNodeMajor) return process.execPath;
   const platform = `${process.platform}-${process.arch}`;
+  if (process.platform === "linux" && !hasGlibcForNode())
+    fail(
+      `Node ${wantedNodeMajor} is needed, and Keelson's own runs only on glibc 2.${glibcMinorMin} or later; install this system's, as in the image node:${wantedNodeMajor}-alpine`,
+    );
   const found = isCheckout ? nodeFromNpm(platform) : nodeFromPackage();
   return found ?? fail(`Node ${wantedNodeMajor} is needed on ${platform}; install it and run again`);
+}
+
+/** False with musl, as on Alpine. The mapped files say it faster than `process.report` does. */
+function hasGlibcForNode() {
+  const maps = existsSync("/proc/self/maps") ? readFileSync("/proc/self/maps", "utf8") : "";
+  // Since 2.34, the file's name has no version.
+  const [, minor = glibcMinorMin] = /\/libc-2\.(\d+)\.so/.exec(maps) ?? [];
+  return !maps.includes("/ld-musl-") && Number(minor) >= glibcMinorMin;
 }
 
 function nodeFromNpm(platform) {
@@ -108,6 +125,7 @@ function ensureTools(programs) {
 
 /** What a cluster needs beside Node. */
 function ensureClusterPrograms(args) {
+  if (process.platform !== "linux") return; // `keelson up` says that it needs Linux
   if (!ensureTool("nats-server", "nats-server")) {
     say("nats-server could not be installed; the cluster will start without its event log");
   }
@@ -157,7 +175,16 @@ function withoutStarting(units, installPackages) {
   return isInstalled;
 }
 
-/** Environment for child processes: Node 24 and the packages' binaries first on PATH. */
+/** Environment for the product's commands. They run the user's programs, so the user's PATH comes first. */
+function userEnvironment() {
+  const fallbacks = [join(nodeBinary(), ".."), ...(isCheckout ? [join(toolsFolder, "bin")] : [])];
+  const PATH = [process.env.PATH, ...fallbacks].filter(Boolean).join(delimiter);
+  // Otherwise Windows looks for every program in the current folder first.
+  const windows = process.platform === "win32" ? { NoDefaultCurrentDirectoryInExePath: "1" } : {};
+  return { ...process.env, ...windows, PATH };
+}
+
+/** Environment for the checkout's scripts: Node 24 and the packages' binaries first on PATH. */
 function environment() {
   const directories = [join(nodeBinary(), ".."), join(root, "node_modules", ".bin")];
   const tools = isCheckout ? [join(toolsFolder, "bin")] : [];
@@ -188,4 +215,5 @@ module.exports = {
   root,
   say,
   toolsFolder,
+  userEnvironment,
 };

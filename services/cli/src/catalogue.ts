@@ -88,7 +88,6 @@ export const commands: readonly Command[] = [
   kubectlCommand,
   etcdctlCommand,
   crictlCommand,
-  // The first match wins, so these come before `backup`.
   backupListCommand,
   backupScheduleCommand,
   backupContinuousCommand,

@@ -5,8 +5,9 @@ import { namingSources } from "@keelson/adapters/telemetry";
 import { AppError, messageOf } from "@keelson/base";
 import { usualDataDir } from "@keelson/supervisor";
 import { splitLeadingFlags, withOutputFormat } from "./arguments.ts";
-import type { Command, CommandContext } from "./command.ts";
+import type { CommandContext } from "./command.ts";
 import { guardOutput } from "./exit.ts";
+import { findCommand, requirePlatform } from "./find-command.ts";
 import { printable } from "./history/output.ts";
 
 const journal = stderrIsJournal(process.env);
@@ -23,17 +24,6 @@ const context: CommandContext = {
 
 const { broken, exit } = guardOutput(context.problem);
 
-/** These commands load only their own modules, because `up`, `machine run` and `relay` stay resident. */
-const lightweight: Readonly<Record<string, () => Promise<Command>>> = {
-  up: async () => (await import("./commands/up.ts")).upCommand,
-  down: async () => (await import("./commands/running.ts")).downCommand,
-  status: async () => (await import("./commands/running.ts")).statusCommand,
-  "machine run": async () => (await import("./commands/machine/machine.ts")).machineRunCommand,
-  relay: async () => (await import("./commands/relay.ts")).relayCommand,
-  "relay up": async () => (await import("./commands/relay-local.ts")).relayUpCommand,
-  "relay down": async () => (await import("./commands/relay-local.ts")).relayDownCommand,
-};
-
 /** Exists on a machine that `keelson upgrade --all` has reached. */
 const releaseSelection = "/var/lib/keelson/releases/selection.json";
 
@@ -44,32 +34,22 @@ async function main(words: readonly string[]): Promise<number> {
     context.out(`keelson ${productVersion}\n`);
     return 0;
   }
-  const command = await commandOf(argv);
+  const command = await findCommand(argv);
   if (command === undefined) return explain(argv);
   const rest = [...leading, ...argv.slice(command.name.split(" ").length)];
-  if (command.isTool?.(rest) === true) return command.run(rest, context);
+  const isTool = command.isTool?.(rest) === true;
   const own = rest.includes("--") ? rest.slice(0, rest.indexOf("--")) : rest;
-  if (own.some((word) => /^--?(help|h)$/.test(word))) {
+  if (!isTool && own.some((word) => /^--?(help|h)$/.test(word))) {
     context.out(`${command.help}\n`);
     return 0;
   }
+  requirePlatform(command);
+  if (isTool) return command.run(rest, context);
   const formatted = withOutputFormat(command.flags, rest);
   const out = formatted.isYaml ? (await import("./yaml-output.ts")).asYaml(context.out) : context.out;
   const run = command.run(formatted.argv, { ...context, out });
   // A command that can follow only reads, and would never end by itself.
   return Object.hasOwn(command.flags, "follow") ? Promise.race([run, broken.then(() => 0)]) : run;
-}
-
-async function commandOf(argv: readonly string[]): Promise<Command | undefined> {
-  const [first = ""] = argv;
-  const light = [argv.slice(0, 2).join(" "), first].find((name) => Object.hasOwn(lightweight, name));
-  if (light !== undefined) return lightweight[light]?.();
-  // A test suite waits for these, possibly before each test.
-  const commands =
-    first === "test-cluster"
-      ? (await import("./commands/test-cluster.ts")).testClusterCommands
-      : (await import("./catalogue.ts")).commands;
-  return commands.find(({ name }) => name.split(" ").every((word, i) => argv[i] === word));
 }
 
 /** Handles no arguments, `help`, a command group (`store`, `store snapshot`) and unknown commands. */

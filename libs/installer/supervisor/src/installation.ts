@@ -2,12 +2,15 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { isInstalled, root, sourceEnding } from "./own-modules/bundles.ts";
 
 export { sourceEnding };
 
-/** For Node, before the main module of one of our processes: it speeds up module loading. */
-export const ownModulesFlag = `--import=${join(import.meta.dirname, "own-modules", `main${sourceEnding}`)}`;
+const ownModules = join(import.meta.dirname, "own-modules", `main${sourceEnding}`);
+
+/** For Node, before the main module of one of our processes: it speeds up module loading. Windows needs a URL. */
+export const ownModulesFlag = `--import=${process.platform === "win32" ? pathToFileURL(ownModules).href : ownModules}`;
 
 const checkoutDataDir = ".keelson";
 /** Exists on a machine after `keelson init` or `keelson join`. */

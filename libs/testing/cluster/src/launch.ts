@@ -3,7 +3,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { AppError } from "@keelson/base";
 import type { ClusterOptions } from "./contract.ts";
 
@@ -76,7 +76,7 @@ function keelsonArgs(): readonly string[] {
   if (Number.parseInt(process.versions.node, 10) < nodeMajorMin)
     return [join(root, ending === "ts" ? "." : "..", "deploy/bootstrap/keelson.cjs")];
   return [
-    `--import=${join(root, `libs/installer/supervisor/src/own-modules/main.${ending}`)}`,
+    `--import=${pathToFileURL(join(root, `libs/installer/supervisor/src/own-modules/main.${ending}`)).href}`,
     join(root, `services/cli/src/main.${ending}`),
   ];
 }

@@ -186,7 +186,12 @@ function oidcOptions(values: Values): DashboardOptions["oidc"] {
 /** Other users of the machine can read the browser's command line, so the key in it works only once. */
 function openBrowser(dashboard: Dashboard): void {
   const url = `${dashboard.url}/#key=${dashboard.issueOneTimeKey()}`;
-  spawn(process.platform === "darwin" ? "open" : "xdg-open", [url], { stdio: "ignore", detached: true })
+  const openers: Partial<Record<NodeJS.Platform, readonly string[]>> = {
+    darwin: ["open"],
+    win32: [`${process.env["SystemRoot"]}\\System32\\rundll32.exe`, "url.dll,FileProtocolHandler"],
+  };
+  const [opener = "xdg-open", ...args] = openers[process.platform] ?? [];
+  spawn(opener, [...args, url], { stdio: "ignore", detached: true })
     .on("error", () => undefined) // no desktop: the address has been printed
     .unref();
 }

@@ -1,6 +1,7 @@
 // `keelson kubectl …` and `keelson etcdctl …`: the real tools from PATH with this cluster's credentials filled in.
 import { spawn, spawnSync } from "node:child_process";
 import { resolve } from "node:path";
+import { commandLineOf } from "@keelson/adapters/internal";
 import { AppError } from "@keelson/base";
 import { askControl, type ClusterReport, layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { Command } from "../command.ts";
@@ -86,7 +87,8 @@ export function execute(
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
   return new Promise((resolve, reject) => {
-    const child = spawn(tool, args, { stdio: "inherit", env });
+    const line = commandLineOf(tool, args, env);
+    const child = spawn(line.file, line.args, { ...line.options, stdio: "inherit", env });
     // The terminal sends Ctrl-C to the tool too, which handles it itself.
     process.on("SIGINT", () => undefined);
     for (const signal of ["SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));

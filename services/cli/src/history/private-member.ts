@@ -2,6 +2,7 @@
 // and ends with this process, however that ends.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
@@ -46,7 +47,13 @@ const silent: Logger = { log: () => undefined, with: () => silent };
 const endWithParent = "--import=data:text/javascript,process.stdin.on('end',()=>process.exit(1)).resume()";
 
 export function peerUrlIn(socketDir: string): string {
-  return `unix://${socketDir}/p`;
+  return socketUrl(socketDir, "p");
+}
+
+/** Node.js has named pipes in place of Unix sockets on Windows. Only their owner and administrators can write to them. */
+function socketUrl(socketDir: string, name: string): string {
+  if (process.platform !== "win32") return `unix://${socketDir}/${name}`;
+  return `unix:\\\\.\\pipe\\${basename(socketDir)}-${name}`;
 }
 
 /** `cleanup` kills it. Every write that it has acknowledged is on disk. */
@@ -55,7 +62,7 @@ export async function startPrivateMember(
   cleanup: AsyncDisposableStack,
 ): Promise<PrivateMember> {
   await ensureBundles();
-  const clientUrl = `unix://${options.socketDir}/c`;
+  const clientUrl = socketUrl(options.socketDir, "c");
   const { command, args, env } = memberProcess(options, clientUrl);
   // Detached, so that Ctrl-C does not stop it before this process has finished its writes.
   const child = spawn(command, args, {

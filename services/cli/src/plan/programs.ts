@@ -1,9 +1,10 @@
 // Runs the user's helm or kubectl. The current directory may be the checkout of a stranger's pull request, so no program is
-// taken from it, and no shell is involved.
+// taken from it, and no shell interprets an argument.
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, isAbsolute, join } from "node:path";
+import { commandLineOf } from "@keelson/adapters/internal";
 import { AppError } from "@keelson/base";
 import type { CommandContext } from "../command.ts";
 import { errorCharsMax, inputBytesMax, programMsMax } from "./limits.ts";
@@ -16,7 +17,7 @@ export type Outcome = { readonly ok: true; readonly output: string } | { readonl
 
 /** Runs a program from the absolute folders of PATH. Throws AppError `cli.no-tool` if there is none. */
 export function runProgram(name: string, args: readonly string[], env: Environment): Promise<Outcome> {
-  const folders = (env["PATH"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder));
+  const folders = (env["PATH"] ?? env["Path"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder));
   // An empty PATH would stand for the current directory.
   const PATH = folders.join(delimiter) || "/usr/bin";
   const options = {
@@ -26,7 +27,8 @@ export function runProgram(name: string, args: readonly string[], env: Environme
     killSignal: "SIGKILL",
   } as const;
   return new Promise((resolve, reject) => {
-    const child = execFile(name, args, options, (error, output, errors) => {
+    const line = commandLineOf(name, args, options.env);
+    const child = execFile(line.file, line.args, { ...line.options, ...options }, (error, output, errors) => {
       if (error === null) return resolve({ ok: true, output });
       if (error.code === "ENOENT" || error.code === "EACCES")
         return reject(new AppError("cli.no-tool", `cannot run ${name}: is it installed and on PATH?`));

@@ -2,6 +2,7 @@
 // reads them, where OpenSSL would stop at the first damaged block and Node would use a list of its own.
 import { X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
+import { delimiter } from "node:path";
 import { getCACertificates } from "node:tls";
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -35,13 +36,20 @@ export function readCertificates(pem: string): readonly X509Certificate[] {
 /**
  * The host's CAs. `SSL_CERT_FILE` replaces the usual bundle, `SSL_CERT_DIR` the usual directories, and
  * `NODE_EXTRA_CA_CERTS` adds to them. A host that has no CAs and names none gets those that come with Node.js.
+ * macOS and Windows keep theirs in a store, of which Node.js reads only a part, so those of Node.js are added there.
  */
-export function readSystemRoots(env: Env): readonly X509Certificate[] {
+export function readSystemRoots(env: Env, platform = process.platform): readonly X509Certificate[] {
   const [file = "", directories = ""] = [env["SSL_CERT_FILE"], env["SSL_CERT_DIR"]];
-  const bundle = (file === "" ? bundleFiles : [file]).values().flatMap(textOf).take(1);
-  const others = (directories === "" ? bundleDirectories : directories.split(":")).flatMap(filesIn).flatMap(textOf);
+  const hasStore = platform === "darwin" || platform === "win32";
+  // On Windows, any user could create these paths.
+  const usual = hasStore ? { files: [], directories: [] } : { files: bundleFiles, directories: bundleDirectories };
+  const bundle = (file === "" ? usual.files : [file]).values().flatMap(textOf).take(1);
+  const others = (directories === "" ? usual.directories : directories.split(delimiter))
+    .flatMap(filesIn)
+    .flatMap(textOf);
   const texts = [...bundle, ...others];
   if (texts.length === 0 && file === "" && directories === "") texts.push(...getCACertificates("bundled"));
+  if (hasStore) texts.push(...getCACertificates("system"));
   return readCertificates([...texts, ...getCACertificates("extra")].join("\n"));
 }
 

@@ -1,6 +1,7 @@
 // Opens an lmdb environment and its named trees, with binary keys and values.
-import { type Database, open, type RootDatabase } from "lmdb";
+import type { Database, open as openLmdb, RootDatabase } from "lmdb";
 import { messageOf } from "@keelson/base";
+import { requireAddon } from "../node/addons.ts";
 import { mapBytesInitial, reasonLimitMs, tablesMax } from "./limits.ts";
 import { bytesEncoder, keyEncoder } from "./plain-bytes.ts";
 
@@ -14,6 +15,7 @@ export type Tree = Database<Uint8Array, Uint8Array>;
 const safeRestore: object = { safeRestore: true };
 
 export function openRoot(directory: string): Root {
+  const { open } = requireAddon("lmdb") as { readonly open: typeof openLmdb };
   return open<Uint8Array, Uint8Array>({
     path: directory,
     maxDbs: tablesMax,

@@ -37,3 +37,13 @@ test.skipIf(process.getuid?.() !== 0)("a process with a network of its own is no
   expect(await hold()).toBe("held");
   expect(await hold("unshare", "--net")).toMatch(/is in use by another process, perhaps of another container$/);
 });
+
+test("the branch for macOS leaves nothing behind that blocks the next owner", async () => {
+  const asMacOs =
+    "NODE_OPTIONS=--import=data:text/javascript,Object.defineProperty(process,'platform',{value:'darwin'})";
+  expect(await hold(asMacOs)).toBe("held");
+  const first = holders.at(-1);
+  first?.kill("SIGKILL");
+  await new Promise((resolve) => first?.once("exit", resolve));
+  expect(await hold(asMacOs)).toBe("held");
+});

@@ -18,6 +18,7 @@ export function createNodeDisk(): Disk {
     remove: (path) => failing("disk.remove", () => rm(path, { recursive: true, force: true })),
     syncDirectory: (directory) =>
       failing("disk.sync", async () => {
+        if (process.platform === "win32") return; // it cannot sync a directory
         const handle = await open(directory, constants.O_RDONLY);
         try {
           await handle.sync();

@@ -1,7 +1,8 @@
 // CRC-32C with the processor's instruction. A store member sums every written byte twice: for its WAL and its state hash.
 import { accelerateCrc32c } from "@keelson/base";
-import { crc32c } from "@node-rs/crc32";
+import type * as Crc32 from "@node-rs/crc32";
+import { requireAddon } from "./addons.ts";
 
 export function useNativeCrc32c(): void {
-  accelerateCrc32c(crc32c);
+  accelerateCrc32c((requireAddon("@node-rs/crc32") as typeof Crc32).crc32c);
 }

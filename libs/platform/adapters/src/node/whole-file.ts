@@ -20,6 +20,7 @@ export function writeWhole(path: string, text: string, { sync = true }: { readon
 export function renameDurably(draft: string, path: string): void {
   syncPath(draft);
   renameSync(draft, path);
+  if (process.platform === "win32") return; // it cannot sync a directory
   try {
     syncPath(dirname(path));
   } catch (error) {
@@ -30,7 +31,8 @@ export function renameDurably(draft: string, path: string): void {
 }
 
 function syncPath(path: string): void {
-  const descriptor = openSync(path, "r");
+  // Windows syncs only a file that is open for writing.
+  const descriptor = openSync(path, process.platform === "win32" ? "r+" : "r");
   try {
     fsyncSync(descriptor);
   } finally {

@@ -10,6 +10,8 @@ export type Directory = { readonly path: string; readonly remove: () => void };
 /** It is also removed when this process is killed: a shell waits for the end of a pipe, in a process group of its own. */
 export function createDirectory(): Directory {
   const path = makeIn(resolve(tmpdir()));
+  // On Windows, /bin/sh is in a folder that any user may create.
+  if (process.platform === "win32") return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
   const cleaner = spawn("/bin/sh", ["-c", 'read -r _; exec rm -rf -- "$1"', "keelson-test-cluster", path], {
     stdio: ["pipe", "ignore", "ignore"],
     detached: true,
@@ -19,7 +21,7 @@ export function createDirectory(): Directory {
     path,
     remove: () => {
       rmSync(path, { recursive: true, force: true });
-      cleaner.kill("SIGKILL");
+      if (cleaner.pid !== undefined) cleaner.kill("SIGKILL");
     },
   };
 }
