@@ -10,6 +10,7 @@ import {
   apps,
   bind,
   claims,
+  claimSpec,
   controller,
   core,
   create,
@@ -67,6 +68,27 @@ describe("a creation that replaced a deleted object", () => {
 
   it("is deleted if a controller deleted that object", async () => {
     expect((await planOf((await recreate(controller)).creation)).steps).toMatchObject([{ action: "delete" }]);
+  });
+
+  it("is deleted with the claim that it mounts, if the same command created both", async () => {
+    const mounting = workload(
+      {},
+      { ...podSpec, volumes: [{ name: "db", persistentVolumeClaim: { claimName: "db" } }] },
+    );
+    const applyBoth = async (session: string): Promise<number> => {
+      const who = { ...named("ada"), headers: { "user-agent": "kubectl/v1", "kubectl-session": session } };
+      await create(claims, "db", { spec: claimSpec }, who);
+      return create(deployments, "db", mounting, who);
+    };
+    await applyBoth("first");
+    await write("DELETE", `${deployments}/db`);
+    await write("DELETE", `${claims}/db`);
+    await write("PATCH", `${claims}/db`, { metadata: { finalizers: null } }, controller);
+    const { steps } = await planOf(await applyBoth("second"));
+    expect(steps.map(({ action, ref }) => `${action} ${ref.resource}`)).toEqual([
+      "delete deployments",
+      "delete persistentvolumeclaims",
+    ]);
   });
 
   it("is deleted if it is a claim, and the plan names the deletion to undo next", async () => {

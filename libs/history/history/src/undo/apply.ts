@@ -5,6 +5,7 @@ import type { Change } from "../change.ts";
 import { keyOfRef } from "../object-ref.ts";
 import { type ConfirmOptions, confirmWrites } from "./confirm.ts";
 import { executeUndo, runSteps, type UndoClient } from "./execute.ts";
+import { assertSafeSteps } from "./invariants.ts";
 import { confirmTimeoutDefaultMs } from "./limits.ts";
 import type { Loss, NoteType, Remark, UndoPlan } from "./plan.ts";
 import { reasonOfRollback } from "./reason.ts";
@@ -56,6 +57,7 @@ export async function applyUndo(
   accepted: readonly string[] = [],
 ): Promise<AppliedUndo | FailedUndo> {
   const { steps, reason, destroys } = plan;
+  assertSafeSteps(steps);
   const loss = destroys.find((one) => !accepted.includes(lossId(one)));
   if (loss !== undefined)
     return { ok: false, message: `${loss.object}: ${loss.message}; nothing was changed`, cause: undefined };

@@ -41,7 +41,8 @@ export async function returnToEarlier(planner: Planner, ref: ObjectRef, { before
     ? immutableField(planner.reader, ref, { before: present, after: wanted })
     : undefined;
   if (field === undefined) {
-    const remedy = "if the server rejects the change of an immutable field, delete it and undo again with --force";
+    const remedy =
+      "if the server rejects the change of an immutable field, delete it and undo again with --force. Its operator may delete its volumes with it";
     if (isCustom(ref)) planner.note(ref, "replaced", remedy);
     return;
   }

@@ -6,6 +6,7 @@ import { planAdoptions } from "./adoptions.ts";
 import { Aftermath } from "./aftermath.ts";
 import { deletionOf } from "./deletion.ts";
 import { noteGitOps } from "./gitops-notes.ts";
+import { assertSafeSteps } from "./invariants.ts";
 import { saveLeavingNamespaces } from "./leaving-namespace.ts";
 import { lossesOf } from "./losses.ts";
 import { noteOutsideState } from "./outside-state.ts";
@@ -45,6 +46,7 @@ export async function finishPlan(planner: Planner, { reason, changes, start, may
   const destroys = await lossesOf(planner, aftermath, adoptions);
   const { conflicts, notes } = planner;
   const plan = { reason, changes, steps: inOrder(planner.planned), conflicts, notes, destroys };
+  assertSafeSteps(plan.steps);
   if (destroys.length === 0 || mayDeleteData === true) return plan;
   // A client that does not know `destroys` runs all steps when it is forced.
   const refusals = destroys.map(({ object, ref, message }) => ({

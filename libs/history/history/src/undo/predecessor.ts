@@ -1,7 +1,9 @@
 // People change an object by deleting it and creating it again, often in two commands. Taking back the creation alone
 // would leave them with no object at all, so it counts as a change of the deleted one.
 import type { JsonObject } from "@keelson/api";
+import { ReferenceGraph } from "@keelson/findings/internal";
 import { commandGapMs } from "../limits.ts";
+import { isResource, type ObjectRef, resourceName } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import { deletionOf } from "./deletion.ts";
@@ -32,4 +34,31 @@ export async function predecessorOf(reader: Reader, creation: LoadedChange): Pro
   // Helm's records would not match an object of an uninstalled release, and the undo of an undo must delete again.
   const standsAlone = isByHelm(creation) || isByUndo(creation) || runsOnce(ref) || !mayBeReplaced(ref);
   return { object: deletion.before, deletedIn: deletion.row.revision, isReplaced: isRecent && !standsAlone };
+}
+
+/** An object that a command has created, with the command's changes of it. */
+export type Creation = {
+  readonly ref: ObjectRef;
+  readonly own: readonly LoadedChange[];
+  readonly predecessor: Predecessor | undefined;
+};
+
+/**
+ * Some objects never count as replaced, such as claims. If a Deployment returned to its predecessor while its claim was deleted, the
+ * cluster would be in a state that it never had. So then none of the command's creations counts as replaced, and all are deleted.
+ */
+export function consistently(creations: readonly Creation[]): readonly Creation[] {
+  const objects = creations.flatMap(({ ref, predecessor }) =>
+    predecessor?.isReplaced === true ? { ref, object: predecessor.object } : [],
+  );
+  if (objects.length === 0) return creations;
+  const graph = new ReferenceGraph({ objects, reads: [], nowMs: 0 });
+  const isNeeded = (ref: ObjectRef): boolean =>
+    graph.usersOf(ref).uses.some(({ why }) => why !== "mentions") ||
+    objects.some((one) => (isResource(ref, "namespaces") ? one.ref.namespace : resourceName(one.ref)) === ref.name);
+  if (!creations.some(({ ref, predecessor }) => predecessor?.isReplaced === false && isNeeded(ref))) return creations;
+  return creations.map((one) => ({
+    ...one,
+    predecessor: one.predecessor && { ...one.predecessor, isReplaced: false },
+  }));
 }

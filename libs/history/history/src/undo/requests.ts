@@ -1,6 +1,6 @@
 // The requests with which the client of an undo reads, changes and watches objects.
-import { jsonEqual, type JsonObject } from "@keelson/api";
-import { backoffMs } from "@keelson/base";
+import { jsonEqual, type JsonObject, textAt } from "@keelson/api";
+import { assert, backoffMs } from "@keelson/base";
 import { withField } from "../json.ts";
 import type { ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
@@ -54,6 +54,8 @@ export async function modify(client: UndoClient, address: Address, modification:
       return { code: 409, body: { message: "it has just been replaced by another object of its name" } };
     const object = change(current.body);
     if (jsonEqual(object, current.body)) return current;
+    const versionOf = (one: JsonObject): string => textAt(one, "metadata", "resourceVersion");
+    assert(versionOf(object) === versionOf(current.body), "a write is conditional on the version that was read");
     // No entries would mean that the present ones stay.
     const body = managersOf(object).length > 0 ? object : withField(object, ["metadata", "managedFields"], [{}]);
     const response = await client.send("PUT", pathOf(address) + writeQuery(modification), body);

@@ -40,7 +40,8 @@ async function adoptSuccessor(planner: Planner, claim: Found, current: JsonObjec
   planner.takenNames.set(keyOfRef(claim.ref), { ref: claim.ref, former: claim.object, current, isNamed: false });
   planner.successors.set(uidOf(claim.object), uidOf(current));
   if (ref.name !== "" && ref.name !== volumeOf(current).name) {
-    const hint = "to get that back if it was kept, delete the new claim and undo again";
+    const hint =
+      "to get that back if it was kept, delete the new claim and undo again. That deletes the data of the new claim";
     return planner.note(claim.ref, "exists-again", `exists again without its volume, and is left as it is; ${hint}`);
   }
   const volume = await planner.reader.get(ref);

@@ -60,7 +60,8 @@ function noteSuccessor(planner: Planner, { ref, object }: Found, current: JsonOb
   const hasSameHandle = handleOf(current) !== "" && handleOf(current) === handleOf(object);
   if (hasSameHandle || source === twinNameOf(object) || source === contentNameOf(object))
     return planner.note(ref, "already-back", "exists again, with the same contents");
-  const remedy = "to get the earlier one back if that was retained, delete this one and undo again";
+  const remedy =
+    "to get the earlier one back if that was retained, delete this one and undo again. That deletes the data of this one";
   planner.note(ref, "exists-again", `is another snapshot of the same name, and is left as it is; ${remedy}`);
 }
 

@@ -16,7 +16,7 @@ import { checkHelmRun, isHookRun } from "./helm-run.ts";
 import { checkLaterWrites } from "./later-writes.ts";
 import type { PlanOptions, UndoPlan } from "./plan.ts";
 import { Planner, tooLarge } from "./planner.ts";
-import { predecessorOf } from "./predecessor.ts";
+import { consistently, type Creation, predecessorOf } from "./predecessor.ts";
 import { reasonOfUndo } from "./reason.ts";
 import { isDefaultAccount, withoutServerFields } from "./restorable.ts";
 import { restoreDeleted, restoreScaledClaims } from "./restore-dependents.ts";
@@ -26,14 +26,17 @@ export async function planUndoCommand(reader: Reader, revision: number, options:
   if (changes.length > undoObjectsMax) throw tooLarge();
   const planner = new Planner(reader);
   const deleted: LoadedChange[] = [];
+  const creations: Creation[] = [];
   for (const own of Map.groupBy(changes, ({ row }) => row.key).values()) {
     const [first, deletion] = [own[0], own.find(startsDeletion)];
     if (first === undefined) continue;
     const isRecreated = own.findLast(({ row }) => row.type !== "update")?.row.type === "create";
-    if (first.before === undefined || (isRecreated && isTerminating(first.before))) await undoCreation(planner, own);
+    if (first.before === undefined || (isRecreated && isTerminating(first.before)))
+      creations.push({ own, ref: first.row.ref, predecessor: await predecessorOf(reader, first) });
     else if (deletion !== undefined && !isRecreated) deleted.push({ ...deletion, before: first.before });
     else if (!own.some(isHookRun)) await undoEdits(planner, own);
   }
+  for (const creation of consistently(creations)) await undoCreation(planner, creation);
   await restoreDeleted(
     planner,
     deleted.toSorted((a, b) => a.row.id - b.row.id),
@@ -73,12 +76,10 @@ async function undoEdits(planner: Planner, own: readonly LoadedChange[]): Promis
 }
 
 /** A creation that replaced a deleted object is a change of that. Any other is taken back by a deletion. */
-async function undoCreation(planner: Planner, own: readonly LoadedChange[]): Promise<void> {
-  const creation = own[0];
+async function undoCreation(planner: Planner, { own, predecessor }: Creation): Promise<void> {
   const last = own.at(-1);
-  if (creation === undefined || last?.after === undefined || isDefaultAccount(last.row.ref)) return;
+  if (last?.after === undefined || isDefaultAccount(last.row.ref)) return;
   const { ref } = last.row;
-  const predecessor = await predecessorOf(planner.reader, creation);
   if (predecessor === undefined) return deleteCreated(planner, own);
   const earlier = `an earlier object of its name was deleted in revision ${predecessor.deletedIn}`;
   if (!predecessor.isReplaced) {

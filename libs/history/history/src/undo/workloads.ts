@@ -1,5 +1,6 @@
 // What a change to a workload does to its pods and claims.
 import { fieldAt, jsonEqual, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+import { referencesOf } from "@keelson/findings";
 import { type ObjectRef, resourceName } from "../object-ref.ts";
 
 /** Fields of workloads whose change can make the controller delete pods, or the Jobs that hold them. */
@@ -45,7 +46,8 @@ export function hasEphemeralVolumes(object: JsonObject): boolean {
 
 /** The names of the claims that its pods need, and that no controller creates for them. */
 export function mountedClaims(object: JsonObject): ReadonlySet<string> {
-  return new Set(volumesOf(object).flatMap((volume) => textAt(volume, "persistentVolumeClaim", "claimName") || []));
+  const references = referencesOf({ spec: { volumes: volumesOf(object) } });
+  return new Set(references.flatMap(({ ref }) => (ref.resource === "persistentvolumeclaims" ? ref.name : [])));
 }
 
 export function deletesClaims(set: JsonObject | undefined, when: "whenScaled" | "whenDeleted"): boolean {
