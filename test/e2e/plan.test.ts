@@ -130,7 +130,7 @@ describe.skipIf(!onPath("kubectl") || !onPath("helm"))("plan (needs kubectl and 
     const before = await state();
     const { code, out, err } = await plan([...upgrade, "--kube-as-user=keelson-plan", "-o", "markdown"]);
     expect(code, err).toBe(2);
-    expect(out).toMatch(/^### [^]*`persistentvolumeclaim\/data -n shop`[^]*<details>[^]*\+ spec.template.*web:2\.0\.0/);
+    expect(out).toMatch(/^### [^]*`persistentvolumeclaim\/data -n shop`[^]*\+ spec.template.*web:2\.0\.0/);
     expect(await state()).toBe(before);
     const rights = await succeeds(cluster.kubectl("auth", "can-i", "--list", "-n", "shop", "--as=keelson-plan"));
     expect(rights).not.toMatch(/patch|update|delete/);

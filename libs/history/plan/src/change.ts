@@ -55,6 +55,8 @@ export type HelmOperation = {
   readonly method: "patch" | "replace" | "apply" | "forced-apply";
   /** A rollback of Helm 3 fails at an object that exists and is not in `previous`, such as one that an upgrade has kept. */
   readonly rejectsLeftovers?: boolean | undefined;
+  /** Helm 4.0.0 to 4.1.0 take an object with a new `apiVersion` for another one, and delete the old one, which is the same. */
+  readonly matchesByVersion?: boolean | undefined;
   /** True for an upgrade to another version of the same chart, with the same values. */
   readonly isVersionOnly?: boolean | undefined;
   readonly createsNamespace?: boolean | undefined;

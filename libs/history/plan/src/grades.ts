@@ -40,10 +40,20 @@ export function worstGrade(consequences: readonly { readonly grade: Grade }[]): 
 
 /**
  * Returns the exit code of `keelson plan`: 2 for harm that reaches the gate, 3 for what is not known, and otherwise 0.
- * A plan that lacks an essential part, such as the list of nodes, passes no gate, because any harm may have gone unseen.
+ * A plan that lacks an essential part, such as the list of nodes, passes no gate that the unseen harm could reach.
  */
-export function exitCodeOf(report: Pick<Report, "grade" | "notSimulated">, gate: Gate = gateDefault): 0 | 2 | 3 {
-  const reachesGate = compareGrades(report.grade, gate) <= 0;
-  if (reachesGate && isHarm(report.grade)) return 2;
-  return reachesGate || report.notSimulated.some(({ topic }) => topic === "incomplete") ? 3 : 0;
+export function exitCodeOf(
+  report: Pick<Report, "grade" | "notSimulated"> & Partial<Pick<Report, "consequences">>,
+  gate: Gate = gateDefault,
+): 0 | 2 | 3 {
+  const { accepted = [], open = [] } = Object.groupBy(report.consequences ?? [], ({ isAccepted }) =>
+    isAccepted === true ? "accepted" : "open",
+  );
+  const grade = accepted.length === 0 ? report.grade : worstGrade(open);
+  const reachesGate = (one: Grade): boolean => compareGrades(one, gate) <= 0;
+  if (reachesGate(grade)) return isHarm(grade) ? 2 : 3;
+  const gaps = report.notSimulated.filter(
+    ({ topic, message }) => topic === "incomplete" && !accepted.some((one) => one.message === message),
+  );
+  return gaps.some(({ mayHide = "data-lost" }) => reachesGate(mayHide)) ? 3 : 0;
 }

@@ -59,3 +59,18 @@ export const nodeProvisionMs = 120_000;
 /** The stand-in for a node autoscaler adds no more nodes than this, and makes up none with more cores. */
 export const addedNodesMax = 50;
 export const provisionedCoresMax = 192;
+
+/** Attempts of a request that fails. The second follows at once, and then the pause doubles from the first value to the second. */
+export const requestAttemptsMax = 6;
+export const requestBackoff = { firstMs: 200, maxMs: 10_000 } as const;
+
+/** The report has at most this many changed lines of a value. Lines are matched up only if there are no more pairs than this. */
+export const changedLinesMax = 40;
+export const linePairsMax = 1_000_000;
+
+/** A longer wait is not harmless: for a broken pod to leave its Services, and for any other probe, stop or step of a rollout. */
+export const unreadyDelaySecondsMax = 120;
+export const delaySecondsMax = 900;
+
+/** A claim never shrinks again. Growth by more than this factor is probably a wrong unit, and is not harmless. */
+export const claimGrowthMax = 100;

@@ -18,9 +18,15 @@ export type Finding = { readonly object: ObjectRef; readonly runs: number };
 
 /**
  * A field that a change sets, alters or removes. `path` reads like `spec.template.spec.containers[web].image`. The values are
- * JSON text, cut to `valueCharsMax`, and absent where the field is. Those of a Secret are placeholders.
+ * JSON text, cut to `valueCharsMax` around their first difference, and absent where the field is. Those of a Secret are placeholders.
  */
-export type ChangedField = { readonly path: string; readonly before?: string; readonly after?: string };
+export type ChangedField = {
+  readonly path: string;
+  readonly before?: string;
+  readonly after?: string;
+  /** Of a text with several lines, or of a long list or object: the lines that differ, each after `- ` or `+ `. */
+  readonly lines?: readonly string[];
+};
 
 /** `isDirect`: the change itself names the object. `fields` is empty unless it updates the object. */
 export type ObjectChange = Finding & {
@@ -39,6 +45,10 @@ export type Consequence = Omit<Finding, "object"> & {
   readonly message: string;
   /** The changed fields of the object that this is about, if it is about any. */
   readonly fields: readonly ChangedField[];
+  /** Of a harm: the objects of the change that it follows from, as far as that is known. */
+  readonly causes?: readonly ObjectRef[];
+  /** True if the user has accepted it. It keeps its grade, and does not count for the exit code. */
+  readonly isAccepted?: boolean;
 };
 
 /** A write of the change that the API server rejects. Like kubectl, the plan goes on with the others. */
@@ -90,6 +100,10 @@ export type Caveat = {
   readonly message: string;
   /** If true, harm may hide behind it, so the report also has it as a consequence of the grade `unknown`. */
   readonly isUnknown?: boolean;
+  /** Of the topic `incomplete`: the worst harm that can hide behind it. Without this field, any can. */
+  readonly mayHide?: Grade;
+  /** The `reason` of its consequence, which is the topic by default. */
+  readonly reason?: string;
 };
 
 export type Findings = {

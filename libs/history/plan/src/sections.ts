@@ -24,7 +24,7 @@ export function sectionsOf(report: Report): readonly Section[] {
   const graded = [...Map.groupBy(shown, titleOf)].map(([title, same]) => ({
     title,
     grade: worstGrade(same),
-    isHarmful: isHarm(worstGrade(same)),
+    isHarmful: isHarm(worstGrade(same.filter(({ isAccepted }) => isAccepted !== true))),
     rows: same.map(({ object, message, fields, runs }) => ({
       ...(object && { object }),
       text: message + chance(runs),
@@ -45,12 +45,16 @@ export function sectionsOf(report: Report): readonly Section[] {
   return [...graded, ...others].filter(({ rows }) => rows.length > 0);
 }
 
-/** Returns the verdict in one line: the worst grade, and the first consequence that has it. */
-export function verdictText({ grade, consequences, notSimulated }: Report): string {
-  const [first, ...others] = consequences.filter((one) => one.grade === grade);
-  if (first === undefined) return "Nothing changes.";
+/** Returns the verdict in one line: the worst grade, and the first consequence that has it. What is accepted comes last. */
+export function verdictText({ consequences, notSimulated }: Report): string {
+  const open = consequences.filter((one) => one.grade !== "harmless" && one.isAccepted !== true);
+  const leading = open.length > 0 ? open : consequences;
+  const grade = worstGrade(leading);
+  const [first, ...others] = leading.filter((one) => one.grade === grade);
+  const has = (wanted: Caveat["topic"]): boolean => notSimulated.some(({ topic }) => topic === wanted);
+  if (first === undefined)
+    return has("assumption") ? "Nothing changes, if the assumptions below hold." : "Nothing changes.";
   if (grade === "harmless") {
-    const has = (wanted: Caveat["topic"]): boolean => notSimulated.some(({ topic }) => topic === wanted);
     const conditions = [
       ...(has("containers") ? ["the new containers work"] : []),
       ...(has("assumption") ? ["the assumptions below hold"] : []),
@@ -63,8 +67,9 @@ export function verdictText({ grade, consequences, notSimulated }: Report): stri
 }
 
 /** A change that does not go through has the grade of lost capacity, whose title would mislead. */
-function titleOf({ grade, reason }: Consequence): string {
-  return reason === "rejected" ? "Rejected" : reason === "blocked" ? "Blocked" : gradeTitles[grade];
+function titleOf({ grade, reason, isAccepted }: Consequence): string {
+  const title = reason === "rejected" ? "Rejected" : reason === "blocked" ? "Blocked" : gradeTitles[grade];
+  return isAccepted === true ? `${title} (accepted)` : title;
 }
 
 function shortened(text: string): string {

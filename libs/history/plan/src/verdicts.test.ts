@@ -1,15 +1,18 @@
 // Proves the verdicts that people act on: the grade, the first line, the exit code, and what a plan says that it does not know.
-import type { JsonObject } from "@keelson/api";
-import { concatBytes, text, utf8 } from "@keelson/base";
+import { type JsonObject, objectsAt } from "@keelson/api";
+import { concatBytes, text } from "@keelson/base";
 import { describe, expect, test } from "vitest";
 import { asHooks } from "../testing/applications.ts";
-import * as make from "../testing/mod.ts";
 import { deployment, type Edit, type Manifest, manifest, patched, service } from "../testing/mod.ts";
+import { forbidding, responseOf } from "../testing/responses.ts";
 import type { Change } from "./change.ts";
 import type { Send } from "./cluster/requests.ts";
+import { readPath } from "./cluster/retries.ts";
+import { configValueCharsMax } from "./limits.ts";
 import { planChange } from "./plan.ts";
 import { exitCodeOf, type Report } from "./report.ts";
-import { verdictText } from "./sections.ts";
+import { sectionsOf, verdictText } from "./sections.ts";
+import * as make from "../testing/mod.ts";
 
 const nodes = [make.node("a", "east"), make.node("b", "west")];
 
@@ -25,20 +28,6 @@ const linesOf = ({ consequences }: Report): readonly string[] =>
   consequences.map(
     ({ grade, object, message }) => `${grade}: ${object ? `${object.kind}/${object.name} ` : ""}${message}`,
   );
-
-/** Answers as an authorizer does to the requests that match. */
-const forbidding =
-  (pattern: RegExp) =>
-  (send: Send): Send =>
-  async (request) => {
-    if (!pattern.test(request.target)) return send(request);
-    const message =
-      'things "x" is forbidden: User "ci" cannot patch resource "things" in API group "" in the namespace "default"';
-    async function* body(): AsyncGenerator<Uint8Array> {
-      yield utf8(JSON.stringify({ kind: "Status", code: 403, message }));
-    }
-    return { status: 403, headers: { "content-type": "application/json" }, body: body(), cancel: () => undefined };
-  };
 
 describe("in a shop", async () => {
   const secret = manifest("v1 Secret", "login", { stringData: { password: "hunter22" } });
@@ -143,7 +132,8 @@ describe("in a shop", async () => {
 
   test("what may not be read proves nothing", async () => {
     const blind = forbidding(/secrets|rolebindings/);
-    expect(linesOf(await plan({ apply: [webWith("password", "app:1.1")] }, blind))[0]).toMatch(
+    expect((await plan({ apply: [webWith("password", "app:1.1")] }, blind)).grade).toBe("harmless");
+    expect(linesOf(await plan({ apply: [webWith("token")] }, blind))[0]).toMatch(
       /^unknown: .*could not be read: secret\/login/,
     );
     expect(linesOf(await plan({ apply: [secret] }, blind))[0]).toMatch(/^unknown: You may not read these/);
@@ -234,5 +224,126 @@ describe("a pod without room", () => {
     expect(autoscaling(await plan(large(1, "12")))).toMatch(/^Karpenter would add 1 node to general/);
     expect((await plan(large(2, "12"))).pending).toMatchObject([{ pods: 1 }]);
     expect([(await plan(on("arm64"))).grade, (await plan(on("s390x"))).grade]).toEqual(["unknown", "degraded"]);
+  });
+});
+
+describe("what only looks harmless", async () => {
+  const login = manifest("v1 Secret", "db-login");
+  const secrets = ["by-widget", "by-file", "unnamed"].map((name) => manifest("v1 Secret", name));
+  const db = (image: string) => make.statefulSet("db", 1, "disk", { image });
+  const plan = await planner([
+    ...nodes,
+    make.storageClass("disk"),
+    db("pgvector:pg15"),
+    deployment("web", 3),
+    service("web"),
+    ...make.namespaceWith("old", deployment("api", 1), service("api"), login, ...secrets),
+    manifest("v1 Service", "alias", { spec: { type: "ExternalName", externalName: "api.old.svc.cluster.local" } }),
+    deployment("reader", 1, { container: { args: ["--secret=old/db-login"] } }),
+    make.definition("Widget", { from: { type: "string" } }),
+    manifest("example.com/v1 Widget", "blue", { from: "old/by-widget" }),
+    manifest("v1 ConfigMap", "long", {
+      data: { file: `${"# filler\n".repeat(configValueCharsMax / 8)}secret: old/by-file` },
+    }),
+  ]);
+
+  test("a deletion is not harmless while any object names what it deletes", async () => {
+    const report = await plan({ delete: make.within("old", deployment("api", 1), service("api"), login, ...secrets) });
+    expect(
+      linesOf(report)
+        .filter((line) => / (?:Service\/api|Secret)/.test(line))
+        .sort(),
+    ).toEqual([
+      expect.stringMatching(/^harmless: Secret\/unnamed/),
+      expect.stringMatching(/^unknown: Secret\/by-file .*configmap\/long/),
+      expect.stringMatching(/^unknown: Secret\/by-widget .*blue/),
+      expect.stringMatching(/^unknown: Secret\/db-login .*deployment\/reader/),
+      expect.stringMatching(/^unknown: Service\/api .*service\/alias/),
+    ]);
+  });
+
+  test("another major version on a volume is not known, and an image that is no name does not start", async () => {
+    expect((await plan({ apply: [db("pgvector:pg17")] })).consequences[0]?.reason).toBe("image-may-not-work");
+    const report = await plan({ apply: [deployment("web", 3, { image: `web:\${TAG}` })] });
+    expect(linesOf(report)[0]).toMatch(/^degraded: Deployment\/web .*InvalidImageName/);
+  });
+
+  test("on upstream, a namespace is not deleted while an aggregated API is down", async () => {
+    const upstream =
+      (send: Send): Send =>
+      async (request) => {
+        if (request.target.startsWith("/apis/dead.example.com"))
+          return responseOf(503, { message: "service unavailable" });
+        if (request.target === "/version") return responseOf(200, { goVersion: "go1.24.6" });
+        if (request.target !== "/apis") return send(request);
+        const groups = objectsAt((await readPath(send, "/apis")).body, "groups");
+        return responseOf(200, { groups: [...groups, { name: "dead.example.com", versions: [{ version: "v1" }] }] });
+      };
+    const { blocked } = await plan({ delete: [manifest("v1 Namespace", "old")] }, upstream);
+    expect(blocked).toMatchObject([
+      { object: { name: "old" }, message: expect.stringContaining("v1.dead.example.com") },
+    ]);
+  });
+});
+
+test("the consequence of a volume that is attached elsewhere says Multi-Attach", async () => {
+  const on = (node: string) =>
+    patched(deployment("files", 1, make.mounting({ persistentVolumeClaim: { claimName: "files" } })), {
+      spec: { template: { spec: { nodeSelector: { "kubernetes.io/hostname": node } } } },
+    });
+  const plan = await planner([
+    make.node("a", "east"),
+    make.node("b", "east"),
+    manifest("v1 PersistentVolume", "disk", {
+      spec: {
+        storageClassName: "disk",
+        accessModes: ["ReadWriteOnce"],
+        capacity: { storage: "1Gi" },
+        csi: { driver: "csi.example.com", volumeHandle: "disk" },
+      },
+    }),
+    make.claim("files", "disk"),
+    on("a"),
+  ]);
+  expect(linesOf(await plan({ apply: [on("b")] }))[0]).toContain("Multi-Attach");
+});
+
+describe("a gate", async () => {
+  const web = (replicas: number, container: JsonObject = {}) =>
+    deployment("web", replicas, { container: { resources: { limits: { memory: "1024Mi" } }, ...container } });
+  const { send, clock } = await make.startMemoryCluster([...nodes, web(3), service("web")]);
+  const plan = (object: Manifest, accepted: readonly string[] = [], wrap = forbidding(/dryRun|secrets/)) =>
+    planChange(
+      { kind: "apply", namespace: "default", objects: [object] },
+      { send: wrap(send), clock, runs: 1, accepted },
+    );
+
+  test("makes no remark on what does not change", async () => {
+    expect(await plan(web(3))).toMatchObject({ consequences: [], objects: [], notSimulated: [] });
+  });
+
+  test("passes what is accepted, and nothing else", async () => {
+    const name = "scaled-down:default/deployment/web";
+    const report = await plan(web(2, { args: ["--new"] }), [name]);
+    expect([report.grade, exitCodeOf(report), exitCodeOf(report, "unknown")]).toEqual(["degraded", 0, 3]);
+    expect(sectionsOf(report)[0]?.title).toBe("Less capacity or protection (accepted)");
+    const worse = await plan(web(0), [name]);
+    expect([exitCodeOf(worse), worse.notSimulated.at(-1)?.message]).toEqual([
+      2,
+      `${name} is accepted, and does not occur.`,
+    ]);
+    expect(worse.consequences.find(({ object }) => object?.kind === "Service")?.causes).toMatchObject([
+      { kind: "Deployment" },
+    ]);
+  });
+
+  test("is usable with the permissions of one namespace", async () => {
+    const own = forbidding(/^\/(?:api\/v1|apis\/[^/]+\/v[^/]+)\/[a-z]+\?/);
+    const report = await plan(web(4), [], own);
+    expect([
+      exitCodeOf(report),
+      exitCodeOf(report, "outage"),
+      exitCodeOf(await plan(web(4), ["room-not-known"], own)),
+    ]).toEqual([3, 0, 0]);
   });
 });

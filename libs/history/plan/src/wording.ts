@@ -1,10 +1,16 @@
 // Phrases that the report's sentences share. The browser loads this file too.
 import { namesMax } from "./limits.ts";
-import type { ObjectRef, Outage, PodChange, VolumeLoss } from "./report.ts";
+import type { Consequence, ObjectRef, Outage, PodChange, VolumeLoss } from "./report.ts";
 
 /** As the history commands print objects: `deployment/web -n shop`. */
 export function nameOf({ kind, namespace, name }: ObjectRef): string {
   return `${kind.toLowerCase()}/${name}${namespace === "" ? "" : ` -n ${namespace}`}`;
+}
+
+/** Returns the name by which a consequence is accepted: `no-ready-pod:shop/deployment/web`. */
+export function consequenceName({ reason, object }: Pick<Consequence, "reason" | "object">): string {
+  if (object === undefined) return reason;
+  return `${reason}:${[object.namespace, object.kind.toLowerCase(), object.name].filter(Boolean).join("/")}`;
 }
 
 export function counted(count: number, noun: string): string {

@@ -1,6 +1,7 @@
 // Cases for the rules about whole applications. Each needs a cluster of its own, in which nothing else depends on the application.
 import * as app from "./applications.ts";
 import * as make from "./manifests.ts";
+import { gitOpsBase, helmRelease } from "./gitops.ts";
 import type { RuleCase } from "./rule-cases.ts";
 
 const node = make.node("a", "east");
@@ -46,6 +47,20 @@ export const applicationCases: readonly RuleCase[] = [
     "removed-with-operator idle-proxy-deleted",
     { delete: [...operated, ...app.proxy()] },
     [node, ...app.homeOf("Cache"), ...operated, proxyHome, ...app.proxy()],
+  ],
+  [
+    "HelmReleases whose charts are rendered",
+    "harmless",
+    "chart-installed chart-rendered",
+    { apply: [helmRelease("new", []), helmRelease("old", [make.deployment("web", 1)])] },
+    [node, ...gitOpsBase, helmRelease("old", [])],
+  ],
+  [
+    "HelmReleases with values in a Secret",
+    "unknown",
+    "custom-resource-created",
+    { apply: ["new", "old"].map((name) => helmRelease(name, [], { valuesFrom: [{ kind: "Secret", name }] })) },
+    [node, ...gitOpsBase, helmRelease("old", [])],
   ],
   [
     "another version of a chart",

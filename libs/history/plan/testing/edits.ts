@@ -30,5 +30,7 @@ export function changeOf(edit: Edit, existing: readonly Manifest[]): Change {
   );
   const release = { release: "test", namespace: "default", hooks, definitions, isVersionOnly };
   const templates = objects.filter((one) => !definitions.includes(one));
-  return { kind: "helm", action: "upgrade", method: "patch", ...release, previous, objects: templates };
+  // An upgrade to nothing would stand for a rendering that has failed.
+  const action = objects.length === 0 ? "delete" : "upgrade";
+  return { kind: "helm", action, method: "patch", ...release, previous, objects: templates };
 }

@@ -2,3 +2,4 @@
 export * from "./manifests.ts";
 export * from "./memory-cluster.ts";
 export * from "./edits.ts";
+export * from "./responses.ts";

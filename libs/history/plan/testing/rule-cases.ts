@@ -326,7 +326,7 @@ export const ruleCases: readonly RuleCase[] = [
   [
     "less capacity",
     "degraded",
-    "fewer-ready-pods autoscaler-capped budget-emptied rejected blocked pending new-problem",
+    "scaled-down autoscaler-capped budget-emptied rejected blocked pending new-problem",
     {
       apply: [
         webWith({}, 1),
@@ -370,6 +370,60 @@ export const ruleCases: readonly RuleCase[] = [
       ],
       delete: [db, ...make.within("tools", operator[1]), ...make.within("kube-system", dns)],
     },
+  ],
+  [
+    "changes that go one step too far",
+    "outage",
+    "still-named workload-pruned fewer-ready-pods",
+    {
+      apply: [
+        withSpec(
+          withPod(
+            webWith({
+              readinessProbe: { ...probe, failureThreshold: 1_000_000 },
+              imagePullPolicy: "Never",
+              resources: resources("50m", "1Gi"),
+              ports: [
+                { name: "http", containerPort: 80 },
+                { name: "host", containerPort: 81, hostPort: 81 },
+              ],
+            }),
+            { terminationGracePeriodSeconds: 86_400 },
+          ),
+          { replicas: null },
+        ),
+        withSpec(idleDb, { minReadySeconds: 1_000 }),
+        withSpec(balancer, { ports: [{ ...httpPort, name: "other", port: 81 }] }),
+        withMetadata(balancer, { name: "second" }),
+        manifest("coordination.k8s.io/v1 Lease", "leader", { spec: { holderIdentity: "nobody" } }),
+        ...make.within("kube-system", spare),
+        patched(make.definition("Widget"), {
+          metadata: { name: "others.example.com" },
+          spec: { names: { plural: "others" } },
+        }),
+        make.definition("Widget", { size: { type: "string" } }),
+        withSpec(metricsApi("new.example.com"), { service: { name: "nothing" } }),
+        make.budget("db", { minAvailable: 1 }),
+        make.claim("nowhere", "missing"),
+        withSpec(make.claim("files", "kept"), { resources: { requests: { storage: "1Ti" } } }),
+        ...make.within("old", make.quota({ pods: "5" })),
+      ],
+      delete: [
+        settings,
+        make.quota({}),
+        make.storageClass("disk"),
+        metricsApi("metrics.k8s.io"),
+        ...make.within("tools", operator[0]),
+        ...make.within("old", files, deployment("app", 2)),
+      ],
+    },
+  ],
+  [
+    "the deletion of the cluster's own namespace",
+    "outage",
+    "workload-swept-away",
+    { delete: [manifest("v1 Namespace", "kube-node-lease")] },
+    [make.node("a", "east"), ...make.namespaceWith("kube-node-lease", deployment("agent", 1))],
   ],
   ["the loss of a zone with a volume", "outage", "volume-unreachable", { lose: "west" }],
   ["the loss of the control plane", "outage", "control-plane-lost", { lose: "c" }],

@@ -13,7 +13,7 @@ import { optimizeLater } from "../plan/optimize-later.ts";
 const description = `Copies the cluster's objects into memory, makes the change there, and runs the controllers and the scheduler on the copy.
 The cluster gets only reads and dry runs. SELECTOR is a node's name, a zone's name or a label selector of nodes.
 After helm come install, upgrade, rollback or uninstall, with the arguments and flags that you would give to helm.
-The exit code is 2 for harm that reaches --fail-on, 3 if an essential part could not be simulated or --fail-on unknown is reached,
+The exit code is 2 for harm that reaches --fail-on and is not accepted, 3 if an essential part could not be simulated or --fail-on unknown is reached,
 1 on failure, and otherwise 0.`;
 
 /** Reads the change that the command line describes. */
@@ -61,20 +61,34 @@ function commandFor(readChange: ReadChange): Command {
     run: async (run) => {
       const { values, connection, output, context } = run;
       const send: Send = (request) => connection.api.request(request);
-      const { change, caveats } = await readChange(run, send);
+      const clock = createNodeClock();
+      const accepted = await (await import("../plan/accepted.ts")).acceptedBy(values);
+      const patient = (await import("@keelson/plan/internal")).withRetries(send, clock);
+      const { chartsFrom } = await import("../plan/helm/charts.ts");
+      const charts = await chartsFrom(values["chart-source"], { send: patient, env: context.env });
+      const { change, caveats } = await readChange(run, patient);
       // This loads a whole control plane.
       const { planChange } = await import("@keelson/plan");
       optimizeLater();
       const report = await planChange(change, {
         send,
         caveats,
-        clock: createNodeClock(),
+        clock,
+        accepted,
+        charts,
         runs: values.runs || undefined,
       });
+      const gate = values["fail-on"] as Gate;
       if (output.isJson || values.output === "json") output.json(report);
-      else if (values.output === "markdown") context.out((await import("../plan/markdown.ts")).markdownOf(report));
+      else if (values.output === "markdown")
+        context.out(
+          (await import("../plan/markdown.ts")).markdownOf(
+            report,
+            values["accept-from"] === undefined ? undefined : gate,
+          ),
+        );
       else (await import("../plan/text.ts")).printReport(output, report);
-      return exitCodeOf(report, values["fail-on"] as Gate);
+      return exitCodeOf(report, gate);
     },
   });
 }

@@ -59,6 +59,7 @@ function targetsOf(words: readonly string[], namespace: string): readonly Target
 async function applyOf(run: PlanRun): Promise<Change> {
   const { values } = run;
   if (values["force-conflicts"] && !values["server-side"]) throw usageError("--force-conflicts needs --server-side");
+  if (values["allow-empty"]) throw usageError("--allow-empty needs --argocd or --flux");
   const prune = pruneOf(values);
   const serverSide = values["server-side"] ? { isForced: values["force-conflicts"] } : undefined;
   const input = await selectedInput(run);
@@ -80,15 +81,19 @@ function pruneOf(values: PlanRun["values"]): Prune | undefined {
   return { selector: selector ?? "", kinds: kinds.length > 0 ? kinds : undefined };
 }
 
-/** The input may be empty: the application then loses all its objects. */
+/** A command that fails in a pipe prints nothing, so an empty input is an error unless the user expects it. */
 async function syncOf(run: PlanRun): Promise<Change> {
   const { values } = run;
   const tool = values.argocd === undefined ? "flux" : "argocd";
-  allowOnly(values, `--${tool}`, [...inputFlags, tool, "prune"]);
+  allowOnly(values, `--${tool}`, [...inputFlags, tool, "prune", "allow-empty"]);
   const [, namespace = tool === "flux" ? "flux-system" : "argocd", name] =
     /^(?:([^/]+)\/)?([^/]+)$/.exec(values[tool] ?? "") ?? [];
   if (name === undefined) throw usageError(`--${tool} takes NAME or NAMESPACE/NAME`);
   const { objects } = await readInputOf(run, { isLenient: tool === "argocd" });
+  if (objects.length === 0 && !values["allow-empty"])
+    throw invalid(
+      "the input has no objects. If its rendering did not fail, and the application is to lose them all, add --allow-empty",
+    );
   return { kind: "sync", tool, application: { namespace, name }, objects, isPruneRequested: values.prune };
 }
 

@@ -12,6 +12,21 @@ export const reportFlags = {
     oneOf: grades.filter((grade) => grade !== "harmless"),
     help: "fail for this grade or a worse one: data-lost, outage, degraded, brief-gap or unknown",
   },
+  accept: {
+    kind: "list",
+    default: [],
+    help: "consequences that do not fail the plan, as REASON or REASON:[NAMESPACE/]KIND/NAME",
+  },
+  "accept-from": {
+    kind: "string",
+    default: undefined,
+    help: "a file, such as a pull request's description, whose Plan-Accept: lines each accept one consequence",
+  },
+  "chart-source": {
+    kind: "list",
+    default: [],
+    help: "render HelmReleases and Applications whose charts are at this URL; URL=FOLDER reads them from a folder",
+  },
   output: {
     kind: "string",
     default: "text",
@@ -41,6 +56,7 @@ export const changeFlags = {
   "field-manager": { kind: "string", default: undefined, help: "the field manager of the apply; default: kubectl's" },
   argocd: { kind: "string", default: undefined, help: "plan a sync of this Argo CD Application: [NAMESPACE/]NAME" },
   flux: { kind: "string", default: undefined, help: "plan a sync of this Flux Kustomization: [NAMESPACE/]NAME" },
+  "allow-empty": { kind: "bool", default: false, help: "with --argocd or --flux: the input may have no objects" },
   ...namespaceFlag,
 } as const satisfies FlagSpec;
 

@@ -16,3 +16,9 @@ export const markdownBytesMax = 60_000;
 export const markdownTextCharsMax = 1_000;
 /** Markdown shows this many changed fields of one object, and counts the others. */
 export const markdownFieldsMax = 20;
+
+/** A report begins with at most this many causes, and as many deletions. The others follow with the details. */
+export const leadingObjectsMax = 5;
+
+/** Markdown shows this many lines of the diff of one object. */
+export const markdownLinesMax = 42;

@@ -3,6 +3,7 @@ import { createPrng } from "@keelson/base";
 import type { Consequence, ObjectChange, Report } from "@keelson/plan/report";
 import { verdictText } from "@keelson/plan/sections";
 import { expect, test } from "vitest";
+import { acceptedIn } from "./accepted.ts";
 import { markdownOf } from "./markdown.ts";
 
 const ref = (name: string) => ({ resource: "configmaps", kind: "ConfigMap", namespace: "shop", name });
@@ -38,21 +39,24 @@ function reportOf(names: readonly string[], text: string): Report {
   };
 }
 
-test("the verdict comes first, then the harm, and the changed fields are folded", () => {
-  const report = reportOf(["conf"], "is rejected: see spec.data, or ask @admins");
-  const [open = "", ...folded] = markdownOf(report).split("<details>");
+test("the verdict comes first, then its cause, the harm, and how to accept that", () => {
+  const report = reportOf(["conf", "other"], "is rejected: see spec.data, or ask @admins");
+  const [open = ""] = markdownOf(report, "degraded").split("<details>");
   expect(open.split("\n")[0]?.replaceAll("`", "")).toBe(`### ${verdictText(report)}`);
   expect(open).toContain("- `configmap/conf -n shop` is rejected: see `spec.data`, or ask `@admins`\n");
-  expect(folded.at(-1)).toContain('updated\n  ```diff\n  - data.mode: "slow"\n  + data.mode: is rejected');
+  expect(acceptedIn(open)).toEqual(["down:shop/configmap/conf", "down:shop/configmap/other"]);
+  expect(open.split("**Lasting outage**")[0]).toContain(
+    'updated\n  ```diff\n  - data.mode: "slow"\n  + data.mode: is rejected',
+  );
 });
 
 test("a large report fits into a comment, and counts what it leaves out", () => {
   const names = Array.from({ length: 3_000 }, (_, at) => `object-${at}`);
   const markdown = markdownOf(reportOf(names, "ü😀`".repeat(5_000)));
   expect(Buffer.byteLength(markdown)).toBeLessThan(65_536);
-  const [open = ""] = markdown.split("<details>");
+  const [, open = ""] = markdown.split(/\*\*Lasting outage|<details>/);
   expect((open.match(/^- `config/gm)?.length ?? 0) + Number(/and (\d+) more, which/.exec(open)?.[1])).toBe(3_000);
-  expect(markdown).toMatch(/Changed objects \(3000\)[^]*<\/details>\n$/);
+  expect(markdown).toMatch(/Changed objects \(2995\)[^]*<\/details>\n$/);
 });
 
 test("outside code there are only words, whatever the names and messages are", () => {

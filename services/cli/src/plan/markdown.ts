@@ -1,28 +1,34 @@
-// Writes a report as a comment for a pull request: the verdict, the harm, and then folded details. It fits into a comment on
-// GitHub, and nothing that came from a manifest or the cluster can become a link, an image, a mention or a command.
-import type { ObjectChange, ObjectRef, Report } from "@keelson/plan/report";
-import { nameOf, sectionsOf, verdictText } from "@keelson/plan/sections";
+// Writes a report as a comment for a pull request: the verdict, its cause, the deletions, the harm, and folded details. It fits into a
+// comment on GitHub, and nothing that came from a manifest or the cluster can become a link, an image, a mention or a command.
+import { consequenceName } from "@keelson/plan/internal";
+import {
+  type ChangedField,
+  type Gate,
+  grades,
+  type ObjectChange,
+  type ObjectRef,
+  type Report,
+} from "@keelson/plan/report";
+import { nameOf, type Section, sectionsOf, verdictText } from "@keelson/plan/sections";
 import { printable } from "../history/output.ts";
-import { markdownBytesMax, markdownFieldsMax, markdownTextCharsMax } from "./limits.ts";
+import {
+  leadingObjectsMax,
+  markdownBytesMax,
+  markdownFieldsMax,
+  markdownLinesMax,
+  markdownTextCharsMax,
+} from "./limits.ts";
 import { remarksOf } from "./text.ts";
 
 /** A part of the comment. Each item is a whole block of Markdown, so that any of them can be left out. */
 type Part = { readonly title: string; readonly isFolded: boolean; readonly items: readonly string[] };
 
-/** Returns at most `markdownBytesMax` bytes. What does not fit is left out from the end, and counted. */
-export function markdownOf(report: Report): string {
-  const sections = sectionsOf(report).filter(({ title }) => title !== "Objects");
-  const listed = sections.map(({ title, grade, rows }) => ({
-    title,
-    isFolded: grade === undefined,
-    items: rows.map(({ object, text }) => item(object, text)),
-  }));
-  const parts = [
-    ...listed.filter(({ isFolded }) => !isFolded),
-    { title: "Not simulated", isFolded: true, items: remarksOf(report).map((message) => item(undefined, message)) },
-    ...listed.filter(({ isFolded }) => isFolded),
-    { title: "Changed objects", isFolded: true, items: inReviewOrder(report.objects).map(objectItem) },
-  ].filter(({ items }) => items.length > 0);
+/**
+ * Returns at most `markdownBytesMax` bytes. What does not fit is left out from the end, and counted. With a `gate`, the comment has
+ * the lines that accept what fails it.
+ */
+export function markdownOf(report: Report, gate?: Gate): string {
+  const parts = partsOf(report, gate).filter(({ items }) => items.length > 0);
   const heading = `### ${prose(verdictText(report))}\n`;
   // Every part keeps its title and its count, however little room the earlier ones leave.
   let room = markdownBytesMax - Buffer.byteLength(heading + parts.map((part) => partText(part, 0)).join(""));
@@ -36,6 +42,59 @@ export function markdownOf(report: Report): string {
     return partText(part, shown);
   });
   return heading + texts.join("");
+}
+
+function partsOf(report: Report, gate: Gate | undefined): readonly Part[] {
+  const idOf = (ref: ObjectRef): string => `${ref.resource} ${nameOf(ref)}`;
+  const changes = Map.groupBy(report.objects, ({ object }) => idOf(object));
+  const blamed = report.consequences.flatMap(({ grade, causes, object }) =>
+    grade === "harmless" ? [] : (causes ?? object ?? []),
+  );
+  const causes = [...new Set(blamed.flatMap((ref) => changes.get(idOf(ref)) ?? []))]
+    .filter(({ isDirect }) => isDirect)
+    .slice(0, leadingObjectsMax);
+  const deleted = report.objects.filter((one) => one.action === "deleted" && !causes.includes(one));
+  const leading = new Set([...causes, ...deleted.slice(0, leadingObjectsMax)]);
+  const sections = sectionsOf(report).filter(({ title }) => title !== "Objects");
+  const { graded = [], others = [] } = Object.groupBy(sections, ({ grade }) =>
+    grade === undefined ? "others" : "graded",
+  );
+  const itemsOf = ({ rows }: Section): readonly string[] => rows.map(({ object, text }) => item(object, text));
+  const [only, ...further] = graded.flatMap(({ rows }) => rows);
+  const isInVerdict = further.length === 0 && verdictText(report).includes(only?.text ?? "");
+  return [
+    { title: "Cause", isFolded: false, items: causes.map(objectItem) },
+    {
+      title: deleted.length > leadingObjectsMax ? `Deleted (${leadingObjectsMax} of ${deleted.length})` : "Deleted",
+      isFolded: false,
+      items: deleted.slice(0, leadingObjectsMax).map(objectItem),
+    },
+    ...(isInVerdict ? [] : graded).map((section) => ({
+      title: section.title,
+      isFolded: false,
+      items: itemsOf(section),
+    })),
+    { title: "To accept this, add to the description", isFolded: false, items: acceptanceItems(report, gate) },
+    {
+      title: "Assumptions and details",
+      isFolded: true,
+      items: [...remarksOf(report).map((message) => item(undefined, message)), ...others.flatMap(itemsOf)],
+    },
+    {
+      title: "Changed objects",
+      isFolded: true,
+      items: inReviewOrder(report.objects.filter((one) => !leading.has(one))).map(objectItem),
+    },
+  ];
+}
+
+function acceptanceItems({ consequences }: Report, gate: Gate | undefined): readonly string[] {
+  if (gate === undefined) return [];
+  const failing = consequences.filter(
+    ({ grade, object, isAccepted }) =>
+      object !== undefined && isAccepted !== true && grades.indexOf(grade) <= grades.indexOf(gate),
+  );
+  return [...new Set(failing.map(consequenceName))].map((name) => `- ${code(`Plan-Accept: ${name}`)}\n`);
 }
 
 function partText({ title, isFolded, items }: Part, shown: number): string {
@@ -54,16 +113,21 @@ function item(object: ObjectRef | undefined, text: string): string {
 }
 
 function objectItem({ object, action, fields }: ObjectChange): string {
-  const lines = fields
-    .slice(0, markdownFieldsMax)
-    .flatMap(({ path, before, after }) => [
-      ...(before === undefined ? [] : [`- ${plain(`${path}: ${before}`)}`]),
-      ...(after === undefined ? [] : [`+ ${plain(`${path}: ${after}`)}`]),
-    ]);
+  const all = fields.slice(0, markdownFieldsMax).flatMap(fieldLines);
+  const lines = all.slice(0, markdownLinesMax);
+  if (all.length > lines.length) lines.push(`# and ${all.length - lines.length} more lines`);
   if (fields.length > markdownFieldsMax) lines.push(`# and ${fields.length - markdownFieldsMax} more fields`);
   // Each line begins with a sign, so none can close the block.
   const block = lines.length === 0 ? [] : ["```diff", ...lines, "```"];
   return item(object, action) + block.map((line) => `  ${line}\n`).join("");
+}
+
+function fieldLines({ path, before, after, lines }: ChangedField): readonly string[] {
+  if (lines !== undefined) return [`# ${plain(path)}`, ...lines.map(plain)];
+  return [
+    ...(before === undefined ? [] : [`- ${plain(`${path}: ${before}`)}`]),
+    ...(after === undefined ? [] : [`+ ${plain(`${path}: ${after}`)}`]),
+  ];
 }
 
 /** A word or a number with ordinary punctuation, which means nothing to Markdown, GitHub or GitLab. */

@@ -2,6 +2,7 @@
 import type { Report } from "@keelson/plan/report";
 import { nameOf, sectionsOf, verdictText } from "@keelson/plan/sections";
 import type { Output } from "../history/output.ts";
+import { leadingObjectsMax } from "./limits.ts";
 
 /** Prints the report. Its names and messages cannot control the terminal. */
 export function printReport(output: Output, report: Report): void {
@@ -9,6 +10,14 @@ export function printReport(output: Output, report: Report): void {
     ({ safe: "green", harmful: "red", incomplete: "yellow" } as const)[report.verdict],
     verdictText(report),
   ]);
+  const deleted = report.objects.filter(({ action, isDirect }) => action === "deleted" && isDirect);
+  if (deleted.length > 0)
+    output.line(
+      `Deletes ${deleted
+        .slice(0, leadingObjectsMax)
+        .map(({ object }) => nameOf(object))
+        .join(", ")}${deleted.length > leadingObjectsMax ? ` and ${deleted.length - leadingObjectsMax} more` : ""}.`,
+    );
   for (const { title, grade, isHarmful, rows } of sectionsOf(report)) {
     output.line();
     output.line([isHarmful ? "red" : grade === "unknown" ? "yellow" : "bold", title]);

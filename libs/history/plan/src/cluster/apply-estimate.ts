@@ -45,10 +45,13 @@ export function estimateApply(type: ResourceType, apply: Apply): Pick<Write, "wa
 
 /** Without a schema, lists are replaced as a whole, and conflicts are not found. */
 function withoutSchema({ live, manifest, fieldManager }: Apply): KubeObject {
-  const entry = objectsAt(live, "metadata", "managedFields").find(
+  const entries = objectsAt(live, "metadata", "managedFields").filter(
     ({ manager, operation }) => manager === fieldManager && operation === "Apply",
   );
-  const previous = namedFields(objectAt(entry, "fieldsV1"));
+  const previous = entries.reduce(
+    (all, entry) => mergePatch(all, namedFields(objectAt(entry, "fieldsV1"))) as JsonObject,
+    {},
+  );
   return mergePatch(
     live,
     threeWayPatch({ previous, live: live as JsonObject, wanted: manifest }, undefined),

@@ -34,3 +34,11 @@ test("a merge patch turns one object into the other", () => {
   const [before, after] = [{ a: { b: 1, c: [1] }, d: 1 }, { a: { c: [2], constructor: "x" } }];
   expect(mergePatch(before, mergePatchBetween(before, after))).toEqual(after);
 });
+
+test("53/TCP before 53/UDP takes its place, as with kubectl", () => {
+  const tcp = { port: 53, protocol: "TCP" };
+  const udp = { port: 53, protocol: "UDP" };
+  expect(applied({ ports: [udp] }, { ports: [udp] }, { ports: [tcp, udp] }, "core.v1.ServiceSpec")).toEqual({
+    ports: [tcp],
+  });
+});

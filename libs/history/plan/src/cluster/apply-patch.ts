@@ -80,7 +80,8 @@ function listPatch(name: string, versions: Versions<readonly JsonValue[]>, schem
     const patch = nestedPatch({ previous: isJsonObject(before) ? before : {}, live: present, wanted: item }, schema);
     return Object.keys(patch).length === 0 ? [] : [{ ...patch, ...(identity(item) as JsonObject) }];
   });
-  if (removed.length + changed.length === 0 && jsonEqual([...live.keys()], [...wanted.keys()])) return [];
+  if (removed.length + changed.length === 0 && jsonEqual(versions.live.map(identity), versions.wanted.map(identity)))
+    return [];
   const deletions = key === undefined ? [] : removed.map((item) => ({ ...(item as JsonObject), $patch: "delete" }));
   const entries: [string, readonly JsonValue[]][] = [
     [`$setElementOrder/${name}`, versions.wanted.map(identity)],
@@ -92,15 +93,14 @@ function listPatch(name: string, versions: Versions<readonly JsonValue[]>, schem
 
 type Items = ReadonlyMap<string, JsonValue>;
 
-/** A merge key can repeat, as a port does for TCP and UDP. Such items are told apart by their order. */
+/**
+ * A merge key can repeat, as a port does for TCP and UDP. kubectl sorts both lists by key before it pairs their items, and its sort
+ * reverses equal ones, at least in a list of up to twelve. So they are paired from the last. The server then merges every item of
+ * the patch into the first one with its key, which is how adding 53/TCP before 53/UDP replaces that.
+ */
 function byIdentity(items: readonly JsonValue[], identity: (item: JsonValue) => JsonValue): Items {
-  const seen = new Map<string, number>();
+  const groups = Map.groupBy(items, (item) => JSON.stringify(identity(item)));
   return new Map(
-    items.map((item) => {
-      const id = JSON.stringify(identity(item));
-      const count = seen.get(id) ?? 0;
-      seen.set(id, count + 1);
-      return [`${id}#${count}`, item];
-    }),
+    [...groups].flatMap(([id, same]) => same.toReversed().map((item, at) => [`${id}#${at}`, item] as const)),
   );
 }

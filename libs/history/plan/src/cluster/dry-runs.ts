@@ -1,17 +1,33 @@
 // Turns manifests and targets into writes, and tries each on the cluster by dry run, where its webhooks see it. A dry
 // run does not see the writes before it, so the copy has the last word on a rejection that it can reproduce.
-import { type KubeObject, mergePatch, objectKey, parseApiVersion, type ResourceType, textAt } from "@keelson/api";
+import {
+  type JsonObject,
+  type KubeObject,
+  mergePatch,
+  numberAt,
+  objectKey,
+  parseApiVersion,
+  type ResourceType,
+  textAt,
+} from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { ApiError, type ApiResponse, type Discovery, objectPath, readResponse } from "@keelson/control";
+import { type ApiResponse, type Discovery, objectPath } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
+import type { Schema } from "@keelson/crd";
 import type { HttpHeaders } from "@keelson/ports";
 import type { AdmittedWrite, Manifests, Target } from "../change.ts";
+import { asStored } from "./as-stored.ts";
 import { deleteRequest, metadataOnly, type Send, write } from "./requests.ts";
-import { estimateWrite, requestFor, type WriteMethod } from "./write-methods.ts";
+import { answered, readPath } from "./retries.ts";
+import { estimateWrite, requestFor, takeoverPatch, type WriteMethod } from "./write-methods.ts";
 
 export type Refusal = { readonly code: number; readonly message: string };
 
-export type DryRuns = { readonly send: Send; readonly isSupported: (type: ResourceType) => Promise<boolean> };
+export type DryRuns = {
+  readonly send: Send;
+  readonly isSupported: (type: ResourceType) => Promise<boolean>;
+  readonly schemaOf: (type: ResourceType) => Promise<Schema | undefined>;
+};
 
 /** An object of the change. `refusal` is set if the cluster has no such kind. */
 export type Subject = {
@@ -31,6 +47,10 @@ export type Write = Subject & {
   readonly forbidden?: "dry-run" | "read" | undefined;
   /** True for the creation and deletion of a hook. The next write waits until a Job or Pod that is a hook has ended. */
   readonly isHook?: boolean | undefined;
+  /** True for a deletion that nobody has asked for by name: the input only lacks the object. */
+  readonly isPruned?: boolean | undefined;
+  /** The replicas that the manifest states. A workload can also shrink because its manifest no longer states any. */
+  readonly statedReplicas?: number | undefined;
   /** The propagation policy of a deletion, which is `Background` by default. */
   readonly propagation?: "Background" | "Foreground" | "Orphan" | undefined;
 };
@@ -58,7 +78,11 @@ export function subjectOfManifest(
 }
 
 /** Returns a key that is equal for the same object, in whatever version of its kind. */
-export function subjectKey({ type, namespace, name }: Subject): string {
+export function subjectKey({
+  type,
+  namespace,
+  name,
+}: Pick<Subject, "namespace" | "name"> & { readonly type: Pick<ResourceType, "group" | "kind"> }): string {
   return `${type.group}/${type.kind}/${namespace}/${name}`;
 }
 
@@ -83,23 +107,31 @@ const malformed: Refusal = { code: 400, message: "the manifest cannot be merged 
 type Attempt = { readonly manifest: ManifestObject; readonly method: WriteMethod };
 
 /** Tries a write of the manifest. `read` is the result of `readLive`. */
-export async function tryWrite(
-  { send, isSupported }: DryRuns,
-  read: Write,
-  { manifest, method }: Attempt,
-): Promise<Write> {
+export async function tryWrite(dryRuns: DryRuns, read: Write, { manifest, method }: Attempt): Promise<Write> {
   if (read.refusal !== undefined) return read;
-  const untried = (): Write => {
+  const { send, isSupported, schemaOf } = dryRuns;
+  const base = { ...read, statedReplicas: numberAt(manifest as JsonObject, "spec", "replicas") };
+  const withDefaults = async (object: KubeObject): Promise<KubeObject> =>
+    read.live === undefined ? object : asStored(read.type, object, await schemaOf(read.type));
+  const untried = async (): Promise<Write> => {
     const { wanted, refusal } = estimateWrite(read, manifest, method);
     // Without `wanted`, a write that is not refused would be a deletion.
-    return { ...read, wanted, refusal: refusal ?? (wanted === undefined ? malformed : undefined) };
+    return {
+      ...base,
+      wanted: wanted && (await withDefaults(wanted)),
+      refusal: refusal ?? (wanted === undefined ? malformed : undefined),
+    };
   };
   if (read.forbidden !== undefined || read.isNewKind === true || !(await isSupported(read.type))) return untried();
   const response = await write(send, requestFor(read, manifest, method));
-  if (isUnauthorized(response)) return { ...untried(), forbidden: "dry-run" };
-  return response.code < 300
-    ? { ...read, wanted: response.body as KubeObject }
-    : { ...untried(), refusal: refusalOf(response) };
+  if (isUnauthorized(response)) return { ...(await untried()), forbidden: "dry-run" };
+  if (response.code >= 300) return { ...(await untried()), refusal: refusalOf(response) };
+  const takeover = takeoverPatch(read, manifest, method);
+  const admitted = response.body as KubeObject;
+  return {
+    ...base,
+    wanted: takeover === undefined ? admitted : await withDefaults(mergePatch(admitted, takeover) as KubeObject),
+  };
 }
 
 /** Tries to create an object that an earlier write of the change deletes, or that does not exist. */
@@ -139,7 +171,7 @@ export function withoutValues({ type }: Subject): HttpHeaders {
 export async function readLive(send: Send, subject: Subject, headers: HttpHeaders = {}): Promise<Write> {
   if (subject.refusal !== undefined || subject.isNewKind === true) return subject;
   const target = objectPath(subject.type, objectKey(subject.namespace, subject.name));
-  const response = await readResponse(await send({ method: "GET", target, headers }));
+  const response = await readPath(send, target, headers);
   if (response.code < 300) return { ...subject, live: response.body as KubeObject };
   if (isUnauthorized(response)) return { ...subject, forbidden: "read" };
   return response.code === 404 ? subject : { ...subject, refusal: refusalOf(response) };
@@ -154,9 +186,8 @@ function isUnauthorized({ code, body }: ApiResponse): boolean {
 
 /** Throws ApiError for a response that says nothing about the write. */
 export function refusalOf(response: ApiResponse): Refusal {
-  if ([401, 429, 503, 504].includes(response.code)) throw new ApiError(response);
   // An API server quotes a whole patch that it cannot decode, and a value of the wrong type, also those of a Secret.
-  const message = textAt(response.body, "message")
+  const message = textAt(answered(response).body, "message")
     .replace(/(?<=patch: )Invalid value: ".*": /s, "")
     .replaceAll(/, got &(?:value\.\w+)?\{.*\}/g, "");
   return { code: response.code, message };

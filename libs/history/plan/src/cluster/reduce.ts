@@ -37,6 +37,16 @@ export function reduced(type: ResourceType, object: KubeObject, { isMetadataOnly
   return (reducers[resourceId(type)]?.(kept) ?? kept) as KubeObject;
 }
 
+/** Returns the parts of an object in which it can name others. Its status would be out of date after the change. */
+export function contentsOf(object: KubeObject): KubeObject {
+  return withoutFields(object as JsonObject, [
+    ["status"],
+    ["binaryData"],
+    ["metadata", "managedFields"],
+    ["metadata", "annotations", lastAppliedAnnotation],
+  ]) as KubeObject;
+}
+
 /** Returns an object of the copy with what the copy's API server must not see, but the model of findings needs. */
 export function unreduced(resource: string, object: JsonObject): JsonObject {
   if (resource !== "customresourcedefinitions.apiextensions.k8s.io") return object;

@@ -40,6 +40,12 @@ export function clientOver(send: Send, clock: Clock): ApiClient {
   });
 }
 
+/** Returns a client whose lists have only the metadata of their objects. */
+export function metadataClientOver(send: Send, clock: Clock): ApiClient {
+  const accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
+  return clientOver((sent) => send({ ...sent, headers: { ...sent.headers, accept } }), clock);
+}
+
 /** One write, which the typed client cannot make as a dry run. */
 export type WriteRequest = {
   readonly method: "POST" | "PUT" | "PATCH" | "DELETE";

@@ -1,7 +1,9 @@
 // Everything that a plan needs from the real cluster: its objects, and the change as its admission has seen it. After
 // this, the cluster is not asked again.
 import {
+  fieldAt,
   isDrainable,
+  jsonEqual,
   keyOf,
   type KubeObject,
   type Node,
@@ -13,19 +15,23 @@ import {
   textAt,
 } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { discoverResources, inParallel, objectPath, readResponse } from "@keelson/control";
+import { discoverResources, inParallel, objectPath } from "@keelson/control";
 import type { Clock } from "@keelson/ports";
 import type { Change } from "../change.ts";
-import type { Caveat } from "../report.ts";
-import { lastOfEach, readAdmitted, subjectOfTarget, type Write } from "./dry-runs.ts";
-import { dryRunSupport } from "./dry-run-support.ts";
+import type { Caveat, ObjectRef } from "../report.ts";
+import { withChartWrites } from "./charts/chart-writes.ts";
+import type { Charts } from "./charts/chart.ts";
+import { dryRunSupport, schemaReader } from "./dry-run-support.ts";
+import { lastOfEach, readAdmitted, subjectKey, subjectOfTarget, type Write } from "./dry-runs.ts";
 import { reduced } from "./reduce.ts";
 import { clientOver, evictionRequest, type Send, write } from "./requests.ts";
+import { answered, readPath } from "./retries.ts";
 import { type Snapshot, takeSnapshot } from "./snapshot.ts";
 import { syncWrites, withCascades } from "./tools/gitops.ts";
 import { helmWrites } from "./tools/helm.ts";
 import { applyWrites, deleteWrites } from "./tools/kubectl.ts";
-import type { ToolCluster, ToolWrites } from "./tools/tool.ts";
+import { objectLister } from "./tools/lists.ts";
+import { isDeletion, type ToolCluster, type ToolWrites } from "./tools/tool.ts";
 import { unseenRemovals } from "./tools/unseen-removals.ts";
 
 export type Drain = {
@@ -46,17 +52,38 @@ export type Scenario = {
   readonly isChartVersionOnly: boolean;
   /** What reading the change has left open. */
   readonly caveats: readonly Caveat[];
+  /** The `subjectKey` of each application and chart source whose chart was rendered, so that its writes are among these. */
+  readonly rendered: ReadonlySet<string>;
+  /** The Secrets whose values a tool has put into the manifests. One without `live` could not be read. */
+  readonly substituted: readonly Write[];
+  /** The aggregated APIs that do not answer, if they keep the change's namespaces from being deleted. */
+  readonly blockingApis: readonly string[];
 };
 
-export type ClusterAccess = { readonly send: Send; readonly clock: Clock; readonly objectsMax: number };
+export type ClusterAccess = {
+  readonly send: Send;
+  readonly clock: Clock;
+  readonly objectsMax: number;
+  readonly charts?: Charts | undefined;
+};
 
 export async function readScenario(access: ClusterAccess, change: Change): Promise<Scenario> {
   const { send, clock } = access;
   const discovery = await discoverResources(clientOver(send, clock));
-  const { writes, caveats } = await writesOf({ send, clock, discovery, isSupported: dryRunSupport(send) }, change);
+  const cluster: ToolCluster = {
+    send,
+    clock,
+    discovery,
+    isSupported: dryRunSupport(send),
+    schemaOf: schemaReader(send),
+    list: objectLister(send, clock),
+  };
+  const own = await writesOf(cluster, change);
+  const { rendered, ...direct } = await withChartWrites(cluster, own, access.charts);
+  const { writes, caveats } = await withCascades(cluster, direct);
   const named = writes.map(({ type, namespace, name }) => (resourceId(type) === "namespaces" ? name : namespace));
   const namespaces = [...new Set(named)].filter((name) => name !== "");
-  const snapshot = await takeSnapshot({ ...access, discovery, namespaces });
+  const snapshot = await takeSnapshot({ ...access, discovery, namespaces, needsContents: writes.some(takesAway) });
   if (snapshot.unlisted.has("namespaces")) await addNamespaces(send, snapshot, writes);
   // Only the first write of an object knows its state in the cluster. A later one deletes what the change has created.
   for (const { type, live } of lastOfEach(writes.toReversed())) {
@@ -71,23 +98,45 @@ export async function readScenario(access: ClusterAccess, change: Change): Promi
     drain: drained.length > 0 ? await tryDrain(send, snapshot, drained) : undefined,
     lostNodes: new Set(change.kind === "lose" ? selectNodes(snapshot, change.selector) : []),
     isChartVersionOnly: change.kind === "helm" && change.isVersionOnly === true,
-    caveats: [...caveats, ...(change.kind === "apply" ? unseenRemovals(change, writes, snapshot) : [])],
+    caveats: [...caveats, ...(change.kind === "apply" ? unseenRemovals(change, own.writes, snapshot) : [])],
+    rendered,
+    substituted: own.substituted ?? [],
+    blockingApis: await blockingApis(cluster, writes),
   };
+}
+
+/** Returns whether a write deletes an object, or changes the data of a ConfigMap or Secret. */
+function takesAway({ live, wanted, isHook }: Write): boolean {
+  if (wanted === undefined) return isHook !== true;
+  const paths = [["data"], ["binaryData"]];
+  return live !== undefined && paths.some((path) => !jsonEqual(fieldAt(live, ...path), fieldAt(wanted, ...path)));
+}
+
+/** Upstream's namespace controller finishes only when every API has answered its discovery. Keelson's does not wait for that. */
+async function blockingApis({ send, discovery }: ToolCluster, writes: readonly Write[]): Promise<readonly string[]> {
+  const deleted = (kind: string): readonly string[] =>
+    writes.flatMap((one) => (one.type.kind === kind && isDeletion(one) ? one.name : []));
+  const dead = discovery.unavailable
+    .map(({ group, version }) => `${version}.${group}`)
+    .filter((name) => !deleted("APIService").includes(name));
+  if (dead.length === 0 || deleted("Namespace").length === 0) return [];
+  const isUpstream = textAt((await readPath(send, "/version")).body, "goVersion") !== "";
+  return isUpstream ? dead : [];
 }
 
 async function writesOf(cluster: ToolCluster, change: Change): Promise<ToolWrites> {
   const { send, discovery } = cluster;
   switch (change.kind) {
     case "apply":
-      return withCascades(cluster, await applyWrites(cluster, change));
+      return applyWrites(cluster, change);
     case "helm":
-      return withCascades(cluster, await helmWrites(cluster, change));
+      return helmWrites(cluster, change);
     case "sync":
-      return withCascades(cluster, await syncWrites(cluster, change));
+      return syncWrites(cluster, change);
     case "delete":
     case "delete-manifests":
     case "delete-selected":
-      return withCascades(cluster, await deleteWrites(cluster, change));
+      return deleteWrites(cluster, change);
     case "admitted": {
       const writes = await inParallel(change.writes, (one) =>
         readAdmitted(send, subjectOfTarget(discovery, one.target), one),
@@ -109,7 +158,7 @@ async function addNamespaces(send: Send, snapshot: Snapshot, writes: readonly Wr
   for (const { namespace, refusal } of writes) if (refusal?.code !== 404) names.add(namespace);
   names.delete("");
   await inParallel([...names], async (name) => {
-    const { code, body } = await readResponse(await send({ method: "GET", target: objectPath(type, name) }));
+    const { code, body } = await readPath(send, objectPath(type, name));
     const object = code === 200 ? (body as KubeObject) : { metadata: { name, uid: name }, status: { phase: "Active" } };
     snapshot.collections.get("namespaces")?.objects.set(name, reduced(type, object));
   });
@@ -157,6 +206,11 @@ function drainedNodes(snapshot: Snapshot, change: Change): readonly string[] {
   return [...new Set(names)];
 }
 
+/** Returns whether the writes that follow from an application, or from the source of a chart, are part of the scenario. */
+export function isRendered({ rendered }: Scenario, { resource, kind, namespace, name }: ObjectRef): boolean {
+  return rendered.has(subjectKey({ type: { group: resource.replace(/^[^.]*\.?/, ""), kind }, namespace, name }));
+}
+
 /** Returns whether a drain of these nodes evicts the pod. */
 export function isEvictedByDrain(pod: Pod, nodes: readonly string[]): boolean {
   return nodes.includes(pod.spec?.nodeName ?? "") && isDrainable(pod);
@@ -167,10 +221,11 @@ async function tryDrain(send: Send, snapshot: Snapshot, nodes: readonly string[]
   const keys = pods.filter((pod) => isEvictedByDrain(pod, nodes)).map(keyOf);
   const responses = await inParallel(keys, async (key) => {
     const request = evictionRequest(resources.pods, key);
-    const { code, body } = await write(send, {
+    const response = await write(send, {
       ...request,
       body: { ...request.body, deleteOptions: { dryRun: ["All"] } },
     });
+    const { code, body } = answered(response);
     return { key, code, message: textAt(body, "message") };
   });
   // Only the message tells admission from a disruption budget, which the copy applies as it changes over time.

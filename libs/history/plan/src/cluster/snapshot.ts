@@ -3,6 +3,7 @@
 import {
   builtinKinds,
   childAt,
+  formatApiVersion,
   keyOf,
   type KubeObject,
   objectsAt,
@@ -15,13 +16,16 @@ import {
 import { AppError } from "@keelson/base";
 import { type ApiClient, type ApiFailure, type Discovery, inParallel, listResource, shareWith } from "@keelson/control";
 import type { Clock } from "@keelson/ports";
-import { reduced } from "./reduce.ts";
-import { clientOver, type Send } from "./requests.ts";
+import { contentsOf, reduced } from "./reduce.ts";
+import { clientOver, metadataClientOver, type Send } from "./requests.ts";
+import { isFailure } from "./retries.ts";
 
 export type Collection = {
   readonly type: ResourceType;
   readonly isMetadataOnly: boolean;
   readonly objects: Map<string, KubeObject>;
+  /** By key, the objects of which the copy holds only a part: custom resources and ConfigMaps. Only the graph of references reads them. */
+  readonly contents?: Map<string, KubeObject>;
 };
 
 export type Snapshot = {
@@ -44,6 +48,8 @@ export type SnapshotOptions = {
   /** Those that the change names. */
   readonly namespaces: readonly string[];
   readonly objectsMax: number;
+  /** True if the plan may have to prove that nothing names an object. The collections then have `contents`. */
+  readonly needsContents: boolean;
 };
 
 /** These are many, always changing, and without consequences. */
@@ -64,8 +70,6 @@ const policyIds = ["validatingadmissionpolicies", "mutatingadmissionpolicies"].m
   (resource) => `${resource}.admissionregistration.k8s.io`,
 );
 
-const metadataList = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
-
 export async function takeSnapshot(options: SnapshotOptions): Promise<Snapshot> {
   const { clock, discovery } = options;
   const reader = new Reader(options);
@@ -74,6 +78,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<Snapshot> 
   const first = served.filter((type) => [definitionsId, ...policyIds].includes(resourceId(type)));
   await inParallel(first, (type) => reader.read(type, false));
   const definitions = reader.collections.get(definitionsId)?.objects;
+  rejectPartialDiscovery(discovery, [...(definitions?.values() ?? [])]);
   const parameters = parameterKinds(
     policyIds.flatMap((id) => [...(reader.collections.get(id)?.objects.values() ?? [])]),
   );
@@ -88,6 +93,27 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<Snapshot> 
   const secretNamespaces = await reader.readPermittedSecrets();
   const { collections, unlisted, namespaces } = reader;
   return { takenMs: clock.wallMs(), discovery, collections, unlisted, namespaces, secretNamespaces };
+}
+
+/** An aggregated API can be down for months. Any other group is the API server's own, and without it objects would seem absent. */
+function rejectPartialDiscovery({ unavailable }: Discovery, definitions: readonly KubeObject[]): void {
+  const own = new Set([
+    ...builtinKinds.groups.map(({ group }) => group),
+    ...definitions.map((one) => stringAt(one, "spec", "group")),
+  ]);
+  const missing = unavailable.find(({ group }) => own.has(group));
+  if (missing !== undefined) throw undiscovered(missing);
+}
+
+/** Returns the error for an API group that a plan needs, and that did not answer. */
+export function undiscovered(missing: Discovery["unavailable"][number]): AppError {
+  return new AppError("plan.unlisted", `this plan needs the API ${formatApiVersion(missing)}: ${missing.message}`);
+}
+
+/** Throws AppError `plan.unlisted` unless the list is forbidden, or cannot be made, as without its conversion webhook. */
+export function rejectFailedList(type: ResourceType, { code, message }: ApiFailure): void {
+  if (code === 410 || isFailure({ code, body: { message } }))
+    throw new AppError("plan.unlisted", `this plan needs the list of ${resourceId(type)}: ${message}`);
 }
 
 /** Returns whether the snapshot has all objects of a resource in a namespace, or without one in all. */
@@ -128,7 +154,7 @@ class Reader {
     const { send, clock } = options;
     this.#options = options;
     this.#whole = clientOver(send, clock);
-    this.#metadata = clientOver((sent) => send({ ...sent, headers: { ...sent.headers, accept: metadataList } }), clock);
+    this.#metadata = metadataClientOver(send, clock);
   }
 
   /** Decides which namespaces are copied. */
@@ -161,9 +187,11 @@ class Reader {
   }
 
   async read(type: ResourceType, isMetadataOnly: boolean, namespaces = this.namespaces): Promise<void> {
-    const { clock, objectsMax } = this.#options;
+    const { clock, objectsMax, needsContents } = this.#options;
+    const keepsContents = needsContents && (resourceId(type) === "configmaps" || (isMetadataOnly && !isBuiltIn(type)));
+    const contents = new Map<string, KubeObject>();
     const objects = new Map<string, KubeObject>();
-    this.collections.set(resourceId(type), { type, isMetadataOnly, objects });
+    this.collections.set(resourceId(type), { type, isMetadataOnly, objects, ...(keepsContents && { contents }) });
     const onPage = ({ items }: { readonly items: readonly object[] }): void => {
       this.#count += items.length;
       if (this.#count > objectsMax)
@@ -173,14 +201,16 @@ class Reader {
       for (const item of items as readonly KubeObject[]) {
         previous = shareWith(reduced(type, item, { isMetadataOnly }), previous);
         objects.set(keyOf(item), previous);
+        if (keepsContents) contents.set(keyOf(item), contentsOf(item));
       }
     };
     // The managed fields of a Secret name its keys.
     const withoutOwners = resourceId(type) !== "secrets";
-    const client = isMetadataOnly ? this.#metadata : this.#whole;
+    const client = isMetadataOnly && !keepsContents ? this.#metadata : this.#whole;
     for (const namespace of (type.namespaced ? namespaces : undefined) ?? [undefined]) {
       const outcome = await listResource(client, type, { clock, namespace, onPage, withoutOwners });
       if (outcome.ok) continue;
+      rejectFailedList(type, outcome.status);
       objects.clear();
       return void this.unlisted.set(resourceId(type), outcome.status);
     }

@@ -7,9 +7,11 @@ import {
   lastAppliedAnnotation,
   mergePatch,
   objectKey,
+  objectsAt,
   parseJson,
   type ResourceType,
   strategicMergePatch,
+  textAt,
 } from "@keelson/api";
 import { collectionPath, objectPath } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
@@ -22,7 +24,8 @@ import type { WriteRequest } from "./requests.ts";
 /** A way to write. Each creates the object if it does not exist. A lenient one lets the server drop unknown fields. */
 export type WriteMethod = { readonly fieldManager: string; readonly isLenient?: boolean } & (
   | { readonly kind: "client-side" }
-  | { readonly kind: "server-side"; readonly isForced: boolean }
+  /** The fields of the managers that match `takesOver` become the tool's own first, so it removes those that the manifest lacks. */
+  | { readonly kind: "server-side"; readonly isForced: boolean; readonly takesOver?: RegExp | undefined }
   /** Helm's patch starts from the release's `previous` manifest, where kubectl's starts from an annotation. */
   | { readonly kind: "helm-patch"; readonly previous: ManifestObject | undefined }
   | { readonly kind: "replace" }
@@ -67,9 +70,37 @@ export function estimateWrite(
 ): Pick<Write, "wanted" | "refusal"> {
   const placed = inNamespace(manifest, namespace);
   if (live === undefined || method.kind === "replace") return { wanted: placed as KubeObject };
-  if (method.kind === "server-side") return estimateApply(type, { ...method, live, manifest: placed });
+  if (method.kind === "server-side")
+    return estimateApply(type, { ...method, live: takenOver(live, method), manifest: placed });
   const definition = definitionOf(type);
   return { wanted: patched(live, patchOf(method, { live, placed, definition }), definition) };
+}
+
+/** A takeover is a write of its own, which the dry run of the apply does not see. Returns the difference that it makes, if any. */
+export function takeoverPatch(
+  destination: Destination,
+  manifest: ManifestObject,
+  method: WriteMethod,
+): JsonObject | undefined {
+  const { live } = destination;
+  if (method.kind !== "server-side" || live === undefined || takenOver(live, method) === live) return undefined;
+  const result = (takesOver: RegExp | undefined): JsonObject =>
+    estimateWrite(destination, manifest, { ...method, takesOver }).wanted as JsonObject;
+  return mergePatchBetween(result(undefined), result(method.takesOver));
+}
+
+/** What was written through a subresource, as by `kubectl scale`, stays with its manager. */
+function takenOver(live: KubeObject, { takesOver, fieldManager }: WriteMethod & { kind: "server-side" }): KubeObject {
+  const entries = objectsAt(live, "metadata", "managedFields");
+  const isTaken = (entry: JsonObject): boolean =>
+    takesOver?.test(textAt(entry, "manager")) === true &&
+    textAt(entry, "subresource") === "" &&
+    !(entry["manager"] === fieldManager && entry["operation"] === "Apply");
+  if (!entries.some(isTaken)) return live;
+  const own = entries.map((entry) =>
+    isTaken(entry) ? { ...entry, manager: fieldManager, operation: "Apply" } : entry,
+  );
+  return withField(live as JsonObject, ["metadata", "managedFields"], own) as KubeObject;
 }
 
 function definitionOf({ group, version, resource }: ResourceType): string | undefined {

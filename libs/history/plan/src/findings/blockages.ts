@@ -5,7 +5,7 @@ import { idOf, refOf } from "../names.ts";
 import type { Blockage, ObjectRef } from "../report.ts";
 import type { RefusedCreate } from "../simulation/refused-creates.ts";
 import type { Simulation } from "../simulation/simulate.ts";
-import { counted } from "../wording.ts";
+import { counted, listed } from "../wording.ts";
 import { type Workload, workloadOf } from "./workloads.ts";
 
 /** `touched` has the ids of what the change writes, and of the workloads whose pods it changes. */
@@ -20,6 +20,7 @@ export function blockages(
     ...workloads.flatMap((workload) => heldByLostNode(simulation, workload) ?? []),
     ...workloads.flatMap((workload) => leftOnLostNode(simulation, workload) ?? []),
     ...protectedStorage(simulation),
+    ...stuckNamespaces(simulation),
     ...failedJobs(simulation),
   ];
 }
@@ -91,6 +92,16 @@ function protectedStorage({ before, after }: Simulation): readonly Blockage[] {
         runs: 1,
       })),
   );
+}
+
+function stuckNamespaces({ scenario: { blockingApis }, replayed }: Simulation): readonly Blockage[] {
+  if (blockingApis.length === 0) return [];
+  const message = `stays Terminating until these APIServices answer or are deleted: ${listed(blockingApis)}`;
+  return replayed
+    .filter(
+      ({ write, result }) => write.type.kind === "Namespace" && write.wanted === undefined && result !== "rejected",
+    )
+    .map(({ write }) => ({ object: refOf(write.type, { metadata: write }), by: "finalizer", message, runs: 1 }));
 }
 
 function failedJobs({ before, after }: Simulation): readonly Blockage[] {

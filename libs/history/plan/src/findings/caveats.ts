@@ -4,16 +4,16 @@ import {
   controllerOf,
   isTerminating,
   type JsonObject,
+  localPath,
   objectKey,
   type Pod,
   resourceId,
   resources,
   volumeAnnotations,
-  localPath,
 } from "@keelson/api";
-import { isActive } from "@keelson/controllers";
-import { startNeedsOf } from "@keelson/findings";
-import { isEvictedByDrain } from "../cluster/scenario.ts";
+import { isActive, isReady } from "@keelson/controllers";
+import { type Need, startNeedsOf } from "@keelson/findings";
+import { isEvictedByDrain, isRendered } from "../cluster/scenario.ts";
 import { groupOf, isBuiltIn, isListed } from "../cluster/snapshot.ts";
 import { templateIdOf } from "../grading/moment.ts";
 import { refOf } from "../names.ts";
@@ -21,10 +21,10 @@ import type { Caveat, ObjectRef } from "../report.ts";
 import { canSchedule, missingControllers } from "../simulation/control-plane.ts";
 import type { Simulation } from "../simulation/simulate.ts";
 import { nameOf } from "../wording.ts";
-import { type Appearance, appearances } from "./objects.ts";
 import { autoscaling } from "./autoscaling.ts";
 import { about, notKnown, when } from "./caveat-phrases.ts";
 import { laterEffects } from "./later-effects.ts";
+import { type Appearance, appearances } from "./objects.ts";
 import { wasChanging } from "./pods.ts";
 import { unaskedWrites } from "./unasked-writes.ts";
 import { webhooksAbout } from "./webhooks.ts";
@@ -90,8 +90,9 @@ const essential = [
   "persistentvolumeclaims",
 ];
 
-function unlisted({ simulation: { scenario }, newPods, oldPods, touched, appeared }: Facts): readonly Caveat[] {
+function unlisted({ simulation: { scenario, gaps }, newPods, oldPods, touched, appeared }: Facts): readonly Caveat[] {
   const { snapshot } = scenario;
+  if (touched.length === 0) return [];
   const ids = [...snapshot.unlisted.keys()];
   const changesPods = newPods.length + oldPods.length > 0;
   const missing = missingControllers(snapshot).filter((name) =>
@@ -106,14 +107,23 @@ function unlisted({ simulation: { scenario }, newPods, oldPods, touched, appeare
       isBlind,
       "incomplete",
       "Whether the new pods find room is unknown: that needs the lists of all nodes, pods and volumes.",
-    ),
+    ).map((caveat): Caveat => ({
+      ...caveat,
+      reason: "room-not-known",
+      mayHide: gaps.length > 0 || oldPods.length > newPods.length ? "outage" : "degraded",
+    })),
     ...about(
       changesPods || deletes ? ids.filter((id) => essential.includes(id)) : [],
       "incomplete",
       "These could not be listed, and may be harmed or in the way",
     ),
     ...about(snapshot.namespaces ?? [], "unlisted", "You may not list all pods, so only these namespaces were copied"),
-    ...about(ids, "unlisted", "These could not be listed, and were left out"),
+    // A Secret that bears on the change has a caveat of its own.
+    ...about(
+      ids.filter((id) => id !== "secrets" || deletes),
+      "unlisted",
+      "These could not be listed, and were left out",
+    ),
     ...about(deletes ? groups : [], "unlisted", "These APIs did not answer, and may have objects that are deleted too"),
   ];
 }
@@ -138,7 +148,7 @@ function operators({ simulation, touched, appeared }: Facts): readonly Caveat[] 
     .flatMap(([, { metadata }]) => metadata.annotations?.[volumeAnnotations.provisionedBy] ?? []);
   return [
     ...about(
-      all.filter(({ resource }) => custom.has(resource)).map(nameOf),
+      all.filter((ref) => custom.has(ref.resource) && !isRendered(scenario, ref)).map(nameOf),
       "operator",
       "Operators did not run, so what they do about these is unknown",
     ),
@@ -172,7 +182,7 @@ function pods({ simulation, newPods, oldPods }: Facts): readonly Caveat[] {
   const webhooks = [...asked("CREATE", newPods), ...asked("DELETE", oldPods)]
     .map(({ name }) => name)
     .filter((name) => !strict.includes(name));
-  const unkeyed = newPods.flatMap((pod) => secretsWithUnknownKeys(simulation, pod));
+  const unkeyed = secretsWithUnknownKeys(simulation, newPods);
   return [
     ...when(
       newPods.length > failing.length,
@@ -192,9 +202,23 @@ function pods({ simulation, newPods, oldPods }: Facts): readonly Caveat[] {
   ];
 }
 
-function secretsWithUnknownKeys({ after, scenario }: Simulation, pod: Pod): readonly string[] {
-  return startNeedsOf(pod as JsonObject).flatMap(({ ref, key }) => {
-    if (ref.resource !== "secrets") return [];
+/** A key that a ready pod has started with is taken to exist, unless the change writes its Secret. */
+function secretsWithUnknownKeys({ copied, after, scenario }: Simulation, newPods: readonly Pod[]): readonly string[] {
+  const secretNeedsOf = (pod: Pod) => startNeedsOf(pod as JsonObject).filter(({ ref }) => ref.resource === "secrets");
+  const needs = newPods.flatMap(secretNeedsOf);
+  if (needs.length === 0) return [];
+  const needId = ({ ref, key }: Need): string => `${ref.namespace}/${ref.name}/${key}`;
+  const namespaces = new Set(needs.map(({ ref }) => ref.namespace));
+  const ready = [...copied.of(resources.pods).values()].filter(
+    (pod) => namespaces.has(pod.metadata.namespace ?? "") && isReady(pod),
+  );
+  const met = new Set(ready.flatMap(secretNeedsOf).map(needId));
+  const written = new Set(
+    scenario.writes.flatMap(({ type, namespace, name }) => (type.kind === "Secret" ? objectKey(namespace, name) : [])),
+  );
+  return needs.flatMap((need) => {
+    const { ref, key } = need;
+    if (met.has(needId(need)) && !written.has(objectKey(ref.namespace, ref.name))) return [];
     const secret = after.state.of(resources.secrets).get(objectKey(ref.namespace, ref.name));
     const isUnknown =
       secret === undefined

@@ -29,10 +29,11 @@ export function graderOf(
   const { snapshot } = simulation.scenario;
   const workloads = new Map(all.map((workload) => [idOf(workload.object), workload]));
   const blindSpots = new Set<string>();
+  const writes = simulation.replayed.flatMap(({ write, result }) => (result === "rejected" ? [] : write));
   const context: Context = {
     simulation,
-    before: new Moment(simulation.before.state, snapshot, blindSpots),
-    after: new Moment(simulation.after.state, snapshot, blindSpots),
+    before: new Moment(simulation.before.state, snapshot, { blindSpots, writes: [] }),
+    after: new Moment(simulation.after.state, snapshot, { blindSpots, writes }),
     workloadOf: (ref) => workloads.get(idOf(ref)),
   };
   const differences = differencesOf(simulation, findings, workloads);
@@ -54,7 +55,8 @@ export function graderOf(
   return (rules) => differences.map((difference) => gradeOne(difference, rules));
 }
 
-function concerns({ type, kinds, pattern }: Rule, difference: Difference): boolean {
+/** Returns whether a rule is asked about a difference. */
+export function concerns({ type, kinds, pattern }: Rule, difference: Difference): boolean {
   if (type !== difference.type) return false;
   const isCustom = "resourceType" in difference && !isBuiltIn(difference.resourceType);
   if (kinds !== undefined && (isCustom || !kinds.includes(difference.ref.kind))) return false;

@@ -13,8 +13,12 @@ import {
 } from "@keelson/api";
 import { isActive } from "@keelson/controllers";
 import { templatePathOf } from "@keelson/findings";
+import type { ReferenceGraph, Use } from "@keelson/findings/internal";
+import type { Write } from "../cluster/dry-runs.ts";
 import { isListed, type Snapshot } from "../cluster/snapshot.ts";
+import type { ObjectRef } from "../report.ts";
 import type { State } from "../simulation/object-log.ts";
+import { graphOf } from "./graph.ts";
 
 /** The resources from whose templates pods will be made. An old ReplicaSet makes none, unless somebody rolls back. */
 export const workloadResources = [
@@ -30,12 +34,19 @@ export class Moment {
   readonly state: State;
   readonly #snapshot: Snapshot;
   readonly #blindSpots: Set<string>;
+  readonly #writes: readonly Write[];
+  #graph: ReferenceGraph | undefined;
   readonly #lists = new Map<string, ReadonlyMap<string, readonly KubeObject[]>>();
   readonly #samples = new Map<string, readonly Pod[]>();
   readonly #values = new Map<string, { readonly value: unknown; readonly blindSpots: readonly string[] }>();
 
-  /** The ids of resources that were read although they are not wholly known are added to `blindSpots`. */
-  constructor(state: State, snapshot: Snapshot, blindSpots: Set<string>) {
+  /** The ids of resources that were read although they are not wholly known are added to `blindSpots`. `writes` have led to the state. */
+  constructor(
+    state: State,
+    snapshot: Snapshot,
+    { blindSpots, writes }: { readonly blindSpots: Set<string>; readonly writes: readonly Write[] },
+  ) {
+    this.#writes = writes;
     this.state = state;
     this.#snapshot = snapshot;
     this.#blindSpots = blindSpots;
@@ -77,6 +88,36 @@ export class Moment {
       this.list(resource, namespace).map((workload) => templateOf(this.#typeOf(resource), workload)),
     );
     return [...this.pods(namespace), ...templates];
+  }
+
+  /** Returns the workloads and pods that cannot do without an object, or that pull their images with it. */
+  podUsersOf(ref: ObjectRef): readonly Use[] {
+    for (const resource of ["pods", ...workloadResources]) this.#read(resource, ref.namespace);
+    return this.#usesOf(ref).filter(
+      ({ from, why }) => (why === "uses" || why === "pulls-with") && templatePathOf(from) !== undefined,
+    );
+  }
+
+  /** Returns the typed references to an object from the resources of these API groups. */
+  certainUsersOf(ref: ObjectRef, groups: readonly string[]): readonly Use[] {
+    for (const [resource, { type }] of this.#snapshot.collections)
+      if (groups.includes(type.group)) this.#read(resource, "");
+    return this.#usesOf(ref).filter(({ from, isCertain }) => isCertain && groups.includes(from.group));
+  }
+
+  /** Returns all objects that may use an object, of any kind and in any namespace. The values of Secrets are not searched. */
+  usersOf(ref: ObjectRef): readonly Use[] {
+    for (const [resource, { isMetadataOnly, contents }] of this.#snapshot.collections) {
+      if (resource === "secrets") continue;
+      if (this.list(resource).length > 0 && isMetadataOnly && contents === undefined) this.#blindSpots.add(resource);
+    }
+    return this.#usesOf(ref);
+  }
+
+  #usesOf({ resource, namespace, name }: ObjectRef): readonly Use[] {
+    const [plural = "", ...group] = resource.split(".");
+    this.#graph ??= graphOf(this.state, this.#snapshot, this.#writes);
+    return this.#graph.usersOf({ group: group.join("."), resource: plural, namespace, name }).uses;
   }
 
   /** Computes a value once for each key. The blind spots of that computation count for every rule that asks for the value. */

@@ -18,6 +18,8 @@ export type Appearance = {
   readonly object: KubeObject;
   /** Whether the change itself names the object. */
   readonly isDirect: boolean;
+  /** Whether it is deleted only because the input lacks it. */
+  readonly isPruned?: boolean | undefined;
 };
 
 /** A field that a write sets, alters or removes. */
@@ -85,6 +87,8 @@ export type RuleOf<Type extends keyof Contents> = {
   readonly pattern?: RegExp;
   /** What a harmless rule takes on trust. The report says so, before the names of the objects that the rule has claimed. */
   readonly assumption?: string;
+  /** A harmless rule has this or an assumption: it follows from the objects and the simulation alone. */
+  readonly isProof?: true;
   /** Returns the message, which goes on from the object's name, or false if the difference is not of the rule's class. */
   readonly claim: (difference: Difference<Type>, context: Context) => string | false;
 };

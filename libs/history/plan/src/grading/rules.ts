@@ -14,6 +14,7 @@ import { lifecycleRules } from "./rules/lifecycle.ts";
 import { metadataRules } from "./rules/metadata.ts";
 import { podRules } from "./rules/pods.ts";
 import { policyRules } from "./rules/policies.ts";
+import { renderedChartRules } from "./rules/rendered-charts.ts";
 import { routeRules } from "./rules/routes.ts";
 import { serviceRules } from "./rules/services.ts";
 import { storageRules } from "./rules/storage.ts";
@@ -36,6 +37,7 @@ const all = [
   extensionRules,
   installationRules,
   chartVersionRules,
+  renderedChartRules,
 ].flat();
 
 /** The rules by which a plan is graded. */

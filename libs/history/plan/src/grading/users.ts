@@ -1,4 +1,4 @@
-// Who uses an object: the pods that name it, and the pods whose rights let them reach it through the API.
+// Who uses an object: what the graph of references says, and the pods whose rights let them reach it through the API.
 import {
   hasLabels,
   type JsonObject,
@@ -11,14 +11,8 @@ import {
   stringAt,
   stringsAt,
 } from "@keelson/api";
-import {
-  accountOf,
-  admissionNeedsOf,
-  containersOf,
-  referencesOf,
-  type ResourceRef,
-  rulesOfRole,
-} from "@keelson/findings";
+import { accountOf, containersOf, referencesOf, type ResourceRef, rulesOfRole } from "@keelson/findings";
+import { displayName, type Use } from "@keelson/findings/internal";
 import { type Binding, type PolicyRule, type RbacSource, ruleAllows, rulesFor, type Subject } from "@keelson/rest";
 import { isBuiltIn } from "../cluster/snapshot.ts";
 import type { ObjectRef } from "../report.ts";
@@ -31,16 +25,21 @@ export function isSystemNamespace(namespace: string): boolean {
   return ["kube-system", "kube-public", "kube-node-lease"].includes(namespace);
 }
 
-/** Returns whether a pod names the object, as a volume, a setting, a pull Secret, its account or its class. */
-export function names(pod: Pod, { resource, name }: ObjectRef): boolean {
-  const refs = [...referencesOf(pod as JsonObject), ...admissionNeedsOf(pod as JsonObject)].map(({ ref }) => ref);
-  const isPullSecret = resource === "secrets" && pod.spec?.imagePullSecrets?.some((one) => one.name === name) === true;
-  return isPullSecret || refs.some((ref) => ref.name === name && resourceId(ref) === resource);
-}
-
 /** Returns whether a pod or a workload's template names the object. */
 export function isUsed(moment: Moment, ref: ObjectRef): boolean {
-  return moment.podsAndTemplates(ref.namespace).some((pod) => names(pod, ref));
+  return moment.podUsersOf(ref).length > 0;
+}
+
+/** Returns an object that names this one. A binding only grants something to it, and a retained volume only remembers its claim. */
+export function userOf(moment: Moment, ref: ObjectRef): Use | undefined {
+  const isLeftover = ({ from }: Use): boolean =>
+    from.group === rbac || (from.resource === "persistentvolumes" && ref.kind === "PersistentVolumeClaim");
+  return moment.usersOf(ref).find((use) => !isLeftover(use));
+}
+
+/** Says who names an object, and where. */
+export function useText({ from, path }: Use): string {
+  return `${displayName(from)}${from.namespace === "" ? "" : ` -n ${from.namespace}`} names it${path === "" ? "" : ` in ${path}`}`;
 }
 
 /** Returns the words in the commands, arguments and variables of a pod. A word is what could be the name of an object or a host. */
@@ -64,7 +63,8 @@ export function podsBehind(moment: Moment, service: Service): readonly Pod[] {
   return moment.pods(service.metadata.namespace).filter((pod) => selectsPod(service, pod));
 }
 
-function selectsPod({ spec }: Service, pod: Pod): boolean {
+/** Returns whether a Service selects a pod of its namespace. */
+export function selectsPod({ spec }: Service, pod: Pod): boolean {
   const selector = spec?.selector ?? {};
   return Object.keys(selector).length > 0 && hasLabels(pod.metadata.labels, selector);
 }
@@ -140,7 +140,7 @@ export function abandonedClaim(pods: readonly Pod[], { after }: { readonly after
   })?.ref.name;
 }
 
-/** Returns whether a namespace has custom resources. Their specs are not copied, and may name any object there. */
+/** Returns whether a namespace has custom resources. Their operators may find any object there by a label or a convention. */
 export function hasCustomResources(moment: Moment, namespace: string): boolean {
   return moment
     .types()

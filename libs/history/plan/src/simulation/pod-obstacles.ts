@@ -1,5 +1,5 @@
-// What keeps a kubelet from starting a pod, as far as the API shows it: a missing ConfigMap, Secret or key, or a volume
-// that is attached to another node.
+// What keeps a kubelet from starting a pod, as far as the API shows it: an invalid image name, a missing ConfigMap, Secret
+// or key, or a volume that is attached to another node.
 import {
   type JsonObject,
   type KubeObject,
@@ -7,10 +7,12 @@ import {
   type ObjectView,
   type Pod,
   resources,
+  textAt,
   viewIndex,
 } from "@keelson/api";
 import { isFinished } from "@keelson/controllers";
-import { satisfies, startNeedsOf } from "@keelson/findings";
+import { containersOf, satisfies, startNeedsOf } from "@keelson/findings";
+import { imageNameProblem } from "@keelson/pods";
 import { isListed, type Snapshot } from "../cluster/snapshot.ts";
 
 function claimsOf({ metadata, spec }: Pod): readonly string[] {
@@ -25,6 +27,10 @@ export const podsByMountedClaim = viewIndex(resources.pods, "mounted", (pod) =>
 
 /** Undefined if the pod can start. */
 export function obstacleOf(view: ObjectView, snapshot: Snapshot, pod: Pod): string | undefined {
+  for (const container of containersOf(pod as JsonObject)) {
+    const problem = imageNameProblem(textAt(container, "image"));
+    if (problem !== undefined) return `InvalidImageName: ${problem}`;
+  }
   for (const { ref, key } of startNeedsOf(pod as JsonObject)) {
     if (ref.resource === "persistentvolumeclaims" || !isListed(snapshot, ref.resource, ref.namespace)) continue;
     const type = ref.resource === "secrets" ? resources.secrets : resources.configmaps;

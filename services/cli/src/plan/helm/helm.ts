@@ -24,6 +24,8 @@ const oldestVersion = { major: 3, minor: 13 };
 export class Helm {
   /** The major version. */
   major = 0;
+  /** The version, such as `v4.2.0`. */
+  version = "";
   /** A private folder that lasts as long as this object. */
   readonly folder: string;
   readonly #view: ClusterView;
@@ -58,6 +60,7 @@ export class Helm {
     if (!(major > oldestVersion.major || (major === oldestVersion.major && minor >= oldestVersion.minor)))
       throw invalid(`plan needs Helm ${oldestVersion.major}.${oldestVersion.minor} or later, and this is ${version}`);
     helm.major = major;
+    helm.version = version;
     return helm;
   }
 

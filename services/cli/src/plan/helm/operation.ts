@@ -1,17 +1,16 @@
 // Turns a command of helm into the operation that a plan simulates: it asks the user's helm for the release as it is, and for
 // the one that the command would make. `@keelson/plan` knows which writes Helm makes of the two.
-import { createNodeClock } from "@keelson/adapters/node";
-import { formatApiVersion, jsonEqual, textAt } from "@keelson/api";
+import { jsonEqual } from "@keelson/api";
 import type { ManifestObject } from "@keelson/control/manifests";
-import { discoverResources, readResponse } from "@keelson/control";
-import { clientOver, definedResource, type HelmOperation } from "@keelson/plan";
+import { definedResource, type HelmOperation } from "@keelson/plan";
 import type { Caveat } from "@keelson/plan/report";
 import { invalid } from "../manifest-files.ts";
 import { flagValue, type HelmCommand, isOn } from "./arguments.ts";
 import { rejectEscapingLinks, withRereadableValues } from "./chart-files.ts";
-import { Helm, type HelmOptions, objectsOf, type Revision, wordsOf } from "./helm.ts";
+import { Helm, type HelmOptions, type Revision, wordsOf } from "./helm.ts";
 import { withNewKinds } from "./new-kinds.ts";
 import { render } from "./render.ts";
+import { capabilityFlags, splitTemplateOutput } from "./template.ts";
 
 /** An operation, and what reading it has left open. */
 export type PlannedHelm = { readonly change: HelmOperation; readonly caveats: readonly Caveat[] };
@@ -29,7 +28,8 @@ export async function readHelmOperation(given: HelmCommand, options: HelmOptions
   const read = { install, upgrade, rollback, uninstall }[command.action];
   const { caveats = [], ...part } = await read({ ...options, helm, command });
   const empty = { previous: [], objects: [], hooks: [], definitions: [], method: "patch" } as const;
-  const change = { kind: "helm", namespace: options.namespace, ...empty, ...part } as const;
+  const matchesByVersion = /^v?4\.(?:0\.|1\.0\b)/.test(helm.version);
+  const change = { kind: "helm", matchesByVersion, namespace: options.namespace, ...empty, ...part } as const;
   const recovery = ["atomic", "rollback-on-failure", "cleanup-on-fail"].find((name) => isOn(command, name));
   const recovering: Caveat = { topic: "input", message: `What --${recovery} does after a failure is not simulated.` };
   return {
@@ -152,24 +152,16 @@ async function readDefinitions({ helm, command, send }: Session): Promise<{
   readonly definitions: readonly ManifestObject[];
   readonly caveats: readonly Caveat[];
 }> {
-  const version = textAt((await readResponse(await send({ method: "GET", target: "/version" }))).body, "gitVersion");
-  const served = (await discoverResources(clientOver(send, createNodeClock()))).resources.flatMap(
-    ({ group, versions, kind }) =>
-      versions.map((one) => formatApiVersion({ group, version: one })).flatMap((api) => [api, `${api}/${kind}`]),
-  );
   const template = {
     action: "template",
     args: command.args,
     flags: command.flags.filter(({ name }) => chartFlags.test(name)),
   };
-  const apiVersions = [...new Set(served)].map((one) => `--api-versions=${one}`);
-  const outcome = await helm.run(wordsOf(template, "--include-crds", `--kube-version=${version}`, ...apiVersions));
+  const outcome = await helm.run(wordsOf(template, "--include-crds", ...(await capabilityFlags(send))));
   if (!outcome.ok) {
     const message =
       "The chart cannot be rendered without the cluster, so the definitions in its crds folders are left out.";
     return { definitions: [], caveats: [{ topic: "input", message, isUnknown: true }] };
   }
-  const files = outcome.output.split(/^(?=---\n# Source: )/m);
-  const inCrds = files.filter((file) => /^---\n# Source: (?:[^/\n]+(?:\/charts\/[^/\n]+)*\/)?crds\//.test(file));
-  return { definitions: await objectsOf(inCrds.join("\n")), caveats: [] };
+  return { definitions: (await splitTemplateOutput(outcome.output)).definitions, caveats: [] };
 }

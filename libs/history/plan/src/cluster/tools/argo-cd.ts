@@ -1,23 +1,24 @@
 // The writes of Argo CD, by its manual's pages on sync options, phases and waves, and resource tracking.
-import { childAt, objectsAt, stringsAt, textAt } from "@keelson/api";
+import { childAt, type JsonObject, objectsAt, resources, stringsAt, textAt } from "@keelson/api";
 import { inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
-import { inventories } from "@keelson/history";
-import type { Sync } from "../../change.ts";
-import { lastOfEach, readLive, subjectKey, tryRecreation, tryWrite, type Write } from "../dry-runs.ts";
+import { inventories, withField } from "@keelson/history";
+import { lastOfEach, readLive, tryRecreation, tryWrite, type Write } from "../dry-runs.ts";
 import type { WriteMethod } from "../write-methods.ts";
-import type { Application, SyncingController } from "./application.ts";
+import { type Application, doubtsAbout, type Source, type SyncingController } from "./application.ts";
 import { helmHooks, policyAnnotation } from "./helm.ts";
 import { type Hook, HookRunner } from "./hooks.ts";
 import {
   annotationItems,
   annotationOf,
+  asPruned,
   caveatAbout,
+  createNamespace,
   droppedFrom,
   inApplyOrder,
   labelOf,
-  type Placed,
   placeAll,
+  type Placed,
   subjectsOf,
   type ToolCluster,
   type ToolWrites,
@@ -35,7 +36,11 @@ const fieldManager = "argocd-controller";
 export const argoCd: SyncingController = {
   group: "argoproj.io",
   kind: "Application",
-  inventory: ({ object }) => inventories.argocd(object),
+  inventory: async ({ discovery }, { object }) => ({
+    subjects: subjectsOf(discovery, inventories.argocd(object)),
+    caveats: [],
+  }),
+  asUnderstood,
   isRemote: ({ object }) =>
     textAt(object, "spec", "destination", "name") !== "in-cluster" &&
     !/^https:\/\/kubernetes\.default\.svc\b/.test(textAt(object, "spec", "destination", "server")),
@@ -50,28 +55,58 @@ export const argoCd: SyncingController = {
   sync,
 };
 
+/** Argo CD reads `Prune` and `Delete` from an Application only since 3.4. The image of its controller tells the version. */
+async function asUnderstood({ list }: ToolCluster, application: Application): Promise<Application> {
+  const path = ["spec", "syncPolicy", "syncOptions"];
+  const options = stringsAt(application.object, ...path);
+  const older = options.filter((option) => !/^(?:Prune|Delete)=false$/.test(option));
+  if (older.length === options.length) return application;
+  const pods = await list(resources.pods, {
+    selector: "app.kubernetes.io/name=argocd-application-controller",
+    isWhole: true,
+  });
+  const versions = (pods ?? [])
+    .flatMap(({ live }) => objectsAt(live, "spec", "containers"))
+    .flatMap((one) => /argo-?cd:v?(\d+\.\d+)/.exec(textAt(one, "image"))?.[1] ?? []);
+  if (versions.length === 0) return { ...application, isKeepingInDoubt: true };
+  const isOlder = versions.some((version) => /^(?:[12]\.\d+|3\.[0-3])$/.test(version));
+  return isOlder ? { ...application, object: withField(application.object, path, older) } : application;
+}
+
+/** Argo CD puts no mark on a CRD, and so does not find it again once it has left the source. */
+function isUntrackedCrd(live: JsonObject, { name }: Application): boolean {
+  const isTracked =
+    annotationOf(live, trackingAnnotation) !== "" || trackingLabels.some((label) => labelOf(live, label) === name);
+  return live["kind"] === "CustomResourceDefinition" && !isTracked;
+}
+
 async function sync(
   cluster: ToolCluster,
-  application: Application,
-  { objects, isPruneRequested }: Sync,
+  stored: Application,
+  { objects, isPruneRequested }: Source,
 ): Promise<ToolWrites> {
+  const application = await asUnderstood(cluster, stored);
   const namespace = textAt(application.object, "spec", "destination", "namespace") || "default";
   const ordered = inApplyOrder(objects).toSorted((a, b) => waveOf(a) - waveOf(b));
   const all = lastOfEach(placeAll(cluster.discovery, ordered, { namespace, definitions: objects }));
   const runner = new HookRunner(cluster, { kind: "client-side", fieldManager });
-  const created = await createNamespace(cluster, application, { namespace, all });
+  const createsNamespace =
+    optionOf("CreateNamespace", undefined, application) === "true" &&
+    !all.some(({ type, name }) => type.kind === "Namespace" && name === namespace);
+  const created = createsNamespace ? await createNamespace(cluster, namespace, fieldManager) : [];
   const before = await runner.run(hooksOf(all, "PreSync"));
-  const resources = all.filter(({ manifest }) => !isHook(manifest));
-  const applied = await inParallel(resources, (one) => apply(cluster, application, one));
-  const dropped = droppedFrom(subjectsOf(cluster.discovery, argoCd.inventory(application)), all);
+  const lasting = all.filter(({ manifest }) => !isHook(manifest));
+  const applied = await inParallel(lasting, (one) => apply(cluster, application, one));
+  const dropped = droppedFrom((await argoCd.inventory(cluster, application)).subjects, all);
   const automated = childAt(application.object, "spec", "syncPolicy", "automated");
   const prunes = isPruneRequested || (automated?.["prune"] === true && automated["enabled"] !== false);
-  const isKept = (live: object): boolean => !prunes || isHook(live) || optionOf("Prune", live, application) === "false";
+  const isKept = (live: JsonObject): boolean =>
+    !prunes || isUntrackedCrd(live, application) || isHook(live) || optionOf("Prune", live, application) === "false";
   const { writes: pruned, kept } = await tryRemovals(cluster, dropped, isKept);
   const after = await runner.run([...hooksOf(all, "Sync"), ...hooksOf(all, "PostSync")]);
   const leftBehind = prunes ? "Argo CD does not prune" : "Only a sync with pruning, which --prune plans, deletes";
   return {
-    writes: [...created, ...before, ...applied.flat(), ...pruned, ...after],
+    writes: [...created, ...before, ...applied.flat(), ...asPruned(pruned), ...after],
     caveats: [
       ...runner.caveats(),
       ...caveatAbout(
@@ -79,6 +114,7 @@ async function sync(
         leftBehind,
         { isUnknown: !prunes },
       ),
+      ...doubtsAbout(kept, application),
       ...ignoredDifferences(application),
     ],
   };
@@ -116,20 +152,6 @@ function hooksOf(all: readonly Placed[], phase: "PreSync" | "Sync" | "PostSync")
     return { ...hook, isDeletedBefore, isDeletedAfter: policies.includes("HookSucceeded") };
   });
   return [...withPolicies, ...helmHooks(others, events)];
-}
-
-async function createNamespace(
-  cluster: ToolCluster,
-  application: Application,
-  { namespace, all }: { readonly namespace: string; readonly all: readonly Placed[] },
-): Promise<readonly Write[]> {
-  const manifest = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
-  const [subject] = subjectsOf(cluster.discovery, [{ group: "", kind: "Namespace", namespace: "", name: namespace }]);
-  if (subject === undefined || optionOf("CreateNamespace", undefined, application) !== "true") return [];
-  if (all.some((one) => subjectKey(one) === subjectKey(subject))) return [];
-  const read = await readLive(cluster.send, subject);
-  if (read.live !== undefined || read.forbidden !== undefined) return [];
-  return [await tryWrite(cluster, read, { manifest, method: { kind: "client-side", fieldManager } })];
 }
 
 async function apply(

@@ -1,21 +1,21 @@
-// The writes of Flux, by its manual's pages on Kustomizations and HelmReleases.
-import { fieldAt, type JsonObject, objectAt, textAt } from "@keelson/api";
+// The writes of Flux, by its manual's pages on Kustomizations.
+import { fieldAt, type JsonObject, objectsAt, resources, textAt } from "@keelson/api";
 import { inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { inventories } from "@keelson/history";
-import type { Sync } from "../../change.ts";
 import type { Caveat } from "../../report.ts";
 import { lastOfEach, readLive, tryRecreation, tryWrite, type Write } from "../dry-runs.ts";
-import type { Application, GitOpsController, SyncingController } from "./application.ts";
-import { policyAnnotation } from "./helm.ts";
+import type { Application, Source, SyncingController } from "./application.ts";
+import { encryptedWrites, isEncrypted } from "./sops.ts";
 import {
   annotationOf,
+  asPruned,
   caveatAbout,
   droppedFrom,
   inApplyOrder,
   labelOf,
-  type Placed,
   placeAll,
+  type Placed,
   subjectsOf,
   type ToolCluster,
   type ToolWrites,
@@ -38,16 +38,18 @@ const transformations = [
   "postBuild",
 ];
 
-const common = {
-  inventory: ({ object }: Application) => inventories.flux(object),
-  isRemote: ({ object }: Application) => fieldAt(object, "spec", "kubeConfig") !== undefined,
-};
+/** Before it applies an object, Flux makes the fields of these managers its own. */
+const replacedManagers = /^(?:kubectl|before-first-apply|kustomize-controller)/;
 
 /** The rules of Flux's Kustomizations. */
 export const fluxKustomizations: SyncingController = {
-  ...common,
   group,
   kind: "Kustomization",
+  inventory: async ({ discovery }, { object }) => ({
+    subjects: subjectsOf(discovery, inventories.flux(object)),
+    caveats: [],
+  }),
+  isRemote: ({ object }) => fieldAt(object, "spec", "kubeConfig") !== undefined,
   cascades: ({ object }) => {
     const policy = textAt(object, "spec", "deletionPolicy") || "MirrorPrune";
     const deletes = policy === "MirrorPrune" ? fieldAt(object, "spec", "prune") === true : policy !== "Orphan";
@@ -57,18 +59,8 @@ export const fluxKustomizations: SyncingController = {
   sync,
 };
 
-/** The rules of Flux's HelmReleases. */
-export const fluxHelmReleases: GitOpsController = {
-  ...common,
-  group: "helm.toolkit.fluxcd.io",
-  kind: "HelmRelease",
-  cascades: ({ object }) => !isSuspended(object),
-  // The definitions of a chart's `crds` folder are in the inventory, but not in the release.
-  outlives: (live) =>
-    annotationOf(live, policyAnnotation) === "keep" || annotationOf(live, "meta.helm.sh/release-name") === "",
-};
-
-function isSuspended(application: JsonObject): boolean {
+/** Returns whether Flux leaves a Kustomization or HelmRelease alone. */
+export function isSuspended(application: JsonObject): boolean {
   return fieldAt(application, "spec", "suspend") === true;
 }
 
@@ -90,33 +82,38 @@ function isKept(live: JsonObject, { namespace, name }: Application): boolean {
 async function sync(
   cluster: ToolCluster,
   application: Application,
-  { objects, isPruneRequested }: Sync,
+  { objects, isPruneRequested }: Source,
 ): Promise<ToolWrites> {
   const namespace = textAt(application.object, "spec", "targetNamespace") || "default";
   const all = lastOfEach(placeAll(cluster.discovery, inApplyOrder(objects), { namespace, definitions: objects }));
   const encrypted = all.filter(({ manifest }) => isEncrypted(manifest));
   const readable = all.filter(({ manifest }) => !isEncrypted(manifest));
   const applied = await inParallel(readable, (one) => apply(cluster, application, one));
-  const dropped = droppedFrom(subjectsOf(cluster.discovery, common.inventory(application)), all);
+  const { subjects: managed } = await fluxKustomizations.inventory(cluster, application);
+  const secrets = await encryptedWrites(cluster, encrypted, managed);
+  const dropped = droppedFrom(managed, all);
+  const { namespaces = [], others = [] } = Object.groupBy(applied.flat(), ({ type }) =>
+    type.kind === "Namespace" ? "namespaces" : "others",
+  );
   const prunes = isPruneRequested || fieldAt(application.object, "spec", "prune") === true;
   const { writes: pruned, kept } = await tryRemovals(cluster, dropped, (live) => !prunes || isKept(live, application));
   return {
-    writes: [...applied.flat(), ...pruned],
-    caveats: [
-      ...untransformed(application, objects),
-      ...caveatAbout(encrypted, "What SOPS has encrypted is left out:", { isUnknown: true }),
-      ...caveatAbout(kept, "Flux does not prune"),
-    ],
+    writes: [...namespaces, ...secrets.writes, ...others, ...asPruned(pruned)],
+    substituted: await substitutedSecrets(cluster, application),
+    caveats: [...untransformed(application, objects), ...secrets.caveats, ...caveatAbout(kept, "Flux does not prune")],
   };
 }
 
-/** `flux build` drops the field `sops` of a Secret, and masks its values. */
-function isEncrypted(manifest: ManifestObject): boolean {
-  const object = manifest as JsonObject;
-  const values = ["data", "stringData"].flatMap((field) => Object.values(objectAt(object, field)));
-  return (
-    fieldAt(object, "sops") !== undefined || values.some((value) => value === "**SOPS**" || value === "KipTT1BTKio=")
+/** `flux build` puts the values of these Secrets into any field, from where they must not reach a report. */
+async function substitutedSecrets(
+  { send }: ToolCluster,
+  { namespace, object }: Application,
+): Promise<readonly Write[]> {
+  const names = objectsAt(object, "spec", "postBuild", "substituteFrom").flatMap((one) =>
+    one["kind"] === "Secret" ? textAt(one, "name") : [],
   );
+  const reads = await inParallel(names, (name) => readLive(send, { type: resources.secrets, namespace, name }));
+  return reads.filter(({ live, forbidden, refusal }) => (live ?? forbidden ?? refusal) !== undefined);
 }
 
 async function apply(
@@ -128,7 +125,8 @@ async function apply(
   const isOnlyCreated = hasPolicy(manifest, "ssa", "ifnotpresent") && read.live !== undefined;
   if (isIgnored(manifest) || isIgnored(read.live) || isOnlyCreated) return [];
   const labels = { [ownerLabels.name]: application.name, [ownerLabels.namespace]: application.namespace };
-  const method = { kind: "server-side", isForced: true, fieldManager: "kustomize-controller" } as const;
+  const takesOver = [manifest, read.live].some((one) => hasPolicy(one, "ssa", "merge")) ? undefined : replacedManagers;
+  const method = { kind: "server-side", isForced: true, takesOver, fieldManager: "kustomize-controller" } as const;
   const attempt = { manifest: withMetadata(manifest, "labels", labels), method };
   const written = await tryWrite(cluster, read, attempt);
   // With `force`, Flux answers a change to an immutable field by deleting the object, even if that is a claim.

@@ -3,17 +3,18 @@
 import { inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import type { HelmOperation } from "../../change.ts";
-import { lastOfEach, readLive, type Subject, subjectKey, tryWrite, type Write } from "../dry-runs.ts";
+import { lastOfEach, readLive, subjectKey, tryWrite, type Write } from "../dry-runs.ts";
 import type { WriteMethod } from "../write-methods.ts";
 import { type Hook, HookRunner } from "./hooks.ts";
 import {
   annotationItems,
   annotationOf,
+  asPruned,
   caveatAbout,
   droppedFrom,
   listedOf,
-  type Placed,
   placeAll,
+  type Placed,
   subjectsOf,
   type ToolCluster,
   type ToolWrites,
@@ -49,7 +50,7 @@ export async function helmWrites(cluster: ToolCluster, operation: HelmOperation)
     const read = await readLive(cluster.send, subject);
     const isLeftover = read.live !== undefined && !previous.has(subjectKey(subject));
     if (isLeftover && operation.rejectsLeftovers === true) return { ...read, refusal: leftover };
-    return tryWrite(cluster, read, { manifest: owned(manifest, operation), method });
+    return tryWrite(cluster, read, { manifest: ofRelease(manifest, operation), method });
   });
   const removals = await remove(cluster, operation, wanted);
   const after = await runner.run(hooksOf(`post-${action}`, [...definitions, ...operation.hooks, ...objects]));
@@ -85,7 +86,11 @@ async function prepare(
   return writes.flat();
 }
 
-function owned(manifest: ManifestObject, { release, namespace }: HelmOperation): ManifestObject {
+/** Returns the manifest with the marks of its release. */
+export function ofRelease(
+  manifest: ManifestObject,
+  { release, namespace }: Pick<HelmOperation, "release" | "namespace">,
+): ManifestObject {
   const labelled = withMetadata(manifest, "labels", { "app.kubernetes.io/managed-by": "Helm" });
   return withMetadata(labelled, "annotations", {
     [releaseAnnotations.name]: release,
@@ -124,7 +129,7 @@ const uninstallOrder =
  * An upgrade and a rollback look for the resource policy on the live object. An uninstall looks only in the stored manifest,
  * so `kubectl annotate` does not protect from it, and it leaves an object with any value of the annotation.
  */
-async function remove(cluster: ToolCluster, operation: HelmOperation, wanted: readonly Subject[]) {
+async function remove(cluster: ToolCluster, operation: HelmOperation, wanted: readonly Placed[]) {
   const { action, previous, namespace, propagation } = operation;
   const subjects = (manifests: readonly ManifestObject[]) =>
     lastOfEach(
@@ -134,8 +139,19 @@ async function remove(cluster: ToolCluster, operation: HelmOperation, wanted: re
       ),
     );
   if (action !== "delete") {
-    const dropped = droppedFrom(subjects(previous), wanted);
-    return tryRemovals(cluster, dropped, (live) => annotationOf(live, policyAnnotation) === "keep");
+    const versions = new Map(
+      previous.flatMap((one) => subjects([one]).map((subject) => [subjectKey(subject), one.apiVersion])),
+    );
+    const matched = wanted.filter(
+      (one) => operation.matchesByVersion !== true || versions.get(subjectKey(one)) === one.manifest.apiVersion,
+    );
+    const dropped = droppedFrom(subjects(previous), matched);
+    const { writes, kept } = await tryRemovals(
+      cluster,
+      dropped,
+      (live) => annotationOf(live, policyAnnotation) === "keep",
+    );
+    return { writes: asPruned(writes), kept };
   }
   const hasPolicy = (one: ManifestObject): boolean => annotationOf(one, policyAnnotation) !== "";
   const rankOf = ({ kind }: ManifestObject): number =>

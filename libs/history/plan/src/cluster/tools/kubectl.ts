@@ -1,7 +1,7 @@
 // The writes of `kubectl apply`, with `--prune`, and of `kubectl delete`.
-import { type KubeObject, lastAppliedAnnotation, resourceId, type ResourceType } from "@keelson/api";
+import { lastAppliedAnnotation, resourceId, type ResourceType } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { inParallel, listResource } from "@keelson/control";
+import { inParallel } from "@keelson/control";
 import type { Apply, Change, Prune } from "../../change.ts";
 import {
   lastOfEach,
@@ -13,9 +13,9 @@ import {
   tryDelete,
   tryWrite,
 } from "../dry-runs.ts";
-import { clientOver } from "../requests.ts";
 import type { WriteMethod } from "../write-methods.ts";
-import { annotationOf, type ToolCluster, type ToolWrites } from "./tool.ts";
+import type { Existing } from "./lists.ts";
+import { annotationOf, asPruned, type ToolCluster, type ToolWrites } from "./tool.ts";
 
 /** What `--prune` looks at without `--prune-allowlist`. kubectl prunes the cluster-scoped ones even with `-n`. */
 const prunedByDefault: NonNullable<Prune["kinds"]> = Object.entries({
@@ -24,8 +24,6 @@ const prunedByDefault: NonNullable<Prune["kinds"]> = Object.entries({
   "networking.k8s.io": "Ingress",
   apps: "DaemonSet Deployment ReplicaSet StatefulSet",
 }).flatMap(([group, kinds]) => kinds.split(" ").map((kind) => ({ group, kind })));
-
-const metadataList = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
 
 /** Returns the writes of an apply: its objects in their order, and then the pruned ones. */
 export async function applyWrites(cluster: ToolCluster, change: Apply): Promise<ToolWrites> {
@@ -41,7 +39,7 @@ export async function applyWrites(cluster: ToolCluster, change: Apply): Promise<
     tryWrite(cluster, await readLive(cluster.send, subject), { manifest, method }),
   );
   const pruned = change.prune === undefined ? [] : await prunedObjects(cluster, change.prune, applied);
-  return { writes: [...applied, ...(await inParallel(pruned, (one) => tryDelete(cluster, one)))], caveats: [] };
+  return { writes: [...applied, ...asPruned(await inParallel(pruned, (one) => tryDelete(cluster, one)))], caveats: [] };
 }
 
 /** kubectl prunes what an earlier client-side apply wrote, and looks only into the namespaces of this apply's objects. */
@@ -61,7 +59,7 @@ async function prunedObjects(
   const named = new Set(applied.map(subjectKey));
   const selected = (await inParallel(lists, (list) => selectObjects(cluster, list))).flat();
   return selected
-    .filter((one) => annotationOf(one.object, lastAppliedAnnotation) !== "" && !named.has(subjectKey(one)))
+    .filter((one) => annotationOf(one.live, lastAppliedAnnotation) !== "" && !named.has(subjectKey(one)))
     .map(({ type, namespace, name }) => ({ type, namespace, name }));
 }
 
@@ -87,18 +85,11 @@ async function deletedObjects(cluster: ToolCluster, change: Deletion): Promise<r
 
 /** Lists only metadata. Throws AppError `plan.unlisted`, because a plan that missed a deletion would look harmless. */
 async function selectObjects(
-  { send, clock }: ToolCluster,
+  { list }: ToolCluster,
   { type, namespace, selector }: { readonly type: ResourceType; readonly namespace: string; readonly selector: string },
-): Promise<readonly (Subject & { readonly object: KubeObject })[]> {
-  const client = clientOver((sent) => send({ ...sent, headers: { ...sent.headers, accept: metadataList } }), clock);
-  const objects: KubeObject[] = [];
-  const outcome = await listResource(client, type, {
-    clock,
-    namespace: namespace || undefined,
-    labelSelector: selector || undefined,
-    onPage: ({ items }) => void objects.push(...(items as readonly KubeObject[])),
-  });
-  if (!outcome.ok)
-    throw new AppError("plan.unlisted", `this plan needs the list of ${resourceId(type)}: ${outcome.status.message}`);
-  return objects.map((object) => ({ type, namespace, name: object.metadata.name ?? "", object }));
+): Promise<readonly Existing[]> {
+  const objects = await list(type, { namespace, selector });
+  if (objects === undefined)
+    throw new AppError("plan.unlisted", `this plan needs the list of ${resourceId(type)}, which the cluster refuses`);
+  return objects;
 }

@@ -1,6 +1,14 @@
 // What the files of this folder share. Each turns one tool's operation into the writes that the tool would make, in its
 // order, and tries them by dry run.
-import { type JsonObject, objectsAt, parseApiVersion, stringAt, textAt } from "@keelson/api";
+import {
+  type JsonObject,
+  objectsAt,
+  parseApiVersion,
+  resources,
+  type ResourceType,
+  stringAt,
+  textAt,
+} from "@keelson/api";
 import { type Discovery, inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { withField } from "@keelson/history";
@@ -15,15 +23,23 @@ import {
   subjectKey,
   subjectOfManifest,
   tryDelete,
+  tryWrite,
   withoutValues,
   type Write,
 } from "../dry-runs.ts";
+import { undiscovered } from "../snapshot.ts";
+import type { List } from "./lists.ts";
 
 /** The real cluster, which gets only reads and dry runs. */
-export type ToolCluster = DryRuns & { readonly discovery: Discovery; readonly clock: Clock };
+export type ToolCluster = DryRuns & { readonly discovery: Discovery; readonly clock: Clock; readonly list: List };
 
 /** The writes of an operation in their order, and what they leave out. */
-export type ToolWrites = { readonly writes: readonly Write[]; readonly caveats: readonly Caveat[] };
+export type ToolWrites = {
+  readonly writes: readonly Write[];
+  readonly caveats: readonly Caveat[];
+  /** The Secrets whose values the tool has put into the manifests. */
+  readonly substituted?: readonly Write[];
+};
 
 /** An object of the change together with its manifest. */
 export type Placed = Subject & { readonly manifest: ManifestObject };
@@ -77,10 +93,31 @@ export function listedOf({ apiVersion, kind, metadata }: ManifestObject, namespa
   return { group, kind, namespace: metadata.namespace || namespace, name: metadata.name };
 }
 
+/** Returns the resource of a kind, if the cluster serves it. Throws AppError `plan.unlisted` if its API did not say. */
+export function servedType(
+  discovery: Discovery,
+  { group, kind }: Pick<Listed, "group" | "kind">,
+): ResourceType | undefined {
+  const type = discovery.resources.find((one) => one.group === group && one.kind === kind);
+  const silent = discovery.unavailable.find((one) => one.group === group);
+  if (type === undefined && silent !== undefined) throw undiscovered(silent);
+  return type;
+}
+
+/** Returns whether a write deletes its object. */
+export function isDeletion({ wanted, refusal }: Write): boolean {
+  return wanted === undefined && refusal === undefined;
+}
+
+/** Marks deletions that only follow from what the input lacks. */
+export function asPruned(deletions: readonly Write[]): readonly Write[] {
+  return deletions.map((one) => ({ ...one, isPruned: true }));
+}
+
 /** Returns the subjects of those entries whose kind the cluster serves. */
-export function subjectsOf({ resources }: Discovery, entries: readonly Listed[]): readonly Subject[] {
+export function subjectsOf(discovery: Discovery, entries: readonly Listed[]): readonly Subject[] {
   return entries.flatMap(({ group, kind, namespace, name }) => {
-    const type = resources.find((one) => one.group === group && one.kind === kind);
+    const type = servedType(discovery, { group, kind });
     return type === undefined ? [] : [{ type, namespace: type.namespaced ? namespace : "", name }];
   });
 }
@@ -108,6 +145,18 @@ export async function tryRemovals(
     tryDelete(cluster, { type, namespace, name }),
   );
   return { writes, kept: [...kept] };
+}
+
+/** Tries to create a namespace, unless it exists or cannot be read. */
+export async function createNamespace(
+  cluster: ToolCluster,
+  name: string,
+  fieldManager: string,
+): Promise<readonly Write[]> {
+  const read = await readLive(cluster.send, { type: resources.namespaces, namespace: "", name });
+  if (read.live !== undefined || read.forbidden !== undefined) return [];
+  const manifest = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
+  return [await tryWrite(cluster, read, { manifest, method: { kind: "client-side", fieldManager } })];
 }
 
 /** Returns the value of an annotation, which is empty if the object lacks it. */

@@ -3,6 +3,7 @@ import { Readable } from "node:stream";
 import { type JsonObject, lastAppliedAnnotation } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import { describe, expect, test } from "vitest";
+import { openDefinition } from "../../../testing/gitops.ts";
 import {
   deployment,
   type Manifest,
@@ -26,14 +27,6 @@ const claim = (name: string, storageClassName = "disk"): Manifest =>
   });
 const job = (name: string): Manifest =>
   manifest("batch/v1 Job", name, { spec: { template: template(name, { pod: { restartPolicy: "Never" } }) } });
-
-function definition(group: string, kind: string): Manifest {
-  const plural = `${kind.toLowerCase()}s`;
-  const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-  const versions = [{ name: "v1", served: true, storage: true, schema }];
-  const spec = { group, scope: "Namespaced", names: { plural, kind }, versions };
-  return manifest("apiextensions.k8s.io/v1 CustomResourceDefinition", `${plural}.${group}`, { spec });
-}
 
 const keep = { "helm.sh/resource-policy": "keep" };
 const ofRelease = (object: Manifest): Manifest =>
@@ -80,9 +73,9 @@ const cluster = await startMemoryCluster([
   ...[node("a", "east"), node("b", "west"), manifest("v1 Namespace", "other")],
   manifest("storage.k8s.io/v1 StorageClass", "disk", { provisioner: "csi.example.com" }),
   ...[
-    definition("example.com", "Widget"),
-    definition("argoproj.io", "Application"),
-    definition("kustomize.toolkit.fluxcd.io", "Kustomization"),
+    openDefinition("example.com", "Widget"),
+    openDefinition("argoproj.io", "Application"),
+    openDefinition("kustomize.toolkit.fluxcd.io", "Kustomization"),
   ],
   ...[settings("conf", { a: "by hand", b: "2", c: "3" }), claim("data"), marked(claim("archive"), keep)].map(ofRelease),
   ...[marked(claim("annotated"), keep), widget(5)].map(ofRelease),
@@ -151,6 +144,19 @@ describe("Helm", () => {
     expect((await writesOf({ ...rollback, rejectsLeftovers: true })).lines).toEqual(["refuse archive"]);
   });
 
+  test("Helm 4.0 deletes an object whose apiVersion changes", async () => {
+    const change = helm({
+      previous: [{ ...widget(1), apiVersion: "example.com/v1beta1" }, claim("data")],
+      objects: [widget(1), claim("data")],
+    });
+    expect((await writesOf(change)).lines).toEqual(["update widget", "update data"]);
+    expect((await writesOf({ ...change, matchesByVersion: true })).lines).toEqual([
+      "update widget",
+      "update data",
+      "delete widget",
+    ]);
+  });
+
   test("an uninstall keeps only what the stored manifest protects", async () => {
     const { lines } = await writesOf(helm({ action: "delete", previous: [...release, settings("gone")] }));
     expect(lines).toEqual(["delete data", "delete annotated", "delete conf", "delete widget"]);
@@ -185,7 +191,7 @@ describe("Helm", () => {
   });
 
   test("an install defines kinds first, and only a server-side one touches a definition that exists", async () => {
-    const definitions = [definition("example.com", "Widget"), definition("example.com", "Gadget")];
+    const definitions = [openDefinition("example.com", "Widget"), openDefinition("example.com", "Gadget")];
     const install = { action: "install", definitions, objects: [manifest("example.com/v1 Gadget", "g")] } as const;
     const created = ["create gadgets.example.com", "create g"];
     expect((await writesOf(helm(install))).lines).toEqual(created);
@@ -280,7 +286,7 @@ describe("GitOps", () => {
       "delete flux-data",
       "create flux-data",
     ]);
-    const encrypted = manifest("v1 Secret", "s", { sops: {} });
+    const encrypted = manifest("v1 ConfigMap", "s", { sops: {} });
     expect(await writesOf(sync("flux", "patched", encrypted))).toMatchObject({
       lines: [],
       caveats: [{ topic: "incomplete" }, { isUnknown: true }, {}],

@@ -2,6 +2,7 @@
 import { type JsonObject, type KubeObject, type Pod, resourceId } from "@keelson/api";
 import { accountOf, rulesOfRole } from "@keelson/findings";
 import { type Binding, firstUncovered, type PolicyRule, type Subject } from "@keelson/rest";
+import { assumptions } from "../assumptions.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
 import { allows, bindingOf, controls, instructingTypes, rightsOf } from "../users.ts";
@@ -179,6 +180,7 @@ export const accessRules: readonly Rule[] = [
   {
     name: "rights-granted",
     grade: "harmless",
+    assumption: assumptions.intendedPermissions,
     type: "created",
     kinds,
     claim: (one, context) => takesNothing(one, context) && "is created",
@@ -186,6 +188,7 @@ export const accessRules: readonly Rule[] = [
   {
     name: "unused-rights-deleted",
     grade: "harmless",
+    isProof: true,
     type: "deleted",
     kinds,
     claim: (one, context) => takesNothing(one, context) && "is deleted, and nobody who remains loses a right",
@@ -193,6 +196,7 @@ export const accessRules: readonly Rule[] = [
   {
     name: "rights-kept",
     grade: "harmless",
+    assumption: assumptions.intendedPermissions,
     type: "field",
     kinds,
     pattern,

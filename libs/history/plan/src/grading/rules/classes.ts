@@ -1,9 +1,10 @@
 // Grades the classes that other objects name: of priority, runtime, storage and Ingress. A default class acts on those that name none.
 import { fieldAt, type KubeObject, stringAt } from "@keelson/api";
 import type { ObjectRef } from "../../report.ts";
+import { assumptions } from "../assumptions.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
-import { isUsed } from "../users.ts";
+import { userOf } from "../users.ts";
 
 const kinds = ["PriorityClass", "RuntimeClass", "StorageClass", "IngressClass", "CSIDriver"];
 
@@ -16,9 +17,13 @@ function isDefault(object: KubeObject): boolean {
 }
 
 /** A claim or an Ingress without a class gets nothing while there is no default. A pod runs all the same, and would get another priority. */
-function fillsGap({ ref, object }: Difference<"created">, { before }: Context): boolean {
+function fillsGap({ ref }: Difference<"created">, { before }: Context): boolean {
   if (ref.kind !== "StorageClass" && ref.kind !== "IngressClass") return false;
-  return !before.list(ref.resource).some(isDefault) && !hasUsers(before, ref, object);
+  return (
+    !before.list(ref.resource).some(isDefault) &&
+    !hasClassless(before, ref) &&
+    before.certainUsersOf(ref, ["", "networking.k8s.io"]).length === 0
+  );
 }
 
 /** Without any Ingress, nothing relies on the default class. Claims without a class also come from the templates of workloads. */
@@ -26,21 +31,12 @@ function isIdleDefault({ ref }: Difference<"deleted">, { after }: Context): bool
   return ref.kind === "IngressClass" && after.list("ingresses.networking.k8s.io").length === 0;
 }
 
-function hasUsers(moment: Moment, ref: ObjectRef, object: KubeObject): boolean {
-  const anyNames = (resource: string, ...path: readonly string[]): boolean =>
-    moment
-      .list(resource)
-      .some((one) => stringAt(one, ...path) === ref.name || (isDefault(object) && stringAt(one, ...path) === ""));
-  switch (ref.kind) {
-    case "StorageClass":
-      return anyNames("persistentvolumeclaims", "spec", "storageClassName");
-    case "IngressClass":
-      return anyNames("ingresses.networking.k8s.io", "spec", "ingressClassName");
-    case "CSIDriver":
-      return anyNames("persistentvolumes", "spec", "csi", "driver");
-    default:
-      return isUsed(moment, ref);
-  }
+function hasClassless(moment: Moment, { kind }: ObjectRef): boolean {
+  const [resource, field] =
+    kind === "StorageClass"
+      ? ["persistentvolumeclaims", "storageClassName"]
+      : ["ingresses.networking.k8s.io", "ingressClassName"];
+  return moment.list(resource).some((one) => stringAt(one, "spec", field) === "");
 }
 
 /** The rules about classes. */
@@ -48,6 +44,7 @@ export const classRules: readonly Rule[] = [
   {
     name: "class-created",
     grade: "harmless",
+    isProof: true,
     type: "created",
     kinds,
     claim: ({ object }) => !isDefault(object) && "is created",
@@ -55,6 +52,7 @@ export const classRules: readonly Rule[] = [
   {
     name: "first-default-class-created",
     grade: "harmless",
+    isProof: true,
     type: "created",
     kinds,
     claim: (one, context) =>
@@ -70,11 +68,12 @@ export const classRules: readonly Rule[] = [
   {
     name: "unused-class-deleted",
     grade: "harmless",
+    assumption: assumptions.noHiddenUser,
     type: "deleted",
     kinds,
     claim: (one, context) =>
       (!isDefault(one.object) || isIdleDefault(one, context)) &&
-      !hasUsers(context.after, one.ref, one.object) &&
+      userOf(context.after, one.ref) === undefined &&
       "is deleted, and nothing names it",
   },
 ];

@@ -1,44 +1,36 @@
 // Grades Namespaces, ServiceAccounts, ConfigMaps and Secrets. The model finds the pods that cannot start without one. These rules
 // prove that nobody needs it, which includes the programs that read it through the API.
-import { type JsonObject, objectsAt, resourceId, stringAt } from "@keelson/api";
+import { type JsonObject, resourceId, stringAt } from "@keelson/api";
 import { referencesOf } from "@keelson/findings";
 import type { ObjectRef } from "../../report.ts";
+import { assumptions } from "../assumptions.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
-import { allows, hasCustomResources, isSystemNamespace, isUsed, rightsOf } from "../users.ts";
+import { allows, hasCustomResources, isSystemNamespace, isUsed, rightsOf, userOf, useText } from "../users.ts";
 
 const kinds = ["ConfigMap", "Secret"];
 
-/** Returns who may read a ConfigMap or Secret without mounting it. */
+/** Returns who may read a ConfigMap or Secret without naming it. */
 function otherReader(moment: Moment, ref: ObjectRef): string | undefined {
   const { namespace, name, resource } = ref;
   const request = { verbs: ["get", "watch"], group: "", resource, name };
   if (moment.pods(namespace).some((pod) => allows(rightsOf(moment, pod, namespace), request)))
     return "a pod in its namespace";
-  const named = [
-    ...moment
-      .list("ingresses.networking.k8s.io", namespace)
-      .flatMap((one) => objectsAt(one, "spec", "tls").map((tls) => stringAt(tls, "secretName"))),
-    ...moment
-      .list("serviceaccounts", namespace)
-      .flatMap((one) => objectsAt(one, "imagePullSecrets").map((pull) => stringAt(pull, "name"))),
-  ];
-  if (resource === "secrets" && named.includes(name)) return "an Ingress or a ServiceAccount";
   if (hasCustomResources(moment, namespace)) return "the operator of a custom resource in its namespace";
   return isSystemNamespace(namespace) ? "a component of the cluster" : undefined;
 }
 
 /** What only pods have used belongs to them, and may go when they no longer do. */
 function isUnneeded({ ref, object }: Difference<"deleted">, { before, after }: Context): boolean {
-  if (isUsed(after, ref)) return false;
+  if (userOf(after, ref) !== undefined) return false;
   const isToken = object.metadata.annotations?.["kubernetes.io/service-account.name"] !== undefined;
   if (isToken && after.get("namespaces", "", ref.namespace) !== undefined) return false;
-  const reader = otherReader(after, ref);
-  return reader === undefined || (reader !== "an Ingress or a ServiceAccount" && isUsed(before, ref));
+  return otherReader(after, ref) === undefined || isUsed(before, ref);
 }
 
 /** A pod that names its keys one by one does not see a new one. */
 function isUnreadKey({ ref, path, from }: Difference<"field">, { after }: Context): boolean {
+  if (after.usersOf(ref).length > after.podUsersOf(ref).length) return false;
   if (!isUsed(after, ref)) return otherReader(after, ref) === undefined;
   const references = after
     .podsAndTemplates(ref.namespace)
@@ -54,13 +46,16 @@ export const configurationRules: readonly Rule[] = [
   {
     name: "inert-object-created",
     grade: "harmless",
+    isProof: true,
     type: "created",
     kinds: ["Namespace", "ServiceAccount", "PodTemplate", "Lease"],
-    claim: () => "is created",
+    // Whoever holds a Lease keeps the others from leading.
+    claim: ({ object }) => stringAt(object, "spec", "holderIdentity") === "" && "is created",
   },
   {
     name: "namespace-deleted",
     grade: "harmless",
+    assumption: assumptions.noHiddenUser,
     type: "deleted",
     kinds: ["Namespace"],
     claim: ({ ref }, { before }) => {
@@ -74,18 +69,24 @@ export const configurationRules: readonly Rule[] = [
   {
     name: "unused-account-deleted",
     grade: "harmless",
+    assumption: assumptions.noHiddenUser,
     type: "deleted",
     kinds: ["ServiceAccount"],
     claim: ({ ref }, { before, after }) => {
       // An account with rights and without pods is used from outside, as by a pipeline.
       const pod = { metadata: { namespace: ref.namespace }, spec: { containers: [], serviceAccountName: ref.name } };
       const isForOutside = () => !isUsed(before, ref) && rightsOf(after, pod, ref.namespace).length > 0;
-      return !isUsed(after, ref) && !isForOutside() && "is deleted, and no pod uses it";
+      return (
+        (ref.name === "default" ? !isUsed(after, ref) : userOf(after, ref) === undefined) &&
+        !isForOutside() &&
+        "is deleted, and no pod uses it"
+      );
     },
   },
   {
     name: "configuration-created",
     grade: "harmless",
+    assumption: assumptions.noDiscovery,
     type: "created",
     kinds,
     claim: ({ ref }, { before, after }) => {
@@ -99,21 +100,41 @@ export const configurationRules: readonly Rule[] = [
   {
     name: "unused-configuration-deleted",
     grade: "harmless",
+    assumption: assumptions.noHiddenUser,
     type: "deleted",
     kinds,
     claim: (one, context) => isUnneeded(one, context) && "is deleted, and no pod uses it",
+  },
+  {
+    name: "still-named",
+    grade: "unknown",
+    type: "deleted",
+    kinds: [
+      ...kinds,
+      "Service",
+      "ServiceAccount",
+      "PersistentVolumeClaim",
+      "StorageClass",
+      "IngressClass",
+      "PriorityClass",
+      "RuntimeClass",
+    ],
+    claim: ({ ref }, { after }) => {
+      const use = userOf(after, ref);
+      return use !== undefined && `is deleted, and ${useText(use)}`;
+    },
   },
   {
     name: "configuration-may-be-missed",
     grade: "unknown",
     type: "deleted",
     kinds,
-    claim: ({ ref }, { after }) =>
-      `is deleted, and ${isUsed(after, ref) ? "a pod" : (otherReader(after, ref) ?? "a client")} may need it`,
+    claim: ({ ref }, { after }) => `is deleted, and ${otherReader(after, ref) ?? "a client"} may need it`,
   },
   {
     name: "unused-key-changed",
     grade: "harmless",
+    assumption: assumptions.noHiddenUser,
     type: "field",
     kinds,
     pattern: /^(?:data|binaryData)\b/,

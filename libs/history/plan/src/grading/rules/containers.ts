@@ -6,12 +6,16 @@ import {
   type JsonObject,
   type JsonValue,
   listAt,
+  numberAt,
   quantityOf,
   stringAt,
   textAt,
 } from "@keelson/api";
 import { containersOf } from "@keelson/findings";
 import { valueAt } from "@keelson/history";
+import { imageNameProblem } from "@keelson/pods";
+import { delaySecondsMax, unreadyDelaySecondsMax } from "../../limits.ts";
+import { assumptions } from "../assumptions.ts";
 import { templateOf } from "../moment.ts";
 import type { Difference, FieldEdit, Rule } from "../rule.ts";
 import { isNodeAgent, isRolledOut, workloadKinds as kinds } from "./workloads.ts";
@@ -36,14 +40,27 @@ export function imageRisk({
 }: Pick<FieldEdit, "resourceType" | "after" | "from" | "to">): string | undefined {
   const [old, now] = [splitImage(textAt(from)), splitImage(textAt(to))];
   const pod = templateOf(resourceType, after);
+  if (imageNameProblem(textAt(to)) !== undefined) return "gets an image whose name is not valid";
   if (old.repository !== now.repository)
     return "takes its image from another repository, which its nodes may not be able to pull";
   if (isNodeAgent(pod)) return "has control of its nodes, and gets another image";
   const hasData =
     listAt(after, "spec", "volumeClaimTemplates").length > 0 ||
     pod.spec?.volumes?.some((volume) => volume.persistentVolumeClaim) === true;
-  const [oldMajor, newMajor] = [old, now].map(({ tag }) => /^v?(\d+)(?:[.-]|$)/.exec(tag)?.[1]);
-  return hasData && oldMajor !== newMajor ? "runs another major version on the data of its volumes" : undefined;
+  if (!hasData) return undefined;
+  if (!/\d/.test(seriesOf(now.tag)))
+    return "runs another image on the data of its volumes, and the tag names no version";
+  return seriesOf(old.tag) === seriesOf(now.tag)
+    ? undefined
+    : "runs another major version or variant on the data of its volumes";
+}
+
+/** Returns a tag without its minor versions and build numbers: `0.8.1-pg15-r3` is of the series `0-pg15`. */
+function seriesOf(tag: string): string {
+  return tag
+    .replaceAll(/-(?:(?:r|ls)\d+|g?[\da-f]{7,40})(?=-|$)/g, "")
+    .replaceAll(/(?<=\d)(?:\.\d+)+/g, "")
+    .replace(/^v/, "");
 }
 
 /** Charts repeat the version of an image in arguments and variables, and name the images of helpers there. */
@@ -68,6 +85,15 @@ function probesOf({ before, after, path }: Difference<"field">): readonly (JsonV
   return [before, after].map((workload) => valueAt(workload as JsonObject, probePath));
 }
 
+/** A probe that waits long enough is as good as none. */
+function staysAlert(edit: Difference<"field">): boolean {
+  const [, probe] = probesOf(edit);
+  const seconds = (field: string): number => numberAt(probe, field) ?? 0;
+  const failingSeconds = seconds("failureThreshold") * Math.max(seconds("periodSeconds"), seconds("timeoutSeconds"));
+  const failingSecondsMax = edit.pattern.includes("readinessProbe") ? unreadyDelaySecondsMax : delaySecondsMax;
+  return failingSeconds <= failingSecondsMax && seconds("initialDelaySeconds") <= delaySecondsMax;
+}
+
 /** This matches the fields with which a container tells its program what to do. */
 export const settingFields = inContainer(String.raw`(?:args|command|env|envFrom)\b`);
 
@@ -76,6 +102,7 @@ export const containerRules: readonly Rule[] = [
   {
     name: "new-image",
     grade: "harmless",
+    assumption: assumptions.newVersion,
     type: "field",
     kinds,
     pattern: inContainer("image$"),
@@ -92,6 +119,7 @@ export const containerRules: readonly Rule[] = [
   {
     name: "pull-policy-changed",
     grade: "harmless",
+    assumption: assumptions.fixedTags,
     type: "field",
     kinds,
     pattern: inContainer("imagePullPolicy$"),
@@ -100,6 +128,7 @@ export const containerRules: readonly Rule[] = [
   {
     name: "version-in-setting",
     grade: "harmless",
+    assumption: assumptions.newVersion,
     type: "field",
     kinds,
     pattern: settingFields,
@@ -116,6 +145,7 @@ export const containerRules: readonly Rule[] = [
   {
     name: "request-raised",
     grade: "harmless",
+    isProof: true,
     type: "field",
     kinds,
     pattern: inContainer(String.raw`resources\.requests\.`),
@@ -125,6 +155,7 @@ export const containerRules: readonly Rule[] = [
   {
     name: "limit-raised",
     grade: "harmless",
+    assumption: assumptions.roomOnNodes,
     type: "field",
     kinds,
     pattern: inContainer(String.raw`resources\.limits\.`),
@@ -154,11 +185,15 @@ export const containerRules: readonly Rule[] = [
   {
     name: "probe-more-patient",
     grade: "harmless",
+    assumption: assumptions.slowerProbe,
     type: "field",
     kinds,
     pattern: inContainer(String.raw`\w+Probe\.(?:timeoutSeconds|failureThreshold|initialDelaySeconds|periodSeconds)$`),
     claim: (one) =>
-      !probesOf(one).includes(undefined) && Number(one.to) > Number(one.from ?? 0) && "has a more patient probe",
+      !probesOf(one).includes(undefined) &&
+      Number(one.to) > Number(one.from ?? 0) &&
+      staysAlert(one) &&
+      "has a more patient probe",
   },
   {
     name: "probe-may-fail",
@@ -171,6 +206,7 @@ export const containerRules: readonly Rule[] = [
   {
     name: "port-declared",
     grade: "harmless",
+    isProof: true,
     type: "field",
     kinds,
     pattern: inContainer(String.raw`ports\[\]$`),
@@ -179,6 +215,7 @@ export const containerRules: readonly Rule[] = [
   {
     name: "default-spelled-out",
     grade: "harmless",
+    isProof: true,
     type: "field",
     kinds,
     pattern: inContainer(String.raw`securityContext\.(?:privileged|readOnlyRootFilesystem)$`),

@@ -13,6 +13,7 @@ import {
 import { valueAt } from "@keelson/history";
 import { isBuiltIn } from "../../cluster/snapshot.ts";
 import { counted } from "../../wording.ts";
+import { assumptions } from "../assumptions.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
 import { readyEndpoints } from "./services.ts";
@@ -23,6 +24,16 @@ const webhookKinds = ["MutatingWebhookConfiguration", "ValidatingWebhookConfigur
 /** A definition's name is the id of its resource. */
 function objectCount({ ref }: Difference, moment: Moment): number {
   return moment.list(ref.name).length;
+}
+
+/** An API server accepts a CRD whose kind another one of its group has, and never serves it. */
+function isNameTaken(definition: KubeObject, moment: Moment): boolean {
+  return moment
+    .types()
+    .some(
+      ({ group, kind }) =>
+        group === stringAt(definition, "spec", "group") && kind === stringAt(definition, "spec", "names", "kind"),
+    );
 }
 
 function covers(rule: JsonObject, { group, resource }: ResourceType): boolean {
@@ -86,7 +97,14 @@ function operatorText({ resourceType, type }: Difference<"created" | "deleted" |
 
 /** The rules about extensions of the API. */
 export const extensionRules: readonly Rule[] = [
-  { name: "definition-created", grade: "harmless", type: "created", kinds: definitionKinds, claim: () => "is created" },
+  {
+    name: "definition-created",
+    grade: "harmless",
+    isProof: true,
+    type: "created",
+    kinds: definitionKinds,
+    claim: ({ object }, { before }) => !isNameTaken(object, before) && "is created",
+  },
   {
     name: "custom-resources-destroyed",
     grade: "data-lost",
@@ -103,6 +121,7 @@ export const extensionRules: readonly Rule[] = [
   {
     name: "empty-definition-deleted",
     grade: "harmless",
+    assumption: assumptions.noHiddenUser,
     type: "deleted",
     kinds: definitionKinds,
     claim: (one, { before }) => objectCount(one, before) === 0 && "is deleted, and has no objects",
@@ -110,6 +129,7 @@ export const extensionRules: readonly Rule[] = [
   {
     name: "definition-extended",
     grade: "harmless",
+    assumption: assumptions.compatibleSchema,
     type: "field",
     kinds: definitionKinds,
     pattern: /^spec\./,
@@ -122,6 +142,7 @@ export const extensionRules: readonly Rule[] = [
   {
     name: "webhook-created",
     grade: "harmless",
+    assumption: assumptions.workingServer,
     type: "created",
     kinds: webhookKinds,
     claim: ({ object }, { before, after }) =>
@@ -147,6 +168,7 @@ export const extensionRules: readonly Rule[] = [
   {
     name: "idle-webhook-deleted",
     grade: "harmless",
+    isProof: true,
     type: "deleted",
     kinds: webhookKinds,
     claim: (one, context) => !wasGuarding(one, context) && "is deleted, and guards nothing that remains",
@@ -154,6 +176,7 @@ export const extensionRules: readonly Rule[] = [
   {
     name: "aggregated-api-created",
     grade: "harmless",
+    assumption: assumptions.workingServer,
     type: "created",
     kinds: ["APIService"],
     claim: ({ object }, { after }) =>
@@ -164,6 +187,7 @@ export const extensionRules: readonly Rule[] = [
   {
     name: "idle-aggregated-api-deleted",
     grade: "harmless",
+    assumption: assumptions.noHiddenUser,
     type: "deleted",
     kinds: ["APIService"],
     claim: (one, context) =>

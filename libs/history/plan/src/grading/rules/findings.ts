@@ -106,6 +106,7 @@ export const findingRules: readonly Rule[] = [
   {
     name: "on-lost-node",
     grade: "harmless",
+    isProof: true,
     type: "finding",
     claim: (one, context) =>
       isPremise(one, context) && (one.ref.kind === "Node" ? "is lost" : "has pods on the lost nodes"),

@@ -7,7 +7,7 @@ import { isBuiltIn } from "../../cluster/snapshot.ts";
 import { nameOf } from "../../wording.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
-import { allows, isUsed, names, rightsOf, servicesOf } from "../users.ts";
+import { allows, isUsed, rightsOf, servicesOf } from "../users.ts";
 import { guardsObjects } from "./extensions.ts";
 import { isNewEmptyService } from "./findings.ts";
 import { isNodeAgent } from "./workloads.ts";
@@ -36,7 +36,9 @@ function isNeededOnlyByNewcomers({ ref, users }: Difference<"generated">, contex
     !deletes &&
     !isUsed(before, ref) &&
     users.every(({ resource, namespace, name }) => before.get(resource, namespace, name) === undefined) &&
-    !after.podsAndTemplates(ref.namespace).some((pod) => names(pod, ref) && isAwaitedByOthers(pod, context))
+    !after
+      .podsAndTemplates(ref.namespace)
+      .some((pod) => users.some(({ name }) => name === pod.metadata.name) && isAwaitedByOthers(pod, context))
   );
 }
 

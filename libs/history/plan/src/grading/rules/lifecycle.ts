@@ -3,9 +3,10 @@
 import { controllerOf, hasLabels, type Pod, resourceId, type ResourceType } from "@keelson/api";
 import { isActive, isReady } from "@keelson/controllers";
 import { isBuiltIn } from "../../cluster/snapshot.ts";
+import { assumptions } from "../assumptions.ts";
 import { templateOf } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
-import { abandonedClaim, controls, instructingTypes, rightsOf, servicesOf } from "../users.ts";
+import { abandonedClaim, controls, instructingTypes, rightsOf, servicesOf, useText } from "../users.ts";
 import { splitImage } from "./containers.ts";
 import { servesApiServer } from "./services.ts";
 import { isNodeAgent, workloadKinds as kinds } from "./workloads.ts";
@@ -46,6 +47,15 @@ function isSweptAway(deletion: Deletion, context: Context): boolean {
   return !deletion.isDirect && !hasOwner && wasRunning(deletion, context);
 }
 
+/** A wrong path or a rendering that failed looks just like this: the input lacks all that ran in a namespace. */
+function isPrunedWithAll(deletion: Deletion, context: Context): boolean {
+  return (
+    deletion.isPruned === true &&
+    wasRunning(deletion, context) &&
+    context.after.pods(deletion.ref.namespace).length === 0
+  );
+}
+
 /** Returns whether a new workload in the namespace runs the same program, as after a change of name. */
 function hasSuccessor(deletion: Deletion, { before, after }: Context): boolean {
   const { resource, namespace } = deletion.ref;
@@ -81,6 +91,8 @@ function whyMissed(deletion: Deletion, context: Context): string | undefined {
   const { kind, namespace } = deletion.ref;
   const pod = podOf(deletion);
   const isReplaced = controllerOf(deletion.object) !== undefined && deletion.isDirect;
+  const use = isReplaced ? undefined : after.usersOf(deletion.ref).find(({ why }) => why === "refers-to");
+  if (use !== undefined) return useText(use);
   if (isReplaced || (kind !== "CronJob" && !wasRunning(deletion, context))) return undefined;
   if (isNodeAgent(pod)) return "has control of its nodes, whose other pods may depend on it";
   const claim = claimLeftBySuccessor(deletion, context);
@@ -90,6 +102,7 @@ function whyMissed(deletion: Deletion, context: Context): string | undefined {
     (type) => after.list(resourceId(type)).length > 0,
   );
   if (watched !== undefined) return `may act on the ${resourceId(watched)} that remain`;
+  if (deletion.isPruned === true) return "nothing in the input takes its place";
   const isForApiServer = servicesOf(before, pod).some(({ metadata }) =>
     servesApiServer(before, { namespace, name: metadata.name ?? "" }),
   );
@@ -103,6 +116,7 @@ export const lifecycleRules: readonly Rule[] = [
   {
     name: "workload-created",
     grade: "harmless",
+    assumption: assumptions.quietNewcomer,
     type: "created",
     kinds: kinds.filter((kind) => kind !== "CronJob"),
     claim: (one, context) => !isNodeAgent(podOf(one)) && joining(one, context) === undefined && "is created",
@@ -137,12 +151,22 @@ export const lifecycleRules: readonly Rule[] = [
     claim: (one, context) => isSweptAway(one, context) && "is running, and is deleted with its namespace",
   },
   {
+    name: "workload-pruned",
+    grade: "outage",
+    type: "deleted",
+    kinds,
+    claim: (one, context) =>
+      isPrunedWithAll(one, context) &&
+      "is running, and is deleted because the input lacks it. No pod is left in its namespace",
+  },
+  {
     name: "controller-removed",
     grade: "outage",
     type: "deleted",
     kinds,
     claim: (one, context) => {
-      const resource = isSweptAway(one, context) ? undefined : resourceLeftBehind(one, context);
+      const resource =
+        isSweptAway(one, context) || isPrunedWithAll(one, context) ? undefined : resourceLeftBehind(one, context);
       return resource !== undefined && `is the only controller of the ${resource} that remain`;
     },
   },
@@ -162,10 +186,12 @@ export const lifecycleRules: readonly Rule[] = [
   {
     name: "workload-removed",
     grade: "harmless",
+    assumption: assumptions.noOutsideDependents,
     type: "deleted",
     kinds,
     claim: (one, context) =>
       !isSweptAway(one, context) &&
+      !isPrunedWithAll(one, context) &&
       whyMissed(one, context) === undefined &&
       resourceLeftBehind(one, context) === undefined &&
       claimLeftBySuccessor(one, context) === undefined &&

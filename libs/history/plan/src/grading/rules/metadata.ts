@@ -1,5 +1,6 @@
 // Grades changes of labels and annotations. Both can be settings of a controller, so few are known to be harmless.
 import { isJsonObject, isList, type JsonValue, type KubeObject, objectAt, objectsAt, textAt } from "@keelson/api";
+import { assumptions } from "../assumptions.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
 
@@ -66,6 +67,7 @@ export const metadataRules: readonly Rule[] = [
   {
     name: "label-changed",
     grade: "harmless",
+    assumption: assumptions.inertMetadata,
     type: "field",
     pattern: /^(?:pod\.|spec\.jobTemplate\.)?metadata\.labels\./,
     claim: (one, context) => isInertLabel(one, context) && "has other labels, which nothing selects",
@@ -73,6 +75,7 @@ export const metadataRules: readonly Rule[] = [
   {
     name: "annotation-changed",
     grade: "harmless",
+    assumption: assumptions.inertMetadata,
     type: "field",
     pattern: /^(?:pod\.|spec\.jobTemplate\.)?metadata\.annotations\./,
     claim: ({ path }) => {

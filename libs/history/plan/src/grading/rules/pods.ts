@@ -2,6 +2,7 @@
 import { type Node, objectsAt, type Pod, stringAt } from "@keelson/api";
 import { isActive, isReady } from "@keelson/controllers";
 import { containersOf } from "@keelson/findings";
+import { idOf, refOf } from "../../names.ts";
 import { counted, outageText, podText } from "../../wording.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
 
@@ -15,6 +16,21 @@ function readyLoss({ ref, change, workload }: Difference<"pods">, { simulation, 
   const loss = change.readyBefore - change.readyAfter;
   if (ref.kind !== "DaemonSet" || loss <= 0) return loss;
   return loss - workload.before.filter((pod) => isActive(pod) && isReady(pod) && isOnGoneNode(pod)).length;
+}
+
+/** Returns whether the workload ends with just the ready pods that its manifest asks for. */
+function isAsStated({ ref, change }: Difference<"pods">, { simulation }: Context): boolean {
+  return simulation.replayed.some(
+    ({ write }) =>
+      write.statedReplicas === change.readyAfter && idOf(refOf(write.type, { metadata: write })) === idOf(ref),
+  );
+}
+
+function lossText(one: Difference<"pods">, context: Context): string | false {
+  const { readyBefore, readyAfter } = one.change;
+  return (
+    readyLoss(one, context) > 0 && readyAfter > 0 && `goes from ${readyBefore} to ${counted(readyAfter, "ready pod")}`
+  );
 }
 
 function hasNoNewUnreadyPod({ workload }: Difference<"pods">, { simulation }: Context): boolean {
@@ -96,14 +112,18 @@ export const podRules: readonly Rule[] = [
     name: "fewer-ready-pods",
     grade: "degraded",
     type: "pods",
-    claim: (one, context) =>
-      readyLoss(one, context) > 0 &&
-      one.change.readyAfter > 0 &&
-      `goes from ${one.change.readyBefore} to ${counted(one.change.readyAfter, "ready pod")}`,
+    claim: (one, context) => !isAsStated(one, context) && lossText(one, context),
+  },
+  {
+    name: "scaled-down",
+    grade: "degraded",
+    type: "pods",
+    claim: (one, context) => isAsStated(one, context) && lossText(one, context),
   },
   {
     name: "pods-ready",
     grade: "harmless",
+    isProof: true,
     type: "pods",
     claim: (one, context) =>
       readyLoss(one, context) <= 0 &&
@@ -128,6 +148,7 @@ export const podRules: readonly Rule[] = [
   {
     name: "node-out-of-use",
     grade: "harmless",
+    isProof: true,
     type: "node",
     claim: (one, context) => !losesQuorum(one, context) && `is ${one.event}`,
   },

@@ -14,6 +14,7 @@ import {
   stringsAt,
   textAt,
 } from "@keelson/api";
+import { assumptions } from "../assumptions.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
 
@@ -85,6 +86,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "network-policy-created",
     grade: "harmless",
+    assumption: assumptions.fittingPolicy,
     type: "created",
     kinds: ["NetworkPolicy"],
     claim: ({ object }, { before }) =>
@@ -110,6 +112,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "idle-policy-deleted",
     grade: "harmless",
+    isProof: true,
     type: "deleted",
     kinds: ["NetworkPolicy", "PodDisruptionBudget"],
     claim: ({ object }, { after }) =>
@@ -118,6 +121,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "budget-created",
     grade: "harmless",
+    isProof: true,
     type: "created",
     kinds: ["PodDisruptionBudget"],
     claim: (one, context) => allowsDrain(one, one.object, context) && "is created, and lets a drain go on",
@@ -142,6 +146,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "budget-changed",
     grade: "harmless",
+    isProof: true,
     type: "field",
     kinds: ["PodDisruptionBudget"],
     pattern: /^spec\.(?:minAvailable|maxUnavailable|unhealthyPodEvictionPolicy)$/,
@@ -153,6 +158,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "autoscaler-created",
     grade: "harmless",
+    assumption: assumptions.moreReplicas,
     type: "created",
     kinds: ["HorizontalPodAutoscaler"],
     claim: ({ object }, context) => {
@@ -181,6 +187,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "idle-autoscaler-deleted",
     grade: "harmless",
+    isProof: true,
     type: "deleted",
     kinds: ["HorizontalPodAutoscaler"],
     claim: ({ object }, { after }) => scaleTargetOf(after, object) === undefined && "is deleted, and has no workload",
@@ -197,6 +204,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "autoscaler-raised",
     grade: "harmless",
+    assumption: assumptions.moreReplicas,
     type: "field",
     kinds: ["HorizontalPodAutoscaler"],
     pattern: /^spec\.m(?:in|ax)Replicas$/,
@@ -205,6 +213,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "namespace-limited",
     grade: "harmless",
+    assumption: assumptions.fittingPolicy,
     type: "created",
     kinds: ["ResourceQuota", "LimitRange"],
     claim: (one, context) => isNamespaceNew(one, context) && "is created with its namespace",
@@ -219,6 +228,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "limit-deleted-with-namespace",
     grade: "harmless",
+    isProof: true,
     type: "deleted",
     kinds: ["ResourceQuota", "LimitRange"],
     claim: ({ ref }, { after }) =>
@@ -227,6 +237,7 @@ export const policyRules: readonly Rule[] = [
   {
     name: "quota-raised",
     grade: "harmless",
+    isProof: true,
     type: "field",
     kinds: ["ResourceQuota"],
     pattern: /^spec\.hard\./,

@@ -1,6 +1,7 @@
 // Grades changes of Ingresses by the hosts and paths that they serve. The model checks their Services, ports and certificates.
 import { childAt, jsonEqual, type JsonValue, type KubeObject, objectsAt, stringAt } from "@keelson/api";
 import { listed } from "../../wording.ts";
+import { assumptions } from "../assumptions.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
 import { readyEndpoints } from "./services.ts";
@@ -77,6 +78,7 @@ export const routeRules: readonly Rule[] = [
   {
     name: "route-created",
     grade: "harmless",
+    assumption: assumptions.intendedExposure,
     type: "created",
     kinds,
     claim: ({ object }, context) => {
@@ -103,6 +105,7 @@ export const routeRules: readonly Rule[] = [
   {
     name: "idle-route-deleted",
     grade: "harmless",
+    assumption: assumptions.plainRoute,
     type: "deleted",
     kinds,
     claim: ({ ref, object }, { before }) =>
@@ -131,6 +134,7 @@ export const routeRules: readonly Rule[] = [
   {
     name: "host-added",
     grade: "harmless",
+    assumption: assumptions.intendedExposure,
     type: "field",
     kinds,
     pattern: /^spec\.rules\[\]$/,

@@ -17,6 +17,7 @@ import {
 } from "@keelson/api";
 import { declaredTargetOf, referencesOf } from "@keelson/findings";
 import type { ObjectRef } from "../../report.ts";
+import { assumptions } from "../assumptions.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
 import {
@@ -26,6 +27,7 @@ import {
   isSystemNamespace,
   podsBehind,
   rightsOf,
+  userOf,
   wordsInSettings,
 } from "../users.ts";
 
@@ -65,13 +67,8 @@ function closesWayIn({ pattern, before, after, from }: Difference<"field">): boo
 
 /** Returns whether a Service stands behind a webhook or an aggregated API, so that the API server is its caller. */
 export function servesApiServer(moment: Moment, { namespace, name }: Pick<ObjectRef, "namespace" | "name">): boolean {
-  const webhooks = ["mutating", "validating"]
-    .flatMap((kind) => moment.list(`${kind}webhookconfigurations.admissionregistration.k8s.io`))
-    .flatMap((one) => objectsAt(one, "webhooks").map((webhook) => childAt(webhook, "clientConfig", "service")));
-  const apis = moment.list("apiservices.apiregistration.k8s.io").map((one) => childAt(one, "spec", "service"));
-  return [...webhooks, ...apis].some(
-    (one) => stringAt(one, "namespace") === namespace && stringAt(one, "name") === name,
-  );
+  const callers = ["admissionregistration.k8s.io", "apiregistration.k8s.io"];
+  return moment.certainUsersOf({ resource: "services", kind: "Service", namespace, name }, callers).length > 0;
 }
 
 function hasSamePorts({ before, after }: Difference<"field">, ...ignored: readonly string[]): boolean {
@@ -136,13 +133,14 @@ function servesDns({ ref, object }: Difference<"deleted">, { before }: Context):
 
 /** A Service may go with its pods, if no neighbour stays behind that could call it by its short name. */
 function hasNoCallerLeft({ ref, object }: Difference<"deleted">, { before, after }: Context): boolean {
+  if (userOf(after, ref) !== undefined) return false;
   if (
     stringAt(object, "spec", "type") !== "ExternalName" &&
     childAt(object, "spec", "selector") &&
     readyEndpoints(before, ref).length === 0
   )
     return true;
-  if (isExposed(object) || servesApiServer(after, ref)) return false;
+  if (isExposed(object)) return false;
   if (servesApiServer(before, ref)) return true;
   return after.pods(ref.namespace).length === 0 && !isSystemNamespace(ref.namespace);
 }
@@ -152,6 +150,7 @@ export const serviceRules: readonly Rule[] = [
   {
     name: "service-created",
     grade: "harmless",
+    assumption: assumptions.intendedExposure,
     type: "created",
     kinds,
     claim: ({ ref, object }, { before, after }) => {
@@ -190,6 +189,7 @@ export const serviceRules: readonly Rule[] = [
   {
     name: "unused-service-deleted",
     grade: "harmless",
+    assumption: assumptions.noHiddenUser,
     type: "deleted",
     kinds,
     claim: (one, context) => hasNoCallerLeft(one, context) && "is deleted, and no caller is seen to remain",
@@ -215,6 +215,7 @@ export const serviceRules: readonly Rule[] = [
   {
     name: "port-added",
     grade: "harmless",
+    assumption: assumptions.intendedExposure,
     type: "field",
     kinds,
     pattern: /^spec\.ports\[\]$/,
@@ -224,6 +225,7 @@ export const serviceRules: readonly Rule[] = [
   {
     name: "port-renamed",
     grade: "harmless",
+    assumption: assumptions.unusedPortNames,
     type: "field",
     kinds,
     pattern: /^spec\.ports\b/,

@@ -1,8 +1,10 @@
 // Grades what happens to claims, volumes and their data.
-import { classOfClaim, compareQuantity, quantityOf, stringAt, textAt } from "@keelson/api";
+import { classOfClaim, type JsonValue, quantityOf, quantityValue, stringAt, textAt } from "@keelson/api";
+import { claimGrowthMax } from "../../limits.ts";
 import { volumeText } from "../../wording.ts";
+import { assumptions } from "../assumptions.ts";
 import type { Rule } from "../rule.ts";
-import { isUsed } from "../users.ts";
+import { userOf } from "../users.ts";
 
 /** The rules about storage. */
 export const storageRules: readonly Rule[] = [
@@ -21,24 +23,27 @@ export const storageRules: readonly Rule[] = [
   {
     name: "volume-retained",
     grade: "harmless",
+    isProof: true,
     type: "volume",
     claim: ({ loss }) => loss.fate === "retained" && volumeText(loss),
   },
   {
     name: "unused-claim-deleted",
     grade: "harmless",
+    isProof: true,
     type: "deleted",
     kinds: ["PersistentVolumeClaim"],
     claim: ({ ref, object }, { before, after }) => {
       const name = stringAt(object, "spec", "volumeName");
       const keepsData = () =>
         stringAt(before.get("persistentvolumes", "", name), "spec", "persistentVolumeReclaimPolicy") === "Retain";
-      return (name === "" || keepsData()) && !isUsed(after, ref) && "is deleted, and no data goes with it";
+      return (name === "" || keepsData()) && userOf(after, ref) === undefined && "is deleted, and no data goes with it";
     },
   },
   {
     name: "storage-created",
     grade: "harmless",
+    isProof: true,
     type: "created",
     kinds: ["PersistentVolumeClaim", "PersistentVolume"],
     claim: ({ ref, object }, { after }) => {
@@ -55,11 +60,14 @@ export const storageRules: readonly Rule[] = [
   {
     name: "claim-grown",
     grade: "harmless",
+    assumption: assumptions.expandableVolume,
     type: "field",
     kinds: ["PersistentVolumeClaim"],
     pattern: /^spec\.resources\.requests\.storage$/,
-    claim: ({ from, to }) =>
-      compareQuantity(quantityOf(textAt(to)), quantityOf(textAt(from))) >= 0 && "asks for more space",
+    claim: ({ from, to }) => {
+      const bytes = (size: JsonValue | undefined): number => Number(quantityValue(quantityOf(textAt(size))));
+      return bytes(to) >= bytes(from) && bytes(to) <= bytes(from) * claimGrowthMax && "asks for more space";
+    },
   },
   {
     name: "data-unprotected",
@@ -72,6 +80,7 @@ export const storageRules: readonly Rule[] = [
   {
     name: "data-protected",
     grade: "harmless",
+    isProof: true,
     type: "field",
     kinds: ["PersistentVolume", "StatefulSet"],
     pattern: /^spec\.(?:persistentVolumeReclaimPolicy|persistentVolumeClaimRetentionPolicy\.\w+)$/,

@@ -1,5 +1,6 @@
 // Grades the fields of workloads, other than those of their containers.
 import {
+  fieldAt,
   type JsonObject,
   type KubeObject,
   listAt,
@@ -9,10 +10,11 @@ import {
   scaledValue,
   stringAt,
   stringsAt,
-  fieldAt,
 } from "@keelson/api";
 import { isActive, isReady } from "@keelson/controllers";
 import { containersOf } from "@keelson/findings";
+import { delaySecondsMax } from "../../limits.ts";
+import { assumptions } from "../assumptions.ts";
 import { templateOf } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
 import { abandonedClaim } from "../users.ts";
@@ -69,6 +71,11 @@ function stopsAllAtOnce({ before, after }: Difference<"field">): boolean {
   );
 }
 
+function holdsBackRollouts(workload: KubeObject): boolean {
+  const strategy = fieldAt(workload, "spec", "updateStrategy");
+  return stringAt(strategy, "type") === "OnDelete" || (numberAt(strategy, "rollingUpdate", "partition") ?? 0) > 0;
+}
+
 function spreadRules(pod: Pod): number {
   const apart = fieldAt(pod, "spec", "affinity", "podAntiAffinity");
   const terms = ["required", "preferred"].flatMap((how) =>
@@ -102,6 +109,7 @@ export const workloadRules: readonly Rule[] = [
   {
     name: "scaled-up",
     grade: "harmless",
+    assumption: assumptions.moreReplicas,
     type: "field",
     kinds: workloadKinds,
     pattern: /^spec\.replicas$/,
@@ -110,10 +118,13 @@ export const workloadRules: readonly Rule[] = [
   {
     name: "rollout-paced",
     grade: "harmless",
+    assumption: assumptions.rolloutLimits,
     type: "field",
     kinds: workloadKinds,
     pattern: /^spec\.(?:revisionHistoryLimit|progressDeadlineSeconds|minReadySeconds|\w+JobsHistoryLimit)$/,
-    claim: () => "changes the pace or the history of its rollouts",
+    claim: ({ pattern, to = 0 }) =>
+      (pattern !== "spec.minReadySeconds" || Number(to) <= delaySecondsMax) &&
+      "changes the pace or the history of its rollouts",
   },
   {
     name: "rollout-stops-all",
@@ -126,11 +137,14 @@ export const workloadRules: readonly Rule[] = [
   {
     name: "rollout-as-careful",
     grade: "harmless",
+    assumption: assumptions.sideBySide,
     type: "field",
     kinds: workloadKinds,
     pattern: strategyFields,
     claim: ({ before, after }) =>
-      unavailableIn(after) <= unavailableIn(before) && "stops no more pods at once than before",
+      unavailableIn(after) <= unavailableIn(before) &&
+      !holdsBackRollouts(after) &&
+      "stops no more pods at once than before",
   },
   {
     name: "spreading-removed",
@@ -143,6 +157,7 @@ export const workloadRules: readonly Rule[] = [
   {
     name: "placement-changed",
     grade: "harmless",
+    assumption: assumptions.anyNode,
     type: "field",
     kinds: workloadKinds,
     pattern: /^pod\.spec\.(?:nodeSelector|affinity|tolerations|topologySpreadConstraints)\b/,
@@ -152,9 +167,11 @@ export const workloadRules: readonly Rule[] = [
   {
     name: "grace-period-longer",
     grade: "harmless",
+    isProof: true,
     type: "field",
     kinds: workloadKinds,
     pattern: /^pod\.spec\.terminationGracePeriodSeconds$/,
-    claim: ({ from, to }) => Number(to) > Number(from) && "gives its pods more time to stop",
+    claim: ({ from, to }) =>
+      Number(to) > Number(from) && Number(to) <= delaySecondsMax && "gives its pods more time to stop",
   },
 ];

@@ -1,0 +1,34 @@
+// What an API server makes of an object before it stores it. Without a dry run the plan does that itself, or else a missing
+// default, or `1024Mi` beside `1Gi`, would look like a change.
+import {
+  builtinKinds,
+  conform,
+  type JsonObject,
+  type KubeObject,
+  objectAt,
+  resourceId,
+  type ResourceType,
+  strategyOf,
+  textAt,
+} from "@keelson/api";
+import { encodeBase64, utf8 } from "@keelson/base";
+import { applyDefaults, type Schema, withoutNulls } from "@keelson/crd";
+import { withField } from "@keelson/history";
+
+/** `schema` is that of a custom resource. A malformed object is returned as it is, for the copy to reject. */
+export function asStored(type: ResourceType, given: KubeObject, schema: Schema | undefined): KubeObject {
+  const object = resourceId(type) === "secrets" ? (withStringData(given as JsonObject) as KubeObject) : given;
+  const kind = builtinKinds.byResource(type.group, type.version, type.resource);
+  if (kind?.definition === undefined) return applyDefaults(withoutNulls(object, schema), schema) as KubeObject;
+  const conformed = conform(object, kind.definition);
+  if (!conformed.ok) return object;
+  // Conforming drops unknown fields, which the report has to name.
+  return strategyOf(kind).defaults(conformed.unknown.length === 0 ? (conformed.value as KubeObject) : object);
+}
+
+function withStringData(secret: JsonObject): JsonObject {
+  return Object.entries(objectAt(secret, "stringData")).reduce(
+    (merged, [key, value]) => withField(merged, ["data", key], encodeBase64(utf8(textAt(value)))),
+    withField(secret, ["stringData"], undefined),
+  );
+}

@@ -1,0 +1,26 @@
+// The input and output of `helm template`, which renders a chart without asking the cluster.
+import { createNodeClock } from "@keelson/adapters/node";
+import { formatApiVersion, textAt } from "@keelson/api";
+import { discoverResources } from "@keelson/control";
+import { clientOver, type Send } from "@keelson/plan";
+import { readPath, type RenderedChart } from "@keelson/plan/internal";
+import { objectsOf } from "./helm.ts";
+
+/** Returns the flags that give a chart the cluster's `.Capabilities`. */
+export async function capabilityFlags(send: Send): Promise<readonly string[]> {
+  const version = textAt((await readPath(send, "/version")).body, "gitVersion");
+  const served = (await discoverResources(clientOver(send, createNodeClock()))).resources.flatMap(
+    ({ group, versions, kind }) =>
+      versions.map((one) => formatApiVersion({ group, version: one })).flatMap((api) => [api, `${api}/${kind}`]),
+  );
+  return [`--kube-version=${version}`, ...[...new Set(served)].map((one) => `--api-versions=${one}`)];
+}
+
+/** Separates what `--include-crds` has added from what the templates have made. */
+export async function splitTemplateOutput(output: string): Promise<RenderedChart> {
+  const { crds = [], templates = [] } = Object.groupBy(
+    output.split(/^(?=---\n# Source: )/m).filter((file) => file.startsWith("---")),
+    (file) => (/^---\n# Source: (?:[^/\n]+(?:\/charts\/[^/\n]+)*\/)?crds\//.test(file) ? "crds" : "templates"),
+  );
+  return { definitions: await objectsOf(crds.join("\n")), objects: await objectsOf(templates.join("\n")) };
+}
