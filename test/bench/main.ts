@@ -97,7 +97,10 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     what: "the store against etcd with mutual TLS and the official Go client: rates, memory",
     load: async () => (await import("./store-go.ts")).storeGo,
   },
-  "store-import": { what: "kube-apiserver with 1 GB moves from etcd to three members under load", run: storeImport },
+  "store-import": {
+    what: "kube-apiserver with 1 GB moves from etcd to three members under load",
+    load: async () => (await import("./store-import.ts")).storeImport,
+  },
   "store-size": {
     what: "a million keys: memory, restart, pauses, reading everything",
     load: async () => (await import("./store-size.ts")).storeSize,
