@@ -50,7 +50,9 @@ export interface ReplicatedStateMachine {
    */
   flush(when?: FlushTime): Promise<void>;
   /** The state at `appliedIndex`. Called between two `apply`s; chunks are pulled later. */
-  readSnapshot(): StateMachineSnapshot;
+  readSnapshot(request?: Uint8Array): StateMachineSnapshot;
+  /** Says what kinds of snapshot this member can install. The leader's `readSnapshot` gets these bytes. */
+  snapshotRequest?(): Promise<Uint8Array>;
   /** Replaces the whole state atomically. If it rejects, the old state is intact. Durable when it resolves. */
   installSnapshot(position: SnapshotPosition, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }

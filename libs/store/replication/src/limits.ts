@@ -83,8 +83,18 @@ export const snapshotSendStallMs = 600_000;
 /** The receiver gives up when nothing arrives for this long, or for the shorter time if the snapshot is superseded. */
 export const snapshotStallMs = 30_000;
 export const supersededSnapshotStallMs = 3_000;
-/** The largest message of a snapshot. The receiver sees progress only in whole messages. */
+/** The size of a snapshot's messages on a slow link. The receiver sees progress only in whole messages. */
 export const snapshotMessageBytes = 32 << 10;
+/** On a faster link a message has the bytes that were acknowledged in the last tick, up to this size. */
+export const transferMessageBytesMax = 480 << 10;
+export const transferTickMs = 100;
+/** The sender reads no further while this much of a snapshot is unacknowledged. It is the most that a cut repeats. */
+export const transferWindowBytes = 4 << 20;
+/** After a cut the sender reconnects at this interval, for as long as the receiver waits. */
+export const transferReconnectMs = 100;
+export const transferResumeMs = snapshotStallMs;
+/** How long a peer may take to say what kind of snapshot it wants. */
+export const snapshotPrepareMs = 5_000;
 /** The bytes of a snapshot after which its sender asks for a sign of life (send-snapshot.ts). */
 export const snapshotProbeBytes = 128 << 10;
 /** Larger terms, indexes and rounds from peers are malformed. No cluster gets there, and arithmetic stays exact. */

@@ -44,6 +44,11 @@ export function meterTransport(
       else meters.sentFailures.add(1, { To: peerLabel(to) });
       return sent;
     },
+    prepareSnapshot: (to) =>
+      inner.prepareSnapshot?.(to)?.catch((error: unknown) => {
+        meters.snapshotSendFailures.add(1, { To: peerLabel(to) });
+        throw error;
+      }),
     sendSnapshot: async (to, header, chunks) => {
       const labels = { To: peerLabel(to) };
       const since = clock.monoMs();
@@ -121,6 +126,7 @@ function meteredHandler(handler: PeerHandler, { clock, meters, noteReceived }: H
       noteReceived(from, messages);
       handler.onMessages(from, messages);
     },
+    onPrepareSnapshot: () => handler.onPrepareSnapshot?.(),
     onSnapshot: async (from, header, chunks) => {
       const labels = { From: peerLabel(from) };
       const since = clock.monoMs();

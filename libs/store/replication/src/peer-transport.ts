@@ -87,6 +87,8 @@ export interface PeerHandler {
   onDescribe(): PeerDescription;
   /** The hash of the state at a revision; undefined when unavailable. */
   onStateHash(revision: number): number | undefined;
+  /** A leader is about to take a snapshot for this member. Resolves with the state machine's `snapshotRequest`. */
+  onPrepareSnapshot?(): Promise<Uint8Array> | undefined;
   /** A snapshot is being received. Resolves when it was installed or declined. */
   onSnapshot(from: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
@@ -100,6 +102,8 @@ export interface PeerTransport {
   send(to: MemberId, messages: readonly PeerMessage[]): boolean;
   /** Whether a connection to the peer is established. Absent when the transport cannot tell. */
   reaches?(peer: MemberId): boolean;
+  /** Announces a snapshot. Resolves with the peer's `snapshotRequest`, which is empty if it has none. */
+  prepareSnapshot?(to: MemberId): Promise<Uint8Array> | undefined;
   /** Streams a snapshot. Resolves when the peer has installed it or declined it as stale. */
   sendSnapshot(to: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Asks a peer for the membership, over a separate connection. */

@@ -190,6 +190,7 @@ class Group implements RaftGroup {
         }),
       onDescribe: () => ({ mark: member.describe(), met: peerRecords.met }),
       onStateHash: (revision) => options.stateHash?.(revision),
+      onPrepareSnapshot: () => options.stateMachine.snapshotRequest?.(),
       onSnapshot: (from, header, chunks) => member.installSnapshot(from, header, chunks),
     };
   }

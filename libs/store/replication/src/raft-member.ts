@@ -244,7 +244,7 @@ export class RaftMember {
         this.#parts.reads.dropped(effect.context);
         return;
       case "send-snapshot":
-        startSnapshot(effect.to, { ...this.#parts, members: this.#members, wake: () => this.wake() });
+        startSnapshot(effect.to, { ...this.#parts, members: () => this.#members, wake: () => this.wake() });
         return;
     }
   }

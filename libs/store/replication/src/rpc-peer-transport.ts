@@ -25,7 +25,7 @@ import { raftpb } from "@keelson/wire";
 import { PeerBytes, sizedExchange, type SizedFrame } from "./counted-frames.ts";
 import type { MemberId } from "./member.ts";
 import { describeCluster } from "./describe-cluster.ts";
-import { checkPositions, decodeConf, decodeMembers, decodePeerMessage, encodeConf } from "./raft-codec.ts";
+import { decodePeerMessage } from "./raft-codec.ts";
 import { describeTimeoutMs, frameBytesMax } from "./limits.ts";
 import { GuestLinks, usableUrls } from "./guest-links.ts";
 import { PeerLink } from "./peer-link.ts";
@@ -37,7 +37,7 @@ import type {
   PeerMessage,
   PeerTransport,
 } from "./peer-transport.ts";
-import { sendSnapshot } from "./send-snapshot.ts";
+import { PeerSnapshots } from "./peer-snapshots.ts";
 import type { SnapshotHeader } from "./snapshot-header.ts";
 
 export interface RpcPeerTransportOptions {
@@ -72,6 +72,7 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
   readonly #boots = new Map<MemberId, bigint>();
   readonly #guests = new GuestLinks((peer) => this.#dial(peer, { isGuest: true }));
   readonly #bytes: PeerBytes;
+  readonly #snapshots: PeerSnapshots;
   readonly #urlsOf: (peer: PeerAddress) => readonly string[];
   #ownUrls: readonly string[] = [];
   #listeners: RpcListener[] = [];
@@ -81,6 +82,12 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
   constructor(options: RpcPeerTransportOptions) {
     this.#options = options;
     this.#bytes = new PeerBytes(options.telemetry.metrics);
+    this.#snapshots = new PeerSnapshots({
+      ...options,
+      running: () => this.#running(),
+      connect: (peer) => this.connect(peer),
+      hasGreeted: (peer) => this.#boots.has(peer),
+    });
     this.#urlsOf = options.urlsOf ?? (({ urls }) => urls);
   }
 
@@ -89,7 +96,7 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     this.#handler = handler;
     const registrations = [
       streaming(sizedExchange, (frames, sink, context) => this.#serveExchange(frames, sink, context)),
-      streaming(raftpb.Transport.Install, (parts, sink) => this.#serveInstall(parts, sink)),
+      ...this.#snapshots.registrations,
       unary(raftpb.Transport.Describe, async () => {
         const { mark, met } = handler.onDescribe();
         return { clusterId: identity.clusterId, mark, met };
@@ -146,7 +153,7 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
       },
       isKnownAs: (incarnation) => handler.isKnownAs(peer.id, incarnation),
       onGone: () => {
-        if (!isGuest) handler.onGone(peer.id);
+        if (!isGuest) this.#noteGone(peer.id);
       },
       onDisowned: () => handler.onDisowned(peer.id),
     });
@@ -166,19 +173,12 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     return this.#links.get(peer)?.connect();
   }
 
-  async sendSnapshot(to: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const { identity } = this.#running();
-    const link = this.#links.get(to);
-    if (link === undefined) throw new AppError("raft.unreachable", "the peer is not a member", { retryable: true });
-    const channel = link.connect();
-    try {
-      const { confState, members, leaderTerm, index, term } = header;
-      const { clusterId, memberId } = identity;
-      const head = { clusterId, from: memberId, to, leaderTerm, index, term, conf: encodeConf(confState), members };
-      await sendSnapshot(channel, { head, chunks, scope: this.#options.scope });
-    } finally {
-      channel.close();
-    }
+  prepareSnapshot(to: MemberId): Promise<Uint8Array> {
+    return this.#snapshots.prepare(to);
+  }
+
+  sendSnapshot(to: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#snapshots.send(to, header, chunks);
   }
 
   async describe(peer: PeerAddress): Promise<PeerDescription> {
@@ -213,6 +213,7 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     for (const link of this.#links.values()) link.stop();
     this.#links.clear();
     this.#guests.stop();
+    this.#snapshots.incoming.abandon();
     await Promise.all(this.#listeners.map((listener) => listener.close(0)));
   }
 
@@ -274,31 +275,16 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     }
   }
 
-  async #serveInstall(parts: AsyncIterable<raftpb.ImagePart>, sink: RpcSink<raftpb.ImageReceipt>): Promise<void> {
-    const { identity, handler } = this.#running();
-    const iterator = parts[Symbol.asyncIterator]();
-    const first = await iterator.next();
-    const head = first.done === true ? undefined : first.value.head;
-    if (head === undefined) throw new RpcError(rpcStatus.invalidArgument, "a snapshot must begin with its header");
-    if (head.clusterId !== identity.clusterId || head.to !== identity.memberId) {
-      throw new RpcError(rpcStatus.failedPrecondition, "the snapshot is for another cluster or member");
-    }
-    if (!this.#boots.has(head.from))
-      throw new RpcError(rpcStatus.failedPrecondition, "the sender has not completed a handshake");
-    const header = decodeSnapshotHeader(head);
-    try {
-      await handler.onSnapshot(head.from, header, chunksOf(iterator));
-    } catch (error) {
-      throw new RpcError(rpcStatus.internal, messageOf(error));
-    }
-    sink.send({});
-  }
-
   /** A new boot id proves that the peer's previous process has exited. */
   #noteBoot(peer: MemberId, bootId: bigint): void {
     const known = this.#boots.get(peer);
     this.#boots.set(peer, bootId);
-    if (known !== undefined && known !== bootId) this.#running().handler.onGone(peer);
+    if (known !== undefined && known !== bootId) this.#noteGone(peer);
+  }
+
+  #noteGone(peer: MemberId): void {
+    this.#snapshots.incoming.abandon(peer);
+    this.#running().handler.onGone(peer);
   }
 
   #running(): { identity: PeerIdentity; handler: PeerHandler } {
@@ -308,19 +294,4 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
       throw new AppError("raft.stopped", "the transport has not started");
     return { identity, handler };
   }
-}
-
-/** Throws RpcError for an invalid header. */
-function decodeSnapshotHeader(head: raftpb.ImageHead): SnapshotHeader {
-  const { index, term, leaderTerm } = head;
-  try {
-    checkPositions(index, term, leaderTerm);
-    return { index, term, leaderTerm, confState: decodeConf(head.conf), members: decodeMembers(head.members) };
-  } catch (error) {
-    throw new RpcError(rpcStatus.invalidArgument, messageOf(error));
-  }
-}
-
-async function* chunksOf(parts: AsyncIterator<raftpb.ImagePart>): AsyncGenerator<Uint8Array> {
-  for (let part = await parts.next(); part.done !== true; part = await parts.next()) yield part.value.chunk;
 }

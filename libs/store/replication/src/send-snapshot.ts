@@ -1,5 +1,5 @@
-// Sends a Raft snapshot on a connection of its own. A transfer that fails starts again from nothing, so one that makes
-// progress must never time out, however slow the link is.
+// Sends a Raft snapshot to a member of a release up to 0.6. Such a transfer cannot resume, so one that makes progress
+// must never time out, however slow the link is.
 import { AppError, type Init } from "@keelson/base";
 import type { RpcChannel, Scope } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";

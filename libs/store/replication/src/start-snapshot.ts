@@ -10,32 +10,47 @@ export interface SnapshotSource {
   readonly options: RaftGroupOptions;
   readonly raft: Raft;
   /** The members as of the applied index. */
-  readonly members: readonly Member[];
+  readonly members: () => readonly Member[];
   /** Schedules a turn of the member's loop. */
   readonly wake: () => void;
 }
 
-/** Takes the snapshot at once, and sends it in the background. */
-export function startSnapshot(to: MemberId, { options, raft, members, wake }: SnapshotSource): void {
-  const { stateMachine, transport, clock, scope, telemetry } = options;
-  const view = raft.view();
-  const { index, term, chunks } = stateMachine.readSnapshot();
-  const header: SnapshotHeader = { index, term, confState: view.conf, members, leaderTerm: view.term };
-  if (header.index !== view.applied)
-    throw new AppError("raft.state-mismatch", "the snapshot is not at the applied index");
+/** Sends a snapshot in the background. */
+export function startSnapshot(to: MemberId, source: SnapshotSource): void {
+  const { options, raft, wake } = source;
+  const { transport, clock, scope, telemetry } = options;
+  const { term } = raft.view();
+  // In a later term the core may be waiting for another snapshot to the same peer.
+  const isWanted = (): boolean => raft.view().role === "leader" && raft.view().term === term;
+  const report = (isDelivered: boolean): void => {
+    if (isWanted()) raft.snapshotSent(to, isDelivered);
+    wake();
+  };
   scope.run("raft-image", async () => {
     try {
-      await transport.sendSnapshot(to, header, chunks);
-      raft.snapshotSent(to, true);
+      const request = await transport.prepareSnapshot?.(to);
+      if (!isWanted() || scope.stopped) return;
+      await takeAndSend(to, source, request);
+      report(true);
     } catch (error) {
-      // A snapshot holds back the sweep until it is closed, even if the transport never began to read it.
-      void chunks[Symbol.asyncIterator]().return?.();
       telemetry.logger.log("warn", "failed to send a snapshot", { to: to.toString(16), error: String(error) });
-      clock.after(snapshotRetryMs, () => {
-        raft.snapshotSent(to, false);
-        wake();
-      });
+      if (error instanceof AppError && error.code === "raft.state-mismatch") options.onFatal(error);
+      else clock.after(snapshotRetryMs, () => report(false));
     }
-    wake();
   });
+}
+
+/** The snapshot may be newer than the one that the core asked for, which the core allows. */
+async function takeAndSend(to: MemberId, source: SnapshotSource, request: Uint8Array | undefined): Promise<void> {
+  const { stateMachine, transport } = source.options;
+  const { conf, applied, term: leaderTerm } = source.raft.view();
+  const { index, term, chunks } = stateMachine.readSnapshot(request);
+  try {
+    if (index !== applied) throw new AppError("raft.state-mismatch", "the snapshot is not at the applied index");
+    const header: SnapshotHeader = { index, term, confState: conf, members: source.members(), leaderTerm };
+    await transport.sendSnapshot(to, header, chunks);
+  } finally {
+    // A snapshot pins data until it is closed, even if the transport never began to read it.
+    void chunks[Symbol.asyncIterator]().return?.();
+  }
 }

@@ -1516,6 +1516,239 @@ export const ImageReceipt = {
 };
 
 
+export type PrepareRequest = {
+  readonly clusterId: bigint;
+  readonly from: bigint;
+  readonly to: bigint;
+};
+
+export const PrepareRequest = {
+  write(m: Init<PrepareRequest>, w: ByteWriter): void {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.clusterId);
+    }
+    if (m.from !== undefined && m.from !== 0n) {
+      w.uint32(16);
+      w.bigint64(m.from);
+    }
+    if (m.to !== undefined && m.to !== 0n) {
+      w.uint32(24);
+      w.bigint64(m.to);
+    }
+  },
+  encode(message: Init<PrepareRequest>): Uint8Array {
+    const w = new ByteWriter();
+    PrepareRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): PrepareRequest {
+    let clusterId: bigint = 0n;
+    let from: bigint = 0n;
+    let to: bigint = 0n;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          clusterId = r.biguint64();
+          break;
+        }
+        case 16: {
+          from = r.biguint64();
+          break;
+        }
+        case 24: {
+          to = r.biguint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { clusterId, from, to };
+  },
+  decode(bytes: Uint8Array): PrepareRequest {
+    return PrepareRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type PrepareResponse = {
+  readonly request: Uint8Array;
+};
+
+export const PrepareResponse = {
+  write(m: Init<PrepareResponse>, w: ByteWriter): void {
+    if (m.request !== undefined && m.request.length > 0) {
+      w.uint32(10);
+      w.bytes(m.request);
+    }
+  },
+  encode(message: Init<PrepareResponse>): Uint8Array {
+    const w = new ByteWriter();
+    PrepareResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): PrepareResponse {
+    let request: Uint8Array = emptyBytes;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          request = r.bytes();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { request };
+  },
+  decode(bytes: Uint8Array): PrepareResponse {
+    return PrepareResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type TransferPart = {
+  readonly head: ImageHead | undefined;
+  readonly sequence: number;
+  readonly resumes: boolean;
+  readonly offset: number;
+  readonly chunk: Uint8Array;
+  readonly isEnd: boolean;
+};
+
+export const TransferPart = {
+  write(m: Init<TransferPart>, w: ByteWriter): void {
+    if (m.head !== undefined) {
+      w.uint32(10);
+      if (m.head instanceof Uint8Array) w.bytes(m.head);
+      else {
+        const start = w.open();
+        ImageHead.write(m.head, w);
+        w.close(start);
+      };
+    }
+    if (m.sequence !== undefined && m.sequence !== 0) {
+      w.uint32(16);
+      w.int64(m.sequence);
+    }
+    if (m.resumes === true) {
+      w.uint32(24);
+      w.bool(m.resumes);
+    }
+    if (m.offset !== undefined && m.offset !== 0) {
+      w.uint32(32);
+      w.int64(m.offset);
+    }
+    if (m.chunk !== undefined && m.chunk.length > 0) {
+      w.uint32(42);
+      w.bytes(m.chunk);
+    }
+    if (m.isEnd === true) {
+      w.uint32(48);
+      w.bool(m.isEnd);
+    }
+  },
+  encode(message: Init<TransferPart>): Uint8Array {
+    const w = new ByteWriter();
+    TransferPart.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): TransferPart {
+    let head: ImageHead | undefined = undefined;
+    let sequence: number = 0;
+    let resumes: boolean = false;
+    let offset: number = 0;
+    let chunk: Uint8Array = emptyBytes;
+    let isEnd: boolean = false;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          head = ImageHead.read(r.nested());
+          break;
+        }
+        case 16: {
+          sequence = r.uint64();
+          break;
+        }
+        case 24: {
+          resumes = r.bool();
+          break;
+        }
+        case 32: {
+          offset = r.uint64();
+          break;
+        }
+        case 42: {
+          chunk = r.bytes();
+          break;
+        }
+        case 48: {
+          isEnd = r.bool();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { head, sequence, resumes, offset, chunk, isEnd };
+  },
+  decode(bytes: Uint8Array): TransferPart {
+    return TransferPart.read(new ByteReader(bytes));
+  },
+};
+
+
+export type TransferAck = {
+  readonly offset: number;
+  readonly isDone: boolean;
+};
+
+export const TransferAck = {
+  write(m: Init<TransferAck>, w: ByteWriter): void {
+    if (m.offset !== undefined && m.offset !== 0) {
+      w.uint32(8);
+      w.int64(m.offset);
+    }
+    if (m.isDone === true) {
+      w.uint32(16);
+      w.bool(m.isDone);
+    }
+  },
+  encode(message: Init<TransferAck>): Uint8Array {
+    const w = new ByteWriter();
+    TransferAck.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): TransferAck {
+    let offset: number = 0;
+    let isDone: boolean = false;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          offset = r.uint64();
+          break;
+        }
+        case 16: {
+          isDone = r.bool();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { offset, isDone };
+  },
+  decode(bytes: Uint8Array): TransferAck {
+    return TransferAck.read(new ByteReader(bytes));
+  },
+};
+
+
 export const Transport = {
   Exchange: {
     path: "/keelson.raft.v1.Transport/Exchange",
@@ -1526,6 +1759,24 @@ export const Transport = {
     encodeResponse: Greeting.encode,
     decodeResponse: Greeting.decode,
   } satisfies RpcMethod<Frame, Greeting> as RpcMethod<Frame, Greeting>,
+  Prepare: {
+    path: "/keelson.raft.v1.Transport/Prepare",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: PrepareRequest.encode,
+    decodeRequest: PrepareRequest.decode,
+    encodeResponse: PrepareResponse.encode,
+    decodeResponse: PrepareResponse.decode,
+  } satisfies RpcMethod<PrepareRequest, PrepareResponse> as RpcMethod<PrepareRequest, PrepareResponse>,
+  Transfer: {
+    path: "/keelson.raft.v1.Transport/Transfer",
+    requestStream: true,
+    responseStream: true,
+    encodeRequest: TransferPart.encode,
+    decodeRequest: TransferPart.decode,
+    encodeResponse: TransferAck.encode,
+    decodeResponse: TransferAck.decode,
+  } satisfies RpcMethod<TransferPart, TransferAck> as RpcMethod<TransferPart, TransferAck>,
   Install: {
     path: "/keelson.raft.v1.Transport/Install",
     requestStream: true,

@@ -1,0 +1,170 @@
+// The snapshot calls of the peer transport, in both directions. `Prepare` and `Transfer` are the protocol. `Install` is
+// that of releases up to 0.6, which cannot resume; it is served for them, and used when a peer lacks the others.
+import { AppError, emptyBytes, messageOf } from "@keelson/base";
+import {
+  type Counter,
+  type RpcChannel,
+  RpcError,
+  type RpcRegistration,
+  type RpcSink,
+  rpcStatus,
+  type Scope,
+  streaming,
+  type Telemetry,
+  unary,
+} from "@keelson/ports";
+import { raftpb } from "@keelson/wire";
+import { peerLabel } from "./counted-frames.ts";
+import { IncomingTransfers } from "./incoming-transfers.ts";
+import { snapshotPrepareMs } from "./limits.ts";
+import type { MemberId } from "./member.ts";
+import { OutgoingTransfer } from "./outgoing-transfer.ts";
+import type { PeerHandler, PeerIdentity } from "./peer-transport.ts";
+import { checkPositions, decodeConf, decodeMembers, encodeConf } from "./raft-codec.ts";
+import { sendSnapshot } from "./send-snapshot.ts";
+import type { SnapshotHeader } from "./snapshot-header.ts";
+
+export interface PeerSnapshotsOptions {
+  readonly scope: Scope;
+  readonly telemetry: Telemetry;
+  readonly running: () => {
+    readonly identity: Pick<PeerIdentity, "clusterId" | "memberId">;
+    readonly handler: Pick<PeerHandler, "onSnapshot" | "onPrepareSnapshot">;
+  };
+  /** Opens a new connection. Undefined if the peer is not a member. */
+  readonly connect: (peer: MemberId) => RpcChannel | undefined;
+  readonly hasGreeted: (peer: MemberId) => boolean;
+}
+
+const { Transport } = raftpb;
+
+export class PeerSnapshots {
+  readonly incoming = new IncomingTransfers();
+  readonly #options: PeerSnapshotsOptions;
+  readonly #resumed: Counter;
+  /** The peers that a snapshot is being sent to. */
+  readonly #receivers = new Set<MemberId>();
+  #sequence = 0;
+
+  constructor(options: PeerSnapshotsOptions) {
+    this.#options = options;
+    this.#resumed = options.telemetry.metrics.counter(
+      "keelson_raft_snapshot_resumptions_total",
+      "Times that a snapshot transfer continued on a new connection.",
+    );
+  }
+
+  get registrations(): readonly RpcRegistration[] {
+    return [
+      unary(Transport.Prepare, async (sender) => {
+        this.#admit(sender);
+        await this.incoming.makeRoomFor(sender.from);
+        return { request: await this.#options.running().handler.onPrepareSnapshot?.() };
+      }),
+      streaming(Transport.Transfer, (parts, sink) => this.#serveTransfer(parts[Symbol.asyncIterator](), sink)),
+      streaming(Transport.Install, (parts, sink) => this.#serveInstall(parts[Symbol.asyncIterator](), sink)),
+    ];
+  }
+
+  async prepare(to: MemberId): Promise<Uint8Array> {
+    this.#requireIdle(to);
+    const channel = this.#connect(to);
+    try {
+      return (await channel.unary(Transport.Prepare, this.#route(to), { timeoutMs: snapshotPrepareMs })).request;
+    } catch (error) {
+      if (error instanceof RpcError && error.status === rpcStatus.unimplemented) return emptyBytes;
+      throw error;
+    } finally {
+      channel.close();
+    }
+  }
+
+  async send(to: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const { scope, telemetry } = this.#options;
+    const { confState, ...position } = header;
+    const snapshot = { head: { ...this.#route(to), ...position, conf: encodeConf(confState) }, chunks, scope };
+    const connect = (): RpcChannel => this.#connect(to);
+    const onResumed = (offset: number): void => {
+      this.#resumed.add(1, { To: peerLabel(to) });
+      telemetry.logger.log("info", "resumed a snapshot transfer", { to: peerLabel(to), offset });
+    };
+    this.#requireIdle(to);
+    this.#receivers.add(to);
+    try {
+      if (await new OutgoingTransfer({ ...snapshot, sequence: ++this.#sequence, connect, onResumed }).run()) return;
+      const channel = connect();
+      await sendSnapshot(channel, snapshot).finally(() => channel.close());
+    } finally {
+      this.#receivers.delete(to);
+    }
+  }
+
+  /** A leader that is elected again asks for a second snapshot, which must not displace its first. */
+  #requireIdle(to: MemberId): void {
+    if (this.#receivers.has(to))
+      throw new AppError("raft.overloaded", "an earlier snapshot is still being sent", { retryable: true });
+  }
+
+  #route(to: MemberId): raftpb.PrepareRequest {
+    const { clusterId, memberId } = this.#options.running().identity;
+    return { clusterId, from: memberId, to };
+  }
+
+  #connect(to: MemberId): RpcChannel {
+    const channel = this.#options.connect(to);
+    if (channel === undefined) throw new AppError("raft.unreachable", "the peer is not a member", { retryable: true });
+    return channel;
+  }
+
+  async #serveTransfer(parts: AsyncIterator<raftpb.TransferPart>, sink: RpcSink<raftpb.TransferAck>): Promise<void> {
+    const { first, from, header } = await this.#readHead(parts);
+    const { handler } = this.#options.running();
+    const id = { from, leaderTerm: header.leaderTerm, sequence: first.sequence };
+    if (first.resumes) await this.incoming.resume(id, { parts, sink });
+    else await this.incoming.begin(id, { parts, sink }, (chunks) => handler.onSnapshot(from, header, chunks));
+  }
+
+  async #serveInstall(parts: AsyncIterator<raftpb.ImagePart>, sink: RpcSink<raftpb.ImageReceipt>): Promise<void> {
+    const { from, header } = await this.#readHead(parts);
+    try {
+      await this.#options.running().handler.onSnapshot(from, header, chunksOf(parts));
+    } catch (error) {
+      throw new RpcError(rpcStatus.internal, messageOf(error));
+    }
+    sink.send({});
+  }
+
+  async #readHead<Part extends raftpb.ImagePart>(
+    parts: AsyncIterator<Part>,
+  ): Promise<{ first: Part; from: MemberId; header: SnapshotHeader }> {
+    const next = await parts.next();
+    if (next.done === true || next.value.head === undefined)
+      throw new RpcError(rpcStatus.invalidArgument, "a snapshot must begin with its header");
+    const { head } = next.value;
+    this.#admit(head);
+    return { first: next.value, from: head.from, header: decodeSnapshotHeader(head) };
+  }
+
+  #admit({ clusterId, from, to }: raftpb.PrepareRequest): void {
+    const { identity } = this.#options.running();
+    if (clusterId !== identity.clusterId || to !== identity.memberId)
+      throw new RpcError(rpcStatus.failedPrecondition, "the snapshot is for another cluster or member");
+    if (!this.#options.hasGreeted(from))
+      throw new RpcError(rpcStatus.failedPrecondition, "the sender has not completed a handshake");
+  }
+}
+
+/** Throws RpcError for an invalid header. */
+function decodeSnapshotHeader(head: raftpb.ImageHead): SnapshotHeader {
+  const { index, term, leaderTerm } = head;
+  try {
+    checkPositions(index, term, leaderTerm);
+    return { index, term, leaderTerm, confState: decodeConf(head.conf), members: decodeMembers(head.members) };
+  } catch (error) {
+    throw new RpcError(rpcStatus.invalidArgument, messageOf(error));
+  }
+}
+
+async function* chunksOf(parts: AsyncIterator<raftpb.ImagePart>): AsyncGenerator<Uint8Array> {
+  for (let part = await parts.next(); part.done !== true; part = await parts.next()) yield part.value.chunk;
+}
