@@ -69,6 +69,10 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     what: "the memory of keelson record with 10,000 pods; plan prints it too",
     load: async () => (await import("./recording.ts")).recording,
   },
+  replacement: {
+    what: "10 GB: the leader is killed and replaced, its transfer is cut twice, and nothing is lost",
+    load: async () => (await import("./replacement.ts")).replacement,
+  },
   scale: {
     what: "clusterloader2 on 5,000 nodes and 150,000 pods, while the store's leaders are killed",
     load: async () => (await import("./scale.ts")).scale,

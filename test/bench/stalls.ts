@@ -15,8 +15,10 @@ import type { ServerKind } from "./store/cluster.ts";
 const help = `npm run bench -- stalls [FLAGS]
   --gigabytes N     the data in all (10). A tenth of it is deleted at once, and a tenth revoked
   --keys N          the keys of the other delete and revoked lease (100,000 for each gigabyte)
-  --servers LIST    keelson, etcd or both (keelson,etcd); --etcd PROGRAM names etcd
+  --servers LIST    keelson, etcd or both (keelson,etcd); --etcd PROGRAM names etcd, 3.6 or later
   --only LIST       of ${operations.map(({ name }) => name).join(", ")}
+  --no-backup       without the continuous backup, which etcd does not have
+  --profile DIR     writes a CPU profile of each of the store's members
   --members 1|3     (3)
   --data-dir DIR    needs about eight times the data; --port-base N (22800)
 `;
@@ -27,6 +29,8 @@ const options = {
   servers: { type: "string", default: "keelson,etcd" },
   etcd: { type: "string", default: "etcd" },
   only: { type: "string" },
+  "no-backup": { type: "boolean", default: false },
+  profile: { type: "string" },
   members: { type: "string", default: "3" },
   "data-dir": { type: "string", default: tmpdir() },
   "port-base": { type: "string", default: "22800" },
@@ -46,7 +50,12 @@ type Run = {
   readonly directory: string;
   readonly portBase: number;
   readonly etcd: string;
+  readonly hasBackup: boolean;
+  readonly profileTo: string | undefined;
 };
+
+/** The figures of the operations that succeeded, by their descriptions. */
+type Results = Map<string, Figures>;
 
 export async function stalls(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
@@ -71,30 +80,47 @@ export async function stalls(args: readonly string[]): Promise<void> {
     throw new Error(`${values["data-dir"]} has less than ${Math.ceil(needed / 1e9)} GB free`);
   say(`${new Date().toISOString().slice(0, 10)}, ${cpus().length} × ${cpus()[0]?.model ?? "?"}`);
   say(`${(data.bytes / 1e9).toFixed(1)} GB, deletes of ${keys} keys, ${members} member(s)`);
+  const results: Partial<Record<ServerKind, Results>> = {};
   for (const kind of kinds) {
     const directory = mkdtempSync(join(values["data-dir"], "bench-stalls-"));
     try {
-      await measure(kind, {
+      results[kind] = await measure(kind, {
         data,
         chosen,
         members,
         directory,
         portBase: Number(values["port-base"]),
         etcd: values.etcd,
+        hasBackup: !values["no-backup"],
+        profileTo: values.profile,
       });
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }
   }
+  if (results.keelson !== undefined && results.etcd !== undefined) compare(results.keelson, results.etcd);
 }
 
-async function measure(kind: ServerKind, run: Run): Promise<void> {
+function compare(ours: Results, etcd: Results): void {
+  say("\n| store ÷ etcd | store, s | etcd, s | time | CPU time |\n|---|---:|---:|---:|---:|");
+  for (const [what, theirs] of etcd) {
+    const own = ours.get(what);
+    if (own === undefined) continue;
+    const cells = [own.seconds, theirs.seconds, own.seconds / theirs.seconds, own.cpuSeconds / theirs.cpuSeconds];
+    say(`| ${what} | ${cells.map((cell) => cell.toFixed(2)).join(" | ")} |`);
+  }
+}
+
+async function measure(kind: ServerKind, run: Run): Promise<Results> {
+  const results: Results = new Map();
   const servers = await startObserved({ ...run, kind });
   try {
     const loaded = await loadData(servers.cluster, run.data);
     const observer = await Observer.start(servers);
-    say(`\n| ${kind} | s | put | get | past get | renewal | CPU of a turn | failed | elections | MB | misses |`);
-    say(`|---|${"---:|".repeat(9)}---|`);
+    say(
+      `\n| ${kind} | s | CPU, s | put | get | past get | renewal | CPU of a turn | failed | elections | MB | misses |`,
+    );
+    say(`|---|${"---:|".repeat(10)}---|`);
     for (const operation of run.chosen) {
       if (operation.isOursOnly === true && kind === "etcd") continue;
       if (operation.needsPeers === true && run.members === 1) continue;
@@ -103,6 +129,7 @@ async function measure(kind: ServerKind, run: Run): Promise<void> {
       const figures = await observer.during(() =>
         operation.run(context).catch((error: unknown) => void problems.push(messageOf(error))),
       );
+      if (problems.length === 0) results.set(operation.what, figures);
       const misses = [...missesOf(figures, operation.isOneRevision === true), ...problems];
       say(`| ${operation.what} | ${cellsOf(figures).join(" | ")} | ${misses.join(", ")} |`);
     }
@@ -110,14 +137,15 @@ async function measure(kind: ServerKind, run: Run): Promise<void> {
     say(
       "\nWaits and the CPU time of one turn of the event loop are the longest ones, in ms. MB is the peak anonymous memory.",
     );
+    return results;
   } finally {
     await servers.stop();
   }
 }
 
-function cellsOf({ seconds, waitMs, turnCpuMs, failed, elections, memoryMb }: Figures): string[] {
+function cellsOf({ seconds, cpuSeconds, waitMs, turnCpuMs, failed, elections, memoryMb }: Figures): string[] {
   const whole = [waitMs.put, waitMs.get, waitMs.past, waitMs.renewal, turnCpuMs, failed, elections, memoryMb];
-  return [seconds.toFixed(1), ...whole.map((figure) => figure?.toFixed(0) ?? "")];
+  return [seconds.toFixed(1), cpuSeconds.toFixed(1), ...whole.map((figure) => figure?.toFixed(0) ?? "")];
 }
 
 /** A write that is one revision may delay later writes, and so the linearizable reads that must see it. */

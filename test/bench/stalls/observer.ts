@@ -1,9 +1,10 @@
 // The steady stream of small requests to every member, and what is measured while an operation runs beside it.
+import { existsSync } from "node:fs";
 import type { ClientHttp2Session } from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
 import { utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
-import { anonymousMb } from "../../harness/process-usage.ts";
+import { anonymousMb, cpuSeconds } from "../../harness/process-usage.ts";
 import type { Member } from "../store/cluster.ts";
 import { callOnce, callUnary, framed, openSession } from "../store/grpc-call.ts";
 import type { ObservedServers } from "./servers.ts";
@@ -14,6 +15,8 @@ type Kind = (typeof kinds)[number];
 
 export type Figures = {
   readonly seconds: number;
+  /** The CPU time of all members during the operation. */
+  readonly cpuSeconds: number;
   readonly waitMs: Readonly<Record<Kind, number>>;
   readonly turnCpuMs: number | undefined;
   readonly failed: number;
@@ -27,8 +30,9 @@ const leaseId = 77n;
 /** Between two requests of one kind to one member. More of them would fill two cores by themselves. */
 const pauseMs = 100;
 const callMs = 600_000;
-/** What follows an operation in the background, such as its archiving, counts towards it for this long. */
-const afterMs = 5_000;
+/** The members are at rest when together they use less than this share of a core for a second. */
+const restingCpuShare = 0.35;
+const restSecondsMax = 60;
 
 export class Observer {
   readonly #servers: ObservedServers;
@@ -50,6 +54,7 @@ export class Observer {
     const { cluster } = servers;
     await callOnce((await cluster.leader()).clientPort, Lease.LeaseGrant, { ID: leaseId, TTL: 3_600 });
     const observer = new Observer(servers);
+    await observer.#untilAtRest();
     observer.#loops.push(observer.#sampleMemory());
     for (const member of cluster.members) for (const kind of kinds) observer.#loops.push(observer.#ask(member, kind));
     return observer;
@@ -68,15 +73,19 @@ export class Observer {
     this.#failed = 0;
     this.#memoryMb = 0;
     this.#servers.takeLongestTurn();
+    const usedCpu = this.#meterCpu();
     const since = performance.now();
     await operation();
     const seconds = (performance.now() - since) / 1_000;
-    await sleep(afterMs);
+    const cpu = usedCpu();
+    // What follows in the background, such as archiving, counts towards these waits and not the next operation's time.
+    await this.#untilAtRest();
     await this.settled();
     const elections = (await this.#status()).raftTerm - before.raftTerm;
     const turnCpuMs = this.#servers.takeLongestTurn();
     return {
       seconds,
+      cpuSeconds: cpu,
       waitMs: { ...this.#waitMs },
       turnCpuMs,
       failed: this.#failed,
@@ -93,6 +102,22 @@ export class Observer {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await Promise.all(this.#loops);
+  }
+
+  async #untilAtRest(): Promise<void> {
+    for (let second = 0; second < restSecondsMax; second++) {
+      const usedCpu = this.#meterCpu();
+      await sleep(1_000);
+      if (usedCpu() < restingCpuShare) return;
+    }
+  }
+
+  /** Returns a function that gives the CPU seconds that the running members have used since this call. */
+  #meterCpu(): () => number {
+    const running = (): number[] =>
+      this.#servers.cluster.members.map(({ pid }) => pid).filter((pid) => existsSync(`/proc/${pid}`));
+    const before = new Map(running().map((pid) => [pid, cpuSeconds(pid)]));
+    return () => running().reduce((sum, pid) => sum + cpuSeconds(pid) - (before.get(pid) ?? 0), 0);
   }
 
   async #status(): Promise<etcdserverpb.StatusResponse> {

@@ -1,5 +1,5 @@
 // The processes under test: the members and, for the store, its continuous backup.
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -18,9 +18,16 @@ export interface ObservedServers {
 const quotaBytes = 100e9;
 const stopMs = 10_000;
 
-export async function startObserved(options: ClusterOptions): Promise<ObservedServers> {
+export async function startObserved(
+  options: ClusterOptions & { readonly hasBackup: boolean },
+): Promise<ObservedServers> {
   const { kind, directory } = options;
-  const flags = { "quota-backend-bytes": String(quotaBytes), "snapshot-count": "10000" };
+  // The data is loaded in few entries. With its usual 5,000, etcd would send a new member its log instead of a snapshot.
+  const flags = {
+    "quota-backend-bytes": String(quotaBytes),
+    "snapshot-count": "10000",
+    "snapshot-catchup-entries": "500",
+  };
   if (kind === "etcd") {
     const cluster = await startCluster({ ...options, flags });
     return { cluster, takeLongestTurn: () => undefined, stop: () => cluster.stop() };
@@ -33,12 +40,7 @@ export async function startObserved(options: ClusterOptions): Promise<ObservedSe
     nodeFlags: [`--import=${join(import.meta.dirname, "turn-probe.ts")}`],
     env: { KEELSON_BENCH_TURNS: turns },
   });
-  const endpoints = cluster.members.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(",");
-  const cli = join(thisCheckout, "services", "cli", "src", "main.ts");
-  const words = [cli, "store", "backup", "--endpoints", endpoints, "--to", join(directory, "backup")];
-  const env = { ...process.env, KEELSON_BACKUP_PASSPHRASE: randomUUID() };
-  const backup = spawn(process.execPath, words, { env, stdio: ["ignore", "ignore", "inherit"] });
-  process.once("exit", () => backup.kill("SIGKILL"));
+  const backup = options.hasBackup ? startBackup(cluster, directory) : undefined;
   return {
     cluster,
     takeLongestTurn: () => {
@@ -50,10 +52,21 @@ export async function startObserved(options: ClusterOptions): Promise<ObservedSe
       return longest;
     },
     stop: async () => {
+      if (backup === undefined) return cluster.stop();
       const hasEnded = backup.exitCode !== null || backup.signalCode !== null;
       await endProcess(backup, "SIGTERM", stopMs);
       await cluster.stop();
       if (hasEnded) throw new Error("the continuous backup has ended before the benchmark");
     },
   };
+}
+
+function startBackup(cluster: BenchCluster, directory: string): ChildProcess {
+  const endpoints = cluster.members.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(",");
+  const cli = join(thisCheckout, "services", "cli", "src", "main.ts");
+  const words = [cli, "store", "backup", "--endpoints", endpoints, "--to", join(directory, "backup")];
+  const env = { ...process.env, KEELSON_BACKUP_PASSPHRASE: randomUUID() };
+  const backup = spawn(process.execPath, words, { env, stdio: ["ignore", "ignore", "inherit"] });
+  process.once("exit", () => backup.kill("SIGKILL"));
+  return backup;
 }

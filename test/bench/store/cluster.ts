@@ -31,9 +31,11 @@ export interface BenchCluster {
   /** Sends a signal and waits until the process has gone. */
   kill(name: string, signal: "SIGKILL" | "SIGTERM"): Promise<void>;
   /** Starts a killed member again, and waits until it answers reads. */
-  restart(name: string): Promise<void>;
+  restart(name: string, limitMs?: number): Promise<void>;
   /** Removes a follower, adds a new member with its name and an empty directory, and waits until that answers reads. */
   replace(name: string): Promise<void>;
+  /** As `replace`, without the wait. Resolves with the new member's id. Its peers dial `proxyPort`, if there is one. */
+  startReplacement(name: string, proxyPort?: number): Promise<bigint>;
   stop(): Promise<void>;
 }
 
@@ -66,11 +68,15 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
   const { kind, directory, portBase, tls } = options;
   const names = allNames.slice(0, options.members);
   const clientPort = (name: string): number => portBase + 2 * allNames.indexOf(name as "m1");
+  const proxied = new Map<string, { readonly advertisedPeer: string }>();
   const processes = new StoreMembers<string>({
     directory,
     token: `bench-${portBase}`,
     nameOf: (name) => name,
-    urlsOf: (name) => loopbackUrls([clientPort(name), clientPort(name) + 1], tls !== undefined),
+    urlsOf: (name) => ({
+      ...loopbackUrls([clientPort(name), clientPort(name) + 1], tls !== undefined),
+      ...proxied.get(name),
+    }),
   });
   const members = (): Member[] =>
     names.map((name) => ({ name, clientPort: clientPort(name), pid: processes.processOf(name)?.pid ?? 0 }));
@@ -96,6 +102,19 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
     await sleep(20);
     return leader();
   };
+  const startReplacement = async (name: string, proxyPort?: number): Promise<bigint> => {
+    const { Cluster } = etcdserverpb;
+    const { clientPort: port } = await leader();
+    const { members: listed } = await callOnce(port, Cluster.MemberList, {}, tls);
+    await callOnce(port, Cluster.MemberRemove, { ID: listed.find((one) => one.name === name)?.ID ?? 0n }, tls);
+    await processes.end(name, "SIGKILL");
+    await rm(processes.dataDir(name), { recursive: true });
+    if (proxyPort !== undefined)
+      proxied.set(name, { advertisedPeer: processes.peerUrl(name).replace(/\d+$/, String(proxyPort)) });
+    const { member } = await callOnce(port, Cluster.MemberAdd, { peerURLs: [processes.peerUrl(name)] }, tls);
+    start(name, "existing");
+    return member?.ID ?? 0n;
+  };
   if (kind === "keelson") await ensureBundles();
   for (const name of names) start(name);
   const stop = (): Promise<void> => processes.stop("SIGTERM");
@@ -112,19 +131,13 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
     },
     leader,
     kill: async (name, signal) => void (await processes.end(name, signal)),
-    restart: async (name) => {
+    restart: async (name, limitMs) => {
       start(name);
-      await answering(clientPort(name), `${kind} ${name}`, tls);
+      await answering(clientPort(name), `${kind} ${name}`, tls, limitMs);
     },
+    startReplacement,
     replace: async (name) => {
-      const { Cluster } = etcdserverpb;
-      const { clientPort: port } = await leader();
-      const { members: listed } = await callOnce(port, Cluster.MemberList, {}, tls);
-      await callOnce(port, Cluster.MemberRemove, { ID: listed.find((one) => one.name === name)?.ID ?? 0n }, tls);
-      await processes.end(name, "SIGKILL");
-      await rm(processes.dataDir(name), { recursive: true });
-      await callOnce(port, Cluster.MemberAdd, { peerURLs: [processes.peerUrl(name)] }, tls);
-      start(name, "existing");
+      await startReplacement(name);
       await answering(clientPort(name), `${kind} ${name}`, tls, replacedMs);
     },
     stop,
