@@ -61,6 +61,7 @@ export type {
   OrderedTable,
   RangeOptions,
   TableEntry,
+  TablesSnapshot,
 } from "./ordered-storage.ts";
 export type { CertificateFacts, NewPodKey, OwnCertificates, OwnNames } from "./own-certificates.ts";
 export type { ProgramOptions, ProgramResult, Programs, Terminal, TerminalOptions } from "./programs.ts";

@@ -74,6 +74,16 @@ export interface StorageFiles {
   readonly roomBytes: number;
 }
 
+/** The tables as they were at one moment. */
+export interface TablesSnapshot {
+  /**
+   * The rows of each open table, in key order. They can be read once, over any number of turns. Reading throws AppError
+   * `storage.snapshot-expired` if the storage could not keep them.
+   */
+  readonly tables: ReadonlyMap<string, Iterable<TableEntry>>;
+  release(): void;
+}
+
 export interface OrderedStorage {
   /** Absent where there are only tables. */
   readonly files?: StorageFiles;
@@ -95,6 +105,8 @@ export interface OrderedStorage {
    * one. Rejects with AppError `disk.full` while the changes do not fit; they are kept, and committed once they do.
    */
   flush(when?: FlushTime): Promise<void>;
+  /** Writes the deferred changes, and returns what a commit would then hold. Not inside `write`. */
+  snapshot?(): TablesSnapshot;
   /** True while a commit waits for disk space. */
   readonly isFull?: boolean;
   /** Absent where commits cannot lag. */

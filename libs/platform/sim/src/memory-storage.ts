@@ -2,7 +2,14 @@
 // the last completed `flush`, the oldest state that a real machine can restart with. The port's key size limit is
 // enforced, so code that passes here also passes on LMDB. Every few writes it commits, which stores the deferred rows.
 import { assert, emptyBytes, must, OrderedMap, type Prng } from "@keelson/base";
-import type { DeferredChanges, OrderedStorage, OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
+import type {
+  DeferredChanges,
+  OrderedStorage,
+  OrderedTable,
+  RangeOptions,
+  TableEntry,
+  TablesSnapshot,
+} from "@keelson/ports";
 import { MemoryFiles } from "./memory-files.ts";
 
 /** The port's limit on keys, in bytes. */
@@ -70,6 +77,12 @@ export class MemoryStorage implements OrderedStorage {
     if (deferred !== undefined) this.#attempt(() => deferred.settle());
     this.#uncommitted = [];
     this.#writes = 0;
+  }
+
+  snapshot(): TablesSnapshot {
+    this.#commit();
+    const tables = new Map([...this.#tables].map(([name, table]) => [name, table.entries()]));
+    return { tables, release: () => undefined };
   }
 
   async flush(): Promise<void> {

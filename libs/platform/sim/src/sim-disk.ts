@@ -73,6 +73,7 @@ export function createSimStorage(
         finish();
       });
     },
+    snapshot: () => storage.snapshot(),
     size: () => storage.size(),
     clear: () => storage.clear(),
     close: () => storage.close(),

@@ -17,6 +17,7 @@ import type {
   StoredRevision,
 } from "@keelson/mvcc";
 import type { authpb, etcdserverpb, mvccpb, storepb } from "@keelson/wire";
+import type { StateCopies } from "./copy/state-copies.ts";
 import type { DataFormat } from "./data-format.ts";
 import type { LogMaintenance } from "./log-maintenance.ts";
 import type { Permissions } from "./permissions.ts";
@@ -206,6 +207,8 @@ export interface LoadOptions {
 export interface StateLoader {
   /** Throws AppError `state.bad-dump` for an invalid chunk. The current state is unaffected. */
   push(chunk: Uint8Array): void;
+  /** The work between the last chunk and `finish`, in steps. It throws as `finish` does. */
+  prepare?(): Iterable<void>;
   /** Throws AppError `state.bad-dump` when the dump is incomplete or corrupt. The current state is unaffected. */
   finish(): void;
   /** Drops what was loaded so far. */
@@ -338,6 +341,7 @@ export interface StoreState {
   /** True while compacted rows wait for `sweep`. */
   readonly sweepPending: boolean;
 
+  readonly copies: StateCopies;
   dump(): StateDump;
   beginLoad(options?: LoadOptions): StateLoader;
   /** `storageVersion` is the etcd storage version that the file declares. */

@@ -18,6 +18,11 @@ export const dumpPieceBytes = 1024 * 1024;
 /** A part of a dump that has the bytes of more than this many steps is loaded as it arrives, if it holds revisions. */
 export const heldPartSteps = 4;
 
+/** A frame of a copy has this much of a file, or about this much of a table. A larger frame than the maximum is damaged. */
+export const copyPieceBytes = 448 * 1024;
+export const copyRowsBytes = 64 * 1024;
+export const copyFrameBytesMax = 256 * 1024 * 1024;
+
 /** The longest user or role name. With its prefix it is a table key, which is limited to 1,900 bytes. */
 export const authNameBytesMax = 1_895;
 

@@ -13,6 +13,7 @@ import {
 } from "@keelson/mvcc";
 import { AlarmStore } from "./alarm-store.ts";
 import { AuthStore } from "./auth-store.ts";
+import { ReceivedFiles } from "./copy/received-files.ts";
 import { DowngradeStore } from "./downgrade-store.ts";
 import { LeaseStore } from "./lease-store.ts";
 import { LineageStore } from "./lineage-store.ts";
@@ -61,7 +62,10 @@ export function openState(storage: OrderedStorage, generation: Generation, optio
 
 /** Empties a generation's tables, in a write of its own. */
 export function clearState(storage: OrderedStorage, generation: Generation): void {
-  storage.write(() => clearTables(openTables(storage, generation)));
+  storage.write(() => {
+    clearTables(openTables(storage, generation));
+    new ReceivedFiles(storage, generation).forget();
+  });
 }
 
 /** Removes what a crash has left beside the state: files that it does not know, and a generation that was being loaded. */
@@ -70,7 +74,8 @@ export function removeLeftovers(storage: OrderedStorage, { generation, store }: 
   if (files === undefined) return;
   const stray = store.entries?.strayFiles() ?? files.list();
   if (stray.length > 0) storage.write(() => stray.forEach((name) => files.remove(name)));
-  if (storage.files?.list().length !== files.list().length) clearState(storage, otherGeneration(generation));
+  if (storage.files?.list().length !== files.list().length)
+    storage.write(() => new ReceivedFiles(storage, otherGeneration(generation)).clearAllElse());
 }
 
 export function otherGeneration(generation: Generation): Generation {

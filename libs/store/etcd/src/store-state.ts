@@ -47,6 +47,7 @@ import type {
   StateLoader,
   StoreState,
 } from "./contract.ts";
+import { StateCopies } from "./copy/state-copies.ts";
 import { EtcdDatabaseLoader } from "./database/database-loader.ts";
 import { databaseOf } from "./database/write-database.ts";
 import { type DataFormat, dataFormatOf, dataFormats, type TableLayout } from "./data-format.ts";
@@ -91,6 +92,7 @@ class StateMachine implements StoreState, DeferredChanges {
     root: () => this.#storage.table("root"),
     write: (body) => this.#write(body),
   });
+  readonly copies: StateCopies;
   #state: StateInstance;
   #applier: EntryApplier;
   #broken: string | undefined;
@@ -101,6 +103,8 @@ class StateMachine implements StoreState, DeferredChanges {
     this.#storage = storage;
     this.#stepSize = stepSize;
     this.#onDamage = onDamage;
+    const makeCurrent = (generation: Generation): Generation => this.#makeCurrent(generation);
+    this.copies = new StateCopies({ storage, current: () => this.#state, makeCurrent, onDamage });
     storage.defer(this);
     this.#state = openState(storage, currentGeneration(storage), { stepSize, onDamage });
     removeLeftovers(storage, this.#state);
@@ -345,21 +349,24 @@ class StateMachine implements StoreState, DeferredChanges {
     readonly state: StateInstance;
     readonly makeCurrent: () => Generation;
   } {
+    this.copies.releaseAll();
     const generation = otherGeneration(this.#state.generation);
     clearState(this.#storage, generation);
     const stepSize = this.#stepSize;
     const state = openState(this.#storage, generation, { historyIndex, valueLayout, stepSize });
-    const makeCurrent = (): Generation => {
-      setCurrentGeneration(this.#storage, generation);
-      const old = this.#state.generation;
-      const { sweepLimit } = this.#state.store;
-      this.#state = openState(this.#storage, generation, { stepSize, onDamage: this.#onDamage });
-      this.#applier = new EntryApplier(this.#state, this.#mustPause);
-      this.retainFrom(sweepLimit);
-      this.#broken = undefined;
-      return old;
-    };
-    return { state, makeCurrent };
+    return { state, makeCurrent: () => this.#makeCurrent(generation) };
+  }
+
+  /** Runs inside a write, and returns the generation that was replaced. */
+  #makeCurrent(generation: Generation): Generation {
+    setCurrentGeneration(this.#storage, generation);
+    const old = this.#state.generation;
+    const { sweepLimit } = this.#state.store;
+    this.#state = openState(this.#storage, generation, { stepSize: this.#stepSize, onDamage: this.#onDamage });
+    this.#applier = new EntryApplier(this.#state, this.#mustPause);
+    this.retainFrom(sweepLimit);
+    this.#broken = undefined;
+    return old;
   }
 
   hashKv(wanted: number): Outcome<Iterator<void, Outcome<HashKv>>> {

@@ -1,2 +1,3 @@
 // Names that only Keelson's own packages use. No release promises them.
 export { GrowingBytes } from "./growing-bytes.ts";
+export { FileCopy } from "./log/file-copy.ts";

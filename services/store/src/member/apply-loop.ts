@@ -1,15 +1,18 @@
 // The state machine that Raft drives. Each step applies a batch of committed entries, or a part of a large one, in one
 // storage transaction. In the same turn, watchers get the new revisions and callers get their results.
-import type { ApplyResult, StoreState } from "@keelson/etcd";
+import type { ApplyResult, StateLoader, StoreState } from "@keelson/etcd";
+import { isCopy } from "@keelson/etcd/internal";
 import type { Clock, Metrics, OrderedStorage } from "@keelson/ports";
-import { type ReplicatedStateMachine, SpaceWaiter, type StateMachineSnapshot } from "@keelson/replication";
+import { isDiskFull, type ReplicatedStateMachine, SpaceWaiter, type StateMachineSnapshot } from "@keelson/replication";
 import { passingEntryBytesMin } from "./admission/limits.ts";
 import type { Turns } from "./admission/turns.ts";
+import type { CopyExpiry } from "./copy-expiry.ts";
 import { pressurePollMs } from "./limits.ts";
 
 export type ApplyLoopOptions = {
   readonly state: StoreState;
-  readonly storage: Pick<OrderedStorage, "pressure">;
+  readonly storage: Pick<OrderedStorage, "pressure" | "isFull">;
+  readonly copyExpiry?: CopyExpiry;
   readonly turns: Pick<Turns, "next">;
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -67,10 +70,12 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
       return results.map(({ index }) => index);
     },
     flush: (when) => state.flush(when),
-    readSnapshot: () => readSnapshot(options),
+    snapshotRequest: () => Promise.resolve(state.copies.request()),
+    readSnapshot: (request) => readSnapshot(options, request),
     installSnapshot: async (_position, chunks) => {
       if (options.beforeReplace !== undefined) await options.beforeReplace();
-      await install(state, chunks, () => new Promise((resolve) => whenReady(resolve)));
+      const loader = await load(options, chunks, () => new Promise((resolve) => whenReady(resolve)));
+      loader.finish();
       // Notify in the same turn, so that no watcher or reader sees the new state first.
       options.onReplaced();
       // The old state is gone, so the install must not fail any more for lack of space.
@@ -79,11 +84,8 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
   };
 }
 
-/** Bytes of an incoming snapshot between two flushes. */
-const installFlushBytes = 32 * 1024 * 1024;
-
-function readSnapshot({ state, turns, onPassed }: ApplyLoopOptions): StateMachineSnapshot {
-  const dump = state.dump();
+function readSnapshot({ state, turns, onPassed }: ApplyLoopOptions, request?: Uint8Array): StateMachineSnapshot {
+  const dump = (request && state.copies.read(request)) ?? state.dump();
   const chunks = dump.chunks[Symbol.iterator]();
   return {
     index: dump.index,
@@ -106,25 +108,30 @@ function readSnapshot({ state, turns, onPassed }: ApplyLoopOptions): StateMachin
   };
 }
 
-async function install(
-  state: StoreState,
+/** Loads a dump or a copy, and returns the loader that can make it the state. */
+async function load(
+  { state, storage, copyExpiry, onPassed }: ApplyLoopOptions,
   chunks: AsyncIterable<Uint8Array>,
   pause: () => Promise<void>,
-): Promise<void> {
-  const loader = state.beginLoad();
+): Promise<StateLoader> {
+  let loader: StateLoader | undefined;
+  copyExpiry?.cancel();
   try {
-    let unflushedBytes = 0;
     for await (const chunk of chunks) {
+      loader ??= isCopy(chunk) ? state.copies.beginLoad() : state.beginLoad();
       loader.push(chunk);
+      onPassed(chunk.length);
       await pause();
-      unflushedBytes += chunk.length;
-      if (unflushedBytes < installFlushBytes) continue;
-      await state.flush(); // fails if the disk is full
-      unflushedBytes = 0;
+      // The pause does not wait for a full disk, so chunks would pile up in memory. The flush fails if it stays full.
+      if (storage.isFull === true) await state.flush();
     }
+    loader ??= state.beginLoad();
+    for (const _ of loader.prepare?.() ?? []) await pause();
+    return loader;
   } catch (error) {
-    loader.abort();
+    loader?.abort();
+    if (isDiskFull(error)) state.copies.discardReceivedFiles();
+    copyExpiry?.start();
     throw error;
   }
-  loader.finish();
 }

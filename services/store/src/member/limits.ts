@@ -92,6 +92,9 @@ export const leaderlessElectionsMax = 3;
 /** First chunk of a streamed range, in keys; it grows to a slice. */
 export const rangeStreamFirstKeys = 10;
 
+/** How long the files of an unfinished copy wait for another transfer. */
+export const receivedFilesKeptMs = 600_000;
+
 /** Bytes in one message of a snapshot stream, and read from a backup file at a time. */
 export const snapshotBlobBytes = 32 * 1024;
 export const backupReadBytes = 1024 * 1024;

@@ -24,6 +24,7 @@ import { ApplyCounters } from "./apply-counters.ts";
 import { AuthTokens, type AuthTokenKind } from "./auth-tokens.ts";
 import { runAutoCompaction, type AutoCompactionPolicy } from "./auto-compaction.ts";
 import { ClusterClock } from "./cluster-clock.ts";
+import { CopyExpiry } from "./copy-expiry.ts";
 import { runCorruptionCheck } from "./corruption-check.ts";
 import { DiskAlarm, type DiskSpace } from "./disk-alarm.ts";
 import { createEventSource, type MemberEventSource } from "./event-source.ts";
@@ -164,7 +165,10 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   });
   const counters = new ApplyCounters(metrics);
   const appliedListeners: (() => void)[] = archive === undefined ? [] : [() => archive.applied()];
+  const copyExpiry = new CopyExpiry(state, scope);
+  copyExpiry.start();
   const stateMachine = createStoreStateMachine({
+    copyExpiry,
     state,
     clock,
     metrics,
@@ -183,11 +187,13 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       proposer.applied(results);
       sweep.poke();
       erasures.poke();
+      copyExpiry.poke();
       for (const listener of appliedListeners) listener();
     },
     // No other member may have the compacted revisions that wait for the archive.
     beforeReplace: archive && (() => archive.compactedArchived()),
     onReplaced: () => {
+      sweep.poke(); // a copy has the compacted revisions that its sender had not swept
       erasures.restart();
       time.applied();
       tokens.handle({ kind: "forget-all" }); // a snapshot does not say which tokens were revoked

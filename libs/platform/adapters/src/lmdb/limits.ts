@@ -28,6 +28,9 @@ export const highPressureBytes = 2 * commitBytesMax;
 /** Uncommitted bytes at which every writer should wait. A defragmentation has been abandoned by then. */
 export const criticalPressureBytes = 320 * 1024 * 1024;
 
+/** A snapshot of the tables expires when the database has grown by this much since it was taken. */
+export const snapshotGrowthBytesMax = 256 * 1024 * 1024;
+
 /** Named tables in one environment. */
 export const tablesMax = 96;
 

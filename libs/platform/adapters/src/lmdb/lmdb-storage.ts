@@ -6,7 +6,14 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError, assert, messageOf } from "@keelson/base";
-import type { DeferredChanges, FlushTime, OrderedStorage, OrderedTable, StoragePressure } from "@keelson/ports";
+import type {
+  DeferredChanges,
+  FlushTime,
+  OrderedStorage,
+  OrderedTable,
+  StoragePressure,
+  TablesSnapshot,
+} from "@keelson/ports";
 import { diskSpace } from "../node/free-space.ts";
 import { abandonCompactCopy, installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
 import { databaseBytes, openRoot, openTree, reasonOf, type Root } from "./environment.ts";
@@ -33,8 +40,10 @@ import {
   reserveFactor,
   rowPagesBytes,
 } from "./limits.ts";
-import { LmdbTable, type OpenChanges, type TreeStats } from "./lmdb-table.ts";
+import { LmdbTable, type OpenChanges } from "./lmdb-table.ts";
 import { type FileChanges, LogDirectory } from "./log-directory.ts";
+import { readSizes, type Sizes } from "./table-sizes.ts";
+import { TableSnapshots } from "./table-snapshots.ts";
 import { requireWholeFile } from "./whole-file.ts";
 
 export type LmdbOptions = {
@@ -63,6 +72,7 @@ class LmdbStorage implements OrderedStorage {
   /** By how much the database could grow when the last commit ended. */
   #roomBytes: number;
   readonly #tables = new Map<string, LmdbTable>();
+  readonly #snapshots = new TableSnapshots();
   #deferred: DeferredChanges | undefined;
   readonly #open: OpenChanges = { writing: false, count: 0, rows: 0, bytes: 0, denseBytes: 0 };
   #sealedBytes = 0;
@@ -149,6 +159,11 @@ class LmdbStorage implements OrderedStorage {
     await this.files.idle();
   }
 
+  snapshot(): TablesSnapshot {
+    this.write(() => this.#deferred?.settle());
+    return this.#snapshots.take(this.#root, this.#tables);
+  }
+
   size(): Sizes {
     const { totalBytes, usedBytes } = this.#tableSizes;
     const { bytes } = this.files;
@@ -179,13 +194,14 @@ class LmdbStorage implements OrderedStorage {
       clearTimeout(this.#calmTimer);
       const bytes = databaseBytes(this.#root);
       await this.files.close();
+      this.#snapshots.expireAll();
       await this.#root.close();
       if (this.#failure === undefined) await this.#reserve.release(bytes);
     }
   }
 
   get #tableSizes(): Sizes {
-    return (this.#committedSizes ??= this.#readSizes());
+    return (this.#committedSizes ??= readSizes(this.#root, this.#tables.values()));
   }
 
   /** Bytes that are neither part of a commit nor written to a file. */
@@ -371,6 +387,7 @@ class LmdbStorage implements OrderedStorage {
       defragmentation?.resolve(await this.#moveToCompactCopy());
       this.#isDefragmenting = false;
       this.#roomBytes = this.#measureRoom();
+      this.#snapshots.limitGrowth(this.#root, this.#roomBytes);
     } catch (error) {
       this.#fail(`lmdb: ${await reasonOf(error)}`, error);
       defragmentation?.resolve(this.#failure);
@@ -404,32 +421,13 @@ class LmdbStorage implements OrderedStorage {
     this.#reserve = new FileReserve(this.#directory);
     for (const [name, table] of this.#tables) table.moveTo(openTree(this.#root, name));
     this.#committedSizes = undefined;
+    this.#snapshots.expireAll();
     await old.close();
     await replaced.close();
     return undefined;
-  }
-
-  /** Free pages are listed in the free tree; its size is all that is known without walking it. */
-  #readSizes(): Sizes {
-    const stats = this.#root.getStats() as EnvironmentStats;
-    let used = 3;
-    for (const tree of [stats.free, stats.root, ...[...this.#tables.values()].map((table) => table.stats())]) {
-      used += tree.treeBranchPageCount + tree.treeLeafPageCount + tree.overflowPages;
-    }
-    const pages = stats.lastPageNumber + 1;
-    return { totalBytes: pages * stats.pageSize, usedBytes: Math.min(used, pages) * stats.pageSize };
   }
 }
 
 function unlessDiskFull(error: unknown): void {
   if (!(error instanceof AppError && error.code === "disk.full")) throw error;
-}
-
-type Sizes = ReturnType<OrderedStorage["size"]>;
-
-interface EnvironmentStats extends TreeStats {
-  readonly pageSize: number;
-  readonly lastPageNumber: number;
-  readonly free: TreeStats;
-  readonly root: TreeStats;
 }

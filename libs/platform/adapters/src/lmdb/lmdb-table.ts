@@ -1,7 +1,7 @@
 // One table: lmdb's tree under layers of changes. A read checks the open layer, then the sealed layer that is being
 // committed, then lmdb. The last committed layer stays as a cache until the next is sealed, because every write reads
 // the key's previous value and clients tend to revisit their keys.
-import type { Database } from "lmdb";
+import type { Database, Transaction } from "lmdb";
 import { assert, compareBytes, equalBytes } from "@keelson/base";
 import type { OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
 import { type Change, ChangeLayer, deleted } from "./change-layer.ts";
@@ -69,6 +69,13 @@ export class LmdbTable implements OrderedTable {
       merged = layer.cleared ? changes : mergeChanges(changes, merged, { reverse });
     }
     return presentEntries(merged, limit);
+  }
+
+  /** All rows as they are now. `transaction` may or may not have the sealed changes, which come out the same. */
+  freeze(transaction: Transaction): Generator<TableEntry, void> {
+    const changes = [...this.#changesIn(empty, undefined)];
+    const stored = this.#isCleared ? [] : rowsIn(this.#store, transaction);
+    return presentEntries(mergeChanges(changes, stored, { reverse: false }), Number.POSITIVE_INFINITY);
   }
 
   copyTo(key: Uint8Array, target: Uint8Array, at: number): number {
@@ -226,6 +233,10 @@ export class LmdbTable implements OrderedTable {
 const empty = new Uint8Array(0);
 /** The smallest possible key. */
 const firstKey = new Uint8Array([0]);
+
+function* rowsIn(store: Store, transaction: Transaction): Generator<Change, void> {
+  for (const { key, value } of store.getRange({ start: firstKey, transaction })) yield [key, value];
+}
 
 function denseBytesOf({ length }: Uint8Array): number {
   return length < denseValueBytesMin ? 0 : length;

@@ -3950,6 +3950,102 @@ export const DumpPart = {
 };
 
 
+export type CopyRequest = {
+  readonly version: number;
+  readonly files: readonly string[];
+};
+
+export const CopyRequest = {
+  write(m: Init<CopyRequest>, w: ByteWriter): void {
+    if (m.version !== undefined && m.version !== 0) {
+      w.uint32(8);
+      w.uint32(m.version);
+    }
+    if (m.files !== undefined) {
+      for (const item of m.files) {
+        w.uint32(18);
+        w.string(item);
+      }
+    }
+  },
+  encode(message: Init<CopyRequest>): Uint8Array {
+    const w = new ByteWriter();
+    CopyRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): CopyRequest {
+    let version: number = 0;
+    let files: string[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          version = r.uint32();
+          break;
+        }
+        case 18: {
+          files.push(r.string());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { version, files };
+  },
+  decode(bytes: Uint8Array): CopyRequest {
+    return CopyRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ReusedFile = {
+  readonly name: string;
+  readonly row: Uint8Array;
+};
+
+export const ReusedFile = {
+  write(m: Init<ReusedFile>, w: ByteWriter): void {
+    if (m.name !== undefined && m.name !== "") {
+      w.uint32(10);
+      w.string(m.name);
+    }
+    if (m.row !== undefined && m.row.length > 0) {
+      w.uint32(18);
+      w.bytes(m.row);
+    }
+  },
+  encode(message: Init<ReusedFile>): Uint8Array {
+    const w = new ByteWriter();
+    ReusedFile.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReusedFile {
+    let name: string = "";
+    let row: Uint8Array = emptyBytes;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          name = r.string();
+          break;
+        }
+        case 18: {
+          row = r.bytes();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { name, row };
+  },
+  decode(bytes: Uint8Array): ReusedFile {
+    return ReusedFile.read(new ByteReader(bytes));
+  },
+};
+
+
 export type DumpHead = {
   readonly formatVersion: number;
   readonly meta: MetaRow | undefined;

@@ -1,0 +1,95 @@
+// The stream of a copy: a state of data format 4 as its tables' rows and its log's files.
+//
+//   frame: u32 length of the payload │ u32 checksum │ u8 kind │ payload
+//
+// Numbers are big-endian. The checksum is the CRC-32C of the kinds and payloads of all frames up to this one. The first
+// frame is empty, which no dump's is, so the first four bytes tell a copy from a dump.
+import { concatBytes, crc32c, emptyBytes } from "@keelson/base";
+import { badDump } from "../dump-frames.ts";
+import { copyFrameBytesMax } from "../limits.ts";
+
+/** Members exchange a copy only if they agree on this. It changes with this stream, and with the layout of any row or file. */
+export const copyVersion = 1;
+
+export const frameKinds = {
+  begin: 1,
+  /** The name of the table that the next rows belong to. */
+  table: 2,
+  /** Keys and values in turn, each after its length as a varint. */
+  rows: 3,
+  /** A storepb.ReusedFile, which the receiver has offered. */
+  reusedFile: 4,
+  /** The receiver's other files are not needed, and make room for those that follow. */
+  endOfReuse: 5,
+  /** The next bytes of a file. */
+  bytes: 6,
+  /** The name of the file that those bytes make. */
+  file: 7,
+  end: 8,
+} as const;
+
+export type Frame = { readonly kind: number; readonly payload: Uint8Array };
+
+const kindAt = 8;
+const headBytes = 9;
+
+/** Whether a snapshot that begins with this chunk is a copy. */
+export function isCopy(firstChunk: Uint8Array): boolean {
+  return firstChunk.length >= headBytes && firstChunk.subarray(0, 4).every((byte) => byte === 0);
+}
+
+export class CopyFrameWriter {
+  #checksum = 0;
+
+  frame(kind: number, payload: Uint8Array = emptyBytes): Uint8Array {
+    return this.filled(kind, payload.length, (out) => out.set(payload));
+  }
+
+  /** Makes a frame whose payload `fill` writes in place. */
+  filled(kind: number, length: number, fill: (payload: Uint8Array) => void): Uint8Array {
+    const frame = new Uint8Array(headBytes + length);
+    frame[kindAt] = kind;
+    fill(frame.subarray(headBytes));
+    this.#checksum = crc32c(frame, this.#checksum, kindAt);
+    const head = new DataView(frame.buffer);
+    head.setUint32(0, length);
+    head.setUint32(4, this.#checksum);
+    return frame;
+  }
+}
+
+export class CopyFrameReader {
+  #waiting: Uint8Array[] = [];
+  #missingBytes = headBytes;
+  #checksum = 0;
+
+  get isWithinFrame(): boolean {
+    return this.#waiting.length > 0;
+  }
+
+  /** Yields the frames that are whole now, as views of the chunks. Throws AppError `state.bad-dump`. */
+  *push(chunk: Uint8Array): Generator<Frame, void> {
+    if (chunk.length === 0) return;
+    this.#waiting.push(chunk);
+    this.#missingBytes -= chunk.length;
+    if (this.#missingBytes > 0) return;
+    let rest = this.#waiting.length === 1 ? chunk : concatBytes(this.#waiting);
+    for (let end = neededBytes(rest); rest.length >= end; end = neededBytes(rest)) {
+      this.#checksum = crc32c(rest, this.#checksum, kindAt, end);
+      if (this.#checksum !== new DataView(rest.buffer, rest.byteOffset).getUint32(4))
+        throw badDump("a checksum is wrong");
+      yield { kind: rest[kindAt] as number, payload: rest.subarray(headBytes, end) };
+      rest = rest.subarray(end);
+    }
+    this.#waiting = rest.length === 0 ? [] : [rest];
+    this.#missingBytes = neededBytes(rest) - rest.length;
+  }
+}
+
+/** The size of the frame that begins with these bytes, or of its head while that is incomplete. */
+function neededBytes(bytes: Uint8Array): number {
+  if (bytes.length < headBytes) return headBytes;
+  const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
+  if (length > copyFrameBytesMax) throw badDump(`a frame has ${length} bytes`);
+  return headBytes + length;
+}

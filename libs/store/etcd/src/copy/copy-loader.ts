@@ -1,0 +1,146 @@
+// Fills the generation that is not current from a copy (copy-frames.ts). Nothing is visible until `finish` makes it current
+// in a single write.
+import { AppError, readVarint, text } from "@keelson/base";
+import type { Generation, Steps } from "@keelson/mvcc";
+import { FileCopy } from "@keelson/mvcc/internal";
+import type { OrderedStorage, OrderedTable, StorageFiles } from "@keelson/ports";
+import { storepb } from "@keelson/wire";
+import type { StateLoader } from "../contract.ts";
+import { badDump } from "../dump-frames.ts";
+import { clearState, openState, otherGeneration, type StateInstance } from "../state-instance.ts";
+import { CopyFrameReader, type Frame, frameKinds } from "./copy-frames.ts";
+import { ReceivedFiles } from "./received-files.ts";
+
+export interface CopyLoaderOptions {
+  readonly storage: OrderedStorage;
+  readonly current: StateInstance;
+  /** Runs inside the last write. */
+  readonly makeCurrent: (generation: Generation) => void;
+  /** Is told of a file that this member has offered, but that is gone or lacks an entry which the copy needs. */
+  readonly onUnusable: (name: string) => void;
+}
+
+export class CopyLoader implements StateLoader {
+  readonly #options: CopyLoaderOptions;
+  readonly #storage: OrderedStorage;
+  readonly #generation: Generation;
+  readonly #received: ReceivedFiles;
+  readonly #frames = new CopyFrameReader();
+  #phase: "frames" | "ended" | "prepared" | "over" = "frames";
+  #table: OrderedTable | undefined;
+  /** The bytes of the file that is arriving. */
+  readonly #pieces: Uint8Array[] = [];
+  /** Reused files are read into this buffer. */
+  #buffer = new Uint8Array(0);
+  /** The files of earlier transfers that this one has not asked for. */
+  readonly #unclaimed: Set<string>;
+  #unusableFiles = 0;
+
+  constructor(options: CopyLoaderOptions) {
+    this.#options = options;
+    this.#storage = options.storage;
+    this.#generation = otherGeneration(options.current.generation);
+    this.#received = new ReceivedFiles(this.#storage, this.#generation);
+    this.#unclaimed = new Set(this.#received.list());
+    this.#storage.write(() => this.#received.clearAllElse());
+  }
+
+  push(chunk: Uint8Array): void {
+    for (const frame of this.#frames.push(chunk)) this.#load(frame);
+  }
+
+  /** The sender may have been within a large entry. That is undone as after a crash, and Raft then applies it again. */
+  *prepare(): Steps {
+    if (this.#phase !== "ended" || this.#frames.isWithinFrame) throw badDump("it is incomplete");
+    // This fails only now, so that one more transfer brings all of those files.
+    if (this.#unusableFiles > 0) throw badDump(`${this.#unusableFiles} files of an earlier transfer cannot be reused`);
+    const { stepSize } = this.#options.current.store.log;
+    const { store, leases } = openState(this.#storage, this.#generation, { stepSize });
+    for (; store.isInterrupted; yield) this.#storage.write(() => leases.reattach(store.undoStep()));
+    this.#storage.write(() => store.settle());
+    this.#phase = "prepared";
+  }
+
+  finish(): void {
+    if (this.#phase !== "prepared") throw badDump("it is incomplete");
+    this.#phase = "over";
+    this.#storage.write(() => {
+      this.#received.forget();
+      this.#options.makeCurrent(this.#generation);
+    });
+    clearState(this.#storage, otherGeneration(this.#generation));
+  }
+
+  /** Keeps the files that have arrived. */
+  abort(): void {
+    if (this.#phase === "over") return;
+    this.#phase = "over";
+    this.#storage.write(() => this.#received.clearAllElse());
+  }
+
+  #load({ kind, payload }: Frame): void {
+    if (this.#phase !== "frames") throw badDump("data follows its end");
+    switch (kind) {
+      case frameKinds.begin:
+        return;
+      case frameKinds.table:
+        this.#table = this.#storage.table(`${this.#generation}.${text(payload)}`);
+        return;
+      case frameKinds.rows:
+        return this.#storage.write(() => this.#putRows(payload));
+      case frameKinds.bytes:
+        this.#pieces.push(payload);
+        return;
+      case frameKinds.file:
+        return this.#storage.write(() => this.#received.add(text(payload), this.#pieces.splice(0)));
+      case frameKinds.reusedFile:
+        return this.#storage.write(() => this.#reuse(storepb.ReusedFile.decode(payload)));
+      case frameKinds.endOfReuse:
+        return this.#storage.write(() => this.#unclaimed.forEach((name) => this.#received.remove(name)));
+      case frameKinds.end:
+        this.#phase = "ended";
+        return;
+      default:
+        throw badDump(`a frame is of kind ${kind}`);
+    }
+  }
+
+  #putRows(payload: Uint8Array): void {
+    const table = this.#table;
+    if (table === undefined) throw badDump("rows have no table");
+    const length = { value: 0, next: 0 };
+    let at = 0;
+    const next = (): Uint8Array => {
+      readVarint(payload, at, length);
+      at = length.next + length.value;
+      return payload.subarray(length.next, at);
+    };
+    while (at < payload.length) table.put(next(), next());
+  }
+
+  /** Takes the file from an earlier transfer, or else from the current state. */
+  #reuse({ name, row }: storepb.ReusedFile): void {
+    this.#unclaimed.delete(name);
+    if (this.#readChecked(row, this.#received) !== undefined) return;
+    const { files } = this.#options.current.store.tables;
+    const bytes = files && this.#readChecked(row, files);
+    if (bytes !== undefined) return this.#received.add(name, [bytes]);
+    this.#received.remove(name);
+    this.#unusableFiles++;
+    this.#options.onUnusable(name);
+  }
+
+  /** A name does not prove enough: the file may be damaged, or have zeros for an entry that another sender had freed. */
+  #readChecked(row: Uint8Array, files: Pick<StorageFiles, "open">): Uint8Array | undefined {
+    try {
+      const copy = new FileCopy(row, files);
+      if (this.#buffer.length < copy.bytesLeft) this.#buffer = new Uint8Array(copy.bytesLeft);
+      const bytes = this.#buffer.subarray(0, copy.bytesLeft);
+      copy.read(bytes);
+      return bytes;
+    } catch (error) {
+      if (error instanceof AppError && ["storage.damaged", "file.unreadable"].includes(error.code)) return undefined;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,72 @@
+// Streams a state as a copy (copy-frames.ts). It is what a commit at the moment of the call would leave on the disk. The
+// tables travel as rows, so nothing in the database's free pages does. They go first, because their snapshot makes the
+// database grow, while a held file only stays.
+import { must, utf8 } from "@keelson/base";
+import { FileCopy, GrowingBytes } from "@keelson/mvcc/internal";
+import type { TableEntry, TablesSnapshot } from "@keelson/ports";
+import { storepb } from "@keelson/wire";
+import { copyPieceBytes, copyRowsBytes } from "../limits.ts";
+import type { StateInstance } from "../state-instance.ts";
+import { CopyFrameWriter, frameKinds } from "./copy-frames.ts";
+
+export interface PinnedCopy {
+  /** Each takes one step. */
+  readonly chunks: Generator<Uint8Array, void>;
+  readonly release: () => void;
+}
+
+/** Call it in the turn in which `snapshot` was taken. `offered` names the files that the receiver has. */
+export function pinCopy(
+  { generation, store }: StateInstance,
+  snapshot: TablesSnapshot,
+  offered: ReadonlySet<string>,
+): PinnedCopy {
+  const stored = must(store.tables.files, "format 4 has files");
+  const files = must(store.entries, "format 4 has a log").files.map((file) => {
+    const row = file.toRow();
+    return { name: file.name, row, copy: new FileCopy(row, stored) };
+  });
+  const releaseFiles = stored.hold();
+  const write = function* (): Generator<Uint8Array, void> {
+    const frames = new CopyFrameWriter();
+    const prefix = `${generation}.`;
+    yield frames.frame(frameKinds.begin);
+    for (const [name, rows] of snapshot.tables) {
+      if (name.startsWith(prefix)) yield* tableFrames(frames, name.slice(prefix.length), rows);
+    }
+    snapshot.release();
+    for (const { name, row } of files)
+      if (offered.has(name)) yield frames.frame(frameKinds.reusedFile, storepb.ReusedFile.encode({ name, row }));
+    yield frames.frame(frameKinds.endOfReuse);
+    for (const { name, copy } of files) if (!offered.has(name)) yield* fileFrames(frames, name, copy);
+    yield frames.frame(frameKinds.end);
+  };
+  const release = (): void => {
+    snapshot.release();
+    releaseFiles();
+  };
+  return { chunks: write(), release };
+}
+
+function* tableFrames(frames: CopyFrameWriter, name: string, rows: Iterable<TableEntry>): Generator<Uint8Array, void> {
+  const payload = new GrowingBytes();
+  let isNamed = false;
+  for (const { key, value } of rows) {
+    if (!isNamed) yield frames.frame(frameKinds.table, utf8(name));
+    isNamed = true;
+    payload.appendVarint(key.length);
+    payload.append(key);
+    payload.appendVarint(value.length);
+    payload.append(value);
+    if (payload.length < copyRowsBytes) continue;
+    yield frames.frame(frameKinds.rows, payload.view());
+    payload.length = 0;
+  }
+  if (payload.length > 0) yield frames.frame(frameKinds.rows, payload.view());
+}
+
+function* fileFrames(frames: CopyFrameWriter, name: string, copy: FileCopy): Generator<Uint8Array, void> {
+  while (copy.bytesLeft > 0)
+    yield frames.filled(frameKinds.bytes, Math.min(copy.bytesLeft, copyPieceBytes), (out) => copy.read(out));
+  yield frames.frame(frameKinds.file, utf8(name));
+}
