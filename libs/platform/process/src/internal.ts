@@ -7,3 +7,4 @@ export {
   natsAccessOf,
   type NatsAccess,
 } from "./nats-flags.ts";
+export { Turns } from "./turns.ts";

@@ -12,7 +12,7 @@ import type { CachedObject } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import { encodedPerTurnMin } from "../limits.ts";
 import { type ListMetadata, variantOf } from "./forms.ts";
-import { TimeSlices } from "./time-slices.ts";
+import { chunksInTurns, listTurns } from "./list-turns.ts";
 
 export function protobufList(kind: Kind, metadata: ListMetadata, objects: readonly CachedObject[]): Uint8Array {
   return concatBytes(framed(kind, metadata, objects.map(itemEncoder(kind))));
@@ -28,21 +28,13 @@ export async function* protobufListChunks(
   objects: readonly CachedObject[],
   clock: Clock,
 ): AsyncGenerator<Uint8Array> {
-  const slices = new TimeSlices(clock);
+  const turns = listTurns(clock);
   const encode = itemEncoder(kind);
   const items: Uint8Array[] = [];
   for (const object of objects) {
-    if (items.push(encode(object)) % encodedPerTurnMin === 0 && slices.isOver) await slices.next();
+    if (items.push(encode(object)) % encodedPerTurnMin === 0 && turns.isOver) await turns.next();
   }
-  let chunk: Uint8Array[] = [];
-  for (const piece of framed(kind, metadata, items)) {
-    chunk.push(piece);
-    if (!slices.endsAfter(piece.length)) continue;
-    yield concatBytes(chunk);
-    chunk = [];
-    await slices.next();
-  }
-  yield concatBytes(chunk);
+  yield* chunksInTurns(framed(kind, metadata, items), turns);
 }
 
 /** Returns a function that takes an object's list item from its encoding for a watch, so that no list has to encode it. */

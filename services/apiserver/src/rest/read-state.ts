@@ -22,7 +22,7 @@ import type { Outcome } from "../outcome.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { ObjectSelector } from "./selectors.ts";
-import { TimeSlices } from "./time-slices.ts";
+import { listTurns } from "./list-turns.ts";
 
 export type ReadStateParts = {
   readonly cache: WatchCache;
@@ -130,7 +130,7 @@ async function pageFromCache(parts: ReadStateParts, request: PageRequest, revisi
   const { matches, selective } = request.selector;
   const prefix = storagePrefix(request.kind, request.namespace);
   const found: CachedObject[] = [];
-  const slices = new TimeSlices(parts.world.clock);
+  const turns = listTurns(parts.world.clock);
   let { entries, remaining } = candidatesOf(collectionOf(parts.cache, request.kind), request);
   for (let read = 0; ; read++, remaining--) {
     const entry = entries.next();
@@ -139,9 +139,9 @@ async function pageFromCache(parts: ReadStateParts, request: PageRequest, revisi
       return { revision, objects: found, next: nextStart(prefix, found), remaining };
     const object = entry.value[1];
     if (matches(object)) found.push(object);
-    if (!selective || read === 0 || read % selectedPerTurn !== 0 || !slices.isOver) continue;
+    if (!selective || read === 0 || read % selectedPerTurn !== 0 || !turns.isOver) continue;
     if (read === selectedPerTurn) entries = [...entries].values();
-    await slices.next();
+    await turns.next();
   }
   return { revision, objects: found, next: undefined, remaining: 0 };
 }

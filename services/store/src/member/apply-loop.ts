@@ -3,9 +3,9 @@
 import type { ApplyResult, StateLoader, StoreState } from "@keelson/etcd";
 import { isCopy } from "@keelson/etcd/internal";
 import type { Clock, Metrics, OrderedStorage } from "@keelson/ports";
+import type { Turns } from "@keelson/process/internal";
 import { isDiskFull, type ReplicatedStateMachine, SpaceWaiter, type StateMachineSnapshot } from "@keelson/replication";
 import { passingEntryBytesMin } from "./admission/limits.ts";
-import type { Turns } from "./admission/turns.ts";
 import type { CopyExpiry } from "./copy-expiry.ts";
 import { pressurePollMs } from "./limits.ts";
 

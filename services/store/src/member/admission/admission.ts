@@ -3,13 +3,13 @@
 // responses and full scans always queue per client. Used by the guard before every handler, and by handlers that read a
 // lot.
 import type { Clock, Metrics, RpcCallContext } from "@keelson/ports";
+import { Turns } from "@keelson/process/internal";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { loopErrors, toRpcError } from "../store-errors.ts";
 import { FairLane, type LaneTicket } from "./fair-lane.ts";
 import { answerLane, answerOverdueMs, leaseLane, readLane, requestBaseBytes, walkLane, writeLane } from "./limits.ts";
 import { PassingBytes } from "./passing-bytes.ts";
 import { baseCost, putCost, txnCost } from "./request-cost.ts";
-import { Turns } from "./turns.ts";
 
 /** The lane and the cost function of one RPC. */
 export interface Gate {
@@ -47,7 +47,7 @@ export class Admission {
     this.#clock = clock;
     this.passing = new PassingBytes(collect);
     const { writes, leases, reads, walks } = this;
-    this.turns = new Turns(clock, () => writes.inFlight + leases.inFlight + reads.inFlight > 0);
+    this.turns = new Turns(clock, { isLoaded: () => writes.inFlight + leases.inFlight + reads.inFlight > 0 });
     this.#gates = new Map<string, Gate>([
       [KV.Put.path, { lane: writes, costOf: putCost }],
       [KV.Txn.path, { lane: writes, costOf: txnCost }],

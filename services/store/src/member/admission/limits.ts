@@ -63,14 +63,3 @@ export const answerOverdueMs = 10_000;
 
 /** Ranges whose response size is remembered, so that a repeated request queues before it is read, not after. */
 export const rangeSizesMax = 256;
-
-/** Slices of background work per turn of the event loop, and the time after which no further one starts. */
-export const turnTasksMax = 64;
-export const turnMs = 4;
-
-/** On a busy member, background work gets this part of the time that it waited for its turn, up to the maximum. */
-export const busyShare = 0.5;
-export const busyTurnMsMax = 20;
-
-/** The longest pause after a turn while requests are in flight. */
-export const pauseMsMax = 10;

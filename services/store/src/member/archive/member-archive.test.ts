@@ -5,6 +5,7 @@ import { AppError, type Init, logIndex, must, term, text, utf8 } from "@keelson/
 import { createStoreState, encodeProposal, type StoreState } from "@keelson/etcd";
 import type { Disk, OwnedScope, RpcChannel, RpcMethod, RpcRegistration } from "@keelson/ports";
 import { createScope } from "@keelson/process";
+import { Turns } from "@keelson/process/internal";
 import type { RaftStatus } from "@keelson/replication";
 import { createMemoryDisk, createVirtualClock, MemoryStorage, silentTelemetry } from "@keelson/sim";
 import type { MemoryDisk, VirtualClock } from "@keelson/sim";
@@ -13,7 +14,6 @@ import { expect, test } from "vitest";
 import { parseStoreConfig } from "../../config.ts";
 import { archiveTransferService } from "../../rpc/archive-transfer.ts";
 import { historyService } from "../../rpc/history.ts";
-import { Turns } from "../admission/turns.ts";
 import type { StoreNode } from "../store-node.ts";
 import { MemberArchive } from "./member-archive.ts";
 

@@ -4,7 +4,7 @@ import { Archive } from "@keelson/archive";
 import { AppError } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
 import type { Clock, Compression, Disk, FlushTime, Scope, Telemetry } from "@keelson/ports";
-import type { Turns } from "../admission/turns.ts";
+import type { Turns } from "@keelson/process/internal";
 import { type DiskSpace, isNearlyFull } from "../disk-alarm.ts";
 import { CatchUp } from "./catch-up.ts";
 import { Eraser } from "./eraser.ts";

@@ -43,7 +43,7 @@ it("runs short tasks together, and none after the time of a turn is up", () => {
 it("pauses after a turn for as long as it took while requests are under way, and only then", () => {
   for (const loaded of [true, false]) {
     const clock = new HandClock();
-    const turns = new Turns(clock, () => loaded);
+    const turns = new Turns(clock, { isLoaded: () => loaded });
     const ran: number[] = [];
     for (const i of [1, 2]) {
       turns.soon(() => {
@@ -95,4 +95,20 @@ it.each([
   clock.turn();
   await new Promise((resolve) => setImmediate(resolve));
   expect(ran.join("")).toBe("ab".repeat(slices).slice(0, slices));
+});
+
+it.each([
+  { requestsMs: 20, lastsMs: 20 },
+  { requestsMs: 5_000, lastsMs: 50 },
+])("a turn with a full share lasts $lastsMs ms after a wait of $requestsMs ms", async ({ requestsMs, lastsMs }) => {
+  const clock = new HandClock();
+  const turns = new Turns(clock, { share: 1, shareMsMax: 50 });
+  const turn = turns.next();
+  clock.ms += requestsMs;
+  clock.turn();
+  await turn;
+  clock.ms += lastsMs - 1;
+  expect(turns.isOver).toBe(false);
+  clock.ms++;
+  expect(turns.isOver).toBe(true);
 });

@@ -1,4 +1,4 @@
-// Time-slices background work that would otherwise block the event loop: large ranges, watchers that catch up,
+// Time-slices background work that would otherwise block the event loop: large ranges and lists, watchers that catch up,
 // snapshots. Together they get a few tasks and a few milliseconds per turn of the loop, first come first served, so
 // requests and heartbeats never wait long. While requests are in flight, each turn is followed by an equally long
 // pause. When requests make the turns long, background work gets a share of that time, or it would hardly advance.
@@ -12,24 +12,36 @@ type Task = {
   readonly whole: boolean;
 };
 
+export type TurnsOptions = {
+  /** Tells whether foreground requests are in flight. Without it, no pause follows a turn. */
+  readonly isLoaded?: () => boolean;
+  /** A turn lasts this part of the time that it was waited for, up to the maximum. */
+  readonly share?: number;
+  readonly shareMsMax?: number;
+};
+
 export class Turns {
   readonly #clock: Clock;
   readonly #tasks = new Deque<Task>();
-  readonly #loaded: () => boolean;
+  readonly #options: Required<TurnsOptions>;
   #scheduled = false;
   #pauseUntil = 0;
   /** Until then, and for so many more, a slice that ends is followed at once by the next. */
   #shareEndMs = Number.NEGATIVE_INFINITY;
   #slicesLeft = 0;
 
-  /** `loaded` tells whether foreground requests are in flight. */
-  constructor(clock: Clock, loaded: () => boolean = () => false) {
+  constructor(clock: Clock, options: TurnsOptions = {}) {
     this.#clock = clock;
-    this.#loaded = loaded;
+    this.#options = { isLoaded: () => false, share: busyShare, shareMsMax: busyTurnMsMax, ...options };
   }
 
   get waiting(): number {
     return this.#tasks.size;
+  }
+
+  /** Whether the current turn has used up its time, so that `next` would let other work run. */
+  get isOver(): boolean {
+    return this.#clock.monoMs() >= this.#shareEndMs;
   }
 
   /** Runs the task in one of the next turns. It must not throw. */
@@ -41,7 +53,7 @@ export class Turns {
   next(): Promise<void> {
     return new Promise((resolve) => {
       this.#add({ run: resolve, whole: true });
-      if (this.#slicesLeft > 0 && this.#clock.monoMs() < this.#shareEndMs) this.#continue();
+      if (this.#slicesLeft > 0 && !this.isOver) this.#continue();
     });
   }
 
@@ -56,8 +68,9 @@ export class Turns {
     const scheduledMs = this.#clock.monoMs();
     this.#clock.soon(() => {
       const nowMs = this.#clock.monoMs();
-      const shareMs = Math.min((nowMs - Math.max(scheduledMs, this.#shareEndMs)) * busyShare, busyTurnMsMax);
-      const pause = this.#loaded() ? this.#pauseUntil - nowMs : 0;
+      const { isLoaded, share, shareMsMax } = this.#options;
+      const shareMs = Math.min((nowMs - Math.max(scheduledMs, this.#shareEndMs)) * share, shareMsMax);
+      const pause = isLoaded() ? this.#pauseUntil - nowMs : 0;
       if (pause < 1) this.#run(shareMs);
       else this.#clock.after(Math.min(pause, pauseMsMax), () => this.#run(shareMs));
     });
