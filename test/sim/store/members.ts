@@ -28,6 +28,7 @@ import type { SimContext } from "./context.ts";
 import type { Ledger } from "./ledger.ts";
 import { checkRenewalWaits } from "./renewal-waits.ts";
 import { outdateStoreId } from "./stored-rows.ts";
+import { disturbTransfers } from "./transfer-faults.ts";
 
 export type MemberParts = {
   readonly context: SimContext;
@@ -237,6 +238,8 @@ export class Member {
             if (process !== this.#process || !process.alive) return;
             this.node = node;
             ledger.observe(this.name, node);
+            if (context.options.cutsTransfers === true)
+              disturbTransfers({ context, network, prng: prng.fork("transfers") }, this, node.state);
             if (holdsEntry) checkRenewalWaits(context, this.name, node);
           },
         },

@@ -84,6 +84,8 @@ export type SimOptions = {
   readonly damagesFiles?: boolean;
   /** The fraction of bus messages that are lost, duplicated or delayed. */
   readonly busChaos: number;
+  /** Members fall behind in turn, and their snapshot transfers are cut. Only a corner sets it. */
+  readonly cutsTransfers?: boolean;
   /** A minority that stays broken in the liveness phase. */
   readonly leaveMinorityDown: boolean;
   /** How long a blocked connection stays open. */

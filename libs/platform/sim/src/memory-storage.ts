@@ -27,6 +27,7 @@ export class MemoryStorage implements OrderedStorage {
   /** The undo log since the last commit. */
   #uncommitted: Undo[] = [];
   #writes = 0;
+  readonly #flushes = { begun: 0, durable: 0 };
   readonly files = new MemoryFiles((undo) => must(this.#undo, "files change only inside write").push(undo));
 
   table(name: string): OrderedTable {
@@ -94,7 +95,10 @@ export class MemoryStorage implements OrderedStorage {
     this.#commit();
     const copies = [...this.#tables.values()].map((table) => [table, table.entries()] as const);
     const finishFiles = this.files.beginFlush();
+    const flush = ++this.#flushes.begun;
     return () => {
+      if (flush < this.#flushes.durable) return; // a later flush has overtaken it
+      this.#flushes.durable = flush;
       finishFiles();
       for (const [table, entries] of copies) table.markDurable(entries);
     };
