@@ -61,7 +61,7 @@ function* writeTree(bucket: BucketToWrite, first: number): Generator<Uint8Array,
       yield emptyBytes;
       continue;
     }
-    leaf.add({ ...row, page: 0, isBucket: false });
+    leaf.add({ key: row.key, value: row.value, page: 0, isBucket: false });
     if (!leaf.full) continue;
     yield write(pageKinds.leaf, leaf.rows, leaf.bytes);
     leaf.clear();

@@ -5,7 +5,7 @@
 // It leaves the values out, because an erasure overwrites past ones. Within one past of a store, a key's revision
 // determines its value; that a backup is of one past is proved by the state hashes.
 import { crc32c } from "@keelson/base";
-import { leaseOf, withoutValue } from "@keelson/mvcc";
+import { valueSpan } from "@keelson/mvcc/internal";
 import { mvccpb } from "@keelson/wire";
 
 /** The hash after a key was added. */
@@ -18,9 +18,10 @@ export function withoutKey(hash: number, kv: mvccpb.KeyValue): number {
   return (hash - termOf(kv)) >>> 0;
 }
 
-/** Like `withKey`, for a key-value as the tables hold it. */
+/** Like `withKey`, for a key-value as the tables hold it: the same encoding, with the value in its middle. */
 export function withStoredKey(hash: number, stored: Uint8Array): number {
-  return withKey(hash, { ...mvccpb.KeyValue.decode(withoutValue(stored)), lease: leaseOf(stored) });
+  const { tagAt, end } = valueSpan(stored);
+  return (hash + crc32c(stored, crc32c(stored, 0, 0, tagAt), end)) >>> 0;
 }
 
 function termOf({ key, createRevision, modRevision, version, lease }: mvccpb.KeyValue): number {

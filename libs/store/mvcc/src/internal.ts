@@ -1,3 +1,4 @@
 // Names that only Keelson's own packages use. No release promises them.
 export { GrowingBytes } from "./growing-bytes.ts";
 export { FileCopy } from "./log/file-copy.ts";
+export { valueSpan } from "./key-value-bytes.ts";

@@ -95,8 +95,11 @@ export const rangeStreamFirstKeys = 10;
 /** How long the files of an unfinished copy wait for another transfer. */
 export const receivedFilesKeptMs = 600_000;
 
+/** The most of a snapshot stream that is made without a pause, apart from one large value. */
+export const snapshotTurnBytesMax = 1024 * 1024;
+
 /** Bytes in one message of a snapshot stream, and read from a backup file at a time. */
-export const snapshotBlobBytes = 32 * 1024;
+export const snapshotBlobBytes = 128 * 1024;
 export const backupReadBytes = 1024 * 1024;
 
 /** The block size and the number of cached blocks for reading a database, whose pages are in no fixed order. */

@@ -1,14 +1,14 @@
 // Maintenance.Snapshot: streams the state at the time of the call as an etcd database, at the client's pace, while
 // writes continue.
 import type { RpcCallContext, RpcSink, Secrets } from "@keelson/ports";
-import { snapshotBlobBytes } from "../member/limits.ts";
+import { snapshotBlobBytes, snapshotTurnBytesMax } from "../member/limits.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { taken } from "../member/stalled-readers.ts";
 import type { etcdserverpb } from "@keelson/wire";
 import { databaseVersion } from "../version.ts";
 
-/** A part is read into a buffer, encoded into another that grows, and framed in one more. */
-const buffersPerPart = 4;
+/** A value is read into a buffer, copied into its page, and encoded in a message. */
+const buffersPerPart = 3;
 
 /** Sends the database in blobs, then its SHA-256 in one of its own. */
 export async function sendSnapshot(
@@ -21,24 +21,29 @@ export async function sendSnapshot(
   const header = node.headers.at();
   const sha = secrets.sha256();
   let sent = 0;
-  const send = async (blob: Uint8Array, remainingBytes: number): Promise<void> => {
+  const send = (blob: Uint8Array, remainingBytes: number): void => {
     sent += blob.length;
-    if (!sink.send({ header, blob, remainingBytes, version: databaseVersion })) await taken(sink, node.options.clock);
+    sink.send({ header, blob, remainingBytes, version: databaseVersion });
   };
   try {
     const database = node.state.database(databaseVersion);
+    let sentBeforeTurn = 0;
     // Leaving the loop early ends the iterator, which releases the revisions it holds.
     for (const part of database.chunks) {
       sha.update(part);
-      for (let at = 0; at < part.length && !context.cancelled; at += snapshotBlobBytes) {
+      for (let at = 0; at < part.length; at += snapshotBlobBytes) {
         const blob = part.subarray(at, at + snapshotBlobBytes);
-        await send(blob, (database.bytes ?? 0) - sent - blob.length);
+        send(blob, (database.bytes ?? 0) - sent - blob.length);
       }
+      // An empty part ends a step of the export. Its pages leave together, in few writes to the socket.
+      if (part.length > 0 && sent - sentBeforeTurn < snapshotTurnBytesMax) continue;
+      await taken(sink, node.options.clock);
       if (context.cancelled) return;
-      passing.add(buffersPerPart * part.length);
+      passing.add(buffersPerPart * (sent - sentBeforeTurn));
+      sentBeforeTurn = sent;
       await turns.next();
     }
-    await send(sha.digest(), 0);
+    send(sha.digest(), 0);
   } finally {
     walks.leave(ticket);
   }

@@ -41,10 +41,9 @@ export interface RowName {
 
 export function encodeRowName({ revision, sub, deleted }: RowName): Uint8Array {
   const out = new Uint8Array(deleted ? deletionKeyBytes : revisionKeyBytes);
-  const view = new DataView(out.buffer);
-  writeU64(view, 0, revision);
+  writeU64(out, 0, revision);
   out[8] = separator;
-  writeU64(view, 9, sub);
+  writeU64(out, 9, sub);
   if (deleted) out[revisionKeyBytes] = deletionMark;
   return out;
 }
@@ -59,7 +58,7 @@ export function decodeRowName(key: Uint8Array): RowName {
 /** Encodes a number as etcd's metadata buckets do. */
 export function encodeNumber(value: number): Uint8Array {
   const out = new Uint8Array(8);
-  writeU64(new DataView(out.buffer), 0, value);
+  writeU64(out, 0, value);
   return out;
 }
 
@@ -83,7 +82,8 @@ function readU64(view: DataView, at: number): number {
   return Number(value);
 }
 
-function writeU64(view: DataView, at: number, value: number): void {
+/** It uses no DataView, for which V8 would move a short array off its heap. `out` must be zeros. */
+function writeU64(out: Uint8Array, at: number, value: number): void {
   assert(Number.isSafeInteger(value) && value >= 0, "revisions and sub-revisions are non-negative integers", { value });
-  view.setBigUint64(at, BigInt(value));
+  for (let i = at + 7, rest = value; rest > 0; i--, rest = Math.floor(rest / 256)) out[i] = rest % 256;
 }

@@ -114,7 +114,7 @@ class HistoryRows {
       }
     }
     this.#first = window;
-    for (const change of this.#changes()) {
+    for (const change of this.#changes({ readsValues: false })) {
       if (change === undefined) {
         yield emptyBytes;
         continue;
@@ -139,7 +139,7 @@ class HistoryRows {
         else window.add(found.revision, found.key);
       }
     }
-    for (const change of this.#changes()) {
+    for (const change of this.#changes({ readsValues: true })) {
       if (change === undefined) yield undefined;
       else
         yield {
@@ -202,13 +202,13 @@ class HistoryRows {
   }
 
   /** The key-values may be references. */
-  *#changes(): Generator<Change | undefined, void> {
+  *#changes({ readsValues }: { readonly readsValues: boolean }): Generator<Change | undefined, void> {
     let step = 0;
     for (const segment of storedSegmentsBetween(this.#compacted.log, this.#logged, this.#revision)) {
       for (const change of changesOf(segment, this.#logged, this.#revision)) {
         this.#check();
         yield change;
-        step += databaseRowBytes + wholeLengthOf(change.kv);
+        step += databaseRowBytes + (readsValues ? wholeLengthOf(change.kv) : change.kv.length);
         if (step < databaseStepBytes) continue;
         step = 0;
         yield undefined;
