@@ -3,7 +3,7 @@
 // A follower gets batches only while it accepts them, which it does not while clients read from it or watch it.
 import type { Clock, Timer } from "@keelson/ports";
 import { entryBytes, type Message } from "@keelson/raft";
-import { busyLeader, followerBatchBytesMax, followerBatchMs, slowerFollowerMarginMs } from "./limits.ts";
+import { busyLeader, followerBatchBytesMax, followerBatchMs, slowerFollower } from "./limits.ts";
 import type { MemberId } from "./member.ts";
 import type { PeerMessage } from "./peer-transport.ts";
 
@@ -69,7 +69,7 @@ export class FollowerBatches {
 
   /** Whether a quorum has been sent everything, and responds about as fast as this follower would. */
   #hasQuorumWithout(follower: Follower, nowMs: number): boolean {
-    const slowestMs = follower.latencyMs(nowMs) + slowerFollowerMarginMs;
+    const slowestMs = slowerFollower.factor * follower.latencyMs(nowMs) + slowerFollower.marginMs;
     return this.#options.isQuorumWith((id) => {
       const other = this.#followers.get(id);
       return other?.needsResponse === false && other.index >= follower.index && other.latencyMs(nowMs) <= slowestMs;

@@ -109,7 +109,7 @@ export const busyLeader = { rounds: 10, windowMs: 500 } as const;
 export const followerBatchMs = 50;
 export const followerBatchBytesMax = 128 << 10;
 /** A follower stands in for another in the quorum only if it is at most this much slower. */
-export const slowerFollowerMarginMs = 2;
+export const slowerFollower = { factor: 2, marginMs: 3 } as const;
 /** A follower accepts no batches for this long after a linearizable read. */
 export const readersRememberedMs = 100;
 /** How long a repeated acknowledgement waits for a newer one to replace it. */

@@ -111,7 +111,7 @@ export class Endpoints {
     return this.#members.map(({ channel }) => channel);
   }
 
-  /** Sends new calls to the leader, until `leaveLeader` or its first failure or silence. */
+  /** Sends new calls to the leader, until `leaveLeader` or until it fails or is bypassed. */
   useLeader(channel: RpcChannel): void {
     const index = this.#members.findIndex((member) => member.channel === channel);
     if (index < 0) return;
@@ -227,17 +227,14 @@ export class Endpoints {
     const waiting = () => [...this.#repeatable].filter(([, sentTo]) => sentTo === channel);
     const others = this.#members.filter((other) => other !== silent);
     if (others.length === 0 || waiting().length === 0) return;
-    // The nearest member is the first to learn of a new leader, and needs no probe.
-    if (this.#at(this.#current) === silent && this.leaveLeader()) {
-      for (const [call] of waiting()) call.sendCopy();
-      return;
-    }
     const own = serves(channel);
     const serving = await firstServing(others);
     if (serving === undefined) return;
-    const margin = new Promise<boolean>((resolve) => void this.#clock.after(bypassMarginMs, () => resolve(false)));
+    // A leader that still leads answers a read before its followers can.
+    const marginMs = this.#nearest === undefined ? bypassMarginMs : 0;
+    const margin = new Promise<boolean>((resolve) => void this.#clock.after(marginMs, () => resolve(false)));
     if ((await Promise.race([own, margin])) || this.#closed || !this.#members.includes(serving)) return;
-    if (this.#at(this.#current) === silent) {
+    if (this.#at(this.#current) === silent && !this.leaveLeader()) {
       this.#tell("bypassed a store endpoint that does not respond", silent);
       this.leave(this.#current);
       this.#current = this.#members.indexOf(serving);

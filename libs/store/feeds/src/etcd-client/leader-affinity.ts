@@ -12,6 +12,8 @@ export class LeaderAffinity {
   #writes = 0;
   #leader: { readonly id: bigint; readonly term: number } | undefined;
   #nextLookupMs = 0;
+  /** As of the last window. */
+  isBusy = false;
 
   constructor(endpoints: Endpoints, clock: Clock) {
     this.#endpoints = endpoints;
@@ -24,11 +26,11 @@ export class LeaderAffinity {
     const nowMs = this.#clock.monoMs();
     const elapsedMs = nowMs - this.#windowStartMs;
     this.#writes++;
-    if (elapsedMs < busyClient.windowMs || this.#endpoints.size === 1) return;
-    const isBusy = this.#writes / elapsedMs >= busyClient.writes / busyClient.windowMs;
+    if (elapsedMs < busyClient.windowMs) return;
+    this.isBusy = this.#writes / elapsedMs >= busyClient.writes / busyClient.windowMs;
     this.#windowStartMs = nowMs;
     this.#writes = 0;
-    if (!isBusy) return void this.#endpoints.leaveLeader();
+    if (!this.isBusy || this.#endpoints.size === 1) return void this.#endpoints.leaveLeader();
     const isAtLeader = header?.memberId === this.#leader?.id && header?.raftTerm === this.#leader?.term;
     if (isAtLeader || nowMs < this.#nextLookupMs) return;
     this.#nextLookupMs = nowMs + leaderLookupRetryMs;

@@ -13,6 +13,7 @@ import type { Endpoints } from "./endpoints.ts";
 import { isUnimplemented, mayHaveEffect, storeError } from "./store-errors.ts";
 import { LeaderAffinity } from "./leader-affinity.ts";
 import { sessionsPerTransactionMax } from "./limits.ts";
+import { WriteBatches } from "./write-batches.ts";
 
 export type Transaction = Init<etcdserverpb.TxnRequest>;
 
@@ -27,7 +28,8 @@ export type Transact = (transaction: Transaction, options?: TransactOptions) => 
 export function createTransact(endpoints: Endpoints, clock: Clock): Transact {
   const sessions = new ClientSessions(endpoints, clock);
   const affinity = new LeaderAffinity(endpoints, clock);
-  return async (transaction, options = {}) => {
+  const batches = new WriteBatches(clock);
+  const send: Transact = async (transaction, options = {}) => {
     const attempts = new Attempts(endpoints, transaction, options);
     // Another session would not recognize an attempt that is in doubt.
     for (let tried = 0; tried < sessionsPerTransactionMax && !attempts.isInDoubt; tried++) {
@@ -43,6 +45,8 @@ export function createTransact(endpoints: Endpoints, clock: Clock): Transact {
     }
     return attempts.withoutSession();
   };
+  return (transaction, options) =>
+    affinity.isBusy ? batches.run(() => send(transaction, options)) : send(transaction, options);
 }
 
 /** The attempts to apply one transaction. */
