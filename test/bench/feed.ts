@@ -1,9 +1,11 @@
 // Benchmarks the change feed on a local cluster with `keelson relay up`: the delay from a write to a JetStream consumer and
 // to `follow()`, how fast each catches up with a backlog, and the relay's memory meanwhile.
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { Worker } from "node:worker_threads";
 import { streamName } from "@keelson/eventlog";
 import { decodeEnvelope } from "@keelson/wire";
 import { connect as connectToNats, type NatsConnection, nkeyAuthenticator } from "nats";
@@ -11,6 +13,7 @@ import { type FeedEvent, follow } from "../../services/cli/src/feed/mod.ts";
 import { eventually, keelson, type LocalCluster, startLocalCluster } from "../e2e/local-cluster.ts";
 import { cpuSeconds } from "../harness/process-usage.ts";
 import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";
+import type { Source } from "./feed/consumer.ts";
 
 const options = {
   /** Writes per second while the delay is measured. */
@@ -35,11 +38,13 @@ const padding = "x".repeat(600);
 const backlogWriters = 32;
 /** What the cluster itself writes during a measurement. */
 const otherWritesMax = 500;
+/** A new consumer compiles its code during its first events. */
+const warmUpSeconds = 5;
 const limitMs = 300_000;
 
 type Bench = { readonly cluster: LocalCluster; readonly api: ApiClient; readonly nats: NatsConnection };
 type Write = { readonly revision: number; readonly sentMs: number; readonly answeredMs: number };
-type Load = { readonly rate: number; readonly seconds: number };
+type Load = Pick<Bench, "api" | "cluster"> & { readonly rate: number; readonly seconds: number };
 
 export async function feed(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
@@ -55,7 +60,10 @@ export async function feed(args: readonly string[]): Promise<void> {
   print(`updates of ${objects} ConfigMaps of 1 KB, ${values.members} store members, ${cpus().length} cores`);
   // The backlog comes first, because it also warms up every process.
   await measureCatchUp({ cluster, api, nats }, Number(values.backlog));
-  await measureDelays({ cluster, api, nats }, { rate: Number(values.rate), seconds: Number(values.seconds) });
+  const load = { cluster, api, rate: Number(values.rate), seconds: Number(values.seconds) };
+  await measureDelay("a JetStream consumer", { natsUrl: url.href }, load);
+  await control(cluster, "stop", "relay");
+  await measureDelay("follow()", { kubeconfig: cluster.report.kubeconfig }, load);
 }
 
 async function measureCatchUp({ cluster, api, nats }: Bench, backlog: number): Promise<void> {
@@ -97,37 +105,15 @@ async function measureCatchUp({ cluster, api, nats }: Bench, backlog: number): P
   print(`follow() catches up: ${perSecond(backlog, performance.now() - startedMs)}`);
 }
 
-/** One consumer runs at a time. */
-async function measureDelays({ cluster, api, nats }: Bench, load: Load): Promise<void> {
-  const { state } = await (await nats.jetstreamManager()).streams.info("KEELSON");
-  const consumer = await nats.jetstream().consumers.get("KEELSON", { opt_start_seq: state.last_seq + 1 });
-  async function* relayed(): AsyncGenerator<FeedEvent> {
-    for await (const message of await consumer.consume()) yield message.json<{ data: FeedEvent }>().data;
-  }
-  await measureDelay("a JetStream consumer", relayed(), { cluster, api, ...load });
-  await control(cluster, "stop", "relay");
-  const followed = followMaps(cluster, undefined);
-  while ((await followed.next()).value?.type !== "synced");
-  await measureDelay("follow()", followed, { cluster, api, ...load });
-}
-
-async function measureDelay(
-  consumer: string,
-  events: AsyncIterable<FeedEvent>,
-  load: Load & Pick<Bench, "api" | "cluster">,
-): Promise<void> {
-  const count = load.rate * load.seconds;
-  const arrivals = new Map<number, number>();
-  const reading = (async () => {
-    for await (const { type, revision } of events)
-      if (type === "update" && arrivals.set(revision, performance.now()).size === count) break;
-  })();
-  const pending: Promise<Write>[] = [];
-  for (const startedMs = performance.now(); pending.length < count; await sleep(1_000 / load.rate))
-    while (pending.length < Math.min(count, ((performance.now() - startedMs) * load.rate) / 1_000))
-      pending.push(update(load.api, pending.length));
-  const writes = await Promise.all(pending);
-  await Promise.race([reading, sleep(limitMs, undefined, { ref: false })]);
+async function measureDelay(consumer: string, source: Source, load: Load): Promise<void> {
+  const [warmUp, count] = [load.rate * warmUpSeconds, load.rate * load.seconds];
+  const workerData = { source, count: warmUp + count };
+  await using reader = new Worker(new URL("feed/consumer.ts", import.meta.url), { workerData });
+  const signal = AbortSignal.timeout(limitMs + load.seconds * 1_000);
+  await once(reader, "message", { signal });
+  const [[report], all] = await Promise.all([once(reader, "message", { signal }), writeSteadily(load, warmUp + count)]);
+  const arrivals = report as ReadonlyMap<number, number>;
+  const writes = all.slice(warmUp);
   const published = await publicationTimes(load.cluster, count);
   const since = (momentOf: (write: Write) => number): string => {
     const delays = writes.map((one) => (arrivals.get(one.revision) ?? Infinity) - momentOf(one)).sort((a, b) => a - b);
@@ -140,8 +126,17 @@ async function measureDelay(
   );
 }
 
+/** Sends each write when it is due, whether or not the earlier ones are answered. */
+async function writeSteadily({ api, rate }: Load, count: number): Promise<Write[]> {
+  const pending: Promise<Write>[] = [];
+  for (const startedMs = wallMs(); pending.length < count; await sleep(1_000 / rate))
+    while (pending.length < Math.min(count, ((wallMs() - startedMs) * rate) / 1_000))
+      pending.push(update(api, pending.length));
+  return Promise.all(pending);
+}
+
 /**
- * When the event log's NATS server received each of the last revisions, on the clock of `performance.now()`. The leader
+ * When the event log's NATS server received each of the last revisions. The leader
  * publishes a revision as soon as it has applied it, so this is the first sign of a commit outside the store.
  */
 async function publicationTimes({ dataDir, report }: LocalCluster, count: number): Promise<Map<number, number>> {
@@ -156,7 +151,7 @@ async function publicationTimes({ dataDir, report }: LocalCluster, count: number
     const first = Math.max(1, state.last_seq - count - otherWritesMax);
     const consumer = await nats.jetstream().consumers.get(streamName, { opt_start_seq: first });
     for await (const { data, info, seq } of await consumer.consume()) {
-      times.set(decodeEnvelope(data)?.record.revision ?? 0, info.timestampNanos / 1e6 - performance.timeOrigin);
+      times.set(decodeEnvelope(data)?.record.revision ?? 0, info.timestampNanos / 1e6);
       if (seq >= state.last_seq) break;
     }
   } finally {
@@ -171,7 +166,7 @@ function followMaps({ report }: LocalCluster, cursor: string | undefined): Async
 
 async function update(api: ApiClient, index: number): Promise<Write> {
   const name = `map-${index % objects}`;
-  const sentMs = performance.now();
+  const sentMs = wallMs();
   const { status, body } = await api.ask("PUT", `${maps}/${name}`, {
     metadata: { name },
     data: { padding, at: String(sentMs) },
@@ -180,7 +175,7 @@ async function update(api: ApiClient, index: number): Promise<Write> {
   return {
     revision: Number(JSON.parse(body.toString()).metadata.resourceVersion),
     sentMs,
-    answeredMs: performance.now(),
+    answeredMs: wallMs(),
   };
 }
 
@@ -188,6 +183,10 @@ async function control({ dataDir }: LocalCluster, ...words: string[]): Promise<s
   const { code, out, err } = await keelson(...words, `--data-dir=${dataDir}`);
   if (code !== 0) throw new Error(err);
   return out.trim();
+}
+
+function wallMs(): number {
+  return performance.timeOrigin + performance.now();
 }
 
 function perSecond(count: number, ms: number): string {
