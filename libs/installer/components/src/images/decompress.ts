@@ -1,7 +1,7 @@
 // Undoes the compression of an archive or a layer, which is recognized by its first bytes.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { PassThrough, Readable, type Writable } from "node:stream";
+import { PassThrough, type Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { constants, createGunzip, createZstdDecompress } from "node:zlib";
 import { AppError } from "@keelson/base";
@@ -11,7 +11,7 @@ type Bytes = AsyncIterable<Uint8Array>;
 
 /** By the first bytes, in hex. */
 const formats: readonly (readonly [RegExp, (source: Bytes) => Bytes])[] = [
-  [/^1f8b08/, (source) => Readable.from(source).compose(createGunzip())],
+  [/^1f8b08/, fromGzip],
   // pzstd begins with a skippable frame.
   [/^(28b52ffd|5.2a4d18)/, fromZstd],
   [/^fd377a585a00/, (source) => throughProgram("xz", source)],
@@ -37,6 +37,13 @@ export async function* decompressed(source: Bytes): AsyncGenerator<Uint8Array> {
   }
   const format = formats.find(([magic]) => magic.test(head.toString("hex", 0, magicBytes)));
   yield* format === undefined ? all() : format[1](all());
+}
+
+/** With `Readable.compose`, the error of a truncated file would be an uncaught exception. */
+function fromGzip(source: Bytes): Bytes {
+  const output = createGunzip();
+  pipeline(source, output).catch(() => undefined); // the error surfaces where the output is read
+  return output;
 }
 
 function fromZstd(source: Bytes): Bytes {
