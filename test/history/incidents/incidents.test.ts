@@ -3,7 +3,7 @@ import type { Explanation, UndoPlan } from "@keelson/history";
 import { expect, test } from "vitest";
 import { askHistory } from "../../../services/apiserver/src/testing/history-client.ts";
 import { withCluster } from "../cluster.ts";
-import { deployment, manifest, service } from "./application.ts";
+import { deployment, manifest, service, webhook } from "./application.ts";
 import { type Incident, runIncident } from "./incident.ts";
 import { Operator } from "./operator.ts";
 import { flatten } from "./outcome.ts";
@@ -153,4 +153,20 @@ test("an object that keeps its finalizer is traced to whoever removed the contro
     ["Terminating", "carol"],
     ["Finalizer", "bob"],
   ]);
+}, 120_000);
+
+test("a webhook without a server is the cause, and not the creation of a workload that runs into it", async () => {
+  const waits = await withCluster({ seed: "webhook", nodes: 0 }, async (cluster) => {
+    const as = (user: string): Operator => new Operator(cluster, user, "Deployment");
+    const clientConfig = { service: { namespace: "audit", name: "audit" } };
+    const webhooks = [webhook("audit.example.com", "/", { clientConfig })];
+    await as("ada").create(manifest("Namespace", "shop"));
+    await as("bob").create(manifest("ValidatingWebhookConfiguration", "audit", { webhooks }));
+    await cluster.settle();
+    await as("carol").create(deployment("web"));
+    await cluster.settle();
+    return (await askHistory<Explanation>(cluster.api, "diagnoses?namespace=shop&object=deployment/web")).waits;
+  });
+  const named = flatten(waits).flatMap(({ change, suspects }) => change ?? suspects.map((suspect) => suspect.change));
+  expect(new Set(named.map(({ user }) => user))).toEqual(new Set(["bob"]));
 }, 120_000);

@@ -2,11 +2,9 @@
 // kinds, so it also works for custom resources whose definition has been deleted.
 import { builtinKinds, isStored, type Kind, type KindTable } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import type { ObjectRef, ResourceRef } from "@keelson/findings";
 
-export type ResourceRef = { readonly group: string; readonly resource: string };
-
-/** `namespace` is empty for a cluster-scoped object. */
-export type ObjectRef = ResourceRef & { readonly namespace: string; readonly name: string };
+export type { ObjectRef, ResourceRef };
 
 // Of kinds that share their storage, such as the two of Events, the core group's comes first.
 const builtins = builtinKinds.all.filter(isStored).toSorted((a, b) => a.group.length - b.group.length);

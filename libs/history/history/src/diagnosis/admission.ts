@@ -35,7 +35,7 @@ import { touches } from "./edits.ts";
 import { timelineOf } from "./last-healthy.ts";
 import { limitRangesOf } from "./limit-ranges.ts";
 import { neighborDependencies } from "./neighbors.ts";
-import type { Dependency } from "./steps.ts";
+import { type Dependency, withoutOrigin } from "./steps.ts";
 import { findCause, type DiagnosisContext } from "./counterfactual.ts";
 import type { Verdict } from "./verdict.ts";
 import type { WhatIf } from "./what-if.ts";
@@ -50,6 +50,8 @@ export type AdmissionCheck = {
   readonly countsPods?: boolean;
   /** True if `admits` does not know what the plug-in makes of the pod's fields. */
   readonly isOpaque?: boolean;
+  /** True if it would reject any pod, so that whoever created the workload only ran into it. */
+  readonly rejectsAll?: boolean;
 };
 
 export async function whyRejected(
@@ -61,12 +63,10 @@ export async function whyRejected(
   const { admits, countsPods = false, isOpaque = false } = check;
   const lead = { weight: 4, reason: "template", text: "it changed the pod that is rejected", isOpaque } as const;
   const weigh = (edit: PodEdit) => (isRestart(edit) ? undefined : lead);
+  const template = templateDependency(subject, { healthy: started?.pod, hasScale: countsPods, weigh });
   return findCause(context, {
     healthy: started,
-    dependencies: [
-      ...check.dependencies,
-      templateDependency(subject, { healthy: started?.pod, hasScale: countsPods, weigh }),
-    ],
+    dependencies: [...check.dependencies, check.rejectsAll === true ? withoutOrigin(template) : template],
     passes:
       admits &&
       (async (state) => {

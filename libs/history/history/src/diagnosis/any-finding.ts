@@ -11,7 +11,7 @@ import { examine } from "./examine.ts";
 import { referencesMax } from "./limits.ts";
 import { networkPoliciesOf } from "./network.ts";
 import { backendDependencies, serversBehind } from "./services.ts";
-import type { Dependency, Lead } from "./steps.ts";
+import { type Dependency, type Lead, withoutOrigin } from "./steps.ts";
 import { arrivalOfServer } from "./traffic-dependencies.ts";
 import type { Verdict } from "./verdict.ts";
 import { namesChange } from "./wait.ts";
@@ -72,16 +72,6 @@ export async function whyFound(
 function serversOf(pods: readonly Found[]): readonly ObjectRef[] {
   const used = pods.flatMap(({ object }) => referencesOf(object)).map(({ ref }) => ref);
   return [...pods.map(workloadOf), ...used.filter((ref) => isResource(ref, "configmaps"))];
-}
-
-function withoutOrigin({ ref, weigh: weighAny }: Dependency): Dependency {
-  return {
-    ref,
-    weigh: (...edit) => {
-      const lead = weighAny(...edit);
-      return lead?.isOrigin === true ? undefined : lead;
-    },
-  };
 }
 
 /** What the model only infers, a change cannot be proved to have caused. */

@@ -10,7 +10,7 @@ import type { Verdict } from "./verdict.ts";
 import { type Subject, templateDependency } from "./workload.ts";
 
 /** What a pod needs to be created and to start. */
-export function needsOf(pod: JsonObject): readonly Need[] {
+export function podNeedsOf(pod: JsonObject): readonly Need[] {
   return [...admissionNeedsOf(pod), ...startNeedsOf(pod)];
 }
 
@@ -31,7 +31,7 @@ export async function whyMissing(context: DiagnosisContext, subject: Subject, { 
     ],
     passes: async (state) => {
       const pod = state.podOf(subject);
-      if (pod === undefined || !needsOf(pod).some(isSame)) return true;
+      if (pod === undefined || !podNeedsOf(pod).some(isSame)) return true;
       const object = await state.get(ref);
       return satisfies(object, key) && !isTerminating(object);
     },

@@ -108,3 +108,14 @@ function effectsOf(changes: readonly LoadedChange[]): ReadonlyMap<LoadedChange, 
   }
   return effects;
 }
+
+/** A dependency whose own creation is no candidate. */
+export function withoutOrigin({ ref, weigh: weighAny }: Dependency): Dependency {
+  return {
+    ref,
+    weigh: (...edit) => {
+      const lead = weighAny(...edit);
+      return lead?.isOrigin === true ? undefined : lead;
+    },
+  };
+}

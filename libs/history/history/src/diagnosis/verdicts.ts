@@ -11,7 +11,7 @@ import { whyImageFails, whyStartFails } from "./container-start.ts";
 import { type DiagnosisContext, findCause } from "./counterfactual.ts";
 import { whoDeleted, whoSet } from "./fields.ts";
 import { timelineOf } from "./last-healthy.ts";
-import { needsOf, whyMissing } from "./references.ts";
+import { podNeedsOf, whyMissing } from "./references.ts";
 import { checkFor } from "./rejection.ts";
 import type { RunFailure } from "./run-dependencies.ts";
 import { whyUnschedulable } from "./scheduling.ts";
@@ -156,7 +156,7 @@ async function whyAbsent(context: VerdictContext, { finding, effects: [effect] }
     return causedBy(await whoDeleted(context.reader, ref), { kind: "reference", text: "it deleted the object" });
   if (templatePathOf(user.ref) !== undefined) {
     const subject = await subjectOf(context.reader, user);
-    const need = needsOf(subject.pod).find(
+    const need = podNeedsOf(subject.pod).find(
       (one) => keyOfRef(one.ref) === keyOfRef(ref) && one.key === (facts.key ?? ""),
     );
     if (need !== undefined) return whyMissing(context, subject, need);

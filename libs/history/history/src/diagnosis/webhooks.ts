@@ -40,6 +40,7 @@ export async function webhookCheck(
     service && (failure === "no-backend" ? backendDependencies(service) : await serverOf(present, service));
   return {
     isOpaque: failure === "denied",
+    rejectsAll: failure === "no-backend",
     dependencies: [
       policyDependency(configuration, "webhooks"),
       namespaceLabelsDependency(namespace),
