@@ -116,6 +116,19 @@ test.each([{}, { object: "deploy/web" }])("why %j gives the cause of a broken ro
   expect(bytes).toBeLessThan(resultBytesMax);
 });
 
+test("why takes the --all that its answers advise, and goes on from a line", async () => {
+  const input = { object: "deploy/web", all: true };
+  expect((await call(reader, "why", { object: input.object })).text).toContain("--controllers adds");
+  const { text } = await call(reader, "why", input);
+  expect(text).toMatch(/^Checked /m);
+  expect(text).not.toContain("--controllers adds");
+  const skipLines = text.split("\n").findIndex((line) => line.startsWith("Checked ")) + 2;
+  expect(await call(reader, "why", { ...input, skipLines })).toMatchObject({
+    isError: false,
+    text: expect.not.stringMatching(/^Checked /m),
+  });
+});
+
 test("a value of a Secret that a pod has logged is masked, and a log that cannot be masked is withheld", async () => {
   const talker = { object: "deploy/talker" };
   expect((await call(reader, "why", talker)).text).toContain("FATAL_ERROR=***");

@@ -27,20 +27,20 @@ what could not be checked. With a history, it also names the change behind a pro
     object: namedObject.optional(),
     namespace: namespaceName.optional(),
     field: word(/^\w\S*$/, "With an object and a history: say who set this field, such as image.").optional(),
+    all: z.boolean().optional().describe("What an answer calls --all: show every problem, and shorten nothing."),
+    skipLines: skipLines.optional(),
   });
   server.registerTool("why", { description, inputSchema, annotations: readOnly }, async (input, { mcpReq }) => {
     if (input.field !== undefined && input.object === undefined) return toolResult("field needs an object.", true);
     const { logs } = session.settings;
     const mask = new SecretMask();
     const { out, err, hasFailed } = await session.run(whyCommand, {
-      flags: { namespace: input.namespace, logs: logs !== "none" },
+      flags: { namespace: input.namespace, all: input.all, logs: logs !== "none" },
       args: [input.object, input.field],
       hooks: logs === "masked" ? { guardLogs: (api) => mask.guard(api) } : {},
       signal: mcpReq.signal,
     });
-    const masked = { out: mask.maskAnswer(out), err: mask.maskAnswer(err) };
-    const howToGoOn = (): string => "Ask about one namespace or one object, or use log for an object's changes.";
-    return toolResult(framed(masked, { howToGoOn }).text, hasFailed);
+    return pagedResult({ out: mask.maskAnswer(out), err: mask.maskAnswer(err), hasFailed }, input.skipLines);
   });
 }
 
