@@ -22,8 +22,8 @@ export function diagnose(input: Input, scope: Scope): Diagnosis {
   // The objects whose rules are running, and how often one of them was asked for again.
   const open = new Set<Found>();
   let cycles = 0;
-  const doubt: Context["doubt"] = (ref, text) => {
-    doubts.set(`${refKey(ref)} ${text}`, { reason: "NotUnderstood", ref, text });
+  const doubt: Context["doubt"] = (ref, text, reason = "NotUnderstood") => {
+    doubts.set(`${refKey(ref)} ${text}`, { reason, ref, text });
   };
   const examine: Context["examine"] = (found) => {
     if (open.has(found)) cycles++;
@@ -56,7 +56,10 @@ export function diagnose(input: Input, scope: Scope): Diagnosis {
     checked: [...byResource].flatMap(([resource, [first, ...others]]) =>
       first === undefined ? [] : { resource, count: 1 + others.length, what: checkOf(first.ref).what },
     ),
-    unknown: [...cluster.unread(), ...doubts.values()].map((one) => ({ ...one, text: presentable(one.text) })),
+    unknown: [...cluster.unread(), ...cluster.limitsReached.values(), ...doubts.values()].map((one) => ({
+      ...one,
+      text: presentable(one.text),
+    })),
     missed: [...cluster.missed.values()],
   };
 }

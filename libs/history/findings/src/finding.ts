@@ -11,8 +11,9 @@ import type { ObjectRef } from "./cluster/object-ref.ts";
  * - `latent`: it works now, and fails at the next start of a pod, the next request or the next deletion.
  * - `progressing`: it has not reached its goal, and nothing shows that it will not, such as a young rollout.
  * - `intended`: a state that was set on purpose, such as a cordoned node, and from which no problem follows.
+ * - `over`: a run that failed and ended long ago, such as an old Job.
  */
-export type Severity = "failing" | "latent" | "progressing" | "intended";
+export type Severity = "failing" | "latent" | "progressing" | "intended" | "over";
 
 /** A field whose value does not fit. `path` is written as in `spec.ports[0].targetPort`. */
 export type Field = { readonly ref: ObjectRef; readonly path: string; readonly value: string };
@@ -73,6 +74,10 @@ export type Finding = {
   readonly similar: number;
   /** When it began, in Unix milliseconds, if that is known. */
   readonly sinceMs: number | undefined;
+  /** Set on a root cause if it, and all that follows from it, has been so for more than a week. */
+  readonly isChronic?: true;
+  /** How to get out of it, where that is not obvious, and when that is safe. */
+  readonly advice?: string;
   /** A command that shows more. It changes nothing, and is quoted for a POSIX shell. */
   readonly next: string;
 };
@@ -82,7 +87,8 @@ export type Checked = { readonly resource: string; readonly count: number; reado
 
 /** Something that the model could not see or cannot judge. An answer with one of these is no all-clear. */
 export type Unknown = {
-  readonly reason: "Unreadable" | "NotRead" | "NotUnderstood";
+  /** `NotReported` is a custom object that does not say, in known words and of its present spec, whether it works. */
+  readonly reason: "Unreadable" | "NotRead" | "NotUnderstood" | "NotReported";
   /** With an empty name, it stands for all objects of the resource. */
   readonly ref: ObjectRef;
   /** A whole sentence, without the full stop. */

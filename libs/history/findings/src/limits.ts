@@ -8,6 +8,10 @@ export const needDepthMax = 48;
 export const causesMax = 4;
 /** The first this many entries of a GitOps application's inventory are examined. */
 export const inventoryMax = 500;
+/** This many kinds of its own API group are read to find what a custom object owns. */
+export const relatedKindsMax = 12;
+/** `strip` keeps the references in a custom object's spec down to this depth. They only link problems. */
+export const referenceDepthMax = 16;
 /** A quoted message or log line is cut to this many characters. */
 export const quoteLengthMax = 1_000;
 /** A generated name keeps this much of its owner's name. */
@@ -23,6 +27,14 @@ export const startGraceMs = 120_000;
 export const reactionGraceMs = 30_000;
 /** A pod for which an autoscaler adds a node may wait this long. */
 export const scaleUpGraceMs = 600_000;
+/** A custom object may say for this long that its controller is at work. */
+export const reconcileGraceMs = 1_800_000;
+/** A warning that has not recurred for this long has stopped. controller-runtime retries after at most 1,000 s. */
+export const warningGapMaxMs = 1_200_000;
+/** A run that failed and ended this long ago is over. */
+export const overAfterMs = 86_400_000;
+/** A problem that has lasted this long is chronic, and ranks below newer ones. */
+export const chronicAfterMs = 7 * 86_400_000;
 /** A deletion counts as stuck this long after its grace period has ended. */
 export const deletionGraceMs = 60_000;
 /** A container that runs again after failing counts as recovered after this long at the latest. */
@@ -41,7 +53,7 @@ export const addressesMax = 64;
 /** A failed call is reported for the callers of its caller, up to this many calls away. */
 export const callDepthMax = 8;
 
-/** This many logs are asked for. Those of failing containers come first, so the rest are of ready pods. */
+/** `logsWorthReading` returns this many logs. Those of failing containers come first, so the rest are of ready pods. */
 export const logsMax = 64;
 /** The last lines and the bytes that are asked for, and read, of each log. */
 export const logLinesMax = 200;

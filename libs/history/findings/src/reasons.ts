@@ -1,6 +1,6 @@
 // The reasons of findings. They appear in JSON output, so one that was released keeps its name and its meaning.
 
-/** What kind of problem a finding is. The package's README says what each means. */
+/** What kind of problem a finding is. docs/reference/reasons.md says what each means. */
 export type Reason =
   // Workloads
   | "Paused"
@@ -103,5 +103,6 @@ export type Reason =
   | "Finalizer"
   | "InUse"
   | "ConditionUnmet"
+  | "WarningRepeated"
   | "NoOperator"
   | "DependencyStuck";

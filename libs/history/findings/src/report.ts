@@ -4,6 +4,7 @@ import { shellWord } from "@keelson/base";
 import type { Cluster } from "./cluster/cluster.ts";
 import { displayName, type ObjectRef, refKey } from "./cluster/object-ref.ts";
 import type { Evidence, Facts, Finding, Severity } from "./finding.ts";
+import { chronicAfterMs } from "./limits.ts";
 import { type Problem, severities, severityOf, worstOf } from "./rule.ts";
 import { presentable } from "./text.ts";
 
@@ -17,6 +18,7 @@ type Merged = {
   readonly evidence: Map<string, Evidence>;
   severity: Severity;
   similar: number;
+  isChronic: boolean;
 };
 
 /** The findings, and the identities of the problems that were given. */
@@ -30,7 +32,12 @@ export function report(
 ): Report {
   const { all, given } = merge(cluster, problems);
   for (const one of all) passDown(one);
-  const roots = rank([...all].filter(({ causes }) => causes.size === 0));
+  const unranked = [...all].filter(({ causes }) => causes.size === 0);
+  for (const root of unranked) {
+    const sinceMs = latestOnsetMs(root);
+    root.isChronic = root.severity !== "over" && sinceMs > 0 && cluster.nowMs - sinceMs > chronicAfterMs;
+  }
+  const roots = rank(unranked);
   for (const root of roots) for (const trace of tracesOf(root.problem)) root.evidence.set(trace.text, trace);
   const ordered = new Set(roots);
   for (const { effects } of ordered) for (const effect of effects) ordered.add(effect);
@@ -53,8 +60,9 @@ function merge(cluster: Cluster, problems: readonly Problem[]): { all: ReadonlyS
       causes: new Set(),
       effects: new Set(),
       evidence: new Map(),
-      severity: "intended",
+      severity: "over",
       similar: 0,
+      isChronic: false,
     };
     byId.set(id, merged);
     byProblem.set(problem, merged);
@@ -95,6 +103,13 @@ function passDown({ severity, causes }: Merged): void {
   }
 }
 
+/** When the last of a root and its effects began, or 0 if none of them tells. */
+function latestOnsetMs(root: Merged): number {
+  return closureOf(root, "effects")
+    .values()
+    .reduce((latest, { problem }) => Math.max(latest, problem.sinceMs ?? 0), 0);
+}
+
 /** Errors in the log of a ready pod, whose cause the cluster does not show, weigh less than any other failure. */
 const weakReasons: ReadonlySet<string> = new Set(["LogsErrors", "CallsFail"]);
 
@@ -102,14 +117,20 @@ function rank(roots: readonly Merged[]): readonly Merged[] {
   const ranked = roots.map((root) => ({
     root,
     severity: severities.indexOf(root.severity),
-    weakness: Number(weakReasons.has(root.problem.reason)),
-    sinceMs: Math.max(...[...closureOf(root, "effects")].map(({ problem }) => problem.sinceMs ?? 0)),
+    weakness: Number(
+      weakReasons.has(root.problem.reason) &&
+        !closureOf(root, "effects")
+          .values()
+          .some(({ problem }) => problem.ref.resource === "pods"),
+    ),
+    sinceMs: latestOnsetMs(root),
     doubt: Number(root.problem.isInferred ?? false),
     reach: new Set([...closureOf(root, "effects")].map(({ owner }) => refKey(owner))).size,
   }));
   ranked.sort(
     (a, b) =>
       a.severity - b.severity ||
+      Number(a.root.isChronic) - Number(b.root.isChronic) ||
       a.weakness - b.weakness ||
       b.reach - a.reach ||
       a.doubt - b.doubt ||
@@ -119,7 +140,7 @@ function rank(roots: readonly Merged[]): readonly Merged[] {
   return ranked.map(({ root }) => root);
 }
 
-function findingOf({ id, problem, owner, causes, effects, evidence, severity, similar }: Merged): Finding {
+function findingOf({ id, problem, owner, causes, effects, evidence, severity, similar, isChronic }: Merged): Finding {
   const { ref, reason, field, next = ["describe", displayName(ref)] } = problem;
   const isClusterWide = /^(?:nodes?|persistentvolumes)$/.test(next[1] ?? "");
   const hasNamespace = ref.namespace !== "" && !isClusterWide && !next.includes("-n");
@@ -140,6 +161,8 @@ function findingOf({ id, problem, owner, causes, effects, evidence, severity, si
     isInferred: problem.isInferred ?? false,
     similar,
     sinceMs: problem.sinceMs,
+    ...(isChronic && { isChronic }),
+    ...(problem.advice !== undefined && { advice: presentable(problem.advice) }),
     next: ["kubectl", ...next, ...(hasNamespace ? ["-n", ref.namespace] : [])]
       .map((word) => shellWord(presentable(word)))
       .join(" "),

@@ -2,8 +2,8 @@
 // `report.ts` turns the resulting graph into findings.
 import type { Cluster } from "./cluster/cluster.ts";
 import { type Found, type ObjectRef, resourceName } from "./cluster/object-ref.ts";
-import type { Evidence, Facts, Field, Severity } from "./finding.ts";
-import { causesMax, clockSkewMaxMs } from "./limits.ts";
+import type { Evidence, Facts, Field, Severity, Unknown } from "./finding.ts";
+import { causesMax, clockSkewMaxMs, overAfterMs } from "./limits.ts";
 import type { Reason } from "./reasons.ts";
 
 /** A finding as a rule states it. `Finding` describes the fields. */
@@ -23,6 +23,9 @@ export type Problem = {
   readonly isInferred?: boolean;
   readonly similar?: number;
   readonly sinceMs?: number | undefined;
+  /** When the object ended for good, if it stands for one run. */
+  readonly endedMs?: number | undefined;
+  readonly advice?: string | undefined;
   /** The arguments of a kubectl command, without the namespace. By default it describes the object. */
   readonly next?: readonly string[];
 };
@@ -35,7 +38,7 @@ export type Context = {
   /** Counts objects as checked for which an equal one was examined. */
   readonly countAlike: (objects: readonly Found[]) => void;
   /** Records that a rule cannot judge something. */
-  readonly doubt: (ref: ObjectRef, text: string) => void;
+  readonly doubt: (ref: ObjectRef, text: string, reason?: Unknown["reason"]) => void;
 };
 
 /** A rule returns nothing for an object whose needs are met. */
@@ -53,11 +56,29 @@ export function problemsAt({ cluster, examine }: Context, ref: ObjectRef): reado
   return found === undefined ? [] : examine(found);
 }
 
-/** The problems of the first few objects that have any. */
+/** The worst few problems of some objects. It stops examining them once it has enough that are failing. */
 export function problemsOf({ examine }: Context, objects: Iterable<Found>): readonly Problem[] {
   const problems: Problem[] = [];
-  for (const found of objects) if (problems.length < causesMax) problems.push(...examine(found));
-  return problems;
+  let failing = 0;
+  for (const found of objects) {
+    if (failing >= causesMax) break;
+    const own = examine(found);
+    problems.push(...own);
+    failing += own.filter((problem) => severityOf(problem) === "failing").length;
+  }
+  return weightiest(problems);
+}
+
+/** As many problems as one finding may have for its causes. A milder one never takes the place of a worse one. */
+export function weightiest(problems: readonly Problem[]): readonly Problem[] {
+  if (problems.length <= causesMax) return problems;
+  const rank = (problem: Problem): number => severities.indexOf(severityOf(problem));
+  return problems.toSorted((a, b) => rank(a) - rank(b)).slice(0, causesMax);
+}
+
+/** Whether a problem is that of a run which ended long ago. */
+export function isOver({ cluster }: Context, { endedMs }: Problem): boolean {
+  return endedMs !== undefined && cluster.nowMs - endedMs > overAfterMs;
 }
 
 /** How much a problem matters, before what follows from it is taken into account. */
@@ -66,7 +87,7 @@ export function severityOf({ severity, causes = [] }: Problem): Severity {
 }
 
 /** The severities, the worst first. */
-export const severities: readonly Severity[] = ["failing", "latent", "progressing", "intended"];
+export const severities: readonly Severity[] = ["failing", "latent", "progressing", "intended", "over"];
 
 /** The worst of some severities. */
 export function worstOf(some: readonly Severity[]): Severity {

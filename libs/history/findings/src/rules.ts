@@ -75,7 +75,7 @@ const builtin: Check = { rule: conditionProblems, what: "conditions" };
 const custom: Check = {
   rule: conditionProblems,
   outlook: [(context, { ref }) => operatorProblems(context, ref)],
-  what: "conditions, what it owns, and its operator",
+  what: "its status, what it owns, and its operator",
 };
 
 /** Whether all that is checked of a resource's objects is what they report themselves. */

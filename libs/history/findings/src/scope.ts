@@ -1,18 +1,24 @@
 // Chooses the objects of a scope with which the rules begin. The rules reach the rest through owners and needs.
-import { isTerminating, objectAt } from "@keelson/api";
+import { controllerReference, isTerminating, objectAt, textAt } from "@keelson/api";
 import { hasWorkloadOwner } from "./cluster/cluster.ts";
-import { builtinRef, displayName, type Found, resourceName } from "./cluster/object-ref.ts";
+import { builtinRef, displayName, type Found, isCustom, resourceName } from "./cluster/object-ref.ts";
 import { isFinished } from "./cluster/pods.ts";
 import { topWorkloadsIn, workloadResources } from "./cluster/workloads.ts";
 import type { Scope } from "./input.ts";
 import { podProblems } from "./needs/pods.ts";
-import { type Context, ifMissing, type Problem, problemsAt, severityOf } from "./rule.ts";
+import { doubtWarnings } from "./needs/warnings.ts";
+import { type Context, ifMissing, isOver, type Problem, problemsAt, severityOf } from "./rule.ts";
 import { checkOf, checks, isJudgedByConditions } from "./rules.ts";
 
-/** The problems of the objects in a scope. An intended state is reported only for a single object. */
+/** The problems of the objects in a scope. An intended state, and why a run failed long ago, are told only of a single object. */
 export function problemsIn(context: Context, scope: Scope): readonly Problem[] {
   const { cluster } = context;
-  const examine = (found: Found): readonly Problem[] => [...context.examine(found), ...outlookOf(context, found)];
+  const examine = (found: Found): readonly Problem[] => {
+    const own = [...context.examine(found), ...outlookOf(context, found)];
+    // The rules of pods and nodes know which of their warnings matter.
+    if (own.length === 0 && !/^(?:pods|nodes)$/.test(resourceName(found.ref))) doubtWarnings(context, found);
+    return own;
+  };
   if (scope.type === "object") {
     const found = cluster.get(scope.ref);
     if (found === undefined) return ifMissing(context, scope.ref);
@@ -35,12 +41,17 @@ export function problemsIn(context: Context, scope: Scope): readonly Problem[] {
     ),
     ...otherObjectsIn(context, namespace).flatMap(examine),
   ];
-  return problems.filter((problem) => severityOf(problem) !== "intended");
+  return problems
+    .filter((problem) => severityOf(problem) !== "intended")
+    .map((problem) => (isOver(context, problem) ? { ...problem, severity: "over", causes: [] } : problem));
 }
 
-/** Pods that no built-in workload controls. Those of one custom controller are reported as one group. */
+/** Pods that no built-in workload controls. Those of one controller are one group, except for a node's static pods. */
 function ownerlessPodProblems(context: Context, pods: readonly Found[]): readonly Problem[] {
-  const groups = Map.groupBy(pods, (pod) => context.cluster.controllerOf(pod) ?? pod);
+  const groups = Map.groupBy(pods, (pod) => {
+    const owner = controllerReference(pod.object);
+    return owner === undefined || textAt(owner, "kind") === "Node" ? pod : textAt(owner, "uid");
+  });
   return [...groups.values()].flatMap((group) => [
     ...podProblems(context, group),
     ...group.slice(0, 1).flatMap((pod) => outlookOf(context, pod)),
@@ -61,6 +72,6 @@ function otherObjectsIn({ cluster }: Context, namespace: string): readonly Found
   return [...new Set(served)].flatMap((resource) =>
     ruled.has(resource)
       ? cluster.list(resource, namespace)
-      : cluster.atHand(resource, namespace).filter(({ object }) => isTerminating(object)),
+      : cluster.atHand(resource, namespace).filter(({ ref, object }) => isCustom(ref) || isTerminating(object)),
   );
 }

@@ -2,6 +2,7 @@
 import { type JsonObject, type JsonValue, objectAt, objectsAt, textAt } from "@keelson/api";
 import { isCustom, type ResourceRef, resourceName } from "./cluster/object-ref.ts";
 import { gatewayGroup } from "./cluster/routes.ts";
+import { onlyReferences } from "./graph/field-references.ts";
 import { quoteLengthMax, settingLengthMax } from "./limits.ts";
 
 /** Values that many objects have in common, by their JSON. A reader passes the same map for all its objects. */
@@ -31,14 +32,27 @@ export function strip(resource: ResourceRef, object: JsonObject, shared: SharedV
     case "nodes":
       return { ...own, status: pick(objectAt(object, "status"), "conditions", "allocatable") };
     case "customresourcedefinitions.apiextensions.k8s.io": {
-      const versions = objectsAt(object, "spec", "versions").map((one) => pick(one, "name", "served", "storage"));
+      const versions = objectsAt(object, "spec", "versions").map((one) =>
+        pick(one, "name", "served", "storage", "subresources", "additionalPrinterColumns"),
+      );
       return { ...own, spec: { ...objectAt(object, "spec"), versions } };
     }
     default:
-      return isCustom(resource) && resource.group !== gatewayGroup
-        ? pick(own, "apiVersion", "kind", "metadata", "status")
-        : own;
+      return isCustom(resource) && resource.group !== gatewayGroup ? customOf(object, own.metadata) : own;
   }
+}
+
+/** A custom object's spec may hold anything, passwords too. */
+function customOf(object: JsonObject, metadata: JsonObject): JsonObject {
+  const spec = objectAt(object, "spec");
+  const statusManagers = objectsAt(object, "metadata", "managedFields")
+    .filter((entry) => textAt(entry, "subresource") === "status")
+    .map((entry) => pick(entry, "manager", "subresource"));
+  return {
+    ...pick(object, "apiVersion", "kind", "status"),
+    metadata: { ...metadata, managedFields: [...objectsAt(metadata, "managedFields"), ...statusManagers] },
+    spec: { ...objectAt(onlyReferences(spec)), ...pick(spec, "replicas") },
+  };
 }
 
 function metadataOf(object: JsonObject): JsonObject {
@@ -57,7 +71,7 @@ function metadataOf(object: JsonObject): JsonObject {
 
 function eventOf(event: JsonObject): JsonObject {
   return {
-    ...pick(event, "type", "reason", "count", "series", "lastTimestamp", "eventTime"),
+    ...pick(event, "type", "reason", "count", "series", "firstTimestamp", "lastTimestamp", "eventTime"),
     metadata: pick(objectAt(event, "metadata"), "name", "namespace", "resourceVersion"),
     involvedObject: pick(objectAt(event, "involvedObject"), "name", "uid", "fieldPath"),
     message: beginningOf(textAt(event, "message"), 2 * quoteLengthMax),

@@ -1,4 +1,5 @@
-// What only Keelson's own packages use: the change feed and its relay.
+// What only Keelson's own packages use: the change feed, its relay, and the examination of a dump.
+export { type Dump, examineDump } from "./examine/dump.ts";
 export { ClusterScope, clusterView } from "./feed/cluster-view.ts";
 export { resumePosition } from "./feed/cursor.ts";
 export { type FeedLog, readFeed } from "./feed/feed.ts";

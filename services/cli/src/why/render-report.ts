@@ -22,7 +22,15 @@ export type Layout = {
 };
 
 /** What the short layout shows. */
-const shownMax = { problems: 10, effects: 4, evidence: 3, suspects: 3, unknown: 4, characters: 240 } as const;
+const shownMax = {
+  problems: 10,
+  effects: 4,
+  evidence: 3,
+  suspects: 3,
+  unknown: 4,
+  characters: 240,
+  remark: 600,
+} as const;
 const labelWidth = 9;
 
 /** The lines of a report. */
@@ -68,6 +76,7 @@ function problemLines(problem: RootCause, setting: Setting): readonly Line[] {
   const { title, severity, isInferred, sinceMs, ref } = problem;
   const remarks = [
     ...(severity === "latent" ? ["no harm yet"] : []),
+    ...(problem.isChronic === true ? ["chronic"] : []),
     ...(isInferred ? ["inferred"] : []),
     ...(sinceMs === undefined || sinceMs > report.atMs ? [] : [`for ${humanAge(report.atMs - sinceMs)}`]),
   ];
@@ -85,6 +94,9 @@ function problemLines(problem: RootCause, setting: Setting): readonly Line[] {
     ...effectRows(problem, setting),
     ...quotes.filter(({ label }) => label === "changed").map(quoteRow),
     ...historyRows(problem.history, layout),
+    ...(problem.advice === undefined
+      ? []
+      : [["advice", problem.advice.replace("kubectl", (word) => word + layout.kubectlFlags)] as const]),
     ["next", problem.next.replace(/^kubectl/, (word) => word + layout.kubectlFlags)],
     ...undoRows(problem, layout),
   ];
@@ -185,25 +197,25 @@ function changeSentence({ who, chart, object, did, revision, atMs }: Change): re
   ];
 }
 
-function coverageLines({ scope, checkedText, underway, unknownTexts }: Report, layout: Layout): readonly Line[] {
+function coverageLines({ scope, checkedText, underway, over, unknownTexts }: Report, layout: Layout): readonly Line[] {
   const linesOf = (label: string, texts: readonly string[]): readonly Line[] => {
     const isAll = layout.isComplete || texts.length <= shownMax.unknown + 1;
     const shown = isAll
       ? texts
       : [...texts.slice(0, shownMax.unknown), `${texts.length - shownMax.unknown} more; --all shows them`];
-    return shown.map((text) => [["yellow", label], `${cut(text, layout)}.`]);
+    return shown.map((text) => [["yellow", label], `${cut(text, layout, shownMax.remark)}.`]);
   };
   return [
     [["dim", checkedText]],
     // For one object, the headline has said so.
     ...linesOf("Under way: ", scope.type === "object" ? [] : underway),
+    ...linesOf("Over: ", over),
     ...linesOf("Not known: ", unknownTexts),
   ];
 }
 
 /** A chain of errors names the step first and the reason last, so its middle is left out. */
-function cut(text: string, { isComplete }: Layout): string {
-  const { characters } = shownMax;
+function cut(text: string, { isComplete }: Layout, characters: number = shownMax.characters): string {
   if (isComplete || text.length <= characters) return text;
   return `${text.slice(0, characters / 3)} … ${text.slice((-2 * characters) / 3)}`.toWellFormed();
 }

@@ -30,6 +30,8 @@ export type Problem = Pick<
   | "breaks"
   | "history"
   | "next"
+  | "advice"
+  | "isChronic"
 > & {
   readonly quotes: readonly Quote[];
   /** The objects that it breaks beyond those in `breaks`. */
@@ -39,7 +41,7 @@ export type Problem = Pick<
 };
 
 /** What is wrong, what was checked, and what is not known. */
-export type Diagnosis = Pick<Report, "health" | "checkedText" | "underway" | "unknownTexts"> & {
+export type Diagnosis = Pick<Report, "health" | "checkedText" | "underway" | "over" | "unknownTexts"> & {
   readonly problems: readonly Problem[];
   /** The root causes beyond those in `problems`. */
   readonly moreProblems: number;
@@ -70,7 +72,7 @@ export function diagnosisOf(user: User, question: Question, at: number | undefin
 }
 
 async function shownOf(user: User, report: Report): Promise<Diagnosis> {
-  const { health, checkedText, underway, unknownTexts, findings, subject } = report;
+  const { health, checkedText, underway, over, unknownTexts, findings, subject } = report;
   const problems = await Promise.all(report.problems.slice(0, problemsShownMax).map((root) => problemOf(user, root)));
   const states = findings
     .filter(({ id, severity }) => subject.includes(id) && (severity === "progressing" || severity === "intended"))
@@ -78,6 +80,7 @@ async function shownOf(user: User, report: Report): Promise<Diagnosis> {
   return {
     health,
     underway,
+    over,
     checkedText,
     unknownTexts,
     problems,
@@ -92,6 +95,8 @@ async function problemOf(user: User, root: RootCause): Promise<Problem> {
   return {
     ...{ id, title, severity, isInferred, owner, reason, alike, symptom, history, next },
     sinceMs: sinceMs ?? history?.change?.atMs,
+    ...(root.advice !== undefined && { advice: root.advice }),
+    ...(root.isChronic && { isChronic: true }),
     quotes: quotesOf(root),
     breaks: breaks.slice(0, effectsShownMax),
     moreBroken: Math.max(0, breaks.length - effectsShownMax),

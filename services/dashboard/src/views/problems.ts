@@ -118,6 +118,7 @@ async function diagnoseScope(user: User, tables: Tables, { at, namespace }: Scop
     checkedText: names.length === 0 ? "" : `Checked the namespaces with the most unhealthy pods: ${names.join(", ")}.`,
     unknownTexts: [rest, ...new Set(parts.flatMap(({ unknownTexts }) => unknownTexts))],
     underway: parts.flatMap(({ underway }) => underway),
+    over: parts.flatMap(({ over }) => over),
     states: [],
   };
 }

@@ -45,6 +45,7 @@ function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
           ))}
           {alike.length >= objectsShown && <span>and {alike.length + 1 - objectsShown} more</span>}
           {severity === "latent" && <span>no harm yet</span>}
+          {problem.isChronic && <span>chronic</span>}
           {isInferred && <span>inferred</span>}
         </p>
         <Facts entries={factsOf(problem)} />
@@ -78,6 +79,7 @@ function factsOf({
   owner,
   history,
   next,
+  advice,
 }: Problem): readonly [string, ReactNode][] {
   const sentence = ({ id, ref, summary }: Problem["breaks"][number]): ReactNode => (
     <p key={id}>
@@ -93,5 +95,6 @@ function factsOf({
   if (breaks.length > 0) facts.push(["Breaks", [...breaks.map(sentence), more]]);
   if (history?.unseen !== undefined)
     facts.push(["History", `Changes before ${new Date(history.unseen.untilMs).toLocaleString()} were not seen.`]);
+  if (advice !== undefined) facts.push(["Advice", advice]);
   return [...facts, ["Next", <code key="next">{next}</code>]];
 }

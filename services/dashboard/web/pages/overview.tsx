@@ -65,10 +65,11 @@ function Health({ overview: { diagnosis, tallies } }: { readonly overview: Overv
 
 /** Only a diagnosis that could check everything is shown as an all-clear. */
 function Findings({ diagnosis }: { readonly diagnosis: Diagnosis }): ReactNode {
-  const { health, checkedText, underway, unknownTexts } = diagnosis;
+  const { health, checkedText, underway, over, unknownTexts } = diagnosis;
   const caveats = [
     ...underway.map((text) => `Under way: ${text}.`),
     ...unknownTexts.map((text) => `Not known: ${text}.`),
+    ...over.map((text) => `Over: ${text}.`),
   ];
   return (
     <>

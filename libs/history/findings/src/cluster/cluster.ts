@@ -23,6 +23,8 @@ export class Cluster {
   readonly missed = new Map<string, Read>();
   /** The reads that the rules wanted and that had failed. */
   readonly refused = new Set<Unreadable>();
+  /** What the rules left out because of a limit. */
+  readonly limitsReached = new Map<string, Unknown>();
   readonly #input: Input;
   readonly #collections = new Map<string, Collection>();
   readonly #reads: ReadonlySet<string>;
@@ -133,6 +135,11 @@ export class Cluster {
     return failure !== undefined;
   }
 
+  /** Whether a read that would have returned the object has failed. */
+  isRefused(ref: ObjectRef): boolean {
+    return !this.covers(ref) && this.#failedResources.has(resourceName(ref));
+  }
+
   /** Whether the caller knows that this Service once existed. */
   wasKnown(service: ObjectRef): boolean {
     return this.once(Cluster, "known", () => new Set(this.#input.knownServices?.map(refKey))).has(refKey(service));
@@ -150,6 +157,11 @@ export class Cluster {
       const defined = definitions.map(({ object }) => kindDefinedBy(object));
       return this.#input.kinds ?? [...builtinKinds.all.filter(isStored), ...defined];
     });
+  }
+
+  /** Records that a limit has kept something from being checked. */
+  reachLimit(ref: ObjectRef, text: string): void {
+    this.limitsReached.set(`${refKey(ref)} ${text}`, { reason: "NotRead", ref, text });
   }
 
   /** The reads that the rules wanted and did not get, each as a statement of what is not known. */

@@ -4,13 +4,14 @@ import type { Cluster } from "./cluster.ts";
 import type { Found } from "./object-ref.ts";
 import { timeAt } from "./times.ts";
 
-/** An Event. `atMs` is its latest occurrence. */
+/** An Event. `atMs` is its latest occurrence, and `firstMs` its first. */
 export type Note = {
   readonly isWarning: boolean;
   readonly reason: string;
   readonly message: string;
   readonly count: number;
   readonly atMs: number | undefined;
+  readonly firstMs: number | undefined;
   /** The container that it is about, or "". */
   readonly container: string;
 };
@@ -34,6 +35,7 @@ export function eventsOf(cluster: Cluster, { ref, object }: Found): readonly Not
       message: textAt(event, "message"),
       count: numberAt(event, "series", "count") ?? numberAt(event, "count") ?? 1,
       atMs: lastSeenMs(event),
+      firstMs: timeAt(event, "firstTimestamp") ?? timeAt(event, "eventTime"),
       container: /\{(.*)\}/.exec(textAt(event, "involvedObject", "fieldPath"))?.[1] ?? "",
     }));
 }

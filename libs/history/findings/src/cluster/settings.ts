@@ -4,7 +4,7 @@ import type { Field } from "../finding.ts";
 import { addressesMax, settingLengthMax } from "../limits.ts";
 import { isCredentialName } from "../text.ts";
 import type { Cluster } from "./cluster.ts";
-import { builtinRef, type Found, isResource, type ObjectRef } from "./object-ref.ts";
+import { builtinRef, displayName, type Found, isResource, type ObjectRef } from "./object-ref.ts";
 import { containerPath, containersOf } from "./pods.ts";
 import { referencesOf } from "./references.ts";
 import { templateField, templateOf } from "./workloads.ts";
@@ -84,13 +84,20 @@ export function mentionsPort(cluster: Cluster, user: Found, port: number): boole
 const hostPattern = String.raw`[a-z][a-z0-9-]{0,62}(?:\.[a-z0-9-]{1,63}){0,8}`;
 const addressPatterns: readonly RegExp[] = [
   // A URL, a name and port, a name in the cluster's domain, a line of a configuration file, and a loop that waits.
-  new RegExp(String.raw`:\/\/\/?(?:[^\s/@]{1,200}@)?(${hostPattern})(?::(\d{1,5}))?(?![\w$({@-]|\.[\w$({]|:\w)`, "g"),
+  new RegExp(
+    String.raw`(?<!unix|file):\/\/\/?(?:[^\s/@]{1,200}@)?(${hostPattern})(?::(\d{1,5}))?(?![\w$({@-]|\.[\w$({]|:\w)`,
+    "g",
+  ),
   new RegExp(String.raw`(?<![\w./:$-])(${hostPattern}):(\d{2,5})(?![\w.@-])`, "g"),
   new RegExp(String.raw`(?<![\w.$)}-])((?:[a-z0-9-]{1,63}\.){2,3}svc(?:\.[a-z]{1,20}){0,3})(?![\w:-]|\.\w)`, "g"),
   new RegExp(String.raw`host(?:name)?["']?(?: ?[:=] ?| )["']?(${hostPattern})(?=["';,]|\s|$)`, "g"),
   new RegExp(String.raw`\b(?:nc(?: -\w+(?: \d+)?){1,4}|nslookup) (${hostPattern})(?: (\d{2,5}))?(?=[;&]|\s|$)`, "g"),
 ];
 const hostVariable = /(?:host(?:name)?|addr(?:ess)?|server|endpoint|upstream|backend|service|url|uri)s?$/i;
+/** Such a setting has a name by which something is known in tokens or certificates, and which need not be called. */
+const identity = "(?:issuer|audiences?|sans?|(?:dns|alt|common|server)[_-]?names?)";
+const identityVariable = new RegExp(`(?:^|_)${identity}$`, "i");
+const identityFlag = new RegExp(String.raw`-${identity}[= ]\S+`, "g");
 const wholeHost = new RegExp(`^${hostPattern}$`);
 /** A variable such as LOG_HOSTNAME or ENABLE_SERVER is a switch. */
 const switchValue = /^(?:true|false|yes|no|on|off|none|null|enabled|disabled|auto)$/;
@@ -109,6 +116,12 @@ export function addressesOf(cluster: Cluster, user: Found): readonly Address[] {
           addresses.set(value, { host, port, field: { ...setting.field, value }, isBulk: setting.isBulk });
       }
     }
+    const { ref } = cluster.workloadOf(user);
+    if (addresses.size > addressesMax)
+      cluster.reachLimit(
+        ref,
+        `only ${addressesMax} of the addresses in the settings of ${displayName(ref)} were followed`,
+      );
     return [...addresses.values().take(addressesMax)];
   });
 }
@@ -117,10 +130,19 @@ type Host = { readonly host: string; readonly port?: number };
 
 function hostsInSetting(cluster: Cluster, { name, field }: Setting): readonly Host[] {
   const text = field.value.slice(0, settingLengthMax);
+  if (text.length === settingLengthMax && !text.includes("-----BEGIN "))
+    cluster.reachLimit(
+      field.ref,
+      `${displayName(field.ref)} has a value that is too long to be searched for addresses`,
+    );
+  if (identityVariable.test(name)) return [];
   if (hostVariable.test(name) && wholeHost.test(text)) return switchValue.test(text) ? [] : [{ host: text }];
   if (!/:|\.svc|host|nc -|nslookup/i.test(text)) return [];
   return cluster.once(hostsInSetting, text, () => {
-    const active = text.toLowerCase().replace(/^[ \t]*(?:#|\/\/).*/gm, "");
+    const active = text
+      .toLowerCase()
+      .replace(/^[ \t]*(?:#|\/\/).*/gm, "")
+      .replace(identityFlag, "");
     return addressPatterns.flatMap((pattern) =>
       [...active.matchAll(pattern)].map(([, host = "", port]) => (port ? { host, port: Number(port) } : { host })),
     );

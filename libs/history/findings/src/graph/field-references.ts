@@ -4,6 +4,7 @@ import { isJsonObject, isList, type JsonValue, objectsAt, parseApiVersion, strin
 import type { Cluster } from "../cluster/cluster.ts";
 import { type Found, isCustom, type ObjectRef, refKey } from "../cluster/object-ref.ts";
 import type { ServedKind } from "../input.ts";
+import { referenceDepthMax } from "../limits.ts";
 
 /** An object that a field may refer to. `path` has no list indexes, as in `spec.dependsOn`. */
 export type FieldReference = { readonly ref: ObjectRef; readonly path: string };
@@ -80,4 +81,21 @@ export function ownersOf(cluster: Cluster, { ref: { namespace }, object }: Found
         name: stringAt(owner, "name"),
       }) ?? [],
   );
+}
+
+/** A value without what cannot be part of a reference, or undefined if nothing is left. `key` is its field's name. */
+export function onlyReferences(value: JsonValue, key = "", depth = 0): JsonValue | undefined {
+  if (typeof value === "string")
+    return referenceSuffix.test(key) || /^(?:name|namespace|kind|group|apiGroup|apiVersion|dependsOn)$/.test(key)
+      ? value
+      : undefined;
+  if (depth === referenceDepthMax) return undefined;
+  if (isList(value)) {
+    const items = value.map((item) => onlyReferences(item, key, depth + 1)).filter((item) => item !== undefined);
+    return items.length === 0 ? undefined : items;
+  }
+  const entries = Object.entries(isJsonObject(value) ? value : {})
+    .map(([name, inner = null]) => [name, onlyReferences(inner, name, depth + 1)] as const)
+    .filter(([, inner]) => inner !== undefined);
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }

@@ -15,25 +15,38 @@ import { readyWorkloadsBehind } from "../needs/traffic.ts";
  * The logs to read after a run without them, the most useful first: those of failing containers, of the workloads that
  * findings name, and then one of each ready workload that the scope has or calls. Their number and size are bounded.
  */
-export function logsWorthReading(input: Input, scope: Scope, { findings }: Diagnosis): readonly LogRequest[] {
+export function logsWorthReading(input: Input, scope: Scope, diagnosis: Diagnosis): readonly LogRequest[] {
+  return wantedLogs(input, scope, { diagnosis, tried: [] }).slice(0, logsMax);
+}
+
+/** All the logs that are worth reading and were not `tried`, in that order. A caller must report those that it leaves out. */
+export function wantedLogs(
+  input: Input,
+  scope: Scope,
+  { diagnosis: { findings }, tried }: { readonly diagnosis: Diagnosis; readonly tried: readonly LogRequest[] },
+): readonly LogRequest[] {
+  // A call that fails for no visible reason is compared with those of the other workloads.
+  const compared = findings.filter(({ reason }) => reason === "CallsFail");
+  if (tried.length > 0 && compared.length === 0) return [];
   const cluster = new Cluster(input);
   const named = findings.flatMap(({ ref }) => workloadsAt(cluster, ref));
   const namespace = scope.type === "namespace" ? scope.namespace : "";
   const workloads = new Set([
     ...named,
     ...(scope.type === "object" ? workloadsAt(cluster, scope.ref) : topWorkloadsIn(cluster, namespace)),
+    ...compared.flatMap(({ ref }) => topWorkloadsIn(cluster, ref.namespace)),
   ]);
   const requests = findings.flatMap((finding) => failureLogs(cluster, finding));
   for (const workload of workloads) {
-    if (requests.length >= logsMax) break;
     requests.push(...readyLogs(cluster, workload));
+    if (scope.type === "all") continue;
     for (const { service } of callsOf({ cluster }, workload))
       for (const callee of readyWorkloadsBehind({ cluster }, cluster.peek(service))) workloads.add(callee);
   }
-  const distinct = new Map(
-    requests.map((one) => [[one.namespace, one.pod, one.container, one.isPrevious].join(), one]),
-  );
-  return [...distinct.values().take(logsMax)];
+  const keyOf = (one: LogRequest): string => [one.namespace, one.pod, one.container, one.isPrevious].join();
+  const distinct = new Map(requests.map((one) => [keyOf(one), one]));
+  for (const one of tried) distinct.delete(keyOf(one));
+  return [...distinct.values()];
 }
 
 /** The workloads that an object is, or leads to. */

@@ -14,7 +14,7 @@ import { builtinRef, type Found, type ObjectRef } from "../cluster/object-ref.ts
 import { timeAt } from "../cluster/times.ts";
 import { samplePodOf, templateField, templatePathOf } from "../cluster/workloads.ts";
 import { type Context, ifMissing, type Problem, problemsAt, type Rule } from "../rule.ts";
-import { unmetCondition } from "./conditions.ts";
+import { troubleOf } from "./conditions.ts";
 
 const metricApis: ReadonlyMap<string, string> = new Map([
   ["Resource", "v1beta1.metrics.k8s.io"],
@@ -29,7 +29,7 @@ export const autoscalerProblems: Rule = (context, autoscaler) => {
   const { ref, object } = autoscaler;
   // Scaling a workload to zero is the way to switch its autoscaler off.
   if (textAt(conditionOf(object, "ScalingActive"), "reason") === "ScalingDisabled") return [];
-  const trouble = unmetCondition(object);
+  const trouble = troubleOf(object);
   const causes = obstaclesOf(context, autoscaler, trouble !== undefined);
   if (trouble !== undefined) return [{ ref, reason: "ConditionUnmet", ...trouble, causes }];
   if (causes.length > 0) return [{ ref, reason: "CannotScale", summary: "cannot scale its target", causes }];

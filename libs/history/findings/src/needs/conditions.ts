@@ -1,88 +1,105 @@
-// An object of any other kind is judged by its conditions. A custom resource also needs the workloads that it owns or,
-// as a GitOps application, the objects in its inventory.
-import { type JsonObject, listAt, textAt } from "@keelson/api";
-import { inventoryIn } from "../cluster/inventory.ts";
-import { type Found, isCustom, isResource } from "../cluster/object-ref.ts";
+// An object of any other kind is judged by what it says about itself. `related.ts` finds the causes.
+import { conditionOf, fieldAt, type JsonObject, objectAt, objectsAt, textAt } from "@keelson/api";
+import { displayName, type Found, isCustom, resourceName } from "../cluster/object-ref.ts";
 import { createdMs, timeAt } from "../cluster/times.ts";
-import { ownedBy } from "../cluster/workloads.ts";
-import { causesMax, inventoryMax, startGraceMs } from "../limits.ts";
-import {
-  type Context,
-  ifMissing,
-  isYoung,
-  type Problem,
-  problemsAt,
-  problemsOf,
-  type Rule,
-  severityOf,
-} from "../rule.ts";
+import { reconcileGraceMs, startGraceMs } from "../limits.ts";
+import { type Context, isYoung, type Problem, type Rule, severityOf } from "../rule.ts";
+import { isTrouble, type Statement, statementOf } from "../status/statement.ts";
 import { operatorProblems } from "./operator.ts";
-
-const goodConditions: ReadonlySet<string> = new Set([
-  "Ready",
-  "Available",
-  "Established",
-  "AbleToScale",
-  "ScalingActive",
-]);
-const ownable = [
-  "deployments.apps",
-  "statefulsets.apps",
-  "daemonsets.apps",
-  "jobs.batch",
-  "persistentvolumeclaims",
-  "pods",
-];
+import { definitionOf, dependencyProblems, partProblems, statementAbout } from "./related.ts";
+import { warningProblems } from "./warnings.ts";
 
 /** What an object says about itself. */
 export type Trouble = Pick<Problem, "summary" | "detail" | "sinceMs">;
 
 /** The problems of an object whose resource has no rule of its own. */
 export const conditionProblems: Rule = (context, found) => {
-  const { ref, object } = found;
-  const owned = (isCustom(ref) ? ownable : []).flatMap((resource) => ownedBy(context.cluster, found, resource));
-  const causes = [...problemsOf(context, owned), ...inventoryProblems(context, found)];
-  const trouble = unmetCondition(object) ?? argoTrouble(found);
-  if (trouble !== undefined) {
-    const all = causes.length === 0 && isCustom(ref) ? operatorProblems(context, ref) : causes;
-    const isSettling =
-      all.every((cause) => severityOf(cause) === "progressing") && isYoung(context, createdMs(object), startGraceMs);
-    return [
-      { ref, reason: "ConditionUnmet", severity: isSettling ? "progressing" : "failing", ...trouble, causes: all },
-    ];
+  const { ref } = found;
+  const statement = statementAbout(context, found);
+  if (statement !== undefined && isTrouble(statement) && isPlaceholder(found, statement)) {
+    context.doubt(
+      ref,
+      `${displayName(ref)} is not configured, and may not be needed: ${statement.detail}`,
+      "NotReported",
+    );
+    return [];
   }
-  return causes.length === 0
-    ? []
-    : [{ ref, reason: "DependencyStuck", summary: "owns objects that are stuck", causes }];
+  if (statement !== undefined && isTrouble(statement)) return [troubleProblem(context, found, statement)];
+  const causes = partProblems(context, found);
+  if (causes.length > 0) return [{ ref, reason: "DependencyStuck", summary: "owns objects that are stuck", causes }];
+  if (statement?.tone === "idle") return [{ ref, reason: "Suspended", severity: "intended", ...wordsOf(statement) }];
+  if (!isCustom(ref)) return [];
+  const warnings = statement === undefined ? warningProblems(context, found) : [];
+  if (warnings.length === 0) doubtStatus(context, found, statement);
+  return warnings;
 };
 
-/** The first condition that should be true and is not. */
-export function unmetCondition(object: JsonObject): Trouble | undefined {
-  const unmet = listAt(object, "status", "conditions").find(
-    (condition) => goodConditions.has(textAt(condition, "type")) && textAt(condition, "status") !== "True",
-  );
-  if (unmet === undefined) return undefined;
-  const detail = textAt(unmet, "message") || textAt(unmet, "reason");
-  return { summary: `is not ${textAt(unmet, "type")}`, detail, sinceMs: timeAt(unmet, "lastTransitionTime") };
+/** What a built-in object or a route says to be wrong with it. */
+export function troubleOf(object: JsonObject): Trouble | undefined {
+  const statement = statementOf(object);
+  return statement !== undefined && isTrouble(statement) ? wordsOf(statement) : undefined;
 }
 
-/** An Application of Argo CD has no Ready condition. */
-function argoTrouble({ ref, object }: Found): Trouble | undefined {
-  if (!isResource(ref, "applications.argoproj.io")) return undefined;
-  const error = listAt(object, "status", "conditions").find((one) => textAt(one, "type").endsWith("Error"));
-  if (error !== undefined) return { summary: `reports a ${textAt(error, "type")}`, detail: textAt(error, "message") };
-  if (["Failed", "Error"].includes(textAt(object, "status", "operationState", "phase")))
-    return { summary: "failed to sync", detail: textAt(object, "status", "operationState", "message") };
-  const health = textAt(object, "status", "health", "status");
-  return ["Degraded", "Missing"].includes(health) ? { summary: `is ${health}` } : undefined;
+/** Operators create objects for optional features. Such an object says that it lacks a setting, and nobody else has written it. */
+function isPlaceholder({ object }: Found, { detail }: Statement): boolean {
+  const managers = new Set(objectsAt(object, "metadata", "managedFields").map((entry) => textAt(entry, "manager")));
+  return managers.size === 1 && /\bis empty$|\bnot? [\w ]{0,40}(?:configured|specified)(?: yet)?$/i.test(detail);
 }
 
-function inventoryProblems(context: Context, found: Found): readonly Problem[] {
-  const problems: Problem[] = [];
-  for (const listed of inventoryIn(found).slice(0, inventoryMax)) {
-    const ref = context.cluster.refOfKind(listed);
-    if (ref !== undefined && problems.length < causesMax)
-      problems.push(...ifMissing(context, ref), ...problemsAt(context, ref));
+function wordsOf({ summary, detail, sinceMs }: Statement): Trouble {
+  return { summary, detail, sinceMs };
+}
+
+function troubleProblem(context: Context, found: Found, statement: Statement): Problem {
+  const { ref, object } = found;
+  const [warning] = warningProblems(context, found);
+  const related = [
+    ...dependencyProblems(context, found, `${statement.detail}\n${warning?.detail ?? ""}`),
+    ...partProblems(context, found),
+  ];
+  const causes = related.length === 0 && isCustom(ref) ? operatorProblems(context, ref) : related;
+  const { tone, sinceMs } = statement;
+  const isAtWork =
+    tone === "busy" && warning === undefined && (sinceMs === undefined || isYoung(context, sinceMs, reconcileGraceMs));
+  const isNew =
+    tone === "unmet" && isYoung(context, Math.min(createdMs(object) ?? 0, sinceMs ?? Infinity), startGraceMs);
+  const endedMs = endFields.map((name) => timeAt(object, "status", name)).find((atMs = 0) => atMs > 0);
+  const isSettling = (isAtWork || isNew) && causes.every((cause) => severityOf(cause) === "progressing");
+  return {
+    ref,
+    reason: "ConditionUnmet",
+    severity: isSettling ? "progressing" : "failing",
+    ...wordsOf(statement),
+    evidence: warning?.evidence ?? [],
+    // A condition that changed after the end shows that the object is still in use.
+    endedMs: endedMs && Math.max(endedMs, sinceMs ?? 0),
+    causes,
+  };
+}
+
+/** An object with one of these in its status stands for one run, such as a backup or a pipeline's. */
+const endFields = ["completionTime", "completionTimestamp", "completedAt", "finishedAt", "stoppedAt", "endTime"];
+
+/** An object that reports no trouble is healthy only if it says so about its present spec, or if its kind has no state. */
+function doubtStatus(context: Context, { ref, object }: Found, statement: Statement | undefined): void {
+  const { cluster, doubt } = context;
+  const name = displayName(ref);
+  const hasStatus = (one: JsonObject): boolean =>
+    Object.keys(objectAt(one, "status")).some((field) => field !== "observedGeneration");
+  if (statement === undefined && hasStatus(object))
+    doubt(ref, `${name} has a status that is not understood`, "NotReported");
+  else if (statement === undefined) {
+    const othersReport = cluster.once(doubtStatus, resourceName(ref), () =>
+      cluster.atHand(resourceName(ref), "").some((other) => statementAbout(context, other) !== undefined),
+    );
+    if (othersReport) doubt(ref, `${name} has no status, unlike others of its kind`, "NotReported");
   }
-  return problems;
+  const observed = Number(
+    textAt(object, "status", "observedGeneration") || textAt(conditionOf(object, "Ready"), "observedGeneration"),
+  );
+  if (observed === 0 || !(observed < Number(textAt(object, "metadata", "generation")))) return;
+  // Without the status subresource, the controller's own write raises the generation.
+  const versions = objectsAt(definitionOf(context, ref), "spec", "versions");
+  if (versions.every((version) => fieldAt(version, "subresources", "status") !== undefined))
+    doubt(ref, `${name} has a spec that its controller has not seen`, "NotReported");
 }

@@ -22,10 +22,13 @@ export function containerProblem(context: Context, pod: Found): Problem {
   const container = textAt(status, "name");
   const waiting = textAt(status, "state", "waiting", "reason");
   const message = textAt(status, "state", "waiting", "message");
-  const warnings = warningsOf(context.cluster, pod);
+  const warnings = warningsOf(context.cluster, pod).filter(
+    (one) => container === "" || [container, ""].includes(one.container),
+  );
   if (/Image/.test(waiting)) {
     // During the backoff the status may no longer say what the registry answered.
-    const messages = [message, ...warnings.map((event) => event.message), waiting];
+    const pulls = warnings.filter((event) => /^(?:Failed|BackOff|InspectFailed|ErrImageNeverPull)$/.test(event.reason));
+    const messages = [message, ...pulls.map((event) => event.message), waiting];
     return {
       ref,
       reason: "ImagePullFailed",
@@ -87,9 +90,13 @@ function startProblem(context: Context, pod: Found, failure: Failure): Problem {
 function firstUnready(pod: JsonObject): JsonObject | undefined {
   const mustRun = (status: JsonObject): boolean =>
     textAt(pod, "spec", "restartPolicy") === "Always" && listAt(pod, "status", "containerStatuses").includes(status);
-  return containerStatusesOf(pod).find(
+  const unready = containerStatusesOf(pod).filter(
     (status) =>
       fieldAt(status, "ready") !== true &&
       (textAt(status, "state", "terminated", "exitCode") !== "0" || mustRun(status)),
+  );
+  // A sidecar may be unready only because the container beside it cannot be created.
+  return (
+    unready.find((status) => /Image|^CreateContainer/.test(textAt(status, "state", "waiting", "reason"))) ?? unready[0]
   );
 }

@@ -16,7 +16,7 @@ const components = {
 
 /**
  * The problem of a component that should have reacted to something and has not. There is none if its Lease is held, or
- * cannot be read.
+ * may not be read. Without a Lease, as in most dumps, it is inferred.
  */
 export function stoppedComponent(context: Context, name: keyof typeof components): readonly Problem[] {
   const { cluster } = context;
@@ -24,7 +24,7 @@ export function stoppedComponent(context: Context, name: keyof typeof components
   const leaseRef = builtinRef("leases.coordination.k8s.io", "kube-system", name);
   const lease = cluster.get(leaseRef);
   const hasExpired = lease !== undefined && isExpired(context, lease);
-  if (!hasExpired && !cluster.isMissing(leaseRef)) return [];
+  if (!hasExpired && (lease !== undefined || cluster.isRefused(leaseRef))) return [];
   const pods = podsWithLabels(cluster, "kube-system", { component: name });
   if (!hasExpired && pods.some(({ object }) => isPodHealthy(object) && isReady(nodeOf(context, object)?.object)))
     return [];

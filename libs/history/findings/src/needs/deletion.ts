@@ -1,5 +1,5 @@
 // Why an object whose deletion was requested is still there.
-import { conditionOf, listAt, stringsAt, textAt } from "@keelson/api";
+import { conditionOf, isTerminating, listAt, stringsAt, textAt } from "@keelson/api";
 import {
   builtinRef,
   displayName,
@@ -13,6 +13,7 @@ import { referencesOf } from "../cluster/references.ts";
 import { timeAt } from "../cluster/times.ts";
 import { causesMax, deletionGraceMs } from "../limits.ts";
 import { type Context, type Problem, problemsAt, problemsOf, type Rule } from "../rule.ts";
+import { lostNodeAdvice } from "./node.ts";
 import { operatorProblems } from "./operator.ts";
 
 /** The problem of an object that has a deletion timestamp. */
@@ -33,7 +34,8 @@ export const deletionProblems: Rule = (context, found) => {
       facts: { finalizer: finalizers[0] ?? "" },
       causes: isCustom(ref) ? operatorProblems(context, ref) : [],
     });
-  return [{ ref, reason: "Terminating", summary: "is being deleted", severity, sinceMs, causes }];
+  const advice = isResource(ref, "pods") ? lostNodeAdvice(context, found) : undefined;
+  return [{ ref, reason: "Terminating", summary: "is being deleted", severity, sinceMs, advice, causes }];
 };
 
 function blockersOf(context: Context, found: Found): readonly Problem[] {
@@ -50,6 +52,7 @@ function blockersOf(context: Context, found: Found): readonly Problem[] {
     const problems = problemsAt(context, builtinRef("nodes", "", textAt(object, "spec", "nodeName")));
     return problems.filter(({ reason }) => reason === "NodeNotReady");
   }
+  if (isResource(ref, "persistentvolumes")) return claimOfVolume(context, found);
   if (!isResource(ref, "persistentvolumeclaims")) return [];
   const summary = `still uses ${displayName(ref)}`;
   return context.cluster
@@ -57,6 +60,23 @@ function blockersOf(context: Context, found: Found): readonly Problem[] {
     .filter((pod) => referencesOf(pod.object).some((reference) => refKey(reference.ref) === refKey(ref)))
     .slice(0, causesMax)
     .map((pod) => ({ ref: pod.ref, reason: "InUse", part: ref.name, summary, severity: "intended" }));
+}
+
+/** A volume stays as long as its claim does. */
+function claimOfVolume({ cluster, examine }: Context, { ref, object }: Found): readonly Problem[] {
+  const at = (field: string): string => textAt(object, "spec", "claimRef", field);
+  const claim = cluster.get(builtinRef("persistentvolumeclaims", at("namespace"), at("name")));
+  if (claim === undefined || textAt(claim.object, "spec", "volumeName") !== ref.name) return [];
+  if (isTerminating(claim.object)) return examine(claim);
+  return [
+    {
+      ref: claim.ref,
+      reason: "InUse",
+      part: ref.name,
+      summary: `still uses ${displayName(ref)}`,
+      severity: "intended",
+    },
+  ];
 }
 
 /** What a Namespace itself says, when none of its readable contents is stuck. */

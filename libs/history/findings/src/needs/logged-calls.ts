@@ -1,17 +1,21 @@
 // Connects a logged error about a call with what is wrong in the cluster: the setting, the Service, DNS or a policy.
-import { controllerReference, fieldAt, objectsAt, textAt } from "@keelson/api";
+import { objectsAt, textAt } from "@keelson/api";
 import type { Cluster } from "../cluster/cluster.ts";
-import { displayName, type Found } from "../cluster/object-ref.ts";
-import { isActive, isPodHealthy } from "../cluster/pods.ts";
+import { displayName, type Found, refKey } from "../cluster/object-ref.ts";
+import { isPodHealthy } from "../cluster/pods.ts";
 import { podsBehind, selects } from "../cluster/services.ts";
 import { settingsOf } from "../cluster/settings.ts";
-import { type Line, podsLogging, quoted } from "../logs/lines.ts";
+import { podsOf, topWorkloadsIn } from "../cluster/workloads.ts";
+import { recentErrorMs } from "../limits.ts";
+import { type Line, linesOf, podsLogging, quoted } from "../logs/lines.ts";
 import { likelyTarget, type Target, targetIn } from "../logs/targets.ts";
 import { type Context, type Problem, problemsOf } from "../rule.ts";
 import { callProblems, callsOf } from "./calls.ts";
 import { loopbackCall, proxyProblems, staleAddressProblem, unpublishedPeers } from "./client-settings.ts";
+import { clientFault, type Sample } from "./comparison.ts";
 import { credentialProblem } from "./credentials.ts";
 import { dnsFaults, dnsService } from "./dns.ts";
+import { networkAgentProblems } from "./network-agents.ts";
 import { closedEgress } from "./network-policy.ts";
 import { isDoubtful, undeclaredPort } from "./ports.ts";
 import { portOf } from "./service.ts";
@@ -53,7 +57,7 @@ export function loggedCallProblems(context: Context, pod: Found, sighting: Sight
     ...problem,
     severity: "failing",
     detail: line.text,
-    evidence: [quoted(pod.ref, line)],
+    evidence: [quoted(pod.ref, line), ...(problem.evidence ?? [])],
     // Only the log shows that a missing Service is needed.
     causes: (problem.causes ?? []).map((cause) =>
       cause.reason === "NotFound" ? { ...cause, evidence: [quoted(pod.ref, line)] } : cause,
@@ -168,7 +172,17 @@ function connectionProblems(
   const summary = line.kind === "connect" ? `cannot connect to ${address}` : `gets errors or no answer from ${address}`;
   const outside = line.kind === "connect" ? closedEgress(context, pod.object) : [];
   const causes = service === undefined ? outside : refusalsOf(context, service, { pod, line, target });
-  return [{ ...callerPart(context, pod, target), reason: "CallsFail", summary, causes }];
+  const own = { ...callerPart(context, pod, target), reason: "CallsFail", summary } as const;
+  const isUnexplained = causes.some((cause) => cause.reason === "CallsFail" && cause.causes?.length === 0);
+  if (service === undefined || line.kind !== "connect" || !isUnexplained) return [{ ...own, causes }];
+  // `knownProblems` has compared the port with the Service's, unless that is headless.
+  const isAddressKnown = target.port !== undefined && portOf(service.object, target.port) !== undefined;
+  return [
+    {
+      ...own,
+      ...(clientFault(context, service, { ...clientsOf(context, service, pod), isAddressKnown }) ?? { causes }),
+    },
+  ];
 }
 
 function exhaustion({ ref }: Found, { pod, line }: { readonly pod: Found; readonly line: Line }): Problem {
@@ -199,7 +213,7 @@ function refusalsOf(
     return [{ ...undeclaredPort({ service, port, pod: backend }), evidence }];
   const isolation = backend === undefined ? closedEgress(context, pod.object) : [];
   if (isolation.length > 0) return isolation;
-  const agents = isRefused ? networkAgentProblems(context, pod) : [];
+  const agents = isRefused ? networkAgentProblems(context, textAt(pod.object, "spec", "nodeName")) : [];
   if (agents.length > 0) return agents;
   const what = isRefused ? "takes no connections" : "answers with errors or not in time";
   const summary = backend === undefined ? `leads to a host that ${what}` : `${what}, although its pods are ready`;
@@ -207,14 +221,30 @@ function refusalsOf(
   return [{ ref: service.ref, reason: "CallsFail", summary, detail: line.text, evidence, causes, isInferred: true }];
 }
 
-/** The Service proxy and the network plug-in run on every node, as DaemonSets of kube-system in the host's network. */
-function networkAgentProblems(context: Context, caller: Found): readonly Problem[] {
-  const agents = context.cluster
-    .list("pods", "kube-system")
-    .filter(({ object }) => textAt(object, "spec", "nodeName") === textAt(caller.object, "spec", "nodeName"))
-    .filter(
-      ({ object }) => fieldAt(object, "spec", "hostNetwork") === true && isActive(object) && !isPodHealthy(object),
-    )
-    .filter(({ object }) => textAt(controllerReference(object), "kind") === "DaemonSet");
-  return problemsOf(context, agents);
+/** The clients of a Service in a pod's namespace whose logs were read, by whether they fail to connect to it. */
+function clientsOf(context: Context, service: Found, pod: Found): Sample {
+  const { cluster } = context;
+  const isIt = (target: Pick<Target, "service"> | undefined): boolean =>
+    target?.service !== undefined && refKey(target.service) === refKey(service.ref);
+  const { failing, working } = cluster.once(service, `clients in ${pod.ref.namespace}`, () => {
+    const logsOf = ({ ref }: Found) => cluster.logsOf(ref).map((log) => linesOf(cluster, ref, log) ?? []);
+    const fails = (one: Found): boolean =>
+      logsOf(one).some((lines) =>
+        lines
+          .filter(
+            ({ kind, atMs = cluster.nowMs }) =>
+              kind === "connect" && (!isPodHealthy(one.object) || cluster.nowMs - atMs < recentErrorMs),
+          )
+          .some((line) => isIt(targetOf(context, one, { line, lines }) ?? unnamedTarget(context, one, line))),
+      );
+    const others = topWorkloadsIn(cluster, pod.ref.namespace)
+      .flatMap((workload) => podsOf(cluster, workload))
+      .filter((one) => logsOf(one).length > 0 && !isOwn(one, service));
+    const callers = others.filter(
+      (one) =>
+        isPodHealthy(one.object) && callsOf(context, one).some((call) => isIt(call) && call.address?.isBulk === false),
+    );
+    return { failing: others.filter(fails), working: callers.filter((one) => !fails(one)) };
+  });
+  return { failing: [pod, ...failing], working: working.filter((one) => one !== pod) };
 }

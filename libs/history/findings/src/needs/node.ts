@@ -1,12 +1,14 @@
 // A node needs its kubelet, its container runtime, its network plug-in, and free memory and disk.
-import { conditionOf, fieldAt, type JsonValue, listAt, textAt } from "@keelson/api";
+import { conditionOf, controllerReference, fieldAt, type JsonValue, listAt, textAt } from "@keelson/api";
+import { shellWord } from "@keelson/base";
 import { warningsOf } from "../cluster/events.ts";
 import { builtinRef, type Found, type ObjectRef } from "../cluster/object-ref.ts";
-import { isReady } from "../cluster/pods.ts";
+import { referencesOf } from "../cluster/references.ts";
 import { createdMs, timeAt } from "../cluster/times.ts";
 import { reactionGraceMs, startGraceMs } from "../limits.ts";
 import { type Context, isYoung, type Problem, type Rule } from "../rule.ts";
 import { isExpired } from "./control-plane.ts";
+import { networkAgentProblems } from "./network-agents.ts";
 import { unreachableNode } from "./node-links.ts";
 
 /** The conditions that are bad when true: the kubelet's, and those that the node problem detector adds. */
@@ -15,9 +17,6 @@ const runtimeError =
   /container runtime (?:is down|status check)|PLEG is not healthy|(?:containerd|crio|docker\w*)\.sock/i;
 const networkError =
   /network (?:plugin|is not ready|not ready)|NetworkPluginNotReady|\bcni\b|failed to set ?up network/i;
-
-/** A node is suspected if this many workloads fail on it, while this many pods work elsewhere. */
-const suspicionMin = 3;
 
 /** The problems of a node. */
 export const nodeProblems: Rule = (context, node) => {
@@ -42,7 +41,16 @@ export const nodeProblems: Rule = (context, node) => {
       const part = textAt(condition, "type");
       const words = { summary: `reports ${part}`, detail: textAt(condition, "message") };
       const reason = part.endsWith("Pressure") ? "NodeUnderPressure" : "ConditionUnmet";
-      return { ref, reason, part, ...words, sinceMs: timeAt(condition, "lastTransitionTime") };
+      const causes = part === "NetworkUnavailable" ? networkAgentProblems(context, ref.name) : [];
+      return {
+        ref,
+        reason,
+        part,
+        severity: "failing",
+        causes,
+        ...words,
+        sinceMs: timeAt(condition, "lastTransitionTime"),
+      };
     });
   problems.push(...unreachableNode(context, node));
   if (fieldAt(object, "spec", "unschedulable") !== true) return problems;
@@ -50,24 +58,34 @@ export const nodeProblems: Rule = (context, node) => {
   return [...problems, { ref, reason: "Cordoned", summary: "is cordoned", severity: "intended", field }];
 };
 
-function unreadyCauses({ cluster }: Context, node: Found, ready: JsonValue | undefined): readonly Problem[] {
+function unreadyCauses(context: Context, node: Found, ready: JsonValue | undefined): readonly Problem[] {
   const { ref } = node;
-  if (textAt(ready, "status") !== "Unknown") return nodeFaultIn(ref, textAt(ready, "message"));
+  if (textAt(ready, "status") !== "Unknown") return nodeFaultIn(context, ref, textAt(ready, "message"));
   // A kubelet that loses its runtime says so in Events, and may then exit and stop reporting.
   const heardMs = timeAt(ready, "lastHeartbeatTime") ?? 0;
-  const lastWords = warningsOf(cluster, node).find(
+  const lastWords = warningsOf(context.cluster, node).find(
     ({ message, atMs = 0 }) => runtimeError.test(message) && atMs > heardMs - reactionGraceMs,
   );
-  if (lastWords !== undefined) return nodeFaultIn(ref, lastWords.message);
+  if (lastWords !== undefined) return nodeFaultIn(context, ref, lastWords.message);
   return [stoppedKubelet(ref)];
 }
 
 /** The fault of a node's runtime or network plug-in that a kubelet's message shows, if any. */
-export function nodeFaultIn(ref: ObjectRef, detail: string): readonly Problem[] {
+export function nodeFaultIn(context: Context, ref: ObjectRef, detail: string): readonly Problem[] {
   if (runtimeError.test(detail))
     return [{ ref, reason: "RuntimeDown", summary: "has a container runtime that does not answer", detail }];
   if (!networkError.test(detail)) return [];
-  return [{ ref, reason: "NetworkPluginFailed", summary: "has a network plug-in that does not work", detail }];
+  const causes = networkAgentProblems(context, ref.name);
+  return [
+    {
+      ref,
+      severity: "failing",
+      reason: "NetworkPluginFailed",
+      summary: "has a network plug-in that does not work",
+      detail,
+      causes,
+    },
+  ];
 }
 
 /** Why a node that looks ready has not begun to start a pod: its kubelet is gone, or has lost its runtime. */
@@ -81,7 +99,7 @@ export function silentKubelet(context: Context, pod: Found): readonly Problem[] 
   const recent = warningsOf(cluster, node).find(
     ({ message, atMs }) => runtimeError.test(message) && isYoung(context, atMs, startGraceMs),
   );
-  return nodeFaultIn(ref, recent?.message ?? "");
+  return nodeFaultIn(context, ref, recent?.message ?? "");
 }
 
 function stoppedKubelet(ref: ObjectRef): Problem {
@@ -89,19 +107,24 @@ function stoppedKubelet(ref: ObjectRef): Problem {
   return { ref, reason: "KubeletStopped", summary: "has a kubelet that no longer reports", detail };
 }
 
-/** A node that looks ready, if the pods of several workloads get no answer to their probes there and nowhere else. */
-export function suspectNode({ cluster }: Context, pod: Found): readonly Problem[] {
-  const name = textAt(pod.object, "spec", "nodeName");
-  return cluster.once(suspectNode, `${pod.ref.namespace}/${name}`, () => {
-    const running = cluster
-      .list("pods", pod.ref.namespace)
-      .filter(({ object }) => textAt(object, "status", "phase") === "Running");
-    const here = running.filter(({ object }) => textAt(object, "spec", "nodeName") === name);
-    const failing = running.filter(({ object }) => !isReady(object));
-    const isOnlyHere = failing.every((one) => here.includes(one)) && running.length - here.length >= suspicionMin;
-    const workloads = new Set(failing.map((one) => cluster.workloadOf(one)));
-    if (!isOnlyHere || workloads.size < suspicionMin || 2 * failing.length <= here.length) return [];
-    const summary = `looks ready, but the pods of ${workloads.size} workloads fail their probes there, and none elsewhere`;
-    return [{ ref: builtinRef("nodes", "", name), reason: "NodeSuspected", summary, isInferred: true } as const];
-  });
+/** Whether a node lacks only its network plug-in, so that its kubelet still runs the pods in the host's network. */
+export function lacksOnlyNetwork({ object }: Found): boolean {
+  const message = textAt(conditionOf(object, "Ready"), "message");
+  return networkError.test(message) && !runtimeError.test(message);
+}
+
+/** How to free a pod that is not replaced, or whose volume is not released, while its node does not answer. */
+export function lostNodeAdvice({ cluster }: Context, { object }: Found): string | undefined {
+  const name = textAt(object, "spec", "nodeName");
+  const isLost =
+    textAt(conditionOf(cluster.get(builtinRef("nodes", "", name))?.object, "Ready"), "status") === "Unknown";
+  const isBound =
+    textAt(controllerReference(object), "kind") === "StatefulSet" ||
+    referencesOf(object).some(({ ref }) => ref.resource === "persistentvolumeclaims");
+  if (!isLost || !isBound) return undefined;
+  return (
+    "Only if the machine is powered off, free its pods and volumes with " +
+    `"kubectl taint node ${shellWord(name)} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute". ` +
+    "If it still runs, two pods may write to one volume. Remove the taint when the node is back."
+  );
 }

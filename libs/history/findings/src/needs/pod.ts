@@ -1,10 +1,11 @@
 // A pod needs a node that works. `scheduling.ts` explains one that has no node, and `container.ts` one that has.
-import { conditionOf, textAt } from "@keelson/api";
+import { conditionOf, fieldAt, textAt } from "@keelson/api";
 import { builtinRef, displayName } from "../cluster/object-ref.ts";
 import { containerStatusesOf, isFinished, isPodHealthy, isReady } from "../cluster/pods.ts";
-import { timeAt } from "../cluster/times.ts";
+import { createdMs, timeAt } from "../cluster/times.ts";
 import type { Rule } from "../rule.ts";
 import { containerProblem } from "./container.ts";
+import { lacksOnlyNetwork, lostNodeAdvice } from "./node.ts";
 import { relapseProblems } from "./run.ts";
 import { schedulingProblem } from "./scheduling.ts";
 
@@ -21,10 +22,20 @@ export const podOwnProblems: Rule = (context, pod) => {
   }
   const sinceMs = timeAt(conditionOf(object, "Ready"), "lastTransitionTime");
   const nodeRef = builtinRef("nodes", "", textAt(object, "spec", "nodeName"));
-  if (isFinished(object)) return [{ ...containerProblem(context, pod), sinceMs }];
+  if (isFinished(object))
+    return [{ ...containerProblem(context, pod), sinceMs, endedMs: sinceMs ?? createdMs(object) }];
   if (nodeRef.name === "") return [schedulingProblem(context, pod)];
   const node = context.cluster.get(nodeRef);
-  if (node !== undefined && !isReady(node.object))
-    return [{ ref, reason: "OnUnreadyNode", summary: "is on a node that is not ready", causes: context.examine(node) }];
+  const isOnHost = fieldAt(object, "spec", "hostNetwork") === true;
+  if (node !== undefined && !isReady(node.object) && !(isOnHost && lacksOnlyNetwork(node)))
+    return [
+      {
+        ref,
+        reason: "OnUnreadyNode",
+        summary: "is on a node that is not ready",
+        advice: lostNodeAdvice(context, pod),
+        causes: context.examine(node),
+      },
+    ];
   return [{ ...containerProblem(context, pod), sinceMs }];
 };

@@ -2,8 +2,7 @@
 import { conditionOf, isTerminating, type JsonObject, textAt } from "@keelson/api";
 import type { Found } from "../cluster/object-ref.ts";
 import { containerStatusesOf, isPodHealthy, lastExitOf } from "../cluster/pods.ts";
-import { causesMax } from "../limits.ts";
-import type { Context, Problem } from "../rule.ts";
+import { type Context, type Problem, weightiest } from "../rule.ts";
 
 /** The problems of some pods. One pod stands for all that are in the same state. */
 export function podProblems({ examine, countAlike }: Context, pods: readonly Found[]): readonly Problem[] {
@@ -12,9 +11,10 @@ export function podProblems({ examine, countAlike }: Context, pods: readonly Fou
   // The deletion of a failing pod is not the cause of its failure.
   const staying = troubled.filter(({ object }) => !isTerminating(object));
   const groups = Map.groupBy(staying.length > 0 ? staying : troubled, ({ object }) => stateOf(object));
-  return [...groups.values().take(causesMax)].flatMap(([first, ...others]) =>
+  const problems = [...groups.values()].flatMap(([first, ...others]) =>
     (first === undefined ? [] : examine(first)).map((problem) => ({ ...problem, similar: others.length })),
   );
+  return weightiest(problems);
 }
 
 function stateOf(pod: JsonObject): string {

@@ -34,6 +34,11 @@ export function readyLogProblems(context: Context, pod: Found): readonly Problem
     const lines = linesOf(cluster, pod.ref, { container, isPrevious: false }) ?? [];
     const errors = lines.flatMap((line) => errorIn(context, pod, line) ?? []).toReversed();
     const groups = Map.groupBy(errors, (line) => subjectOf(context, pod, line));
+    if (groups.size > errorsPerLogMax)
+      cluster.reachLimit(
+        pod.ref,
+        `only the last ${errorsPerLogMax} kinds of error in the log of ${displayName(pod.ref)} were looked into`,
+      );
     const explained = [...groups.values().take(errorsPerLogMax)].flatMap((group) => {
       const [line] = group;
       if (line === undefined) return [];

@@ -7,6 +7,7 @@ import type { Severity } from "../finding.ts";
 import { type Context, ifMissing, type Problem, problemsAt } from "../rule.ts";
 import { listed } from "../text.ts";
 import { fullQuotas } from "./quota.ts";
+import { makerProblems } from "./related.ts";
 
 /** The needs of a pod or workload that are not met: missing objects and keys, and claims that are stuck. */
 export function unmetNeeds(
@@ -25,7 +26,7 @@ export function unmetNeeds(
       return ifMissing(context, ref, {
         severity,
         field: field(),
-        causes: causes.map((cause) => ({ ...cause, severity })),
+        causes: [...causes.map((cause) => ({ ...cause, severity })), ...makerProblems(context, ref)],
       });
     }
     if (isResource(ref, "persistentvolumeclaims")) return problemsAt(context, ref);

@@ -1,12 +1,15 @@
 // An Ingress, a Gateway or a route needs its Services with their ports, its certificates, and a controller that serves
 // it.
-import { type JsonObject, numberAt, objectAt, objectsAt, textAt } from "@keelson/api";
+import { numberAt, objectsAt, textAt } from "@keelson/api";
 import { displayName, type Found, type ObjectRef } from "../cluster/object-ref.ts";
 import { type Backend, backendsOfRoute, supportsOfRoute } from "../cluster/routes.ts";
-import { timeAt } from "../cluster/times.ts";
 import { type Context, ifMissing, type Problem, problemsAt, type Rule } from "../rule.ts";
+import { statementOf } from "../status/statement.ts";
+import { troubleOf } from "./conditions.ts";
+import { makerProblems } from "./related.ts";
 import { portOf, portsText, serviceFaults } from "./service.ts";
 import { backendProblems } from "./traffic.ts";
+import { warningProblems } from "./warnings.ts";
 
 /** The problems of an Ingress, a Gateway or a route. */
 export const routeProblems: Rule = (context, route) => {
@@ -16,14 +19,14 @@ export const routeProblems: Rule = (context, route) => {
   // A controller can serve a class that has no object, and then shows that with an address.
   const supports = supportsOfRoute(route).filter((one) => !(hasAddress && one.ref.resource === "ingressclasses"));
   const lacking = supports.flatMap(({ ref: needed, path }) => [
-    ...ifMissing(context, needed, { field: { ref, path, value: needed.name } }),
+    ...ifMissing(context, needed, { field: { ref, path, value: needed.name }, causes: makerProblems(context, needed) }),
     ...(needed.resource === "secrets" ? [] : problemsAt(context, needed)),
   ]);
   const problems = [
     ...stuck(ref, { part: "", summary: "has a backend that does not work", causes: broken }),
     ...stuck(ref, { part: "support", summary: "lacks its class, its Gateway or a certificate", causes: lacking }),
   ];
-  return problems.length > 0 ? problems : refusalProblems(route);
+  return problems.length > 0 ? problems : refusalProblems(context, route);
 };
 
 /** The problem of a route whose backends are ready, and whose own calls fail. */
@@ -51,22 +54,11 @@ function backendFaults(context: Context, ref: ObjectRef, { service: serviceRef, 
   return [{ ref, reason: "AddressMismatch", part: serviceRef.name, summary, field }];
 }
 
-/** What a controller of the Gateway API reports about the object, its parents or its listeners. */
-function refusalProblems({ ref, object }: Found): readonly Problem[] {
-  const reports: readonly JsonObject[] = [
-    objectAt(object, "status"),
-    ...objectsAt(object, "status", "parents"),
-    ...objectsAt(object, "status", "listeners"),
-  ];
-  const unmet = reports
-    .flatMap((report) => objectsAt(report, "conditions"))
-    .find(
-      (one) => /^(?:Accepted|Programmed|ResolvedRefs)$/.test(textAt(one, "type")) && textAt(one, "status") !== "True",
-    );
-  if (unmet === undefined) return [];
-  const words = {
-    summary: `is not ${textAt(unmet, "type")}`,
-    detail: textAt(unmet, "message") || textAt(unmet, "reason"),
-  };
-  return [{ ref, reason: "ConditionUnmet", ...words, sinceMs: timeAt(unmet, "lastTransitionTime") }];
+/** What its controller says about the object, in its status or in Events. */
+function refusalProblems(context: Context, route: Found): readonly Problem[] {
+  const trouble = troubleOf(route.object);
+  if (trouble !== undefined) return [{ ref: route.ref, reason: "ConditionUnmet", ...trouble }];
+  const isServed =
+    objectsAt(route.object, "status", "loadBalancer", "ingress").length > 0 || statementOf(route.object) !== undefined;
+  return isServed ? [] : warningProblems(context, route);
 }

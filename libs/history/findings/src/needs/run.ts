@@ -10,10 +10,10 @@ import { isAboutCall } from "../logs/signs.ts";
 import { type Context, isYoung, type Problem } from "../rule.ts";
 import { counted } from "../text.ts";
 import { brokenCalls } from "./calls.ts";
+import { suspectNode } from "./comparison.ts";
 import { staleSecrets } from "./credentials.ts";
 import { loggedProblems } from "./logged-errors.ts";
 import { memoryProblems } from "./memory.ts";
-import { suspectNode } from "./node.ts";
 import { probeMismatches, probeTimingProblems } from "./probe.ts";
 import { commandProblems } from "./start.ts";
 
@@ -104,10 +104,9 @@ function guessedCauses(
   const hasOtherReason =
     line !== undefined && !isAboutCall(line.kind) && (line.kind !== undefined || line.level === "fatal");
   if (facts.failure === "exited" && hasOtherReason) return [];
-  const node =
-    /timeout|timed out|deadline|no route/i.test(facts.error ?? "") && facts.failure !== "exited"
-      ? suspectNode(context, pod)
-      : [];
+  const isUnanswered = /timeout|timed out|deadline|no route/i.test(facts.error ?? "") && facts.failure !== "exited";
+  // Pods that are only starting are not ready either.
+  const node = isUnanswered || facts.failure === "exited" ? suspectNode(context, pod, { isUnanswered }) : [];
   if (node.length > 0) return node;
   // A Service without a ready pod and without a cause is waiting for this pod in turn.
   const isCircular = ({ reason, causes = [] }: Problem): boolean => reason === "NoReadyPod" && causes.length === 0;

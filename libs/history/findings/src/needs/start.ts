@@ -34,7 +34,7 @@ export function startProblems(context: Context, pod: Found, { container, error }
         causes: error.includes("Multi-Attach") ? sharedClaimProblems(context, pod) : [],
       },
     ];
-  return nodeFaultIn(builtinRef("nodes", "", textAt(pod.object, "spec", "nodeName")), error);
+  return nodeFaultIn(context, builtinRef("nodes", "", textAt(pod.object, "spec", "nodeName")), error);
 }
 
 function mountProblem(workload: Found, pod: Found, error: string): Problem {

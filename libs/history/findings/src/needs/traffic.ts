@@ -3,7 +3,7 @@ import { displayName, type Found } from "../cluster/object-ref.ts";
 import { isFinished, isPodHealthy } from "../cluster/pods.ts";
 import { podsBehind } from "../cluster/services.ts";
 import { addTo, podsOf } from "../cluster/workloads.ts";
-import { callDepthMax, causesMax } from "../limits.ts";
+import { callDepthMax } from "../limits.ts";
 import type { Context, Problem, Rule } from "../rule.ts";
 import { brokenCalls, type Call, callsOf } from "./calls.ts";
 import { readyLogProblems } from "./ready-logs.ts";
@@ -44,6 +44,11 @@ function settle(context: Context, start: Found, troubles: Map<Found, Trouble | u
   for (const reached of [new Set(seeds.filter((one) => !isUnexplained(one))), new Set(seeds.filter(isUnexplained))])
     for (const workload of reached) {
       const distance = distanceOf(workload);
+      if (distance === callDepthMax)
+        context.cluster.reachLimit(
+          workload.ref,
+          `the calls of ${displayName(workload.ref)} lead to a failure that is ${callDepthMax} calls away`,
+        );
       if (distance >= callDepthMax || troubles.get(workload) !== undefined) continue;
       const problems = combined(passedOn(context, workload), indirectProblems(context, workload, troubles));
       troubles.set(workload, { problems, distance });
@@ -117,6 +122,6 @@ export function readyWorkloadsBehind(
   if (service === undefined) return [];
   return cluster.once(service, "ready workloads", () => {
     const ready = podsBehind(cluster, service).filter(({ object }) => isPodHealthy(object));
-    return [...new Set(ready.map((pod) => cluster.workloadOf(pod)))].slice(0, causesMax);
+    return [...new Set(ready.map((pod) => cluster.workloadOf(pod)))];
   });
 }

@@ -23,7 +23,7 @@ import {
 } from "../cluster/webhooks.ts";
 import { replicasOf, templateOf } from "../cluster/workloads.ts";
 import type { Context, Problem, Rule } from "../rule.ts";
-import { unmetCondition } from "./conditions.ts";
+import { troubleOf } from "./conditions.ts";
 import { portOf, portsText, serviceFaults } from "./service.ts";
 
 /** The webhooks of the cluster. */
@@ -86,7 +86,7 @@ function failureOf({ configuration: ref, name }: Webhook): Problem {
  */
 export const apiServiceProblems: Rule = (context, { ref, object }) => {
   const causes = clientFaults(context, { owner: ref, path: "spec", config: fieldAt(object, "spec") });
-  const trouble = unmetCondition(object);
+  const trouble = troubleOf(object);
   if (trouble === undefined && causes.length === 0) return [];
   const reason = trouble === undefined ? "ApiUnavailable" : "ConditionUnmet";
   return [{ ref, reason, summary: "has no server that answers", ...trouble, severity: "failing", causes }];
@@ -94,7 +94,7 @@ export const apiServiceProblems: Rule = (context, { ref, object }) => {
 
 /** A CustomResourceDefinition needs to be established, and needs the Service that converts between its versions. */
 export const definitionProblems: Rule = (context, { ref, object }) => {
-  const trouble = unmetCondition(object);
+  const trouble = troubleOf(object);
   if (trouble !== undefined) return [{ ref, reason: "ConditionUnmet", ...trouble }];
   const path = ["spec", "conversion", "webhook", "clientConfig"];
   const causes = clientFaults(context, { owner: ref, path: path.join("."), config: fieldAt(object, ...path) });

@@ -74,7 +74,9 @@ export function suspension({ ref }: Found): Problem {
   return { ref, reason: "Suspended", summary: "is suspended", severity: "intended", field };
 }
 
-type Progress = Pick<Problem, "reason" | "summary" | "detail" | "severity" | "sinceMs"> & { readonly wanted: number };
+type Progress = Pick<Problem, "reason" | "summary" | "detail" | "severity" | "sinceMs" | "endedMs"> & {
+  readonly wanted: number;
+};
 
 /** How far a workload is from its goal, or undefined if it has reached it. */
 function progressOf({ ref, object }: Found): Progress | undefined {
@@ -87,6 +89,7 @@ function progressOf({ ref, object }: Found): Progress | undefined {
       ...words,
       severity: "failing",
       sinceMs: timeAt(failed, "lastTransitionTime"),
+      endedMs: timeAt(failed, "lastTransitionTime"),
       wanted: 0,
     };
   }

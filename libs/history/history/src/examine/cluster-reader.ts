@@ -138,7 +138,8 @@ export class ClusterReader {
       if (!textAt(answer.body, "kind").endsWith("List")) return cutShort("the answer is not a list");
       const items = objectsAt(answer.body, "items");
       for (const item of items) this.#keep(kind, accept === undefined ? item : { ...item, type: helmRelease });
-      count += items.length;
+      // An empty page counts as a full one, so that a server cannot send them for ever.
+      count += items.length || limit;
       const token = textAt(answer.body, "metadata", "continue");
       if (token === "") return undefined;
       position = { continue: token };

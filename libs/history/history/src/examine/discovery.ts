@@ -62,6 +62,9 @@ function kindOf(group: string, version: string, entry: JsonObject): DiscoveredKi
 async function discoverByGroup(requests: Requests): Promise<Served> {
   const read: ApiClient["read"] = async (path, options) => {
     const answer = await requests.json(path, { timeoutMs: options?.timeoutMs });
+    // What a proxy answers in the server's place must not pass for a cluster that serves nothing.
+    if (answer.ok && !["groups", "resources", "versions"].some((field) => field in answer.body))
+      return { ok: false, status: { code: 502, reason: "", message: `${path} is no discovery document` } };
     if (answer.ok) return { ok: true, object: answer.body };
     return { ok: false, status: { code: answer.status, reason: "", message: answer.message } };
   };

@@ -5,24 +5,26 @@ import {
   diagnose,
   type Diagnosis,
   type Input,
+  type Log,
+  type LogRequest,
   logsWorthReading,
   type Read,
   type Scope,
   type Unknown,
   wantedResources,
 } from "@keelson/findings";
+import { wantedLogs } from "@keelson/findings/internal";
 import type { HistoryClient } from "../client.ts";
 import { builtinRef } from "../object-ref.ts";
 import { changesBehind, findingsFromPast } from "./changes-behind.ts";
 import { ClusterReader, forbidden } from "./cluster-reader.ts";
 import { discover, kindNamed, type Served } from "./discovery.ts";
-import { roundsMax } from "./limits.ts";
-import { readLogs } from "./read-logs.ts";
-import type { Health, Report } from "./report.ts";
+import { clusterLogsMax, logRoundsMax, namespaceLogsMax, roundsMax } from "./limits.ts";
+import { readLogs, unreadLogs } from "./read-logs.ts";
+import { type Report, reportOf } from "./report.ts";
 import { type Access, Requests } from "./requests.ts";
 import { chainsOf, rootCausesOf } from "./root-causes.ts";
 import { gapsAt, notSaved, type SavedState } from "./saved-state.ts";
-import { checkedText, underwayTexts, unknownTexts } from "./wording.ts";
 
 /** What is asked about. */
 export type Question = {
@@ -60,10 +62,9 @@ export async function examine(access: Access, question: Question, options: Exami
   await reader.read(firstReads(served, scope).filter((read) => !reader.hasTried(read)));
 
   const plain = await settle(reader, scope, { nowMs: atMs });
-  const wanted = logsWorthReading({ ...reader.input, nowMs: atMs }, scope, plain);
-  const skipsLogs = wanted.length > 0 && (!options.readsLogs || saved !== undefined);
-  const { logs, unknown: unreadLogs } = await readLogs(requests, skipsLogs ? [] : wanted);
-  const diagnosis = logs.length === 0 ? plain : await settle(reader, scope, { nowMs: atMs, logs });
+  const readsLogs = options.readsLogs && saved === undefined;
+  const skipsLogs = !readsLogs && logsWorthReading({ ...reader.input, nowMs: atMs }, scope, plain).length > 0;
+  const diagnosis = readsLogs ? await withLogs(plain, { requests, reader, scope, nowMs: atMs }) : plain;
 
   const asksPast = history !== undefined && scope.type === "object" && diagnosis.subject.length === 0;
   const fromPast = asksPast ? await findingsFromPast(history, scope.ref, saved?.revision) : [];
@@ -75,24 +76,54 @@ export async function examine(access: Access, question: Question, options: Exami
     ...(scope === asked ? [] : [otherNamespaces]),
     ...(saved === undefined ? [] : gapsAt(saved)),
     ...diagnosis.unknown,
-    ...unreadLogs,
+    ...unavailableGroups(served),
   ];
-  const { checked } = diagnosis;
+  const subject = [...diagnosis.subject, ...fromPast.map(({ id }) => id)];
+  const { unreadable } = reader.input;
   return {
-    scope,
-    atMs,
-    health: problems.length > 0 ? "problems" : healthWithoutProblems(diagnosis, unknown),
-    problems,
-    findings,
-    subject: [...diagnosis.subject, ...fromPast.map(({ id }) => id)],
-    checked,
-    unknown,
-    underway: underwayTexts(findings),
-    checkedText: checkedText(scope, checked) + (skipsLogs ? " Logs were not read." : ""),
-    unknownTexts: unknownTexts(unknown, reader.input.unreadable),
+    ...reportOf({ ...diagnosis, findings, subject, unknown }, { scope, atMs, problems, skipsLogs, unreadable }),
     hasHistory: history !== undefined,
     missing: [namedBy(scope)].find((ref) => ref !== undefined && reader.isMissing(ref)),
   };
+}
+
+type Examination = {
+  readonly requests: Requests;
+  readonly reader: ClusterReader;
+  readonly scope: Scope;
+  readonly nowMs: number;
+};
+
+/** Runs the model again with the logs that it wants. Those that it does not get are among the unknown. */
+async function withLogs(plain: Diagnosis, { requests, reader, scope, nowMs }: Examination): Promise<Diagnosis> {
+  const logsMax = scope.type === "all" ? clusterLogsMax : namespaceLogsMax;
+  const beyondLimit = `were not read: the limit is ${logsMax}; ask about one ${scope.type === "all" ? "namespace" : "workload"}`;
+  const logs: Log[] = [];
+  const unknown: Unknown[] = [];
+  let tried: readonly LogRequest[] = [];
+  let diagnosis = plain;
+  for (let round = 0; round < logRoundsMax; round++) {
+    const wanted = wantedLogs({ ...reader.input, nowMs }, scope, { diagnosis, tried });
+    const room = Math.max(0, logsMax - tried.length);
+    const read = await readLogs(requests, wanted.slice(0, room));
+    tried = [...tried, ...wanted];
+    logs.push(...read.logs);
+    unknown.push(...read.unknown, ...unreadLogs(wanted.slice(room), beyondLimit));
+    if (read.logs.length === 0) break;
+    diagnosis = await settle(reader, scope, { nowMs, logs });
+  }
+  return { ...diagnosis, unknown: [...diagnosis.unknown, ...unknown] };
+}
+
+/** The kinds of a group that does not answer are unknown, so no rule asks for them. The metrics APIs have no objects. */
+function unavailableGroups({ unavailable }: Served): readonly Unknown[] {
+  return unavailable
+    .filter((group) => !group.endsWith("metrics.k8s.io"))
+    .map((group) => ({
+      reason: "Unreadable",
+      ref: { group, resource: "", namespace: "", name: "" },
+      text: `the API group ${group || "core"} does not answer`,
+    }));
 }
 
 const otherNamespaces: Unknown = {
@@ -101,7 +132,8 @@ const otherNamespaces: Unknown = {
   text: "other namespaces were not checked, because their pods cannot be listed",
 };
 
-function scopeOf(served: Served, { object, namespace }: Question): Scope {
+/** The scope of a question. Throws AppError `history.bad-request`. */
+export function scopeOf(served: Served, { object, namespace }: Question): Scope {
   if (object === undefined) return namespace === "" ? { type: "all" } : { type: "namespace", namespace };
   const [word = "", name = "", ...more] = object.split("/");
   if (name === "" || more.length > 0)
@@ -145,9 +177,4 @@ async function settle(reader: ClusterReader, scope: Scope, rest: Pick<Input, "no
     if (diagnosis.missed.length === 0 || round === roundsMax) return diagnosis;
     await reader.read(diagnosis.missed);
   }
-}
-
-function healthWithoutProblems({ checked, findings, missed }: Diagnosis, unknown: readonly Unknown[]): Health {
-  const isUnderway = findings.some(({ severity }) => severity === "progressing");
-  return checked.length === 0 || unknown.length > 0 || missed.length > 0 || isUnderway ? "unknown" : "healthy";
 }

@@ -25,6 +25,12 @@ export const answerMsMax = 30_000;
 /** How often a request is sent while the server answers 429, and the longest wait in between. */
 export const throttledAttemptsMax = 5;
 export const throttledWaitMsMax = 5_000;
+/** Logs that are read for a whole cluster, for a namespace or an object, and of a dump. */
+export const clusterLogsMax = 64;
+export const namespaceLogsMax = 256;
+export const dumpLogsMax = 2_000;
+/** How often logs are read. What the first ones say can make others worth reading. */
+export const logRoundsMax = 2;
 /** The time for one log. The API server waits much longer for a kubelet that has stopped. */
 export const logMsMax = 4_000;
 /** No request for a log starts after this time. */

@@ -1,4 +1,5 @@
 // Reads the last lines of the logs that the model asks for, within a few seconds whatever the kubelets do.
+import { utf8 } from "@keelson/base";
 import { inParallel, withQuery } from "@keelson/control";
 import type { Log, LogRequest, Unknown } from "@keelson/findings";
 import { builtinRef } from "../object-ref.ts";
@@ -26,16 +27,33 @@ export async function readLogs(requests: Requests, wanted: readonly LogRequest[]
     const request = wanted[index] as LogRequest;
     const { namespace, pod, container, isPrevious } = request;
     if (answer.ok) logs.push({ namespace, pod, container, isPrevious, lines: linesOf(answer.body) });
-    // 400 says that the container has not started or has no previous run, and 404 that the pod is gone.
-    else if (answer.status !== 400 && answer.status !== 404)
-      failures.push({ request, reason: answer.status === 403 ? "you may not get pods/log" : answer.message });
+    const reason = whyIncomplete(request, answer);
+    if (reason !== undefined) failures.push({ request, reason });
   }
-  const [first] = failures;
-  if (first === undefined) return { logs, unknown: [] };
-  const { namespace, pod } = first.request;
-  const others = new Set(failures.map(({ request }) => `${request.namespace}/${request.pod}`)).size - 1;
-  const text = `the logs of pod/${pod}${others > 0 ? ` and ${others} more` : ""} could not be read: ${first.reason}`;
-  return { logs, unknown: [{ reason: "Unreadable", ref: builtinRef("pods", namespace, pod), text }] };
+  return {
+    logs,
+    unknown: unreadLogs(
+      failures.map(({ request }) => request),
+      `could not be read: ${failures[0]?.reason}`,
+    ),
+  };
+}
+
+function whyIncomplete({ isPrevious, limitBytes }: LogRequest, answer: Answer<string>): string | undefined {
+  if (answer.ok)
+    return utf8(answer.body).length < limitBytes ? undefined : `the last lines lie beyond ${limitBytes} bytes`;
+  if (answer.status === 403) return "you may not get pods/log";
+  const hasNoLog = answer.status === 400 && (isPrevious || /waiting to start|is terminated/.test(answer.message));
+  return hasNoLog ? undefined : answer.message;
+}
+
+/** One statement about logs that were wanted and not read, if there are any. `rest` ends its sentence. */
+export function unreadLogs(requests: readonly LogRequest[], rest: string): readonly Unknown[] {
+  const [first] = requests;
+  if (first === undefined) return [];
+  const others = new Set(requests.map(({ namespace, pod }) => `${namespace}/${pod}`)).size - 1;
+  const text = `the logs of pod/${first.pod}${others > 0 ? ` and ${others} more` : ""} ${rest}`;
+  return [{ reason: "Unreadable", ref: builtinRef("pods", first.namespace, first.pod), text }];
 }
 
 function targetOf({ namespace, pod, container, isPrevious, tailLines, limitBytes }: LogRequest): string {

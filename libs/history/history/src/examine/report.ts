@@ -1,7 +1,8 @@
 // The answer of an examination, as the command line and the dashboard show it and as `keelson why --json` prints it.
-import type { Checked, Finding, Scope, Unknown } from "@keelson/findings";
+import type { Checked, Diagnosis, Finding, Scope, Unknown, Unreadable } from "@keelson/findings";
 import type { Verdict } from "../diagnosis/verdict.ts";
 import type { ObjectRef } from "../object-ref.ts";
+import { checkedText, overTexts, underwayTexts, unknownTexts } from "./wording.ts";
 
 /** A finding that follows from a root cause. */
 export type Effect = Pick<Finding, "id" | "ref" | "object" | "reason" | "summary" | "detail" | "similar">;
@@ -40,6 +41,8 @@ export type Report = {
   readonly unknown: readonly Unknown[];
   /** The workloads and other objects that have not reached their goal yet, each as a sentence without a full stop. */
   readonly underway: readonly string[];
+  /** The runs that failed and ended long ago, as sentences without a full stop. They are no problems. */
+  readonly over: readonly string[];
   /** `checked` as a sentence. */
   readonly checkedText: string;
   /** `unknown` as sentences without a full stop, with all kinds that RBAC forbids in one. */
@@ -48,3 +51,34 @@ export type Report = {
   /** The object or namespace of the question, if it does not exist. */
   readonly missing: ObjectRef | undefined;
 };
+
+type Circumstances = Pick<Report, "scope" | "atMs" | "problems"> & {
+  readonly skipsLogs: boolean;
+  readonly unreadable?: readonly Unreadable[];
+};
+
+/** The report of a diagnosis, without what only a history or a live cluster can add. */
+export function reportOf(
+  diagnosis: Diagnosis,
+  { scope, atMs, problems, skipsLogs, unreadable = [] }: Circumstances,
+): Report {
+  const { findings, subject, checked, unknown, missed } = diagnosis;
+  const underway = underwayTexts(findings);
+  const isProved = checked.length > 0 && unknown.length + missed.length + underway.length === 0;
+  return {
+    scope,
+    atMs,
+    health: problems.length > 0 ? "problems" : isProved ? "healthy" : "unknown",
+    problems,
+    findings,
+    subject,
+    checked,
+    unknown,
+    underway,
+    over: overTexts(findings, atMs),
+    checkedText: checkedText(scope, checked) + (skipsLogs ? " Logs were not read." : ""),
+    unknownTexts: unknownTexts(unknown, unreadable),
+    hasHistory: false,
+    missing: undefined,
+  };
+}

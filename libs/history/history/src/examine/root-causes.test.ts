@@ -63,3 +63,18 @@ test.each([
   );
   expect(combineReads(reads, ({ namespace }: Read) => failed.includes(namespace))).toHaveLength(expected);
 });
+
+test("objects with the same long message are one problem, and those with the same short one are not", () => {
+  const countWith = (...details: readonly string[]): number => {
+    const findings = findingsOf(
+      ...details.map(
+        (detail, index) => [`widgets.example.com/w${index}`, [], { reason: "ConditionUnmet", detail }] as const,
+      ),
+    );
+    return rootCausesOf(chainsOf(findings), []).length;
+  };
+  const long = "the node is not ready, ".repeat(4);
+  expect(countWith(long, long, `no quorum; ${long}`)).toBe(1);
+  expect(countWith(`${long}a`, `${long}a`, `${long}b`)).toBe(2);
+  expect(countWith("timeout", "timeout")).toBe(2);
+});

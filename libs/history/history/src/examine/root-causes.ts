@@ -29,7 +29,8 @@ export function rootCausesOf(
   verdicts: readonly (Verdict | undefined)[],
 ): readonly RootCause[] {
   const judged = chains.map((chain, index) => ({ ...chain, history: verdicts[index] }));
-  return [...Map.groupBy(judged, storyOf).values()].flatMap(([first, ...others]) => {
+  const messages = tellingMessagesOf(chains);
+  return [...Map.groupBy(judged, (chain) => storyOf(chain, messages)).values()].flatMap(([first, ...others]) => {
     if (first === undefined) return [];
     const { root, history } = first;
     const faulty = new Set([first, ...others].map((chain) => keyOfRef(chain.root.ref)));
@@ -41,8 +42,10 @@ export function rootCausesOf(
     const breaks = [...byOwner.values()].flatMap((same) => same.findLast(isOfOwner) ?? same.slice(-1));
     const symptom = effects.slice(0, 1).find((one) => !breaks.includes(one) && one.reason !== "PodsNotReady");
     const owners = new Map([first, ...others].map((chain) => [keyOfRef(chain.root.owner), chain.root.owner]));
+    const advice = [root, ...effects].find((one) => one.advice !== undefined)?.advice;
     return {
       ...root,
+      ...(advice !== undefined && { advice }),
       // A missing key has no age, but the pod that waits for it has.
       sinceMs: root.sinceMs ?? effects.find(({ sinceMs }) => sinceMs !== undefined)?.sinceMs,
       title: titleOf(root),
@@ -54,10 +57,41 @@ export function rootCausesOf(
   });
 }
 
-/** Objects that one change has broken in the same way are one problem, and so are nodes in the same state. */
-function storyOf({ root, history }: Chain & { readonly history: Verdict | undefined }): string {
-  if (history?.change !== undefined) return `${root.reason} ${history.change.revision}`;
-  return root.ref.resource === "nodes" ? `${root.reason} ${root.summary}` : root.id;
+/** A message that is this long is too specific to have two causes. */
+const tellingLength = 80;
+/** A message is compared with this many others. */
+const comparedMessagesMax = 200;
+
+/** The long messages with which several objects report their own trouble. */
+function tellingMessagesOf(chains: readonly Chain[]): readonly string[] {
+  const details = chains.filter(({ root }) => root.reason === "ConditionUnmet").map(({ root }) => root.detail);
+  const repeated = Map.groupBy(
+    details.filter(({ length }) => length >= tellingLength),
+    (detail) => detail,
+  );
+  return [...repeated]
+    .filter(([, same]) => same.length > 1)
+    .slice(0, comparedMessagesMax)
+    .map(([detail]) => detail);
+}
+
+/**
+ * Objects that one change has broken in the same way are one problem. So are nodes in the same state, the users of one
+ * image that cannot be pulled, and objects that report the same long message.
+ */
+function storyOf(
+  { root, history }: Chain & { readonly history: Verdict | undefined },
+  messages: readonly string[],
+): string {
+  const { id, ref, reason, summary, detail } = root;
+  if (history?.change !== undefined) return `${reason} ${history.change.revision}`;
+  if (ref.resource === "nodes" || /^(?:ImageNotFound|RegistryUn)/.test(reason)) return `${reason} ${summary}`;
+  // A message may join several, and then be cut short within the last.
+  const repeats = (message: string): boolean => {
+    const start = detail.indexOf(message.slice(0, tellingLength));
+    return start >= 0 && message.startsWith(detail.slice(start, start + message.length).replace(/…$/, ""));
+  };
+  return (reason === "ConditionUnmet" ? messages.find(repeats) : undefined) ?? id;
 }
 
 function isOfOwner({ ref, owner }: Finding): boolean {

@@ -1,4 +1,5 @@
 // The sentences with which a report says what it checked and what it does not know. Pure.
+import { humanAge } from "@keelson/api";
 import type { Checked, Finding, Scope, Unknown, Unreadable } from "@keelson/findings";
 import { builtinRef, displayName, keyOfRef, resourceName } from "../object-ref.ts";
 import { forbidden } from "./cluster-reader.ts";
@@ -43,6 +44,21 @@ export function underwayTexts(findings: readonly Finding[]): readonly string[] {
     .map(({ object, summary }) => `${object} ${summary}`);
 }
 
+/** One sentence for the runs of each kind and namespace that failed long ago, about the latest of them. */
+export function overTexts(findings: readonly Finding[], nowMs: number): readonly string[] {
+  const over = findings.filter(({ severity }) => severity === "over");
+  return [...Map.groupBy(over, ({ ref }) => keyOfRef({ ...ref, name: "" })).values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    const { object, ref, sinceMs } = first;
+    const when = sinceMs === undefined ? "more than a day" : humanAge(nowMs - sinceMs);
+    return `${object}${ref.namespace === "" ? "" : ` in ${ref.namespace}`} failed ${when} ago${likeMore(others.length)}`;
+  });
+}
+
+function likeMore(count: number): string {
+  return count === 0 ? "" : `, like ${count} more`;
+}
+
 /** Each statement once. A reader with few rights gets one sentence, and not one for each forbidden read. */
 export function unknownTexts(unknown: readonly Unknown[], unreadable: readonly Unreadable[]): readonly string[] {
   const denied = new Set(unreadable.filter(({ reason }) => reason === forbidden).map(({ read }) => resourceName(read)));
@@ -51,10 +67,19 @@ export function unknownTexts(unknown: readonly Unknown[], unreadable: readonly U
   const kinds = [...new Set(unknown.filter(isDenied).map(({ ref }) => ref.resource))].sort();
   const more = kinds.length - namedKindsMax;
   const named = more > 1 ? [...kinds.slice(0, namedKindsMax), `${more} more kinds`] : kinds;
-  const others = new Set(unknown.filter((one) => !isDenied(one)).map(({ text }) => text));
+  const alike = Map.groupBy(
+    unknown.filter((one) => !isDenied(one)),
+    ({ ref, text }) =>
+      text.startsWith(`${displayName(ref)} `) ? text.replace(displayName(ref), resourceName(ref)) : text,
+  );
+  const others = [...alike.values()].map((same) => {
+    const [first, ...rest] = new Set(same.map(({ text }) => text));
+    return `${first}${likeMore(rest.length)}`;
+  });
   return [...(kinds.length === 0 ? [] : [`you may not read all ${enumerated(named)}`]), ...others];
 }
 
-function enumerated(words: readonly string[]): string {
+/** Words as a list for a sentence: "a, b and c". */
+export function enumerated(words: readonly string[]): string {
   return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
 }
