@@ -92,6 +92,8 @@ export type HistoryCommand<Spec extends FlagSpec> = {
   /** The fewest and the most arguments. */
   readonly args: readonly [number, number];
   readonly run: (run: Run<Spec>) => Promise<number>;
+  /** Runs first, and returns undefined if the command line needs a connection. */
+  readonly runOffline?: (run: Omit<Run<Spec>, "connection">) => Promise<number | undefined>;
 };
 
 export function historyCommand<const Spec extends FlagSpec>(command: HistoryCommand<Spec>): Command {
@@ -111,10 +113,12 @@ export function historyCommand<const Spec extends FlagSpec>(command: HistoryComm
           [...(parsed.ok ? [] : parsed.problems), `usage: keelson ${name} ${usage}`].join("; "),
         );
       const common = parsed.values as FlagValues<typeof clusterFlags>;
+      const run = { values: parsed.values, args: parsed.positional, output: new Output(context, common), context };
+      const code = await command.runOffline?.(run);
+      if (code !== undefined) return code;
       const connection = await connect(common, name, context);
       try {
-        const output = new Output(context, common);
-        return await command.run({ values: parsed.values, args: parsed.positional, connection, output, context });
+        return await command.run({ ...run, connection });
       } catch (error) {
         if (hasStatus(error, 404))
           await requireKnown(connection, namedIn(parsed.positional, parsed.values, connection));
@@ -195,7 +199,7 @@ export function onlyObject(args: readonly string[]): string {
 
 /** A named object is in the context's namespace by default. Anything wider covers all namespaces. */
 export function scopeOf(
-  connection: Connection,
+  connection: Pick<Connection, "namespace">,
   object: string,
   flags: { readonly namespace: string | undefined; readonly "all-namespaces"?: boolean },
 ): Query {

@@ -27,6 +27,11 @@ const flags = {
     default: false,
     help: "shorten nothing; for an object, also list every write and status update",
   },
+  from: {
+    kind: "string",
+    default: undefined,
+    help: "read a dump instead of a cluster: kubectl's output, a support bundle or a must-gather",
+  },
   ...fileFlag,
 } as const satisfies FlagSpec;
 
@@ -45,6 +50,7 @@ export const whyCommand = historyCommand({
 changes even after its deletion, and says who set a FIELD: a path or its end, such as spec.replicas or image. With a revision, it is keelson show.`,
   flags,
   args: [0, 3],
+  runOffline: explainDump,
   run: async (run) => {
     const { values, args, connection, output } = run;
     const { object, rest } = takeObject(args);
@@ -64,6 +70,27 @@ changes even after its deletion, and says who set a FIELD: a path or its end, su
     return 0;
   },
 });
+
+async function explainDump({ values, args, output }: Omit<WhyRun, "connection">): Promise<number | undefined> {
+  if (values.from === undefined) return undefined;
+  const sources = new Set(["data-dir", "kubeconfig", "context", "as", "controllers", ...Object.keys(fileFlag)]);
+  const [other] =
+    Object.entries(values).find(([name, value]) => sources.has(name) && value !== undefined && value !== false) ?? [];
+  if (other !== undefined) throw new AppError("cli.usage", `--from cannot be combined with --${other}`);
+  const { object, rest } = takeObject(args);
+  if (args.length > 0 && (rest.length > 0 || !object.includes("/")))
+    throw new AppError("cli.usage", "a dump has no history, so --from takes only KIND/NAME, and no field or revision");
+  const namespace = String(scopeOf({ namespace: "" }, object, values)["namespace"] ?? "");
+  const [{ askDump }, { renderReport }] = await Promise.all([
+    import("../../why/dump/ask-dump.ts"),
+    import("../../why/render-report.ts"),
+  ]);
+  const report = await askDump(values.from, { object: object || undefined, namespace }, { readsLogs: values.logs });
+  const layout = { isComplete: values.all, kubectlFlags: "", undoFlags: undefined, isSaved: true };
+  if (output.isJson) output.json(report);
+  else for (const line of renderReport(report, layout)) output.line(...line);
+  return values["exit-code"] ? exitCodes[report.health] : 0;
+}
 
 async function explainField(run: WhyRun, object: string, field: string): Promise<void> {
   const { connection, values, output } = run;

@@ -1,0 +1,58 @@
+// Proves that documents come back as they were written, and that a damaged zip archive never gives other bytes.
+import { AppError } from "@keelson/base";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { stringify } from "yaml";
+import { documentsIn, splitLogs } from "./documents.ts";
+import { zipMembers } from "./zip-members.ts";
+
+const runs = { seed: 1, numRuns: 100 };
+const text = fc.array(fc.constantFrom("a", "\n", "- ", "}", "{", "---", "items:", '"')).map((parts) => parts.join(""));
+const list = fc.record({ items: fc.array(fc.record({ data: text }), { maxLength: 3 }), kind: fc.constant("List") });
+
+test("lists and the logs between them are told apart, whatever their texts", () => {
+  fc.assert(
+    fc.property(fc.array(list, { minLength: 1, maxLength: 3 }), text, fc.boolean(), (lists, log, isJson) => {
+      const marked = ["START", "END"].map((word) => `==== ${word} logs for container c of pod n/p ====\n`).join(log);
+      const written = lists.map((one) =>
+        isJson ? `${JSON.stringify(one, null, 2)}\n` : `---\n${stringify(one, { indentSeq: false })}`,
+      );
+      const { logs, rest } = splitLogs(written.join(marked));
+      expect([...documentsIn(rest)].filter((one) => one !== null)).toEqual(lists);
+      expect(logs.map((one) => one.text)).toEqual(lists.slice(1).map(() => `\n${log}`));
+    }),
+    runs,
+  );
+});
+
+/** Python's zipfile wrote this, with one stored and one deflated member. */
+const archive = Buffer.from(
+  "UEsDBBQAAAAAAC2in10L+UNWBgAAAAYAAAABAAAAYXN0b3JlZFBLAwQUAAAACAAtop9drzhhtQ4AAABRAAAAAQAAAGJLSU3LSSxJ" +
+    "TVFIoRIDAFBLAQIUAxQAAAAAAC2in10L+UNWBgAAAAYAAAABAAAAAAAAAAAAAACAAQAAAABhUEsBAhQDFAAAAAgALaKfXa84YbUO" +
+    "AAAAUQAAAAEAAAAAAAAAAAAAAIABJQAAAGJQSwUGAAAAAAIAAgBeAAAAUgAAAAAA",
+  "base64",
+);
+const contents = ["stored", "deflated ".repeat(9)];
+
+async function membersOf(bytes: Buffer): Promise<readonly (string | undefined)[]> {
+  const files = await zipMembers({
+    size: bytes.length,
+    read: async (offset, length) => bytes.subarray(offset, offset + length),
+  });
+  return Promise.all(files.map(({ size, read }) => read(0, size).then(String, () => undefined)));
+}
+
+test("a member of a zip archive is read whole or not at all", async () => {
+  expect(await membersOf(archive)).toEqual(contents);
+  await fc.assert(
+    fc.asyncProperty(fc.nat(archive.length - 1), fc.nat(255), fc.boolean(), async (at, byte, isCut) => {
+      const damaged = isCut ? archive.subarray(0, at) : Buffer.from(archive).fill(byte, at, at + 1);
+      const members = await membersOf(damaged).catch((error: unknown) => {
+        if (!(error instanceof AppError)) throw error;
+        return contents;
+      });
+      expect(members.map((one, index) => one ?? contents[index])).toEqual(contents);
+    }),
+    { ...runs, numRuns: 500 },
+  );
+});
