@@ -1,4 +1,6 @@
 // Proves that `keelson why` fails safe: whichever request fails, and whichever limit is reached, it gives no all-clear.
+import { get, type IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
 import { createNodeClock } from "@keelson/adapters/node";
 import { AppError, utf8 } from "@keelson/base";
 import type { StoredObject } from "@keelson/history";
@@ -49,8 +51,11 @@ const replies = new Map<string, Reply>();
 async function replyTo(target: string, accept: string): Promise<Reply> {
   const known = replies.get(accept + target);
   if (known !== undefined) return known;
-  const response = await fetch(cluster.url + target, { headers: { accept } });
-  const reply = { status: response.status, body: await response.text() };
+  // Kept replies never yield to the event loop, so a pooled connection could have timed out unnoticed.
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    get(cluster.url + target, { headers: { accept }, agent: false }, resolve).on("error", reject);
+  });
+  const reply = { status: response.statusCode ?? 0, body: await text(response) };
   replies.set(accept + target, reply);
   return reply;
 }
@@ -60,20 +65,21 @@ type Fault = (reply: Reply, target: string) => Reply;
 function reportWith(question: Question, fault: Fault, clock = createNodeClock()): Promise<Report> {
   const request: Access["api"]["request"] = async ({ target, headers }) => {
     const { status, body } = fault(await replyTo(target, headers?.["accept"] ?? "*/*"), target);
-    const own = { "content-type": "application/json", "retry-after": "0.001" };
+    const own = { "content-type": "application/json" };
     return { status, headers: own, body: ReadableStream.from([utf8(body)]), cancel: () => undefined };
   };
   return examine({ api: { request }, clock }, question, { readsLogs: true });
 }
 
 const faults: Readonly<Record<string, Fault>> = {
-  ...Object.fromEntries([400, 403, 502].map((status) => [status, () => ({ status, body: "{}" })])),
+  403: () => ({ status: 403, body: "{}" }),
   "a lost connection": () => {
     throw new AppError("api.unreachable", "connection reset");
   },
-  // Any text is a log, and a 404 is the answer to the get of a missing object.
-  "a proxy's answer": (reply, target) => (target.includes("/log?") ? reply : { status: 200, body: "{}" }),
-  404: (reply, target) => (target.includes("?") ? { status: 404, body: "{}" } : reply),
+  // With the status 200, any text would be a log.
+  "a proxy's answer": (_, target) => ({ status: target.includes("/log?") ? 400 : 200, body: "{}" }),
+  // For a get, 404 would be the true answer about a missing object.
+  "404 or 502": (_, target) => ({ status: target.includes("?") ? 404 : 502, body: "{}" }),
 };
 
 test.for<Question>([{ namespace: "bank" }, { namespace: "edge" }, { namespace: "shop", object: "service/web" }])(
