@@ -223,12 +223,14 @@ async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
   const handle = await open(path, writeFlags, 0o600);
   try {
     for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at, bytes.length - at, at)).bytesWritten;
+    if (process.platform === "win32") await handle.datasync(); // Node.js has no O_DSYNC there
   } finally {
     await handle.close();
   }
 }
 
 async function syncDirectory(path: string): Promise<void> {
+  if (process.platform === "win32") return; // it cannot sync a directory
   const handle = await open(path, "r");
   try {
     await handle.sync();
