@@ -338,7 +338,7 @@ export interface StoreState {
    * one. After an interruption the state is whole, and can be converted again.
    */
   convert(format: DataFormat): Iterable<void>;
-  /** True while compacted rows wait for `sweep`. */
+  /** True while compacted rows, or those of a large delete, wait for `sweep`. */
   readonly sweepPending: boolean;
 
   readonly copies: StateCopies;

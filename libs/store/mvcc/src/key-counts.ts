@@ -5,7 +5,10 @@
 import { assert, byteString, compareBytes, concatBytes, emptyBytes, must } from "@keelson/base";
 import { countBlockKeysMax } from "./limits.ts";
 import { decodeU32, encodeU32 } from "./row-keys.ts";
+import type { Tables } from "./tables.ts";
 import type { WideTable } from "./wide-table.ts";
+
+type CountedKeys = Pick<Tables["current"], "range" | "count">;
 
 interface Block {
   readonly start: Uint8Array;
@@ -19,7 +22,7 @@ interface Block {
 const rowPrefix = new Uint8Array([1]);
 
 export class KeyCounts {
-  readonly #keys: Pick<WideTable, "range" | "count">;
+  readonly #keys: CountedKeys;
   readonly #rows: WideTable;
   readonly #blocks: Block[] = [];
   readonly #changed = new Set<Block>();
@@ -27,7 +30,7 @@ export class KeyCounts {
   #total = 0;
 
   /** `keys` is what is counted, `rows` where block rows are kept. */
-  constructor(keys: Pick<WideTable, "range" | "count">, rows: WideTable) {
+  constructor(keys: CountedKeys, rows: WideTable) {
     this.#keys = keys;
     this.#rows = rows;
     for (const { key, value } of rows.range(emptyBytes, undefined)) {

@@ -22,7 +22,7 @@ import { type DamageListener, openParts, type StoreParts } from "./store-parts.t
 import type { StoredRevision } from "./stored-revision.ts";
 import { sweepSteps } from "./sweep.ts";
 import { keyOf, modRevisionOf } from "./key-value-bytes.ts";
-import { readFormat, type TableFormat, type ValueLayout, writeFormat } from "./table-format.ts";
+import { readFormat, type ValueLayout, writeFormat } from "./table-format.ts";
 import { undoEvents } from "./undo-log.ts";
 import { Reclaimer } from "./log/reclaimer.ts";
 import {
@@ -79,12 +79,12 @@ export class MvccStore {
     stepSize?: StepSize,
     onDamage?: DamageListener,
   ) {
-    this.tables = openTables(storage, generation);
-    const row = this.tables.meta.get(metaKey);
-    const format: TableFormat =
-      row === undefined ? { historyIndex, fullUpTo: 0, valueLayout } : readFormat(this.tables);
+    const stored = openTables(storage, generation);
+    const row = stored.meta.get(metaKey);
+    const format = row === undefined ? { historyIndex, fullUpTo: 0, valueLayout } : readFormat(stored);
     this.valueLayout = format.valueLayout;
-    this.#parts = openParts(this.tables, format, { stepSize, onDamage });
+    this.#parts = openParts(stored, format, { stepSize, onDamage });
+    this.tables = this.#parts.tables;
     const meta = row === undefined ? freshMeta : storepb.MetaRow.decode(row);
     this.#counts = this.#parts.counts;
     const heads = new Map<string, number>();
@@ -181,6 +181,7 @@ export class MvccStore {
 
   /** Undoes one step of that transaction, and returns how the leases of its keys change back. */
   undoStep(): readonly LeaseChange[] {
+    if (this.#parts.rangeTombstones?.sweep(this.log.stepSize.rows) === true) return [];
     return undoEvents(this.#parts, this.#parts.undo.pop() ?? emptyBytes);
   }
 
@@ -213,6 +214,7 @@ export class MvccStore {
     this.log.settle();
     this.log.ageCache();
     this.entries?.settle();
+    this.#parts.rangeTombstones?.settle();
     this.#counts.persist();
     for (const resource of this.#counters.headsChanged) {
       this.tables.heads.put(utf8(resource), encodeU64(this.#counters.heads.get(resource) ?? 0));
@@ -301,11 +303,14 @@ export class MvccStore {
   }
 
   get sweepPending(): boolean {
+    if (this.#parts.rangeTombstones?.isEmpty === false) return true;
     return this.#sweeping !== undefined || this.#swept < this.#sweepEnd();
   }
 
   /** Removes at most about `maxRows` compacted rows, and fewer once `mustPause` is true; inside `write`. */
   sweep(maxRows: number, mustPause?: () => boolean): void {
+    // These go first, here and in `undoStep`, because changing their keys one by one would cut them into many.
+    if (this.#parts.rangeTombstones?.sweep(maxRows, mustPause) === true) return;
     this.log.settle();
     const steps = (this.#sweeping ??= this.#beginSweep());
     for (let rows = 0; rows < maxRows && this.#sweeping !== undefined; rows++) {

@@ -2,13 +2,13 @@
 //
 // While the tables are at that revision, a scan reads the current table alone. Otherwise it merges the current keys with
 // the tombstones of deleted keys, and reads the history of those that have changed since (history.ts).
-import { compareBytes, keyAfter } from "@keelson/base";
-import type { TableEntry } from "@keelson/ports";
+import { keyAfter } from "@keelson/base";
 import type { KeyBounds } from "./contract.ts";
 import { growthAfter } from "./growth.ts";
 import { type PastView, valueBefore, valueBeforeDeletion } from "./history.ts";
 import { keyOf, modRevisionOf, wholeLengthOf } from "./key-value-bytes.ts";
 import { countedEventsPerKey, countedEventsPerRow, historyLookupRows } from "./limits.ts";
+import { mergeRows } from "./merge-rows.ts";
 import { decodeU64 } from "./row-keys.ts";
 import { StepMeter, type Steps } from "./steps.ts";
 
@@ -60,8 +60,14 @@ function visitCurrent({ tables }: PastView, { from, to }: KeyBounds, { reverse, 
   for (const { key, value } of tables.current.range(from, to, { reverse })) if (!take(value, key, 1)) return;
 }
 
-function visitPast(view: PastView, bounds: KeyBounds, { reverse, take }: RowVisit): void {
-  for (const { entry, isTombstone } of rowsOf(view, bounds, reverse)) {
+function visitPast(view: PastView, { from, to }: KeyBounds, { reverse, take }: RowVisit): void {
+  const { tables } = view;
+  const rows = mergeRows(
+    tables.current.range(from, to, { reverse }),
+    tables.graves.range(from, to, { reverse }),
+    reverse,
+  );
+  for (const { entry, isOfSecond: isTombstone } of rows) {
     const current = isTombstone ? undefined : entry.value;
     const changed = isTombstone ? decodeU64(entry.value) : modRevisionOf(entry.value);
     if (changed <= view.revision) {
@@ -70,29 +76,6 @@ function visitPast(view: PastView, bounds: KeyBounds, { reverse, take }: RowVisi
     }
     const past = isTombstone ? valueBeforeDeletion(view, entry.key, changed) : valueBefore(view, entry.key, current);
     if (!take(past, entry.key, historyLookupRows)) return;
-  }
-}
-
-/** Merges the current keys with the tombstones. No key is in both tables. */
-function* rowsOf(
-  { tables }: PastView,
-  { from, to }: KeyBounds,
-  reverse: boolean,
-): Generator<{ readonly entry: TableEntry; readonly isTombstone: boolean }, void> {
-  const direction = reverse ? -1 : 1;
-  const graves = tables.graves.range(from, to, { reverse });
-  try {
-    let tombstone = graves.next();
-    for (const entry of tables.current.range(from, to, { reverse })) {
-      for (; tombstone.done !== true && direction * compareBytes(tombstone.value.key, entry.key) < 0;) {
-        yield { entry: tombstone.value, isTombstone: true };
-        tombstone = graves.next();
-      }
-      yield { entry, isTombstone: false };
-    }
-    for (; tombstone.done !== true; tombstone = graves.next()) yield { entry: tombstone.value, isTombstone: true };
-  } finally {
-    graves.return(undefined); // close the storage cursor if the caller stops early
   }
 }
 

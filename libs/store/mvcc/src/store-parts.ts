@@ -1,11 +1,13 @@
 // The parts of a store, for code that changes several of them together: transactions, sweeping and loading.
 import { type AppError, must } from "@keelson/base";
+import { deferringTables } from "./deferring-tables.ts";
 import { EventLog } from "./event-log.ts";
 import { HistoryIndex } from "./history-index.ts";
 import { KeyCounts } from "./key-counts.ts";
 import { EntryLog } from "./log/entry-log.ts";
 import { LoggedRows } from "./log/logged-rows.ts";
 import { LoggedValues } from "./log/logged-values.ts";
+import { RangeTombstones } from "./range-tombstones.ts";
 import type { StepSize } from "./steps.ts";
 import type { TableFormat } from "./table-format.ts";
 import type { Tables } from "./tables.ts";
@@ -18,8 +20,9 @@ export interface StoreParts {
   readonly history: HistoryIndex;
   readonly counts: KeyCounts;
   readonly undo: UndoLog;
-  /** The log of data format 4; undefined in earlier formats. */
+  /** These two are undefined before data format 4. */
   readonly entries: EntryLog | undefined;
+  readonly rangeTombstones: RangeTombstones | undefined;
 }
 
 /** Is told of a damaged file of the log, before the read that found it throws. */
@@ -27,11 +30,14 @@ export type DamageListener = (error: AppError) => void;
 
 /** Assembles the parts for tables of this format. */
 export function openParts(
-  tables: Tables,
+  stored: Tables,
   format: TableFormat,
   { stepSize, onDamage }: { readonly stepSize: StepSize | undefined; readonly onDamage: DamageListener | undefined },
 ): StoreParts {
+  const rangeTombstones = format.valueLayout === "log" ? new RangeTombstones(stored) : undefined;
+  const tables = rangeTombstones === undefined ? stored : deferringTables(stored, rangeTombstones);
   const common = {
+    rangeTombstones,
     tables,
     history: new HistoryIndex(tables, format),
     counts: new KeyCounts(tables.current, tables.counts),

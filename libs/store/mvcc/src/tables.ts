@@ -1,6 +1,6 @@
 // The tables of one state. A storage holds up to two generations of them: the current one, and the one being filled
 // while a snapshot is installed. The root row names the current one.
-import type { OrderedStorage, OrderedTable } from "@keelson/ports";
+import type { OrderedStorage, OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
 import { text, utf8 } from "@keelson/base";
 import { GenerationFiles } from "./log/generation-files.ts";
 import { WideTable } from "./wide-table.ts";
@@ -8,13 +8,18 @@ import { WideTable } from "./wide-table.ts";
 /** Which of the storage's two sets of tables a state uses. */
 export type Generation = "a" | "b";
 
+/** A table by key. In a store of data format 4 it is one of deferring-tables.ts. */
+export interface KeyTable extends Pick<WideTable, "get" | "put" | "delete"> {
+  range(from: Uint8Array, to: Uint8Array | undefined, options?: RangeOptions): IteratorObject<TableEntry, void>;
+}
+
 export interface Tables {
   /** key -> encoded mvccpb.KeyValue, or a reference to it. */
-  readonly current: WideTable;
+  readonly current: KeyTable & Pick<WideTable, "count" | "visit">;
   /** (mod revision, part, key) -> a part of a large value: value-rows.ts. For data format 4, see log/logged-values.ts. */
   readonly values: WideTable;
   /** Tombstones: key -> revision that deleted it, for deleted keys that existed at a readable revision. */
-  readonly graves: WideTable;
+  readonly graves: KeyTable;
   /** First revision of a segment -> its records, see segment.ts, or where the log has them. */
   readonly events: OrderedTable;
   /** (escaped key, first revision of a segment) -> nothing, for some segments with an event on the key: history-index.ts. */
@@ -23,7 +28,7 @@ export interface Tables {
   readonly counts: WideTable;
   /** resource -> last revision that touched it. */
   readonly heads: OrderedTable;
-  /** The format row, the row of storepb.MetaRow, and the rows of undo-log.ts and log/entry-log.ts. */
+  /** The format row, the row of storepb.MetaRow, and the rows of undo-log.ts, range-tombstones.ts and log/entry-log.ts. */
   readonly meta: OrderedTable;
   /** lease id -> storepb.LeaseRow. */
   readonly leases: OrderedTable;
@@ -74,7 +79,7 @@ export function openTables(storage: OrderedStorage, generation: Generation): Tab
   };
 }
 
-/** Empties every table of a state, and removes its files. Inside `write`. */
+/** Empties the tables of `openTables`, and removes their files. Inside `write`. */
 export function clearTables(tables: Tables): void {
   for (const table of Object.values(tables) as ({ clear(): void } | undefined)[]) table?.clear();
 }

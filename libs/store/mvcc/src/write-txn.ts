@@ -12,6 +12,7 @@ import type { HistoryIndex } from "./history-index.ts";
 import type { KeyCounts } from "./key-counts.ts";
 import { type KeyValueFields, keyOf, leaseOf, newFront, readFront } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
+import type { RangeTombstone, RangeTombstones } from "./range-tombstones.ts";
 import { recordHeadBytes } from "./segment.ts";
 import type { PreviousHead } from "./segment-writer.ts";
 import type { StoreParts } from "./store-parts.ts";
@@ -59,6 +60,7 @@ export class WriteTxn {
   readonly #counts: KeyCounts;
   readonly #counters: StoreCounters;
   readonly #undo: UndoLog;
+  readonly #rangeTombstones: RangeTombstones | undefined;
   readonly #front = newFront();
   /** The resources that were touched, in order, and the same as a set once there are several. */
   #previous: PreviousHead[] = [];
@@ -72,8 +74,9 @@ export class WriteTxn {
   #events = 0;
   #leaseChanges: LeaseChange[] = [];
 
-  constructor({ tables, log, history, counts, undo }: StoreParts, counters: StoreCounters) {
+  constructor({ tables, log, history, counts, undo, rangeTombstones }: StoreParts, counters: StoreCounters) {
     this.#undo = undo;
+    this.#rangeTombstones = rangeTombstones;
     this.#tables = tables;
     this.#log = log;
     this.#history = history;
@@ -146,10 +149,14 @@ export class WriteTxn {
   /** Removes the keys of a range in key order, and yields each stored key-value. The caller may pause after any. */
   *dropRange({ from, to }: KeyBounds): Generator<Uint8Array, void> {
     const limit = this.#log.stepSize.rows;
+    let covering: RangeTombstone | undefined;
     for (let next = from; ;) {
       const page = [...this.#tables.current.range(next, to, { limit })];
+      const ranges = page.length === limit ? this.#rangeTombstones : undefined;
       for (const { key, value } of page) {
-        this.#delete(key, value);
+        if (ranges === undefined) this.#deleteRows(key);
+        else covering = ranges.delete(key, this.#revision, covering);
+        this.#recordDeletion(key, value);
         yield value;
       }
       const last = page[limit - 1];
@@ -161,7 +168,8 @@ export class WriteTxn {
   /** Removes one key, and returns its stored key-value; undefined if there was none. */
   drop(key: Uint8Array): Uint8Array | undefined {
     const before = this.#tables.current.get(key);
-    if (before !== undefined) this.#delete(key, before);
+    if (before === undefined) return undefined;
+    this.#deleteRows(this.#recordDeletion(key, before));
     return before;
   }
 
@@ -200,7 +208,13 @@ export class WriteTxn {
     this.#touched(key);
   }
 
-  #delete(key: Uint8Array, before: Uint8Array): void {
+  #deleteRows(key: Uint8Array): void {
+    this.#tables.current.delete(key);
+    this.#history.addDeletion(key, { revision: this.#revision, first: this.#log.openFirst });
+  }
+
+  /** Returns the event's copy of the key, which a table may keep. */
+  #recordDeletion(key: Uint8Array, before: Uint8Array): Uint8Array {
     const front = this.#front;
     readFront(before, front);
     const revision = this.#revision;
@@ -208,12 +222,11 @@ export class WriteTxn {
     const { values, stepSize, openRecordLength: bytes } = this.#log;
     const kept = values?.keptByDeletion?.(before, { bytes, stepSize }) ?? before;
     const ownKey = keyOf(this.#log.event(true, kv, kept));
-    this.#tables.current.delete(ownKey);
     this.#counts.removed(ownKey);
     this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
-    this.#history.addDeletion(ownKey, { revision, first: this.#log.openFirst });
     if (front.hasLease) this.#leaseChanges.push({ key: ownKey, from: leaseOf(before), to: 0n });
     this.#touched(key);
+    return ownKey;
   }
 
   #created(key: Uint8Array): void {

@@ -26,7 +26,7 @@ export class LoggedValues implements ValueStore {
   readonly segmentBytes = loggedSegmentBytes;
   readonly encodePrevious = encodeKeyDelta;
   readonly #log: EntryLog;
-  readonly #current: WideTable;
+  readonly #current: Tables["current"];
   readonly #rows: WideTable;
 
   constructor(log: EntryLog, { current, values }: Tables) {

@@ -1,0 +1,110 @@
+// The current table and that of the tombstones, as they will be once the range tombstones have been swept
+// (range-tombstones.ts). A read of current keys skips a range whole, so its cost does not grow with the deleted rows.
+import { compareBytes } from "@keelson/base";
+import type { RangeOptions, TableEntry } from "@keelson/ports";
+import type { KeyBounds } from "./contract.ts";
+import { mergeRows } from "./merge-rows.ts";
+import type { RangeTombstones } from "./range-tombstones.ts";
+import type { Tables } from "./tables.ts";
+
+export function deferringTables(stored: Tables, ranges: RangeTombstones): Tables {
+  return { ...stored, current: new CurrentKeys(stored, ranges), graves: new Tombstones(stored, ranges) };
+}
+
+class CurrentKeys {
+  readonly #rows: Tables["current"];
+  readonly #ranges: RangeTombstones;
+
+  constructor({ current }: Tables, ranges: RangeTombstones) {
+    this.#rows = current;
+    this.#ranges = ranges;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#ranges.find(key) === undefined ? this.#rows.get(key) : undefined;
+  }
+
+  put(key: Uint8Array, value: Uint8Array): void {
+    this.#ranges.release(key);
+    this.#rows.put(key, value);
+  }
+
+  delete(key: Uint8Array): void {
+    this.#ranges.release(key);
+    this.#rows.delete(key);
+  }
+
+  count(from: Uint8Array, to: Uint8Array | undefined): number {
+    return this.#gaps({ from, to }, false).reduce((sum, gap) => sum + this.#rows.count(gap.from, gap.to), 0);
+  }
+
+  visit(from: Uint8Array, to: Uint8Array | undefined, visitor: (value: Uint8Array) => boolean): void {
+    if (this.#ranges.isEmpty) return this.#rows.visit(from, to, visitor);
+    for (const { value } of this.range(from, to)) if (!visitor(value)) return;
+  }
+
+  range(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions = {}): IteratorObject<TableEntry, void> {
+    if (this.#ranges.isEmpty) return this.#rows.range(from, to, options);
+    return this.#gaps({ from, to }, options.reverse === true)
+      .flatMap((gap) => this.#rows.range(gap.from, gap.to, options))
+      .take(options.limit ?? Infinity);
+  }
+
+  /** The parts of the bounds that no range tombstone covers. */
+  *#gaps(bounds: KeyBounds, reverse: boolean): Generator<KeyBounds, void> {
+    let rest = bounds;
+    for (const covered of this.#ranges.within(bounds.from, bounds.to, reverse)) {
+      const below = { from: rest.from, to: covered.from };
+      const above = { from: covered.to, to: rest.to };
+      const gap = reverse ? above : below;
+      if (!isEmpty(gap)) yield gap;
+      rest = reverse ? below : above;
+    }
+    if (!isEmpty(rest)) yield rest;
+  }
+}
+
+class Tombstones {
+  readonly #stored: Tables;
+  readonly #ranges: RangeTombstones;
+
+  constructor(stored: Tables, ranges: RangeTombstones) {
+    this.#stored = stored;
+    this.#ranges = ranges;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    const { current, graves } = this.#stored;
+    const range = this.#ranges.find(key);
+    return range !== undefined && current.get(key) !== undefined ? range.value : graves.get(key);
+  }
+
+  put(key: Uint8Array, value: Uint8Array): void {
+    this.#ranges.release(key);
+    this.#stored.graves.put(key, value);
+  }
+
+  delete(key: Uint8Array): void {
+    this.#ranges.release(key);
+    this.#stored.graves.delete(key);
+  }
+
+  range(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions = {}): IteratorObject<TableEntry, void> {
+    const { current, graves } = this.#stored;
+    const stored = graves.range(from, to, options);
+    if (this.#ranges.isEmpty) return stored;
+    const reverse = options.reverse === true;
+    const deferred = this.#ranges
+      .within(from, to, reverse)
+      .flatMap((part) =>
+        current.range(part.from, part.to, { reverse, keysOnly: true }).map(({ key }) => ({ key, value: part.value })),
+      );
+    return mergeRows(deferred, stored, reverse)
+      .map(({ entry }) => entry)
+      .take(options.limit ?? Infinity);
+  }
+}
+
+function isEmpty({ from, to }: KeyBounds): boolean {
+  return to !== undefined && compareBytes(from, to) >= 0;
+}
