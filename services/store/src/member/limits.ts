@@ -138,6 +138,8 @@ export const sessionOffersMax = 4;
 /** How often a member looks for files of the log to rewrite, and the pause between two steps of that while commits lag. */
 export const reclaimCheckMs = 1_000;
 export const reclaimLagPauseMs = 50;
+/** The steps, of a mebibyte each, with which a stopping member goes on removing erased values from those files. */
+export const stopPurgeStepsMax = 128;
 /** One file of the log is checked for damage at this interval, a multiple of `reclaimCheckMs`. */
 export const logScrubMs = 30_000;
 

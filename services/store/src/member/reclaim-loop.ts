@@ -4,7 +4,7 @@ import { AppError } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
 import type { OrderedStorage, Scope } from "@keelson/ports";
 import { isDiskFull } from "@keelson/replication";
-import { logScrubMs, reclaimCheckMs, reclaimLagPauseMs, sweepPauseMs } from "./limits.ts";
+import { logScrubMs, reclaimCheckMs, reclaimLagPauseMs, stopPurgeStepsMax, sweepPauseMs } from "./limits.ts";
 
 export interface ReclaimParts {
   readonly state: Pick<StoreState, "logMaintenance" | "flush">;
@@ -51,6 +51,13 @@ export async function purgeLog(parts: ReclaimParts): Promise<void> {
     });
     hasFlushed = true;
   }
+}
+
+/** A member may stop right after an erasure, as that of a recording does. What is left after this, its next start does. */
+export function purgeBeforeStop(parts: ReclaimParts): void {
+  const { logMaintenance } = parts.state;
+  for (let step = 0; step < stopPurgeStepsMax && logMaintenance.isPurging; step++)
+    if (!mayWrite(parts) || !logMaintenance.reclaim()) return;
 }
 
 function mayWrite({ storage }: ReclaimParts): boolean {

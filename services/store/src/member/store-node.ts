@@ -36,7 +36,7 @@ import { flushIfItFits, openState } from "./open-state.ts";
 import { Proposer } from "./proposer.ts";
 import { Quota } from "./quota.ts";
 import { ReadBarrier } from "./read-barrier.ts";
-import { runReclaimLoop } from "./reclaim-loop.ts";
+import { purgeBeforeStop, runReclaimLoop } from "./reclaim-loop.ts";
 import { ResponseHeaders } from "./response-header.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
 import { registerStoreMetrics } from "./store-metrics.ts";
@@ -299,6 +299,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       await group.stop();
       await scope.stop();
       await archive?.close();
+      purgeBeforeStop({ state, scope, storage: options.storage });
       await flushIfItFits(options.storage); // otherwise the next start replays the WAL
       await options.storage.close();
     },
