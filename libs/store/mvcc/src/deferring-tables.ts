@@ -40,7 +40,11 @@ class CurrentKeys {
 
   visit(from: Uint8Array, to: Uint8Array | undefined, visitor: (value: Uint8Array) => boolean): void {
     if (this.#ranges.isEmpty) return this.#rows.visit(from, to, visitor);
-    for (const { value } of this.range(from, to)) if (!visitor(value)) return;
+    const scan = { goesOn: true };
+    for (const gap of this.#gaps({ from, to }, false)) {
+      this.#rows.visit(gap.from, gap.to, (value) => (scan.goesOn = visitor(value)));
+      if (!scan.goesOn) return;
+    }
   }
 
   range(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions = {}): IteratorObject<TableEntry, void> {

@@ -28,6 +28,8 @@ export class KeyCounts {
   readonly #changed = new Set<Block>();
   readonly #dropped: Block[] = [];
   #total = 0;
+  /** The block of the key that was removed last. A large delete removes its neighbours next. */
+  #lastRemovedIn = 0;
 
   /** `keys` is what is counted, `rows` where block rows are kept. */
   constructor(keys: CountedKeys, rows: WideTable) {
@@ -57,7 +59,8 @@ export class KeyCounts {
   }
 
   removed(key: Uint8Array): void {
-    const index = this.#blockOf(byteString(key));
+    const index = this.#has(this.#lastRemovedIn, key) ? this.#lastRemovedIn : this.#blockOf(byteString(key));
+    this.#lastRemovedIn = index;
     const block = must(this.#blocks[index], "every key has a block");
     assert(block.count > 0, "a removed key was counted");
     block.count--;
@@ -107,6 +110,16 @@ export class KeyCounts {
 
   #startsWith(index: number, from: Uint8Array): boolean {
     return compareBytes(must(this.#blocks[index], "a block below the last").start, from) === 0;
+  }
+
+  #has(index: number, key: Uint8Array): boolean {
+    const block = this.#blocks[index];
+    const next = this.#blocks[index + 1];
+    return (
+      block !== undefined &&
+      compareBytes(block.start, key) <= 0 &&
+      (next === undefined || compareBytes(key, next.start) < 0)
+    );
   }
 
   #blockOf(name: string): number {

@@ -155,6 +155,14 @@ export function keyOf(kv: Uint8Array): Uint8Array {
   return kv.subarray(start, end);
 }
 
+/** The key, as a copy. V8 keeps a short reference on its heap, and would allocate a buffer for a view of it. */
+export function copyOfKey(kv: Uint8Array): Uint8Array {
+  const { start, end } = keySpan(kv, 0);
+  const key = allocateBytes(end - start);
+  for (let i = 0; i < key.length; i++) key[i] = kv[start + i] as number;
+  return key;
+}
+
 /** The revision that created the key; 0 in a delete event. */
 export function createRevisionOf(kv: Uint8Array): number {
   return numberField(kv, tagCreate);

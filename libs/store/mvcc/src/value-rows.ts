@@ -1,11 +1,11 @@
 // The large values of data format 3. The `values` table holds a value under its mod revision and key. New rows come last
 // in the table, so writing them dirties no old pages.
-import { allocateBytes, assert, equalBytes } from "@keelson/base";
+import { assert, equalBytes } from "@keelson/base";
 import { erasedValue } from "@keelson/wire";
 import { encodeDelta } from "./delta.ts";
 import {
+  copyOfKey,
   keyOf,
-  keySpan,
   type KeyValueFields,
   modRevisionOf,
   referenceTo,
@@ -114,10 +114,6 @@ function headLength(length: number, keyLength: number): number {
   return tail < length && keyLength + tail <= leafRowBytesMax ? length - tail : length;
 }
 
-/** The key is a copy: V8 keeps a short reference on its heap, and would allocate a buffer for a view of it. */
 function nameOf(kv: Uint8Array): ValueName {
-  const { start, end } = keySpan(kv, 0);
-  const key = allocateBytes(end - start);
-  for (let i = 0; i < key.length; i++) key[i] = kv[start + i] as number;
-  return { key, modRevision: modRevisionOf(kv) };
+  return { key: copyOfKey(kv), modRevision: modRevisionOf(kv) };
 }

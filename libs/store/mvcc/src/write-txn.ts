@@ -10,7 +10,7 @@ import type { KeyBounds } from "./contract.ts";
 import type { EventLog } from "./event-log.ts";
 import type { HistoryIndex } from "./history-index.ts";
 import type { KeyCounts } from "./key-counts.ts";
-import { type KeyValueFields, keyOf, leaseOf, newFront, readFront } from "./key-value-bytes.ts";
+import { copyOfKey, type KeyValueFields, keyOf, leaseOf, newFront, readFront } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
 import type { RangeTombstone, RangeTombstones } from "./range-tombstones.ts";
 import { recordHeadBytes } from "./segment.ts";
@@ -151,9 +151,11 @@ export class WriteTxn {
     const limit = this.#log.stepSize.rows;
     let covering: RangeTombstone | undefined;
     for (let next = from; ;) {
-      const page = [...this.#tables.current.range(next, to, { limit })];
+      const page: Uint8Array[] = [];
+      this.#tables.current.visit(next, to, (stored) => page.push(stored) < limit);
       const ranges = page.length === limit ? this.#rangeTombstones : undefined;
-      for (const { key, value } of page) {
+      for (const value of page) {
+        const key = copyOfKey(value);
         if (ranges === undefined) this.#deleteRows(key);
         else covering = ranges.delete(key, this.#revision, covering);
         this.#recordDeletion(key, value);
@@ -161,7 +163,7 @@ export class WriteTxn {
       }
       const last = page[limit - 1];
       if (last === undefined) return;
-      next = keyAfter(last.key);
+      next = keyAfter(keyOf(last));
     }
   }
 

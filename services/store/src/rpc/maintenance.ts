@@ -122,7 +122,7 @@ function status(node: StoreNode): Parameters<typeof etcdserverpb.StatusResponse.
 async function defragment(node: StoreNode): Promise<void> {
   // A follower may not have applied the compaction that the caller has just made through another member.
   if (node.group.status().leader !== undefined) await node.barrier.wait();
-  await node.archive?.compactedArchived();
+  await node.archive?.releaseCompacted();
   await node.sweep.finished();
   try {
     await purgeLog({ ...node.options, state: node.state });

@@ -84,3 +84,6 @@ export const fileBuffersMax = 2;
 
 /** Beyond this many mapped files the oldest mapping ends. Linux allows a process 65,530 by default. */
 export const mappedFilesMax = 30_000;
+
+/** While there are writes, the room on the disk is measured at this interval. */
+export const roomCacheMs = 100;

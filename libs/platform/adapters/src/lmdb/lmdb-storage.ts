@@ -38,6 +38,7 @@ import {
   highPressureBytes,
   highPressureRows,
   reserveFactor,
+  roomCacheMs,
   rowPagesBytes,
 } from "./limits.ts";
 import { LmdbTable, type OpenChanges } from "./lmdb-table.ts";
@@ -69,8 +70,9 @@ class LmdbStorage implements OrderedStorage {
   #defragmentation: PromiseWithResolvers<AppError | undefined> | undefined;
   readonly #onCommit: (seconds: number) => void;
   #isFull = false;
-  /** By how much the database could grow when the last commit ended. */
+  /** By how much the database could grow, and when that was measured. The archive and other programs use the disk too. */
   #roomBytes: number;
+  #roomMeasuredMs = 0;
   readonly #tables = new Map<string, LmdbTable>();
   readonly #snapshots = new TableSnapshots();
   #deferred: DeferredChanges | undefined;
@@ -132,6 +134,7 @@ class LmdbStorage implements OrderedStorage {
     if (this.#waiting > backlogBytesMax) {
       throw new AppError("storage.backlog", `${this.#waiting} bytes wait for the disk`);
     }
+    if (performance.now() - this.#roomMeasuredMs >= roomCacheMs) this.#roomBytes = this.#measureRoom();
     const result = this.#attempt(body);
     this.#written = true;
     this.#schedule();
@@ -327,6 +330,7 @@ class LmdbStorage implements OrderedStorage {
   }
 
   #measureRoom(): number {
+    this.#roomMeasuredMs = performance.now();
     return Math.max(0, this.#reservedBytes + this.files.roomBytes - commitSpareBytes);
   }
 

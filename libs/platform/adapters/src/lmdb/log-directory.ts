@@ -49,6 +49,8 @@ export class LogDirectory implements StorageFiles {
   #queue: Promise<unknown> = Promise.resolve();
   #isDirectorySynced = false;
   #bytes = 0;
+  #uncommittedBytes = 0;
+  #unwrittenBytes = 0;
 
   constructor(options: LogDirectoryOptions) {
     this.#options = options;
@@ -64,16 +66,12 @@ export class LogDirectory implements StorageFiles {
 
   /** The size of the files that no finished commit has. */
   get uncommittedBytes(): number {
-    let bytes = 0;
-    for (const file of this.#created) bytes += file.size;
-    return bytes;
+    return this.#uncommittedBytes;
   }
 
   /** The size of the files that are only in memory. */
   get unwrittenBytes(): number {
-    let bytes = 0;
-    for (const file of this.#created) bytes += file.unwritten?.length ?? 0;
-    return bytes;
+    return this.#unwrittenBytes;
   }
 
   get roomBytes(): number {
@@ -99,6 +97,7 @@ export class LogDirectory implements StorageFiles {
     const file = this.#add(name, bytes.length);
     file.unwritten = bytes;
     this.#created.add(file);
+    this.#recount();
     this.#inBackground(async () => {
       // The last of the disk is left to the next commit, which may free space.
       if (this.#created.has(file) && this.#options.freeDiskBytes() >= file.size + 2 * commitSpareBytes)
@@ -112,6 +111,7 @@ export class LogDirectory implements StorageFiles {
     this.#bytes -= file.size;
     this.#created.delete(file);
     this.#removed.add(file);
+    this.#recount();
   }
 
   hold(): () => void {
@@ -141,6 +141,7 @@ export class LogDirectory implements StorageFiles {
   committed({ created, removed }: FileChanges, flushed: PromiseLike<unknown>): void {
     for (const file of created) this.#created.delete(file);
     for (const file of removed) this.#removed.delete(file);
+    this.#recount();
     if (removed.length === 0) return;
     this.#inBackground(async () => {
       await flushed;
@@ -168,6 +169,12 @@ export class LogDirectory implements StorageFiles {
     return file;
   }
 
+  /** A large request asks for these sums after each row. */
+  #recount(): void {
+    this.#uncommittedBytes = this.#created.values().reduce((sum, { size }) => sum + size, 0);
+    this.#unwrittenBytes = this.#created.values().reduce((sum, { unwritten }) => sum + (unwritten?.length ?? 0), 0);
+  }
+
   #allocate(length: number): Uint8Array {
     const spare = length <= fileBufferBytes ? this.#spareBuffers.pop() : undefined;
     const capacity = 4 * length < fileBufferBytes ? length : Math.max(length, fileBufferBytes);
@@ -186,6 +193,7 @@ export class LogDirectory implements StorageFiles {
       throw error;
     }
     file.unwritten = undefined;
+    this.#recount();
     if (bytes.buffer.byteLength === fileBufferBytes && this.#spareBuffers.length < fileBuffersMax)
       this.#spareBuffers.push(bytes.buffer);
     return true;

@@ -2,9 +2,15 @@
 // a warning, and the task waits longer before each further attempt.
 import { messageOf, nextBackoffMs } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
+import { isDiskFull } from "@keelson/replication";
 import { retryMsMax, tickMs } from "./limits.ts";
 
-type Failure = { readonly message: string; readonly delayMs: number; readonly retryAtMs: number };
+type Failure = {
+  readonly message: string;
+  readonly isDiskFull: boolean;
+  readonly delayMs: number;
+  readonly retryAtMs: number;
+};
 
 export class Failures {
   readonly #world: { readonly clock: Clock; readonly logger: Logger; readonly scope: Scope };
@@ -22,6 +28,17 @@ export class Failures {
     return this.#failures.has(task);
   }
 
+  /** Whether the task failed for lack of disk space. */
+  lacksRoom(task: string): boolean {
+    return this.#failures.get(task)?.isDiskFull === true;
+  }
+
+  /** Lets a failed task be tried again at once. */
+  skipDelay(task: string): void {
+    const failure = this.#failures.get(task);
+    if (failure !== undefined) this.#failures.set(task, { ...failure, retryAtMs: 0 });
+  }
+
   /** Undefined when the task failed, or is not to be tried again yet. `task` completes "the archive cannot". */
   async attempt<T>(task: string, run: () => Promise<T>): Promise<T | undefined> {
     const { clock, logger, scope } = this.#world;
@@ -34,7 +51,12 @@ export class Failures {
     } catch (error) {
       if (before === undefined && !scope.stopped) logger.log("warn", `the archive cannot ${task}`, { cause: error });
       const delayMs = nextBackoffMs(before?.delayMs ?? 0, tickMs / 2, retryMsMax);
-      this.#failures.set(task, { message: messageOf(error), delayMs, retryAtMs: clock.monoMs() + delayMs });
+      this.#failures.set(task, {
+        message: messageOf(error),
+        isDiskFull: isDiskFull(error),
+        delayMs,
+        retryAtMs: clock.monoMs() + delayMs,
+      });
       return undefined;
     }
   }

@@ -53,6 +53,8 @@ export class MemberArchive {
   #sealing: Promise<void> | undefined;
   #flushTime: FlushTime = "soon";
   #pendingAfter: number;
+  /** The revisions up to this one may be swept without being archived. */
+  #givenUp = 0;
   #oldestTimeFrom: number | undefined;
 
   /** Holds back the sweep from now on, so it must be made before the first one. */
@@ -162,6 +164,21 @@ export class MemberArchive {
     }
   }
 
+  /** `compactedArchived` for an operator who asks for the space. What the disk has no room to archive is given up. */
+  async releaseCompacted(): Promise<void> {
+    const { compactedRevision } = this.parts.state;
+    if (this.failures.lacksRoom(sealing)) {
+      await this.#sealing;
+      this.failures.skipDelay(sealing);
+      this.#flushTime = "now";
+      await this.#seal();
+    }
+    await this.compactedArchived();
+    if (this.#member === undefined || !this.failures.lacksRoom(sealing)) return;
+    this.#givenUp = compactedRevision;
+    this.#limitSweep(this.#member);
+  }
+
   async #open(member: RunningMember): Promise<void> {
     await this.failures.attempt(opening, async () => {
       await this.parts.archive.open(this.parts.state.revision);
@@ -175,6 +192,8 @@ export class MemberArchive {
     const { scope, turns } = this.#options;
     const member = this.#member;
     if (this.#sealing !== undefined || member === undefined || scope.stopped) return this.#sealing ?? Promise.resolve();
+    // Another attempt at what is given up would only hold the sweep back.
+    if (!this.isSealing && this.parts.state.retainedRevision < this.#givenUp) return Promise.resolve();
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#sealing = promise;
     scope.run("seal", async () => {
@@ -193,7 +212,7 @@ export class MemberArchive {
   /** The sweep waits for the archive, unless the archive cannot be written and the store needs the space. */
   #limitSweep({ isOutOfSpace }: RunningMember): void {
     const { state, onReleased } = this.#options;
-    this.#pendingAfter = this.isOpen ? this.archivedRevision : state.retainedRevision;
+    this.#pendingAfter = Math.max(this.#givenUp, this.isOpen ? this.archivedRevision : state.retainedRevision);
     state.retainFrom(!this.isSealing && (isOutOfSpace() || this.#isDiskLow()) ? Infinity : this.#pendingAfter);
     if (!this.#options.scope.stopped) onReleased();
   }
