@@ -1,11 +1,11 @@
 // A directory of segments that do not overlap. A segment appears by the rename of a synced temporary file, and what it
 // replaces is removed only after that, so a crash leaves at worst a temporary file or a covered segment, which `open`
 // removes. Readers take the list of segments as it is, and are not disturbed by later changes.
-import { AppError, concatBytes, messageOf } from "@keelson/base";
+import { AppError, messageOf } from "@keelson/base";
 import type { Compression, Disk } from "@keelson/ports";
 import type { RevisionRange } from "./contract.ts";
 import { damagedName, type Horizon, horizonName, roleOf, segmentName, temporaryName } from "./file-names.ts";
-import { writeBytesMin } from "./limits.ts";
+import { writePieceBytes } from "./limits.ts";
 import { ArchiveReader } from "./reader.ts";
 import { BlockCache } from "./segment/block-cache.ts";
 import { type Edit, editedChunks, trimming } from "./segment/edit.ts";
@@ -306,19 +306,24 @@ export class Archive {
 async function writeFile(path: string, chunks: Chunks, { disk, pause }: ArchiveOptions): Promise<void> {
   const file = await disk.open(path, { create: true });
   try {
-    let [offset, end] = [0, 0];
-    const pending: Uint8Array[] = [];
+    const buffer = new Uint8Array(writePieceBytes);
+    let offset = 0;
+    let used = 0;
     for await (const chunk of chunks) {
-      pending.push(chunk);
-      end += chunk.length;
-      if (end - offset >= writeBytesMin) {
+      for (let at = 0; at < chunk.length;) {
+        const piece = chunk.subarray(at, at + buffer.length - used);
+        buffer.set(piece, used);
+        at += piece.length;
+        used += piece.length;
+        if (used < buffer.length) break;
         // Durably, so that the WAL's syncs never wait behind one sync of a whole segment.
-        await file.writeDurably(concatBytes(pending.splice(0)), offset);
-        offset = end;
+        await file.writeDurably(buffer, offset);
+        offset += used;
+        used = 0;
       }
       await pause?.();
     }
-    await file.write(concatBytes(pending), offset);
+    await file.write(buffer.subarray(0, used), offset);
     await file.datasync();
   } finally {
     await file.close();

@@ -61,5 +61,5 @@ export const heartbeatPauseMs = 30_000;
 /** Of a key's heartbeats, those whose version is a multiple of this are kept. */
 export const heartbeatsPerKept = 256;
 
-/** A segment is written to its file in pieces of at least this size. */
-export const writeBytesMin = 256 * 1024;
+/** A segment is written to its file in pieces of this size. */
+export const writePieceBytes = 512 * 1024;

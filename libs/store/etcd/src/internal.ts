@@ -3,3 +3,4 @@ export { DuplicateFilter } from "./sessions/duplicate-filter.ts";
 export { rebuildResponse } from "./sessions/txn-outcome.ts";
 export { type ImportEnd, readDatabaseSettings, StateImport } from "./database/state-import.ts";
 export { isCopy } from "./copy/copy-frames.ts";
+export { measureEventsInSteps } from "./watch-events.ts";

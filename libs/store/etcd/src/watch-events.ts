@@ -1,7 +1,15 @@
 // The pure part of Watch: encoding events once per revision for all streams, filtering them for a watcher, and
 // validating a create request.
-import { byteString, compareBytes } from "@keelson/base";
-import { modRevisionOf, type RevisionRecord, StepMeter, type StepSize, type StoredRevision } from "@keelson/mvcc";
+import { byteString, compareBytes, lengthOfVarint } from "@keelson/base";
+import {
+  type LoggedEvent,
+  modRevisionOf,
+  type RevisionRecord,
+  StepMeter,
+  type StepSize,
+  type StoredRevision,
+  wholeLengthOf,
+} from "@keelson/mvcc";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { etcdErrors } from "./errors.ts";
 import { inKeyRange, type KeyRange, keyRange } from "./key-range.ts";
@@ -67,18 +75,17 @@ export function* selectEventsInSteps(
   selection: WatchSelection,
   stepSize: StepSize,
 ): Generator<Uint8Array[], void> {
-  const { revision } = stored;
   const meter = new StepMeter(stepSize);
   const selected: Uint8Array[] = [];
-  for (const { deleted, key, kv, previous } of stored.eventsIn(selection.range)) {
+  for (const logged of stored.eventsIn(selection.range)) {
+    const { deleted, kv } = logged;
     let bytes = 0;
     if (deleted ? selection.deletes : selection.puts) {
-      const wasPutBefore = previous !== undefined && modRevisionOf(previous) === revision; // see `previousOf`
-      const before = wasPutBefore ? stored.firstEventOn(key)?.previous : previous;
+      const before = selection.prevKv ? beforeRevision(stored, logged) : undefined;
       const event = mvccpb.Event.encode({
         type: deleted ? mvccpb.EventType.DELETE : mvccpb.EventType.PUT,
         kv: stored.whole(kv),
-        prevKv: selection.prevKv && before !== undefined ? stored.whole(before) : undefined,
+        prevKv: before && stored.whole(before),
       });
       selected.push(event);
       bytes = event.length;
@@ -86,6 +93,36 @@ export function* selectEventsInSteps(
     if (meter.add(1, bytes)) yield selected.splice(0);
   }
   yield selected;
+}
+
+/** For each step: the bytes that those events take in a WatchResponse, and their number. It reads no values. */
+export function* measureEventsInSteps(
+  stored: StoredRevision,
+  selection: WatchSelection,
+  stepSize: StepSize,
+): Generator<{ readonly bytes: number; readonly events: number }, void> {
+  const meter = new StepMeter(stepSize);
+  const field = (length: number): number => 1 + lengthOfVarint(length) + length;
+  const typeFieldBytes = 2; // a put's type is the default, and left out
+  let sum = { bytes: 0, events: 0 };
+  for (const logged of stored.eventsIn(selection.range)) {
+    if (logged.deleted ? selection.deletes : selection.puts) {
+      const before = selection.prevKv ? beforeRevision(stored, logged) : undefined;
+      const previousBytes = before === undefined ? 0 : field(wholeLengthOf(before));
+      sum.bytes += field((logged.deleted ? typeFieldBytes : 0) + field(wholeLengthOf(logged.kv)) + previousBytes);
+      sum.events++;
+    }
+    if (!meter.add(1)) continue;
+    yield sum;
+    sum = { bytes: 0, events: 0 };
+  }
+  yield sum;
+}
+
+/** The stored form of an event's prev_kv: see `previousOf`. */
+function beforeRevision(stored: StoredRevision, { key, previous }: LoggedEvent): Uint8Array | undefined {
+  const wasPutBefore = previous !== undefined && modRevisionOf(previous) === stored.revision;
+  return wasPutBefore ? stored.firstEventOn(key)?.previous : previous;
 }
 
 /** A parsed create request, or the reason why the watch is created and canceled at once (watch id -1), as in etcd. */

@@ -16,6 +16,7 @@ import {
   type StateEntry,
   type StoreState,
 } from "../src/mod.ts";
+import { measureEventsInSteps } from "../src/watch-events.ts";
 import { Harness, key, rangeRequest } from "./harness.ts";
 
 const seeds = 8;
@@ -129,6 +130,8 @@ class Twins {
     const { key: from, rangeEnd } = spanOf(this.#prng);
     const selection = { range: keyRange(from, rangeEnd), puts: true, deletes: true, prevKv: true };
     deepEqual([...selectEventsInSteps(large, selection, this.#stepSize)].flat(), selectEvents(record, selection));
+    const measured = measureEventsInSteps(large, selection, this.#stepSize).reduce((sum, { bytes }) => sum + bytes, 0);
+    deepEqual(measured, etcdserverpb.WatchResponse.encode({ events: selectEvents(record, selection) }).length);
   }
 
   #compare(state: StoreState): void {

@@ -34,6 +34,10 @@ class CurrentKeys {
     this.#rows.delete(key);
   }
 
+  clear(): void {
+    this.#rows.clear();
+  }
+
   count(from: Uint8Array, to: Uint8Array | undefined): number {
     return this.#gaps({ from, to }, false).reduce((sum, gap) => sum + this.#rows.count(gap.from, gap.to), 0);
   }
@@ -91,6 +95,10 @@ class Tombstones {
   delete(key: Uint8Array): void {
     this.#ranges.release(key);
     this.#stored.graves.delete(key);
+  }
+
+  clear(): void {
+    this.#stored.graves.clear();
   }
 
   range(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions = {}): IteratorObject<TableEntry, void> {

@@ -9,7 +9,7 @@ import { WideTable } from "./wide-table.ts";
 export type Generation = "a" | "b";
 
 /** A table by key. In a store of data format 4 it is one of deferring-tables.ts. */
-export interface KeyTable extends Pick<WideTable, "get" | "put" | "delete"> {
+export interface KeyTable extends Pick<WideTable, "get" | "put" | "delete" | "clear"> {
   range(from: Uint8Array, to: Uint8Array | undefined, options?: RangeOptions): IteratorObject<TableEntry, void>;
 }
 
@@ -79,7 +79,7 @@ export function openTables(storage: OrderedStorage, generation: Generation): Tab
   };
 }
 
-/** Empties the tables of `openTables`, and removes their files. Inside `write`. */
+/** Empties every table of a state, and removes its files. Inside `write`. */
 export function clearTables(tables: Tables): void {
   for (const table of Object.values(tables) as ({ clear(): void } | undefined)[]) table?.clear();
 }

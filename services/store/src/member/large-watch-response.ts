@@ -1,9 +1,10 @@
 // Sends a watcher the events of a revision that is too large to decode in a step, at the pace of its client.
 //
 // A watcher gets a revision whole. One that accepts fragments gets it in those. For any other it is a single message,
-// whose length comes first: so the events are encoded twice, to measure them and then to send them piece by piece.
+// whose length comes first: so the events are measured, and then encoded and sent piece by piece.
 import { concatBytes } from "@keelson/base";
 import { type PinnedRevision, selectEventsInSteps, type WatchSelection } from "@keelson/etcd";
+import { measureEventsInSteps } from "@keelson/etcd/internal";
 import type { StepSize, StoredRevision } from "@keelson/mvcc";
 import { type Clock, RpcError, RpcPieces, rpcStatus } from "@keelson/ports";
 import { etcdserverpb, type ExactInt64 } from "@keelson/wire";
@@ -69,9 +70,11 @@ async function sendWhole(response: LargeResponse): Promise<number> {
   const front = WatchResponse.encode(common);
   let byteLength = front.length;
   let count = 0;
-  for await (const events of stepsOf(response)) {
-    byteLength += WatchResponse.encode({ events }).length;
-    count += events.length;
+  await response.pause(0);
+  for (const { bytes, events } of measureEventsInSteps(response.stored, response.selection, response.stepSize)) {
+    byteLength += bytes;
+    count += events;
+    await response.pause(0);
   }
   if (count === 0) return 0;
   const pieces = async function* (): AsyncGenerator<Uint8Array> {

@@ -1,7 +1,7 @@
 // A key block: changes ordered by key and revision. It has two parts, so that a search decompresses no values. The
 // heads say which versions each change replaced and made, and the values follow in the same order, each whole or as a
 // difference to the one before it. A block needs no other block.
-import { compareBytes, emptyBytes, equalBytes, fnv32, must } from "@keelson/base";
+import { compareBytes, emptyBytes, equalBytes, fnv32, lengthOfVarint, must, putVarint } from "@keelson/base";
 import { ByteReader, ByteWriter, WireError } from "@keelson/wire";
 import { chainStoredBytes, chainValueBytes, chainVersionsMax, chainVersionsMin } from "../limits.ts";
 import { type Change, compareKeys, type Version, type VersionHead } from "./change.ts";
@@ -37,7 +37,7 @@ const flags = { newKey: 1, notAlone: 2, chained: 4, hasBefore: 8, hasAfter: 16 }
 /** Collects the changes of one block. */
 export class KeyBlockBuilder {
   readonly #heads = new ByteWriter();
-  readonly #values = new ByteWriter();
+  readonly #values: StoredValue[] = [];
   readonly #fingerprints: number[] = [];
   #first: Change | undefined;
   #last: Change | undefined;
@@ -96,7 +96,7 @@ export class KeyBlockBuilder {
       createdMin: this.#createdMin,
       fingerprints: Uint8Array.from(this.#fingerprints),
     };
-    return { heads: this.#heads.finish(), values: this.#values.finish(), facts };
+    return { heads: this.#heads.finish(), values: encodeValues(this.#values), facts };
   }
 
   #addKey(key: Uint8Array): void {
@@ -110,10 +110,10 @@ export class KeyBlockBuilder {
     const { createRevision, modRevision, value } = version;
     this.#heads.int64(createRevision - (base?.createRevision ?? modRevision));
     this.#heads.int64(version.version - (base?.version ?? 0));
-    this.#heads.bigint64(version.lease);
+    if (version.lease === 0n) this.#heads.uint32(0);
+    else this.#heads.bigint64(version.lease);
     this.#heads.bool(version.isErased);
-    this.#values.bool(stored.isDifference);
-    this.#values.bytes(stored.bytes);
+    this.#values.push(stored);
     const storedBytes = stored.bytes.length;
     this.bytes += storedBytes;
     this.#chain.versions++;
@@ -129,6 +129,21 @@ export class KeyBlockBuilder {
     this.#wasUnlike = difference === undefined;
     return { isDifference: difference !== undefined, bytes: difference ?? value };
   }
+}
+
+/** It allocates once, whereas a growing buffer would leave several times a block's size as garbage. */
+function encodeValues(values: readonly StoredValue[]): Uint8Array {
+  const out = new Uint8Array(
+    values.reduce((sum, { bytes }) => sum + 1 + lengthOfVarint(bytes.length) + bytes.length, 0),
+  );
+  let at = 0;
+  for (const { isDifference, bytes } of values) {
+    out[at] = Number(isDifference);
+    at = putVarint(out, at + 1, bytes.length);
+    out.set(bytes, at);
+    at += bytes.length;
+  }
+  return out;
 }
 
 /** Throws WireError. */

@@ -22,12 +22,15 @@ export interface BatchSource {
 const alone = -1;
 const replaced = -2;
 
+/** Memory that is not used costs nothing, and growing leaves garbage. */
+const expectedRevisionBytes = sealHeldBytesMax / sealRevisionsMax;
+
 /** It has the first revision of its range, which must not be large, and ends before a large one, a gap or a limit. */
 export class UnsealedBatch implements StreamedRevisions {
   readonly #source: BatchSource;
   readonly #last: number;
   /** Key-value n lies from `starts[n]` to `starts[n + 1]`. Objects for them would outlive the young generation. */
-  readonly #packed = new GrowingBytes();
+  readonly #packed: GrowingBytes;
   readonly #starts = [0];
   readonly #positions: number[] = [];
   /** For each key-value, the one before it of the same key; -1 for the first. */
@@ -42,6 +45,7 @@ export class UnsealedBatch implements StreamedRevisions {
     this.#source = source;
     this.#next = after + 1;
     this.#last = last;
+    this.#packed = new GrowingBytes((last - after) * expectedRevisionBytes);
   }
 
   *rows(): Generator<LogRow, void> {
