@@ -1,7 +1,7 @@
 // Proves with real packets that a proxy avoids the endpoints of a node that it cannot reach, and of no other. Three
 // machines are network namespaces. The proxy runs in this process, with its rules and its probes on the first machine.
 // Each of the others has one endpoint.
-import { closeSync, openSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
@@ -19,7 +19,6 @@ import { writeAssets } from "@keelson/envtest/assets";
 import { createScope, type Service } from "@keelson/process";
 import { createProxyService, NftFilter, parseProxyConfig } from "@keelson/service-kube-proxy";
 import { silentTelemetry } from "@keelson/sim";
-import koffi from "koffi";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Environment, startEnvironment } from "../envtest/environment.ts";
 import { freePorts } from "../harness/free-ports.ts";
@@ -104,8 +103,16 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
     await untilVerdicts();
   });
 
+  test("so does one whose endpoint is closed to this node as well, as by a NetworkPolicy", async () => {
+    await filter(n3, "meta l4proto icmp drop; tcp dport { 80, 10256 } drop");
+    await untilVerdicts("n3 unknown");
+    expect(metrics.expose()).toContain("keelson_proxy_unreachable_nodes 0");
+    await filter(n3, "accept");
+    await untilVerdicts();
+  });
+
   test("if all nodes look lost, all stay in use", async () => {
-    for (const place of [n2, n3]) await filter(place, "meta l4proto { icmp, tcp } ct state new reject");
+    for (const place of [n2, n3]) await filter(place, "meta l4proto icmp reject; ct state new reject with tcp reset");
     await untilVerdicts("n2 unreachable", "n3 unreachable");
     const rules = async () => (await n1.programs.run("nft", ["list", "table", "ip", "keelson-proxy"])).stdout;
     await expect.poll(rules, { timeout: 30_000 }).toMatch(/^(?=.*10\.99\.2\.2)(?=.*10\.99\.3\.2)/s);
@@ -124,7 +131,8 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
       { type: "Ready", status: "True" },
       { type: "NetworkUnavailable", status: "False", reason: podNetworkReadyReason },
     ];
-    const status = { conditions, addresses: [{ type: "InternalIP", address: `172.30.${index}.2` }] };
+    const daemonEndpoints = { kubeletEndpoint: { Port: 10_250 } };
+    const status = { conditions, daemonEndpoints, addresses: [{ type: "InternalIP", address: `172.30.${index}.2` }] };
     const node = { metadata: { name: `n${index}` }, spec: { podCIDR: `10.99.${index}.0/24` }, status };
     expect(await environment.client.create(resources.nodes, node)).toMatchObject({ ok: true });
   }
@@ -150,7 +158,9 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
     metrics = createMetrics();
     const probe = async (address: string) => {
       const [host = "", port] = address.split(":");
-      return (await n1.ask(host, Number(port))).includes(" saw ") ? ("accepted" as const) : ("silent" as const);
+      const answer = await n1.ask(host, Number(port));
+      if (answer === "ECONNREFUSED") return "refused";
+      return answer.includes(" saw ") ? ("accepted" as const) : ("silent" as const);
     };
     proxy = createProxyService(
       {
@@ -165,7 +175,7 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
         forwarder: new NftFilter(n1.programs, parsed.config),
         hostname: "n1",
         probes: {
-          icmpEcho: { open: () => inNamespace(n1, () => createNodeIcmpEcho().open()) },
+          icmpEcho: { open: () => n1.enter(() => createNodeIcmpEcho().open()) },
           netProbe: { probe },
           stateFile: { path: join(folder, "peers.json"), disk: createNodeDisk(), readFile: readTextFile },
         },
@@ -203,17 +213,3 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
       JSON.stringify(await environment.client.list(resources.events)).includes(`"reason":"${wanted}"`),
     );
 });
-
-/** Runs `open` with this thread in a network namespace. The sockets that it opens stay there. */
-function inNamespace<T>(place: Place, open: () => T): T {
-  const setns = koffi.load(null).func("int setns(int, int)");
-  const [own, other] = [openSync("/proc/thread-self/ns/net", "r"), openSync(place.path, "r")];
-  try {
-    expect(setns(other, 0)).toBe(0);
-    return open();
-  } finally {
-    setns(own, 0);
-    closeSync(own);
-    closeSync(other);
-  }
-}

@@ -1,10 +1,14 @@
 // A process inside one network namespace of a packet test. It listens and connects on command, with one JSON line per
 // command and per result. A server replies with its name and the client address that it sees.
 import { createSocket } from "node:dgram";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 
 export type Order =
+  | { readonly id: number; readonly do: "hold"; readonly port: number }
+  | { readonly id: number; readonly do: "open"; readonly name: string; readonly host: string; readonly port: number }
+  | { readonly id: number; readonly do: "send"; readonly name: string }
+  | { readonly id: number; readonly do: "list" }
   | { readonly id: number; readonly do: "listen"; readonly name: string; readonly port: number }
   | {
       readonly id: number;
@@ -57,12 +61,39 @@ function askUdp({ host, port }: { readonly host: string; readonly port: number }
   });
 }
 
+/** The open connections of `hold` and `open`. A client sends the name first, and the server echoes everything. */
+const held = new Map<string, Socket>();
+
+function keep(name: string, socket: Socket): void {
+  held.set(name, socket);
+  socket.on("error", () => undefined).on("close", () => held.delete(name));
+}
+
+function hold(port: number): Promise<string> {
+  const server = createServer((socket) => socket.once("data", (name) => keep(String(name), socket)).pipe(socket));
+  return new Promise((resolve) => server.listen(port, wildcard[6], () => resolve("listening")));
+}
+
+function send(name: string): Promise<string> {
+  const echo = new Promise<string>((resolve) =>
+    held
+      .get(name)
+      ?.once("data", (data) => resolve(String(data)))
+      .write(name),
+  );
+  return within(5_000, echo);
+}
+
 function within(timeoutMs: number, answer: Promise<string>): Promise<string> {
   return Promise.race([answer, new Promise<string>((resolve) => setTimeout(resolve, timeoutMs, "silence"))]);
 }
 
 async function obey(order: Order): Promise<string> {
   if (order.do === "listen") return listen(order.name, order.port);
+  if (order.do === "hold") return hold(order.port);
+  if (order.do === "list") return JSON.stringify([...held.keys()].sort());
+  if (order.do === "open") keep(order.name, connect(order.port, order.host));
+  if (order.do !== "ask") return send(order.name);
   return within(order.timeoutMs, order.protocol === "TCP" ? askTcp(order) : askUdp(order));
 }
 

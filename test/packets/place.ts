@@ -1,9 +1,11 @@
 // One network namespace of a test, with only loopback until interfaces are added. Programs run in it, and an agent
 // there listens and connects.
 import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { createNodePrograms } from "@keelson/adapters";
 import type { Programs } from "@keelson/ports";
+import koffi from "koffi";
 import type { Order, Report } from "./agent.ts";
 
 /** Why there can be no such places here; undefined: there can. */
@@ -59,6 +61,41 @@ export class Place {
   /** The same where silence is what one expects. */
   tryToAsk(host: string, port: number, protocol: "TCP" | "UDP" = "TCP"): Promise<string> {
     return this.#order({ do: "ask", protocol, host, port, timeoutMs: 300 });
+  }
+
+  /** Accepts the connections of `open` on this port. */
+  async hold(port: number): Promise<void> {
+    await this.#order({ do: "hold", port });
+  }
+
+  /** Opens a connection that stays, and then does what `send` does. */
+  open(name: string, host: string, port: number): Promise<string> {
+    return this.#order({ do: "open", name, host, port });
+  }
+
+  /** Sends a connection's name on it. Resolves with the echo, or with `silence`. */
+  send(name: string): Promise<string> {
+    return this.#order({ do: "send", name });
+  }
+
+  /** The sorted names of the connections whose sockets in this place are still open. */
+  async connections(): Promise<readonly string[]> {
+    return JSON.parse(await this.#order({ do: "list" })) as string[];
+  }
+
+  /** Runs `step` with this thread in the namespace. The sockets that it opens stay there. */
+  enter<T>(step: () => T): T {
+    const setns = koffi.load(null).func("int setns(int, int)");
+    const own = openSync("/proc/thread-self/ns/net", "r");
+    const other = openSync(this.path, "r");
+    try {
+      if (setns(other, 0) !== 0) throw new Error(`cannot enter ${this.namespace}`);
+      return step();
+    } finally {
+      setns(own, 0);
+      closeSync(own);
+      closeSync(other);
+    }
   }
 
   remove(): void {

@@ -1,10 +1,11 @@
 // Selects the proxy mode for this node.
 import { AppError } from "@keelson/base";
+import { removeResetTable } from "@keelson/netrules/internal";
 import { guardInput } from "./announcer/input-guard.ts";
 import type { ProxyConfig } from "./config.ts";
 import type { Forwarder } from "./forwarder.ts";
 import { IptablesFilter, removeIptables } from "./iptables-filter.ts";
-import { NftFilter, removeRules } from "./nft-filter.ts";
+import { NftFilter, removeRules, runNft } from "./nft-filter.ts";
 import { dummyLink, removeDummyLink } from "./userspace/dummy-link.ts";
 import { UserspaceForwarder, type UserspaceWorld } from "./userspace/userspace-forwarder.ts";
 
@@ -34,6 +35,7 @@ export async function removeAll({ programs }: Pick<UserspaceWorld, "programs">):
 async function removeNft(programs: UserspaceWorld["programs"]): Promise<void> {
   await removeRules(programs);
   await guardInput(programs, []);
+  await runNft(programs, removeResetTable);
 }
 
 async function works(

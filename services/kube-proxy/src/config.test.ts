@@ -51,3 +51,9 @@ describe("proxy flags", () => {
     expect(parseProxyConfig(["--cleanup"], {}, noFile)).toMatchObject({ ok: true, config: { isCleanup: true } });
   });
 });
+
+it("--reset-connections-after is 0 or leaves time for a verdict", () => {
+  const isValid = (value: string): boolean =>
+    parseProxyConfig(["--kubeconfig=k", `--reset-connections-after=${value}`], {}, () => ({})).ok;
+  expect(["0", "3s", "1s", "-5s"].map(isValid)).toEqual([true, true, false, false]);
+});

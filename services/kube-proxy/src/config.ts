@@ -5,6 +5,7 @@ import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
 import { readProxyFile, type FileSettings, type LoadFile } from "./config-file.ts";
 import type { ProxyMode } from "./forwarder.ts";
+import { resetAfterMsDefault, resetAfterMsMin } from "./reachability/limits.ts";
 
 const spec = {
   config: { kind: "string", default: undefined, help: "KubeProxyConfiguration file; flags take precedence over it" },
@@ -57,6 +58,11 @@ const spec = {
     default: undefined,
     help: "file that keeps the results of those probes across a restart",
   },
+  "reset-connections-after": {
+    kind: "duration",
+    default: resetAfterMsDefault,
+    help: "reset the TCP connections with the pods of an avoided node once it has been silent for this long; 0 disables it",
+  },
   cleanup: { kind: "bool", default: false, help: "remove the proxy's rules from this node and exit" },
 } as const satisfies FlagSpec;
 
@@ -78,6 +84,8 @@ export type ProxyConfig = {
   readonly metricsAddress: string;
   readonly avoidsUnreachableNodes?: boolean;
   readonly reachabilityStateFile?: string | undefined;
+  /** 0 disables the resets. */
+  readonly resetAfterMs?: number;
   readonly isCleanup: boolean;
 };
 
@@ -113,6 +121,9 @@ export function parseProxyConfig(
   for (const port of values["reserved-ports"])
     if (!/^[1-9]\d*$/.test(port) || Number(port) > 65_535)
       problems.push(`--reserved-ports must be numbers from 1 to 65535, not "${port}"`);
+  const resetAfterMs = values["reset-connections-after"];
+  if (resetAfterMs !== 0 && resetAfterMs < resetAfterMsMin)
+    problems.push(`--reset-connections-after must be 0, or at least ${resetAfterMsMin / 1_000}s`);
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
@@ -133,6 +144,7 @@ export function parseProxyConfig(
       metricsAddress: values["metrics-bind-address"],
       avoidsUnreachableNodes: values["avoid-unreachable-nodes"],
       reachabilityStateFile: values["reachability-state-file"],
+      resetAfterMs,
       isCleanup: values.cleanup,
     },
   };

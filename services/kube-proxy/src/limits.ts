@@ -34,3 +34,5 @@ export const departureMaxMs = 5_000;
 export const departuresMax = 1_000;
 /** Nodes whose proxies are asked about a terminating pod. In larger clusters the others are assumed to be as fast. */
 export const peersAskedMax = 200;
+/** A larger response of another proxy counts as empty. */
+export const peerResponseBytesMax = 1024 * 1024;

@@ -1,6 +1,7 @@
 // Entry point of keelson-proxy.
 import { hostname } from "node:os";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
+import { createNodeTcpChallenges } from "@keelson/adapters/internal";
 import {
   createNodeConnections,
   createNodeDatagrams,
@@ -41,7 +42,12 @@ await runMain({
           config,
         ),
         hostname: hostname(),
-        probes: { icmpEcho: createNodeIcmpEcho(), netProbe: createNodeNetProbe(), stateFile },
+        probes: {
+          icmpEcho: createNodeIcmpEcho(),
+          netProbe: createNodeNetProbe(),
+          tcpChallenges: createNodeTcpChallenges(),
+          stateFile,
+        },
       },
       config,
     );

@@ -88,7 +88,8 @@ export function removeRules(programs: Programs): Promise<void> {
   return runNft(programs, `${removeTable(dialects[4])}${removeTable(dialects[6])}`);
 }
 
-async function runNft(programs: Programs, input: string): Promise<void> {
+/** Applies one transaction. Rejects with a retryable AppError. */
+export async function runNft(programs: Programs, input: string): Promise<void> {
   const { code, stderr } = await programs.run("nft", ["-f", "-"], { input, timeoutMs: writeTimeoutMs });
   if (code !== 0)
     throw new AppError("proxy.refused", `nft refused the rules: ${stderr.trim().slice(0, 500)}`, { retryable: true });

@@ -87,6 +87,6 @@ function usedFieldsOf({ metadata, spec, status }: Node): Node {
   return {
     metadata,
     spec: { taints: spec?.taints, podCIDR: spec?.podCIDR, podCIDRs: spec?.podCIDRs },
-    status: { addresses: status?.addresses, conditions },
+    status: { addresses: status?.addresses, conditions, daemonEndpoints: status?.daemonEndpoints },
   };
 }

@@ -1,7 +1,7 @@
-// Asks the proxies of other nodes, on their health port, whether a terminating pod is drained.
-import { AppError } from "@keelson/base";
-import type { HttpClient } from "@keelson/ports";
-import { departureMaxMs, peersAskedMax } from "./limits.ts";
+// Asks the proxies of other nodes, on their health port, whether a terminating pod is drained, or for a report.
+import { AppError, concatBytes, text } from "@keelson/base";
+import type { Clock, HttpClient, HttpClientResponse, HttpOrigin } from "@keelson/ports";
+import { departureMaxMs, peerResponseBytesMax, peersAskedMax } from "./limits.ts";
 
 export type PeerProxies = {
   readonly http: HttpClient;
@@ -48,4 +48,36 @@ async function ask(http: HttpClient, url: string, uid: string): Promise<number |
   } finally {
     origin.close();
   }
+}
+
+type PeerRequest = { readonly clock: Clock; readonly target: string; readonly timeoutMs: number };
+
+/** The body of the response; undefined if the other proxy does not answer in time. */
+export async function fetchFromPeer(
+  origin: HttpOrigin,
+  { clock, target, timeoutMs }: PeerRequest,
+): Promise<string | undefined> {
+  try {
+    const response = await origin.request({ method: "GET", target, timeoutMs });
+    const timer = clock.after(timeoutMs, () => response.cancel());
+    return await readPeerBody(response).finally(() => timer.cancel());
+  } catch (error) {
+    if (error instanceof AppError) return undefined;
+    throw error;
+  }
+}
+
+/** Empty if the body is too large. */
+async function readPeerBody(response: HttpClientResponse): Promise<string> {
+  const pieces: Uint8Array[] = [];
+  let size = 0;
+  for await (const piece of response.body) {
+    size += piece.length;
+    if (size > peerResponseBytesMax) {
+      response.cancel();
+      return "";
+    }
+    pieces.push(piece);
+  }
+  return text(concatBytes(pieces));
 }

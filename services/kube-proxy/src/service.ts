@@ -23,9 +23,11 @@ import { HttpPorts, type Answer, type Responder } from "./http-ports.ts";
 import { healthAnswer, ServiceHealth } from "./node-health.ts";
 import { askPeers, departurePath, portOf } from "./peer-proxies.ts";
 import { createProxyMetrics } from "./proxy-metrics.ts";
+import { resetAfterMsDefault } from "./reachability/limits.ts";
 import { NodeMonitor, type ProbePorts } from "./reachability/monitor.ts";
 import { ReportFeed } from "./reachability/report-feed.ts";
 import { Verdicts } from "./reachability/verdicts.ts";
+import { missedNodesPath } from "./reachability/witnesses.ts";
 import { RuleLoop } from "./rule-loop.ts";
 import { ServiceView } from "./service-view.ts";
 
@@ -154,7 +156,7 @@ class Proxy implements Service {
   }
 
   #createMonitor(parts: { nodeName: string; recorder: EventRecorder; prng: Prng }): NodeMonitor | undefined {
-    const { clock, probes, telemetry } = this.#world;
+    const { clock, httpClient: http, probes, programs, telemetry } = this.#world;
     if (probes === undefined || this.#config.avoidsUnreachableNodes === false) return undefined;
     const view = this.#view;
     const verdicts = new Verdicts({
@@ -169,7 +171,9 @@ class Proxy implements Service {
       },
     });
     const healthPort = portOf(this.#config.healthAddress);
-    return new NodeMonitor({ ...probes, ...parts, logger: telemetry.logger, view, verdicts, healthPort });
+    const { resetAfterMs = resetAfterMsDefault } = this.#config;
+    const ports = { ...probes, clock, http, programs, telemetry };
+    return new NodeMonitor({ ...ports, ...parts, view, verdicts, healthPort, resetAfterMs });
   }
 
   #openPorts(): void {
@@ -180,6 +184,7 @@ class Proxy implements Service {
       healthAnswer(path, this.#rules.health, { nowMs: clock.wallMs(), isLeaving: this.#view.node.isLeaving });
     const health: Responder = async (path) => {
       if (path === reportPath) return { status: 200, body: JSON.stringify(this.#announcer.report) };
+      if (path === missedNodesPath) return { status: 200, body: this.#monitor?.witnesses.missedText ?? "" };
       return path.startsWith(departurePath) ? departureAnswer(await departures.fromHere(podOf(path))) : state(path);
     };
     // On loopback, where the kubelet asks for the whole cluster.

@@ -198,6 +198,9 @@ test("a headless Service leaves out the endpoints on unreachable nodes, unless i
   avoid("10.244.1.2");
   expect(addresses("db")).toEqual(all.filter((address) => address !== "10.244.1.2"));
   expect(addresses("db-0.db")).toEqual(["10.244.1.2"]);
+  const parted = { name: "parted", verdict: "unreachable", addresses: ["10.244.1.2"], isAnnounced: true } as const;
+  zone.avoid(new AvoidedNodes([{ ...parted, isUnconfirmed: true }]));
+  expect(addresses("db"), "other nodes may reach it").toEqual(all);
   avoid(...all);
   expect(addresses("db")).toEqual(all);
   avoid("10.244.1.2");

@@ -241,3 +241,22 @@ describe("in a large cluster", () => {
     expect(halfLost.connectsMax).toBeLessThanOrEqual(48);
   });
 });
+
+test("a silence outlasts a change of address, and ends with the first reply, before the node is used again", () => {
+  let address = "gateway";
+  const detector = new FailureDetector({ prng: createPrng(1), addressOf: () => address });
+  detector.add("peer");
+  const answerRound = () => detector.round().requests.forEach((request) => detector.replied(request));
+  const silenceAfter = (rounds: number): number | undefined => {
+    for (let round = 0; round < rounds; round++) detector.round();
+    return detector.silences.get("peer");
+  };
+  answerRound();
+  expect(silenceAfter(4)).toBeUndefined();
+  expect(silenceAfter(7)).toBe(4_000);
+  address = "machine";
+  expect(silenceAfter(10)).toBe(8_000);
+  answerRound();
+  expect(silenceAfter(1)).toBe(0);
+  expect(silenceAfter(1)).toBe(400);
+});

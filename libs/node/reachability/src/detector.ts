@@ -10,6 +10,7 @@ import {
   probesPerSuspect,
   recoveryProbesMax,
   recoveryProbesReceivedMax,
+  roundMs,
   routineProbesMax,
   suspectsMax,
 } from "./limits.ts";
@@ -139,6 +140,16 @@ export class FailureDetector {
       for (let sent = 0; sent < count; sent++) requests.push({ address, payload });
     }
     return { requests, connects, changes };
+  }
+
+  /** For each unreachable peer, the milliseconds for which it is known to be silent; 0 if it answers again. */
+  get silences(): ReadonlyMap<string, number> {
+    return new Map(this.#unreachable.keys().map((peer) => [peer.name, peer.silenceRounds * roundMs]));
+  }
+
+  /** The peers that are still in use, but have not answered their last probe. */
+  get suspects(): readonly string[] {
+    return Array.from(this.#suspects, ({ name }) => name);
   }
 
   #payloadFor(peer: Peer, suspects: readonly number[]): Uint8Array {

@@ -47,6 +47,8 @@ export class Peer {
   #unansweredProbes = 0;
   /** Rounds with a probe, since the last reply, that have ended. */
   #silentRounds = 0;
+  /** The first and the last of those rounds. A change of address keeps them. */
+  #silence: { readonly first: number; readonly last: number } | undefined;
   /** How TCP has fared since the last reply. */
   #connection: "untried" | "tried" | "accepted" = "untried";
   #holdDownRounds = holdDownRoundsMin;
@@ -79,6 +81,11 @@ export class Peer {
     return this.#verdict === "reachable" && this.#silentRounds > 0;
   }
 
+  /** The rounds from its first unanswered probe to its last; 0 if it answers. Time without a probe proves nothing. */
+  get silenceRounds(): number {
+    return this.#silence === undefined ? 0 : this.#silence.last - this.#silence.first + 1;
+  }
+
   /** True if other nodes should probe this one now. */
   get isWorthGossip(): boolean {
     return this.isSuspect && this.#hasAnsweredHere && this.#unansweredProbes >= unansweredProbesToGossip;
@@ -102,6 +109,7 @@ export class Peer {
   replied(address: string): boolean {
     if (address !== this.#address) return false;
     this.#forgetSilence();
+    this.#silence = undefined;
     const isFirst = !this.#hasAnsweredHere;
     this.#answeredAt = address;
     return isFirst;
@@ -139,6 +147,7 @@ export class Peer {
 
   #judgeSilent(round: number): void {
     this.#silentRounds++;
+    this.#silence = { first: this.#silence?.first ?? round, last: round };
     if (this.#silentRounds >= recoveryMissesMax) this.#endRecovery();
     if (this.#silentRounds < silentRoundsMax) return;
     if (this.#connection === "accepted") this.#verdict = "unknown";

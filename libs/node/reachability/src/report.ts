@@ -21,6 +21,8 @@ export type ReportedNode = {
   readonly addresses: readonly string[];
   /** True if people should be told: the cluster takes the node for ready, and this proxy's turn to say so has come. */
   readonly isAnnounced: boolean;
+  /** True unless the other nodes that were asked all miss it too. Only this node's link to it may be broken. */
+  readonly isUnconfirmed?: boolean;
 };
 
 export type Report = {
@@ -50,13 +52,20 @@ export type EndpointPlace = { readonly address: string; readonly nodeName?: stri
 export class AvoidedNodes {
   static readonly none = new AvoidedNodes([]);
 
+  readonly #unreachable: readonly ReportedNode[];
   readonly #names: ReadonlySet<string>;
   readonly #addresses: ReadonlySet<string>;
 
   constructor(nodes: readonly ReportedNode[]) {
     const unreachable = nodes.filter(({ verdict }) => verdict === "unreachable");
+    this.#unreachable = unreachable;
     this.#names = new Set(unreachable.map(({ name }) => name));
     this.#addresses = new Set(unreachable.flatMap(({ addresses }) => addresses.map(canonicalAddress)));
+  }
+
+  /** Those that other nodes miss too. Use them for a choice on behalf of a client that may be on another node. */
+  confirmed(): AvoidedNodes {
+    return new AvoidedNodes(this.#unreachable.filter(({ isUnconfirmed }) => isUnconfirmed !== true));
   }
 
   get isEmpty(): boolean {

@@ -48,6 +48,7 @@ export type {
   ServerCertificate,
 } from "./http-relay.ts";
 export type { EchoMessage, EchoSocket, IcmpEcho } from "./icmp-echo.ts";
+export type { TcpChallenge, TcpChallenges, TcpEnd } from "./tcp-challenges.ts";
 export type { Lifeline, Lifelines, OnBeat } from "./lifeline.ts";
 export type { Names, ServiceRecord } from "./names.ts";
 export type { NetProbe, ProbeAnswer } from "./net-probe.ts";

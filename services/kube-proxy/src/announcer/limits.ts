@@ -19,4 +19,3 @@ export const announcingMax = 32;
 export const linksMaxAgeMs = 10_000;
 /** A node that cannot add addresses leaves them to the others for this long. */
 export const backOffMs = 5_000;
-export const reportBytesMax = 1024 * 1024;

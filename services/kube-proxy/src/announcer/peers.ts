@@ -1,8 +1,8 @@
 // Probes the proxies of the other candidates on their health port, and keeps their last reports.
-import { AppError, concatBytes, text } from "@keelson/base";
-import type { Clock, HttpClient, HttpClientResponse, HttpOrigin } from "@keelson/ports";
+import type { Clock, HttpClient, HttpOrigin } from "@keelson/ports";
+import { fetchFromPeer } from "../peer-proxies.ts";
 import type { PeerState, Report } from "./election.ts";
-import { probeMissesMax, probeTimeoutMs, reportBytesMax } from "./limits.ts";
+import { probeMissesMax, probeTimeoutMs } from "./limits.ts";
 
 export const reportPath = "/announcements";
 
@@ -53,30 +53,14 @@ export class Peers {
   }
 
   async #ask(origin: HttpOrigin): Promise<Report | undefined> {
+    const body = await fetchFromPeer(origin, { clock: this.#clock, target: reportPath, timeoutMs: probeTimeoutMs });
     try {
-      const response = await origin.request({ method: "GET", target: reportPath, timeoutMs: probeTimeoutMs });
-      const timer = this.#clock.after(probeTimeoutMs, () => response.cancel());
-      return reportOf(await textOf(response).finally(() => timer.cancel()));
+      return body === undefined ? undefined : reportOf(body);
     } catch (error) {
-      if (error instanceof AppError || error instanceof SyntaxError) return undefined;
+      if (error instanceof SyntaxError) return undefined;
       throw error;
     }
   }
-}
-
-/** Empty if the body is too large. */
-async function textOf(response: HttpClientResponse): Promise<string> {
-  const pieces: Uint8Array[] = [];
-  let size = 0;
-  for await (const piece of response.body) {
-    size += piece.length;
-    if (size > reportBytesMax) {
-      response.cancel();
-      return "";
-    }
-    pieces.push(piece);
-  }
-  return text(concatBytes(pieces));
 }
 
 /** Undefined for the response of another proxy, or of an earlier release. */

@@ -37,10 +37,14 @@ function podGatewayOf(peer: NodeWithSlices): string | undefined {
   return hasReadyPod ? formatIp(ipFromNumber(range.first + 1n, 4)) : undefined;
 }
 
-/** Undefined with another network plug-in, which may use the pod CIDR differently or not at all. */
-function keelsonPodCidrOf({ spec, status }: Node): string | undefined {
-  if (status?.conditions?.some(({ reason }) => reason === podNetworkReadyReason) !== true) return undefined;
-  return [...(spec?.podCIDRs ?? []), spec?.podCIDR ?? ""].find((cidr) => parseCidr(cidr)?.family === 4);
+function keelsonPodCidrOf(node: Node): string | undefined {
+  return keelsonPodCidrsOf(node).find((cidr) => parseCidr(cidr)?.family === 4);
+}
+
+/** Empty with another network plug-in, which may use the pod CIDRs differently or not at all. */
+export function keelsonPodCidrsOf({ spec, status }: Node): readonly string[] {
+  if (status?.conditions?.some(({ reason }) => reason === podNetworkReadyReason) !== true) return [];
+  return spec?.podCIDRs ?? (spec?.podCIDR === undefined ? [] : [spec.podCIDR]);
 }
 
 /** An endpoint's IPv4 address, and a TCP port of it if it has one. */

@@ -33,6 +33,8 @@ type Entry = {
   /** When the next Event is due. */
   announceAtMs: number;
   isAnnounced: boolean;
+  /** Whether other nodes miss it too. */
+  isConfirmed?: boolean;
 };
 
 const logMessages: Readonly<Record<Verdict, string>> = {
@@ -45,6 +47,7 @@ export class Verdicts {
   readonly #world: VerdictsWorld;
   readonly #entries = new Map<string, Entry>();
   readonly #losses: Counter;
+  #reported: readonly ReportedNode[] = [];
   #hasChanged = false;
 
   constructor(world: VerdictsWorld) {
@@ -81,6 +84,20 @@ export class Verdicts {
     if (this.#world.nodes.get(name) === undefined) this.#entries.delete(name);
   }
 
+  /** Takes the nodes that other nodes miss too, and publishes a change at once. */
+  confirm(names: ReadonlySet<string>): void {
+    for (const [name, entry] of this.#entries) {
+      if (entry.isConfirmed !== names.has(name)) this.#hasChanged = true;
+      entry.isConfirmed = names.has(name);
+    }
+    this.update(new Map());
+  }
+
+  /** The addresses of a node that is not reachable, as they were last reported. */
+  reportedAddressesOf(name: string): readonly string[] {
+    return this.#reported.find((node) => node.name === name)?.addresses ?? [];
+  }
+
   /** Takes the changes of one round, and publishes whatever is new. */
   update(changes: ReadonlyMap<string, Verdict>): void {
     for (const [name, verdict] of changes) this.#change(name, verdict);
@@ -88,6 +105,7 @@ export class Verdicts {
     if (!this.#hasChanged && this.#world.feed.hasReport) return;
     this.#hasChanged = false;
     const nodes = this.#reportedNodes();
+    this.#reported = nodes;
     if (this.#world.feed.publish({ nodes })) this.#world.onChange(nodes);
   }
 
@@ -138,11 +156,12 @@ export class Verdicts {
       .list()
       .filter(({ metadata }) => this.#entries.get(metadata.name ?? "")?.verdict !== "unreachable");
     const addressesInUse = new Set(inUse.flatMap(addressesOf));
-    return [...this.#entries].map(([name, { verdict, isAnnounced }]) => ({
+    return [...this.#entries].map(([name, { verdict, isAnnounced, isConfirmed }]) => ({
       name,
       verdict,
       addresses: addressesOf(nodes.get(name)).filter((address) => !addressesInUse.has(address)),
       isAnnounced: isAnnounced && isReady(nodes.get(name)),
+      isUnconfirmed: isConfirmed !== true,
     }));
   }
 }

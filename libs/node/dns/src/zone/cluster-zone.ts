@@ -50,9 +50,9 @@ export class ClusterZone {
     return this.#version;
   }
 
-  /** Leaves the endpoints on these nodes out of the records of headless Services. */
+  /** Leaves the endpoints on these nodes out of the records of headless Services, unless a client may reach them. */
   avoid(nodes: AvoidedNodes): void {
-    this.#avoided = nodes;
+    this.#avoided = nodes.confirmed();
     this.#version++;
   }
 

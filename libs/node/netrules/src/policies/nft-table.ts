@@ -64,7 +64,7 @@ function missingIn(set: ReadonlySet<string>, elements: ReadonlySet<string>): rea
   return [...elements].filter((element) => !set.has(element));
 }
 
-function elementCommands(command: string, elements: readonly string[]): readonly string[] {
+export function elementCommands(command: string, elements: readonly string[]): readonly string[] {
   const commands: string[] = [];
   for (let from = 0; from < elements.length; from += elementsPerCommandMax)
     commands.push(`${command} { ${elements.slice(from, from + elementsPerCommandMax).join(", ")} }`);

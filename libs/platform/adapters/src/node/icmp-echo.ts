@@ -4,10 +4,9 @@ import { closeSync } from "node:fs";
 import { endianness } from "node:os";
 import { AppError, messageOf, parseIp } from "@keelson/base";
 import type { EchoMessage, EchoSocket, IcmpEcho } from "@keelson/ports";
-import { libcSockets, SOCK_CLOEXEC, SOCK_NONBLOCK } from "./libc-sockets.ts";
+import { internetChecksum } from "./internet-checksum.ts";
+import { AF_INET, libcSockets, SOCK_CLOEXEC, SOCK_NONBLOCK, SOCK_RAW } from "./libc-sockets.ts";
 
-const AF_INET = 2;
-const SOCK_RAW = 3;
 const IPPROTO_ICMP = 1;
 const SOL_SOCKET = 1;
 const SO_SNDBUFFORCE = 32;
@@ -99,12 +98,4 @@ type SocketOption = { readonly level: number; readonly name: number; readonly va
 
 function setOption(socket: number, { level, name, value }: SocketOption): boolean {
   return libcSockets().setsockopt(socket, level, name, Int32Array.of(value), Int32Array.BYTES_PER_ELEMENT) === 0;
-}
-
-/** The one's complement of the one's complement sum of all 16-bit words (RFC 1071). */
-function internetChecksum(bytes: Uint8Array): number {
-  let sum = 0;
-  for (let at = 0; at < bytes.length; at += 2) sum += ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);
-  while (sum > 0xffff) sum = (sum & 0xffff) + (sum >>> 16);
-  return ~sum & 0xffff;
 }

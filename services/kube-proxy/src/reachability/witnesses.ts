@@ -1,0 +1,87 @@
+// Asks a few other proxies which nodes they miss, to tell a lost node from a broken link of this one. This node's own
+// traffic does not depend on that. Its DNS server does, because it also answers the pods of other nodes.
+import type { Node } from "@keelson/api";
+import { fnv32Text } from "@keelson/base";
+import type { Informer } from "@keelson/control";
+import type { Clock, HttpClient, Scope } from "@keelson/ports";
+import { addressesOf, isReady } from "../node-view.ts";
+import { fetchFromPeer } from "../peer-proxies.ts";
+import { witnessesMax, witnessPauseMs, witnessTimeoutMs } from "./limits.ts";
+
+/** The route on the health port that lists the nodes which this proxy misses, one on each line. */
+export const missedNodesPath = "/missed-nodes";
+
+export type WitnessesWorld = {
+  readonly clock: Clock;
+  readonly http: HttpClient;
+  readonly nodes: Pick<Informer<Node>, "get" | "list">;
+  readonly nodeName: string;
+  readonly healthPort: number | undefined;
+  /** Called with the unreachable nodes that every witness misses. */
+  readonly onConfirmed: (names: ReadonlySet<string>) => void;
+};
+
+export class Witnesses {
+  readonly #world: WitnessesWorld;
+  #unreachable: readonly string[] = [];
+  #missed: ReadonlySet<string> = new Set();
+  /** The nodes that each witness missed when it last answered. One that has never answered confirms nothing. */
+  #answers = new Map<string, readonly string[]>();
+  #isAsking = false;
+
+  constructor(world: WitnessesWorld) {
+    this.#world = world;
+  }
+
+  /** The body for `missedNodesPath`. Suspects are included, so that the first node with a verdict need not wait. */
+  get missedText(): string {
+    return [...this.#missed].map((name) => `${name}\n`).join("");
+  }
+
+  /** Takes the result of a round, and asks in the background if that is due. */
+  update(round: { readonly unreachable: readonly string[]; readonly suspects: readonly string[] }, scope: Scope): void {
+    this.#unreachable = round.unreachable;
+    this.#missed = new Set([...round.unreachable, ...round.suspects]);
+    if (this.#isAsking) return;
+    if (round.unreachable.length === 0) this.#answers.clear();
+    // Once a Node is not ready, its pods leave DNS anyway.
+    if (!round.unreachable.some((name) => isReady(this.#world.nodes.get(name)))) return;
+    this.#isAsking = true;
+    scope.run("ask witnesses", async () => {
+      await this.#askAll();
+      await scope.sleep(witnessPauseMs);
+      this.#isAsking = false;
+    });
+  }
+
+  async #askAll(): Promise<void> {
+    const asking = this.#choose().map(
+      async (name) => [name, (await this.#ask(name)) ?? this.#answers.get(name) ?? []] as const,
+    );
+    this.#answers = new Map(await Promise.all(asking));
+    const isConfirmed = (name: string): boolean => this.#answers.values().every((missed) => missed.includes(name));
+    this.#world.onConfirmed(new Set(this.#unreachable.filter(isConfirmed)));
+  }
+
+  /** Each node has its own stable order, so that the questions are spread over the cluster. */
+  #choose(): readonly string[] {
+    const { nodeName, nodes } = this.#world;
+    return nodes
+      .list()
+      .filter(isReady)
+      .map(({ metadata: { name = "" } }) => ({ name, rank: fnv32Text(`${name} ${nodeName}`) }))
+      .filter(({ name }) => name !== nodeName && !this.#missed.has(name))
+      .sort((a, b) => a.rank - b.rank)
+      .slice(0, witnessesMax)
+      .map(({ name }) => name);
+  }
+
+  async #ask(name: string): Promise<readonly string[] | undefined> {
+    const { clock, healthPort, http, nodes } = this.#world;
+    const address = addressesOf(nodes.get(name)).find((one) => !one.includes(":"));
+    if (address === undefined || healthPort === undefined) return undefined;
+    const origin = http.origin(`http://${address}:${healthPort}`, undefined);
+    const request = { clock, target: missedNodesPath, timeoutMs: witnessTimeoutMs };
+    return (await fetchFromPeer(origin, request).finally(() => origin.close()))?.split("\n");
+  }
+}
