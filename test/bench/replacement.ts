@@ -67,6 +67,7 @@ async function check(cluster: BenchCluster, run: Run): Promise<void> {
   const keysPerTxn = Math.min(txnKeysMax, Math.floor(txnBytes / valueBytes));
   const bulk = new CheckedWrites({ prefix: "/bench/bulk/", valueBytes, keysPerTxn, pauseMs: 0 });
   await bulk.write(ports, () => bulk.acknowledged * valueBytes < bytes);
+  for (const port of ports) await callPatiently(port, etcdserverpb.KV.Range, { key: Uint8Array.of(1) }); // none may lag
   say(`loaded ${bulk.acknowledged} values of ${valueBytes} bytes`);
 
   const steady = new CheckedWrites({ prefix: "/bench/steady/", valueBytes: 512, keysPerTxn: 1, pauseMs: 20 });
@@ -109,7 +110,8 @@ async function killAndReplace(
   const sentBytes = (): Promise<number> => total("etcd_network_peer_sent_bytes_total");
   const untilSent = async (share: number): Promise<void> => {
     const deadline = performance.now() + transferMsMax;
-    for (; (await sentBytes()) < share * bytes; await sleep(50)) assert(performance.now() < deadline, "it has stalled");
+    for (; (await sentBytes()) < share * bytes; await sleep(Math.max(50, bytes / 1e7)))
+      assert(performance.now() < deadline, "it has stalled");
     assert.equal(await total("etcd_network_snapshot_send_success"), 0, "the transfer ended before the cut");
   };
   await untilSent(0.3);

@@ -18,6 +18,7 @@ const help = `npm run bench -- stalls [FLAGS]
   --servers LIST    keelson, etcd or both (keelson,etcd); --etcd PROGRAM names etcd, 3.6 or later
   --only LIST       of ${operations.map(({ name }) => name).join(", ")}
   --no-backup       without the continuous backup, which etcd does not have
+  --after SECONDS   how long after an operation the waits still count towards it (5)
   --profile DIR     writes a CPU profile of each of the store's members
   --members 1|3     (3)
   --data-dir DIR    needs about eight times the data; --port-base N (22800)
@@ -30,6 +31,7 @@ const options = {
   etcd: { type: "string", default: "etcd" },
   only: { type: "string" },
   "no-backup": { type: "boolean", default: false },
+  after: { type: "string", default: "5" },
   profile: { type: "string" },
   members: { type: "string", default: "3" },
   "data-dir": { type: "string", default: tmpdir() },
@@ -50,6 +52,7 @@ type Run = {
   readonly directory: string;
   readonly portBase: number;
   readonly etcd: string;
+  readonly afterMs: number;
   readonly hasBackup: boolean;
   readonly profileTo: string | undefined;
 };
@@ -67,7 +70,12 @@ export async function stalls(args: readonly string[]): Promise<void> {
   const servers = values.servers.split(",");
   const kinds = servers.filter((name) => name === "keelson" || name === "etcd");
   const areKnown = kinds.length === servers.length && chosen.length === (only ?? chosen).length;
-  if (values.help || !areKnown || !(gigabytes > 0 && keys >= 1) || ![1, 3].includes(members)) {
+  if (
+    values.help ||
+    !areKnown ||
+    !(gigabytes > 0 && keys >= 1 && Number(values.after) >= 0) ||
+    ![1, 3].includes(members)
+  ) {
     process.stderr.write(help);
     process.exitCode = values.help ? 0 : 1;
     return;
@@ -91,6 +99,7 @@ export async function stalls(args: readonly string[]): Promise<void> {
         directory,
         portBase: Number(values["port-base"]),
         etcd: values.etcd,
+        afterMs: 1_000 * Number(values.after),
         hasBackup: !values["no-backup"],
         profileTo: values.profile,
       });
@@ -126,8 +135,9 @@ async function measure(kind: ServerKind, run: Run): Promise<Results> {
       if (operation.needsPeers === true && run.members === 1) continue;
       const context = { cluster: servers.cluster, loaded, observer };
       const problems: string[] = [];
-      const figures = await observer.during(() =>
-        operation.run(context).catch((error: unknown) => void problems.push(messageOf(error))),
+      const figures = await observer.during(
+        () => operation.run(context).catch((error: unknown) => void problems.push(messageOf(error))),
+        run.afterMs,
       );
       if (problems.length === 0) results.set(operation.what, figures);
       const misses = [...missesOf(figures, operation.isOneRevision === true), ...problems];

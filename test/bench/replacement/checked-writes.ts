@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { type Init, utf8 } from "@keelson/base";
 import { createGrpcClient } from "@keelson/adapters";
-import type { RpcChannel, RpcMethod } from "@keelson/ports";
+import { type RpcChannel, RpcError, type RpcMethod, rpcStatus } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { withPrefix } from "../stalls/calls.ts";
 
@@ -22,6 +22,7 @@ type Acknowledged = { readonly prefix: string; readonly revision: number; readon
 const { KV } = etcdserverpb;
 const writersPerMember = 2;
 const readers = 4;
+const readAttemptsMax = 20;
 const retryMs = 200;
 const writeMs = 30_000;
 const outageMsMax = 120_000;
@@ -83,7 +84,7 @@ export class CheckedWrites {
     const reader = async (channel: RpcChannel): Promise<void> => {
       for (const { prefix, revision, checksum } of txns) {
         const request = { ...withPrefix(prefix), serializable: true };
-        const { kvs } = await channel.unary(KV.Range, request, { timeoutMs: patientMs });
+        const { kvs } = await readPatiently(channel, KV.Range, request);
         const found = kvs.filter(({ modRevision }) => modRevision === revision);
         assert.equal(found.length, this.#shape.keysPerTxn, `keys of ${prefix} are lost at port ${port}`);
         const foundChecksum = found.reduce((sum, { value }) => crc32(value, sum), 0);
@@ -94,13 +95,30 @@ export class CheckedWrites {
   }
 }
 
-/** Makes a call that may take many minutes. */
+/** Makes a read-only call that may take many minutes. */
 export function callPatiently<Request, Response>(
   port: number,
   method: RpcMethod<Request, Response>,
   request: Init<Request>,
 ): Promise<Response> {
-  return on(port, (channel) => channel.unary(method, request, { timeoutMs: patientMs }));
+  return on(port, (channel) => readPatiently(channel, method, request));
+}
+
+/** A member that is catching up may time a read out, which says nothing about its data. */
+async function readPatiently<Request, Response>(
+  channel: RpcChannel,
+  method: RpcMethod<Request, Response>,
+  request: Init<Request>,
+): Promise<Response> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await channel.unary(method, request, { timeoutMs: patientMs });
+    } catch (error) {
+      if (!(error instanceof RpcError && error.status === rpcStatus.unavailable) || attempt === readAttemptsMax)
+        throw error;
+      await sleep(retryMs);
+    }
+  }
 }
 
 function on<T>(port: number, use: (channel: RpcChannel) => Promise<T>): Promise<T> {

@@ -31,8 +31,8 @@ const leaseId = 77n;
 const pauseMs = 100;
 const callMs = 600_000;
 /** The members are at rest when together they use less than this share of a core for a second. */
-const restingCpuShare = 0.35;
-const restSecondsMax = 60;
+const restingCpuShare = 0.2;
+const restSecondsMax = 30;
 
 export class Observer {
   readonly #servers: ObservedServers;
@@ -41,6 +41,7 @@ export class Observer {
   #memoryMb = 0;
   #revision = 0;
   #isStopped = false;
+  #isPaused = false;
   readonly #inFlight = new Set<Promise<unknown>>();
   readonly #loops: Promise<void>[] = [];
   /** A member that is being replaced gets no requests. */
@@ -54,7 +55,6 @@ export class Observer {
     const { cluster } = servers;
     await callOnce((await cluster.leader()).clientPort, Lease.LeaseGrant, { ID: leaseId, TTL: 3_600 });
     const observer = new Observer(servers);
-    await observer.#untilAtRest();
     observer.#loops.push(observer.#sampleMemory());
     for (const member of cluster.members) for (const kind of kinds) observer.#loops.push(observer.#ask(member, kind));
     return observer;
@@ -65,7 +65,11 @@ export class Observer {
     return this.#revision;
   }
 
-  async during(operation: () => Promise<void>): Promise<Figures> {
+  /** What follows the operation in the background, such as its archiving, counts towards the waits for `afterMs`. */
+  async during(operation: () => Promise<void>, afterMs: number): Promise<Figures> {
+    this.#isPaused = true;
+    await this.#untilAtRest();
+    this.#isPaused = false;
     const before = await this.#status();
     this.#revision = before.header?.revision ?? 0;
     await this.settled();
@@ -78,8 +82,7 @@ export class Observer {
     await operation();
     const seconds = (performance.now() - since) / 1_000;
     const cpu = usedCpu();
-    // What follows in the background, such as archiving, counts towards these waits and not the next operation's time.
-    await this.#untilAtRest();
+    await sleep(afterMs);
     await this.settled();
     const elections = (await this.#status()).raftTerm - before.raftTerm;
     const turnCpuMs = this.#servers.takeLongestTurn();
@@ -104,6 +107,7 @@ export class Observer {
     await Promise.all(this.#loops);
   }
 
+  /** An operation must not pay for the background work of the one before it. */
   async #untilAtRest(): Promise<void> {
     for (let second = 0; second < restSecondsMax; second++) {
       const usedCpu = this.#meterCpu();
@@ -127,7 +131,7 @@ export class Observer {
   async #ask({ name, clientPort }: Member, kind: Kind): Promise<void> {
     let session = openSession(clientPort);
     for (; !this.#isStopped; await sleep(pauseMs)) {
-      if (this.absent === name) continue;
+      if (this.absent === name || this.#isPaused) continue;
       if (session.destroyed || session.closed) session = openSession(clientPort);
       const since = performance.now();
       const call = this.#call(session, kind)
