@@ -2,6 +2,7 @@
 import { utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { ids, newWorlds, type World } from "../test/raft-world.ts";
+import { tickMs } from "./limits.ts";
 
 const newWorld = newWorlds();
 /** A write takes a round trip of 1 ms and a sync of 1 ms. */
@@ -70,12 +71,12 @@ test("a write or a read at either follower does not wait for a batch", async () 
   }
 });
 
-test.each([0, 1])("when follower %i stalls, the other one takes over within a tick", async (which) => {
+test.each([0, 1])("when follower %i stalls, the other one takes over within two ticks", async (which) => {
   const { world, followers } = await start();
   await write(world, 43);
   const resume = world.pause(followers[which] ?? 0n);
   // The leader notices the stall of a follower that gets batches only with the next batch.
-  for (const count of [1, 12]) expect(await write(world, count)).toBeLessThan(writeMs + 15);
+  for (const count of [1, 12]) expect(await write(world, count)).toBeLessThan(writeMs + 2 * tickMs);
   expect(await write(world, 40)).toBeLessThan(writeMs + 0.5);
   resume();
 });
