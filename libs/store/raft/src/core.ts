@@ -178,3 +178,12 @@ export function reconcileProgress(core: Core): void {
     if (!core.progress.has(id)) core.progress.set(id, new Progress(core.log.lastIndex + 1, core.now));
   }
 }
+
+/**
+ * The term and vote after a restart. A crash can cut the hard state off the end of the batch that holds a term's first
+ * entries. The term then comes from those entries. No vote was cast in it, since a vote is sent only once durable.
+ */
+export function termAtStart(durable: HardState, log: RaftLog): { term: number; vote: MemberId | undefined } {
+  if (log.lastTerm > durable.term) return { term: log.lastTerm, vote: undefined };
+  return { term: durable.term, vote: durable.vote };
+}

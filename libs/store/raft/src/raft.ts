@@ -13,6 +13,7 @@ import {
   type Role,
   send,
   stepDown,
+  termAtStart,
 } from "./core.ts";
 import type { Effect } from "./effects.ts";
 import { campaign, hasLiveLeader, onPeerGone, onVoteRequest, onVoteResponse } from "./election.ts";
@@ -443,13 +444,4 @@ export class Raft {
   takeEffects(): Effect[] {
     return takeEffects(this.#core);
   }
-}
-
-/**
- * The term and vote after a restart. A crash can cut the hard state off the end of the batch that holds a term's first
- * entries. The term then comes from those entries. No vote was cast in it, since a vote is sent only once durable.
- */
-function termAtStart(durable: HardState, log: RaftLog): { term: number; vote: MemberId | undefined } {
-  if (log.lastTerm > durable.term) return { term: log.lastTerm, vote: undefined };
-  return { term: durable.term, vote: durable.vote };
 }
