@@ -8,7 +8,7 @@ import { type Change, ChangeLayer, deleted } from "./change-layer.ts";
 import { hashOf } from "./key-numbers.ts";
 import { denseValueBytesMin, keyBytesMax } from "./limits.ts";
 import { mergeChanges, presentEntries } from "./merged-range.ts";
-import { viewOf } from "./plain-bytes.ts";
+import { nextWithoutKey, viewOf } from "./plain-bytes.ts";
 
 type Store = Database<Uint8Array, Uint8Array>;
 
@@ -99,6 +99,8 @@ export class LmdbTable implements OrderedTable {
     if (to?.length === 0) return;
     const changes = this.#changesIn(from, to)[Symbol.iterator]();
     let change = changes.next();
+    if (change.done === true && !this.#isCleared)
+      return visitValues(this.#store.getRange(given(lowerBound(from), to)), visitor);
     for (const { key, value } of this.#isCleared ? [] : this.#store.getRange(given(lowerBound(from), to))) {
       let order = 1;
       for (; change.done !== true && order !== 0; change = changes.next()) {
@@ -236,6 +238,15 @@ const firstKey = new Uint8Array([0]);
 
 function* rowsIn(store: Store, transaction: Transaction): Generator<Change, void> {
   for (const { key, value } of store.getRange({ start: firstKey, transaction })) yield [key, value];
+}
+
+function visitValues(range: Iterable<TableEntry>, visitor: (value: Uint8Array) => boolean): void {
+  const rows = range[Symbol.iterator]();
+  try {
+    for (let row = nextWithoutKey(rows); row.done !== true && visitor(row.value.value);) row = nextWithoutKey(rows);
+  } finally {
+    rows.return?.();
+  }
 }
 
 function denseBytesOf({ length }: Uint8Array): number {

@@ -1,6 +1,6 @@
 // Encoders for keys and values as plain byte arrays. lmdb-js reads into one reused buffer and by default allocates two
 // Buffers per row of a range, which costs more than finding the row. These encoders copy into shared slabs instead.
-import { allocateBytes } from "@keelson/base";
+import { allocateBytes, emptyBytes } from "@keelson/base";
 
 /** Values: written as they are, copied when read. */
 export const bytesEncoder = {
@@ -14,8 +14,21 @@ export const keyEncoder = {
     target.set(key, position);
     return position + key.length;
   },
-  readKey: (source: Uint8Array, start: number, end: number): Uint8Array => copy(source, start, end),
+  readKey: (source: Uint8Array, start: number, end: number): Uint8Array =>
+    skipsKeys ? emptyBytes : copy(source, start, end),
 };
+
+let skipsKeys = false;
+
+/** The next row of a range, with an empty key. Copying a key costs as much as finding its row. */
+export function nextWithoutKey<Row>(rows: Iterator<Row>): IteratorResult<Row> {
+  skipsKeys = true;
+  try {
+    return rows.next();
+  } finally {
+    skipsKeys = false;
+  }
+}
 
 /** A plain view of lmdb-js's read buffer, whose `length` property is overridden and whose own `subarray` is slow. */
 export function viewOf(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
