@@ -12,10 +12,16 @@ export const archiveBugs: readonly PlantedBug[] = [
     file: `${member}/member-archive.ts`,
     find: "!this.isSealing && (isOutOfSpace() || this.#isDiskLow()) ? Infinity : this.#pendingAfter",
     replace: "Infinity",
-    // The sweep leaves the revisions of a segment that is being written, and one segment would hold all of a seed's.
-    setting: [{ file: `${member}/limits.ts`, find: "sealKeysMax = 24_576", replace: "sealKeysMax = 3" }],
-    narrow: { ...crashes, archive: "whole" },
-    seed: 7,
+    // The sweep leaves the revisions of a segment that is being written, so that must begin later than the sweep.
+    setting: [
+      {
+        file: `${member}/member-archive.ts`,
+        find: "const flushTime =",
+        replace: "await scope.sleep(20); const flushTime =",
+      },
+    ],
+    narrow: { ...crashes, compactEveryMs: 200, archive: "whole" },
+    seed: 1,
   },
   {
     name: "segment-not-synced",

@@ -30,7 +30,7 @@ export const logBugs: readonly PlantedBug[] = [
     find: "checksumOfEntry(id, bytes) !== checksum",
     replace: "false",
     narrow: damagedFiles,
-    seed: 1,
+    seed: 9,
   },
   {
     name: "manifest-keeps-removed-file",
@@ -39,7 +39,7 @@ export const logBugs: readonly PlantedBug[] = [
     find: "this.#manifest.delete(rowKey(file));",
     replace: "",
     narrow: tornFiles,
-    seed: 1,
+    seed: 2,
   },
   {
     name: "erasure-not-purged",
