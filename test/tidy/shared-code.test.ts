@@ -63,6 +63,7 @@ const shared: readonly Shared[] = [
     exceptions: [
       "libs/installer/components/src/images/archive.ts", // too large to sync in the agent's event loop
       "libs/store/archive/src/archive.ts", // streamed, and checked before it gets its name
+      "libs/store/archive/src/relabel.ts", // streamed
       "libs/testing/envtest/src/assets.ts", // executables and a symlink, which several commands may write at once
       "services/dashboard/build/main.ts", // a directory
       "services/kubelet/src/volumes/write-record.ts", // the FileTree port, which follows no symlinks

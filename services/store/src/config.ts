@@ -53,6 +53,8 @@ export type StoreConfig = BootstrapConfig & {
   readonly initialClusterState: "new" | "existing";
   /** Start a single-member cluster from the existing data. */
   readonly forceNewCluster: boolean;
+  /** This replica becomes the only member of a new store. */
+  readonly takesOver?: boolean;
   readonly strictReconfigCheck: boolean;
   readonly maxLearners: number;
   /** A learner requests its own promotion. */
@@ -192,6 +194,8 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
       `--election-timeout (${electionMs}ms) must be at least five times --heartbeat-interval (${heartbeatMs}ms)`,
     );
   if (electionMs > 50_000) problems.push("--election-timeout must be at most 50s");
+  if (values["take-over"] && values["force-new-cluster"])
+    problems.push("--take-over and --force-new-cluster exclude each other");
   const quota = values["quota-backend-bytes"];
   const renamed = (
     name:
@@ -215,6 +219,7 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
     peerAddressesFile: values["peer-addresses-file"],
     initialClusterState: values["initial-cluster-state"] === "existing" ? "existing" : "new",
     forceNewCluster: values["force-new-cluster"],
+    takesOver: values["take-over"],
     strictReconfigCheck: values["strict-reconfig-check"],
     autoPromote: values["auto-promote"],
     avoidsLeadership: values["avoid-leadership"],

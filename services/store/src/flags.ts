@@ -76,6 +76,7 @@ export const storeFlags = {
   "force-new-cluster": yes(
     "start a single-member cluster from this member's data, after the other members are permanently lost",
   ),
+  "take-over": yes("make this replica the only member of a new store, after the voters are lost"),
   "strict-reconfig-check": {
     kind: "bool",
     default: true,

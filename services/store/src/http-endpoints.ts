@@ -123,7 +123,7 @@ function readyChecks(node: StoreNode): Readonly<Record<string, Check>> {
     serializable_read: () => read(node, true),
     linearizable_read: () => read(node, false),
     non_learner: async () => {
-      if (node.group.status().isLearner) throw new Error("not supported for learner");
+      if (node.group.status().isLearner && !node.isReplica()) throw new Error("not supported for learner");
     },
   };
 }

@@ -57,6 +57,8 @@ export async function claimIdentity(
     }
     return { ...wanted, ...stored };
   }
+  if (config.takesOver === true)
+    throw new AppError("store.cannot-take-over", `--take-over: there is no replica's data in ${config.dataDir}`);
   await requireEmpty(disk, config);
   const identity = config.initialClusterState === "existing" ? await joinCluster(config, describe) : wanted;
   if (identity.initialMembers.every(({ id }) => id !== identity.memberId)) {
@@ -128,7 +130,7 @@ export async function requireKnownFormat(disk: Disk, dataDir: string): Promise<v
   throw new AppError("store.newer-data", text);
 }
 
-async function readText(disk: Disk, path: string): Promise<string> {
+export async function readText(disk: Disk, path: string): Promise<string> {
   const file = await disk.open(path);
   const bytes = await file.read(0, await file.size());
   await file.close();
@@ -138,7 +140,7 @@ async function readText(disk: Disk, path: string): Promise<string> {
 type StoredIdentity = Pick<StoreIdentity, "clusterId" | "memberId"> & Partial<StoreIdentity>;
 
 /** Reads the identity file. A joined member's also holds the membership at the join, needed until it has a WAL. */
-async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity> {
+export async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity> {
   const fields = parse(await readText(disk, path));
   const [cluster, member] = [fields["clusterId"], fields["memberId"]];
   if (typeof cluster !== "string" || typeof member !== "string" || !isHex(cluster) || !isHex(member)) {

@@ -2,3 +2,4 @@
 export { importClient, type ImportService, type ImportStatus } from "./import/protocol.ts";
 export { type ImportOptions, runImport } from "./import/run-import.ts";
 export { parseUrls } from "./urls.ts";
+export { readProgress } from "./replica/lag.ts";

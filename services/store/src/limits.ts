@@ -30,3 +30,14 @@ export const slowRequestWindowMs = 10_000;
 /** How often the discovery service is polled, and how many failures in a row end the start. */
 export const discoveryPollMs = 500;
 export const discoveryFailuresMax = 240;
+
+/** The pause between two measurements of a replica's lag, the time that one may take, and how often the result is saved. */
+export const lagCheckMs = 250;
+export const lagTimeoutMs = 5 * 60_000;
+export const lagSaveMs = 1_000;
+
+/** Before a takeover, a silent member is asked this many times. One that answers has this long to prove a quorum. */
+export const takeoverRounds = 3;
+export const quorumProofMs = 3_000;
+/** A takeover raises the revision by this, as a restore does: beyond any that a client of the old store has seen. */
+export const takeoverRevisionBump = 1_000_000_000;

@@ -2,6 +2,7 @@
 // get only etcd's short error. The slow request log shows how long each of them waited.
 import type { Clock, Logger, Scope, Timer } from "@keelson/ports";
 import type { Member, RaftGroup } from "@keelson/replication";
+import { isReplica } from "@keelson/replication/internal";
 import { leaderlessFirstMs, leaderlessNextMs } from "./limits.ts";
 
 export type LostQuorumOptions = {
@@ -15,6 +16,7 @@ export type LostQuorumOptions = {
 
 const startOthers =
   "start the unreachable members; if quorum is permanently lost, restart one remaining member with --force-new-cluster";
+const takeOver = "check the link to the voters; if they are permanently lost, restart this replica with --take-over";
 const checkNetwork = "a quorum of members is connected: check for one-way packet loss between them";
 
 /** Watches until the scope stops. */
@@ -29,11 +31,14 @@ export function logLostQuorum({ group, reaches, clock, scope, logger }: LostQuor
     const voters = members.filter(({ isLearner }) => !isLearner);
     const away = voters.filter(({ id }) => id !== memberId && !reaches(id));
     const hasQuorum = 2 * (voters.length - away.length) > voters.length;
+    const withoutQuorum = members.some((member) => member.id === memberId && isReplica(member))
+      ? takeOver
+      : startOthers;
     logger.log("warn", "no leader: writes and linearizable reads are refused, serializable reads are served", {
       forMs: forMs(),
       members: voters.length,
       away: away.map(({ name, peerUrls }) => `${name} ${peerUrls.join(" ")}`.trim()),
-      do: hasQuorum ? checkNetwork : startOthers,
+      do: hasQuorum ? checkNetwork : withoutQuorum,
     });
     timer = clock.after(leaderlessNextMs, warn);
   };

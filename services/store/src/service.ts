@@ -44,6 +44,8 @@ import { requireAlone } from "./force-new-cluster.ts";
 import { claimIdentity, identityFromFlags, requireKnownFormat } from "./identity.ts";
 import { drainMs, firstStartBytesMin, streamBytesMax, streamReplicasMax } from "./limits.ts";
 import { logLostQuorum } from "./lost-quorum.ts";
+import { ReplicaLag, replicaStatusService } from "./replica/lag.ts";
+import { takeOverIfDue } from "./replica/takeover.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 import { archiveTransferService } from "./rpc/archive-transfer.ts";
 import { authService } from "./rpc/auth.ts";
@@ -136,7 +138,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       const { logger } = world.telemetry;
       const peers = new PeerAddresses({ ...world, path: peerAddressesFile, initialCluster, logger });
       peers.watch(world.scope);
-      const identity = await claimIdentity(world.disk, config, (url) =>
+      const claimed = await claimIdentity(world.disk, config, (url) =>
         describeCluster({ client: world.rpcClient, tls: peerClientTls, url: peers.urlOf(url) }),
       );
       for (const { address, secure } of config.metricsUrls) {
@@ -148,15 +150,26 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
           : world.httpServer.listen({ address, tls: undefined }, endpointsHandler(endpoints));
         listeners.push(await listener);
       }
+      const identity = await takeOverIfDue({
+        ...world,
+        config,
+        identity: claimed,
+        peers: { client: world.rpcClient, tls: peerClientTls, addresses: peers },
+        walSegmentBytes: world.simulation?.raft.walSegmentBytes,
+      });
       const started = await startMember(world, config, { identity, peerTls, peerClientTls, peers });
       node = started;
       const { scope, transport } = started.options;
       const reaches = (id: bigint): boolean => transport.reaches?.(id) ?? false;
       logLostQuorum({ group: started.group, reaches, clock: world.clock, scope, logger });
       world.simulation?.observe(started);
+      const lag = new ReplicaLag(started, config.dataDir);
+      if (started.isReplica()) await lag.start();
+      if (started.isReplica() && config.autoPromote) logger.log("warn", "--auto-promote has no effect on a replica");
       await announced(started.group, config.advertiseClientUrls, { clock: world.clock, scope: started.options.scope });
       if (stop.stopped) return;
-      const registrations = guarded(started, withReflection(services(started, stop, world.secrets), stop), {
+      const served = [...services(started, stop, world.secrets), replicaStatusService(started, lag)];
+      const registrations = guarded(started, withReflection(served, stop), {
         slowMs: config.slowRequestMs,
         timed: config.extensiveMetrics,
       });

@@ -33,7 +33,7 @@ import { disturbTransfers } from "./transfer-faults.ts";
 export type MemberParts = {
   readonly context: SimContext;
   readonly network: SimNetwork;
-  readonly ledger: Ledger;
+  readonly ledger: Pick<Ledger, "observe">;
   readonly diskCounts: DiskCounts;
   readonly openEventBus: (process: SimProcess) => EventBus;
   /** Where the machines are, when they move. */
@@ -76,6 +76,9 @@ export class Member {
   forgot = false;
   /** Bits of its data/log have flipped. */
   hasDamagedFiles = false;
+  readonly isReplica: boolean;
+  /** It starts with --take-over. */
+  takesOver = false;
 
   constructor(parts: MemberParts, number: number) {
     const { options } = parts.context;
@@ -83,6 +86,7 @@ export class Member {
     this.number = number;
     this.name = `s${number}`;
     this.belongs = number <= options.members;
+    this.isReplica = number > options.members + options.spares;
     this.#prng = parts.context.prng.fork(this.name);
     this.weather = { syncMs: options.syncMs, stalledUntilMs: 0, failSyncs: false, full: false };
   }
@@ -280,7 +284,8 @@ export class Member {
     const code = (error as { readonly code?: string }).code ?? "";
     const damaged = ((this.suspect || this.forgot) && refusalsOfDamage.includes(code)) || this.#isOwnDamage(error);
     const excused = code === "disk.sync" || code === "disk.full" || this.lost || !this.belongs;
-    if (!damaged && !excused && !(this.joins !== undefined && code === "store.cannot-join"))
+    const isRefused = this.takesOver && code === "store.cannot-take-over";
+    if (!damaged && !excused && !isRefused && !(this.joins !== undefined && code === "store.cannot-join"))
       return context.violation(`${this.name} ended itself: ${describe(error)}`);
     context.story(`${this.name} ends itself: ${messageOf(error)}`);
     context.count(`ended itself: ${code}`);
@@ -317,7 +322,7 @@ function mayMisbehave(path: string, bytes: Uint8Array): boolean {
   );
 }
 
-function configOf(context: SimContext, { name, joins, peerUrl }: Member): StoreConfig {
+function configOf(context: SimContext, { name, joins, peerUrl, isReplica, takesOver }: Member): StoreConfig {
   const { options } = context;
   const first = Array.from({ length: options.members }, (_, i) => `s${i + 1}`);
   const names = joins === undefined ? first : [name, ...joins.map((member) => member.name)];
@@ -341,6 +346,9 @@ function configOf(context: SimContext, { name, joins, peerUrl }: Member): StoreC
       ["--initial-cluster-state", joins === undefined ? "new" : "existing"],
       ["--quota-backend-bytes", String(options.quotaBytes === 0 ? -1 : options.quotaBytes)],
       archiveFlags(options),
+      // A replica must not heed this flag.
+      isReplica ? ["--auto-promote"] : [],
+      takesOver ? ["--take-over"] : [],
     ].flat(),
     {},
   );

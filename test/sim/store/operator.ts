@@ -3,7 +3,7 @@
 // while it is idle.
 import { must } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
-import { etcdserverpb } from "@keelson/wire";
+import { etcdserverpb, storepb } from "@keelson/wire";
 import { channelsOf } from "./channels.ts";
 import { clientProcess, sleep, type ClientParts } from "./clients.ts";
 import type { Member } from "./members.ts";
@@ -34,7 +34,7 @@ export class Operator {
     this.#channels = channelsOf(parts, this.#process, { user: "root" });
   }
 
-  /** Everybody who should be a member is one, with a vote, and nobody else is. */
+  /** Everybody who should be a member is one, with a vote unless it is a replica, and nobody else is. */
   get idle(): boolean {
     return this.#idle;
   }
@@ -51,8 +51,7 @@ export class Operator {
   }
 
   /** Adds a spare machine. False when there is none. */
-  add(): boolean {
-    const spare = this.#members.find(({ belongs }) => !belongs);
+  add(spare = this.#members.find(({ belongs }) => !belongs)): boolean {
     if (spare === undefined) return false;
     spare.belongs = true;
     spare.lost = true;
@@ -65,7 +64,7 @@ export class Operator {
    * never restarted, and the rest must have a quorum to remove the damaged one.
    */
   remove(): boolean {
-    const all = this.#members.filter(({ belongs }) => belongs);
+    const all = this.#members.filter(({ belongs, isReplica }) => belongs && !isReplica);
     if (all.length <= votersMin || !all.every(({ sound }) => sound)) return false;
     this.#prng.pick(all).belongs = false;
     this.#begin();
@@ -111,7 +110,7 @@ export class Operator {
         if (!member.belongs) continue;
       }
       if (member.lost) return this.#addMember(member, entry, channel);
-      if (entry?.isLearner === true) {
+      if (entry?.isLearner === true && !member.isReplica) {
         if (member.state === "down") member.start();
         return this.#call("promoted", channel.unary(Cluster.MemberPromote, { ID: entry.ID }, callOptions));
       }
@@ -128,6 +127,8 @@ export class Operator {
   }
 
   #addMember(member: Member, entry: etcdserverpb.Member | undefined, channel: RpcChannel): Promise<true> | true {
+    if (entry === undefined && member.isReplica)
+      return this.#call("added", channel.unary(storepb.Replicas.Add, { peerUrls: [member.peerUrl] }, callOptions));
     if (entry === undefined) {
       const request = { peerURLs: [member.peerUrl], isLearner: true };
       return this.#call("added", channel.unary(Cluster.MemberAdd, request, callOptions));

@@ -72,6 +72,8 @@ export type SimOptions = {
   readonly syncMs: number;
   /** Machines return from a power loss with new addresses. Never generated; a test sets it. */
   readonly moves?: boolean;
+  /** One more machine, far from the others, is a replica. Clients use it like any member. */
+  readonly hasReplica?: boolean;
   /** Members keep an archive, with or without a size limit that the run exceeds. */
   readonly archive?: "whole" | "small";
   /** The rows of a step, so that ordinary requests take several, with pauses in which faults strike. */
@@ -151,6 +153,11 @@ export function stepsOf(seed: number): Pick<SimOptions, "stepRows"> {
 /** Which seeds damage the files of data/log. Like `archiveOf`, it draws no random number and spares the low seeds. */
 export function damageOf(seed: number): Pick<SimOptions, "damagesFiles"> {
   return seed < 1_000 || seed % 3 !== 0 ? {} : { damagesFiles: true };
+}
+
+/** Which seeds have a replica. Like `archiveOf`, it draws no random number and spares the low seeds. */
+export function replicaOf(seed: number): Pick<SimOptions, "hasReplica"> {
+  return seed < 1_000 || seed % 7 !== 3 ? {} : { hasReplica: true };
 }
 
 function subset<T>(prng: Prng, all: readonly T[]): T[] {

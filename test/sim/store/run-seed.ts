@@ -18,7 +18,7 @@ import { checkLateLeases, checkLeases, LeaseClient } from "./leases.ts";
 import { Ledger } from "./ledger.ts";
 import { Member } from "./members.ts";
 import { Operator } from "./operator.ts";
-import { archiveOf, damageOf, generateOptions, type SimOptions, stepsOf } from "./options.ts";
+import { archiveOf, damageOf, generateOptions, replicaOf, type SimOptions, stepsOf } from "./options.ts";
 import { unsweptRows } from "./stored-rows.ts";
 import { WatchClient } from "./watchers.ts";
 
@@ -37,11 +37,19 @@ const progressMs = 7_000;
 const writesCheckedMin = 3;
 /** How long healed members may take until they all agree and everybody has seen everything. */
 const livenessMs = 15_000;
+/** The typical one-way delay to a replica. */
+const replicaDelayMs = 50;
 /** Events between two convergence checks. */
 const eventsPerCheck = 200;
 
 export function runSeed(seed: number, how: RunOptions = {}): Promise<SeedResult> {
-  const generated = { ...generateOptions(seed), ...archiveOf(seed), ...stepsOf(seed), ...damageOf(seed) };
+  const generated = {
+    ...generateOptions(seed),
+    ...archiveOf(seed),
+    ...stepsOf(seed),
+    ...replicaOf(seed),
+    ...damageOf(seed),
+  };
   const options = how.change?.(generated) ?? generated;
   const tell = how.tell ?? (() => undefined);
   return runWorld({
@@ -127,7 +135,8 @@ class StoreWorldUnderTest {
       diskCounts: this.#diskCounts,
       openEventBus: (process: Parameters<SimBusServers["connect"]>[0]) => this.#bus.connect(process),
     };
-    this.#members = many(options.members + options.spares, (number) => new Member(parts, number));
+    const replicas = options.hasReplica === true ? 1 : 0;
+    this.#members = many(options.members + options.spares + replicas, (number) => new Member(parts, number));
     for (const member of this.#members) if (member.belongs) member.start();
     const clientParts: ClientParts = {
       context,
@@ -146,6 +155,10 @@ class StoreWorldUnderTest {
     this.#archive = options.archive && new ArchiveClient(clientParts, this.#ledger, this.#members);
     const operator = new Operator(clientParts, this.#members);
     this.#operator = operator;
+    for (const replica of this.#members.filter(({ isReplica }) => isReplica)) {
+      this.#network.slowHost(replica.name, replicaDelayMs / delayMs);
+      operator.add(replica);
+    }
     if (options.auth) this.#turnAuthOn(clientParts);
     this.#faults = new Faults({ context, network: this.#network, members: this.#members, bus: this.#bus, operator });
   }
@@ -172,7 +185,8 @@ class StoreWorldUnderTest {
     this.#operator.look();
     const well = this.#operator.idle && this.#members.every(({ sound }) => sound);
     const order = this.#members.filter(({ belongs }) => belongs).sort(() => prng.float() - 0.5);
-    const broken = options.leaveMinorityDown && well ? (order.length - 1) >> 1 : 0;
+    const voters = order.filter(({ isReplica }) => !isReplica).length;
+    const broken = options.leaveMinorityDown && well ? (voters - 1) >> 1 : 0;
     this.#core = order.slice(broken);
     for (const member of order.slice(0, broken)) member.powerLoss();
     for (const member of this.#core) {
@@ -204,6 +218,7 @@ class StoreWorldUnderTest {
       if (node === undefined || !member.isUp) return `${member.name} is not up`;
       const { leader, members, memberId } = node.group.status();
       if (leader === undefined) return `${member.name} knows no leader`;
+      if (member.isReplica !== node.isReplica()) return `${member.name} has the wrong role`;
       const listed = members.find(({ id }) => id === memberId)?.peerUrls.join();
       if (listed !== member.peerUrl) return `${member.name} is listed at ${listed}, not at ${member.peerUrl}`;
       const base = first?.node?.state;

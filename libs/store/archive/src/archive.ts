@@ -303,7 +303,8 @@ export class Archive {
   }
 }
 
-async function writeFile(path: string, chunks: Chunks, { disk, pause }: ArchiveOptions): Promise<void> {
+/** Writes and syncs a new file. */
+export async function writeFile(path: string, chunks: Chunks, { disk, pause }: ArchiveOptions): Promise<void> {
   const file = await disk.open(path, { create: true });
   try {
     const buffer = new Uint8Array(writePieceBytes);

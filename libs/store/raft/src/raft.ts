@@ -402,8 +402,8 @@ export class Raft {
   }
 
   /** Leader: no active follower needs entries up to this index (snapshots.ts). Infinity when all are caught up. */
-  wantedAfter(): number {
-    return wantedAfter(this.#core);
+  wantedAfter(patienceWith: (id: MemberId) => number = () => 1): number {
+    return wantedAfter(this.#core, patienceWith);
   }
 
   /** The index up to which the log must be compacted to keep at most `bytesMax` of applied entries. */

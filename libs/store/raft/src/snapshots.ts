@@ -55,15 +55,17 @@ export function onSnapshotSent(core: Core, to: MemberId, delivered: boolean): vo
 
 /**
  * Leader: the index after which an active follower still needs entries, or infinity when all are caught up. A follower
- * that needs a snapshot anyway only needs the entries after that snapshot.
+ * that needs a snapshot anyway only needs the entries after that snapshot. `patienceWith` gives the number of election
+ * timeouts for which a silent follower still counts as active. With 0 it does not count at all.
  */
-export function wantedAfter(core: Core): number {
+export function wantedAfter(core: Core, patienceWith: (id: MemberId) => number): number {
   let wanted = Number.POSITIVE_INFINITY;
   for (const [id, progress] of core.progress) {
+    const patience = patienceWith(id);
     // A snapshot that fills a slow link delays the heartbeats. If the follower is gone, the transfer fails.
     const isReceiving = progress.state === "snapshot" && progress.deliveredAtTick === undefined;
-    const isActive = isReceiving || core.now - progress.activeAtTick < core.timing.electionTicks;
-    if (id === core.id || !isActive) continue;
+    const isActive = isReceiving || core.now - progress.activeAtTick < patience * core.timing.electionTicks;
+    if (id === core.id || patience === 0 || !isActive) continue;
     const has = progress.state === "snapshot" ? progress.snapshotIndex : progress.match;
     if (has + 1 >= core.log.firstIndex && has < core.log.lastIndex) wanted = Math.min(wanted, has);
   }

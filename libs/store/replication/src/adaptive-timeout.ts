@@ -10,11 +10,13 @@ import { CpuStarvation } from "./cpu-starvation.ts";
 import {
   electionRoundMaxMs,
   latencyFactor,
+  replicaPatience,
   requestExtensionMaxMs,
   slowElectionTimeoutMaxMs,
   termsBeforeBackoff,
 } from "./limits.ts";
 import { LogLatency } from "./log-latency.ts";
+import { isReplica } from "./replica-id.ts";
 
 export interface TickObservation {
   readonly nowMs: number;
@@ -57,6 +59,8 @@ export class AdaptiveTimeout {
     else this.#commits.suspend(nowMs);
     const { typicalMs, slowestMs } = this.#commits;
     this.factor = Math.max(this.starvation.factor, this.#electionTimeoutMs(tick, typicalMs) / this.#electionMs);
+    // A replica never campaigns, so its patience delays no election.
+    if (isReplica(view)) this.factor = Math.max(this.factor, replicaPatience);
     this.requestExtensionMs = Math.min(requestExtensionMaxMs, 2 * latencyFactor * (hasLeader ? slowestMs : typicalMs));
   }
 

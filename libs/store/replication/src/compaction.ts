@@ -3,9 +3,19 @@
 // need one snapshot after another for as long as writes continue.
 import type { RaftGroupOptions } from "./contract.ts";
 import { isDiskFull } from "./disk-space.ts";
-import { catchUpBytesMax, logBytesHeldMax, logBytesSoftMax, logBytesStep, logBytesUrgent } from "./limits.ts";
+import {
+  catchUpBytesMax,
+  logBytesHeldMax,
+  logBytesSoftMax,
+  logBytesStep,
+  logBytesUrgent,
+  replicaLogBytesMax,
+  replicaPatience,
+} from "./limits.ts";
+import type { MemberId } from "./member.ts";
 import { encodeLogMark } from "./membership.ts";
 import type { RaftMember } from "./raft-member.ts";
+import { isReplica } from "./replica-id.ts";
 import type { WalWriter } from "./wal-writer.ts";
 
 export interface CompactionParts {
@@ -75,11 +85,18 @@ export class Compaction {
     if (!isDiskFull(error)) this.#parts.member.fatal(error);
   }
 
+  /** For how many election timeouts of silence a follower's entries are kept. With 0 they are not kept at all. */
+  #patienceWith(id: MemberId, logBytes: number): number {
+    const isForReplica = this.#parts.member.members.some((member) => member.id === id && isReplica(member));
+    if (isForReplica) return logBytes > replicaLogBytesMax ? 0 : replicaPatience;
+    return logBytes > logBytesHeldMax ? 0 : 1;
+  }
+
   /** Makes the state durable, records the log's new start in the WAL, and only then deletes entries and segments. */
   async #compact(): Promise<void> {
     const { options, member, wal, incarnation } = this.#parts;
     const { applied, firstIndex, logBytes } = member.raft.view();
-    const wanted = logBytes > logBytesHeldMax ? Number.POSITIVE_INFINITY : member.raft.wantedAfter();
+    const wanted = member.raft.wantedAfter((id) => this.#patienceWith(id, logBytes));
     const kept = options.config.snapshotCatchupEntries ?? 5_000;
     const index = Math.min(Math.max(applied - kept, member.raft.appliedWithin(catchUpBytesMax)), wanted);
     this.#compactedAt = applied;

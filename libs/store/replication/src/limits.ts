@@ -124,6 +124,12 @@ export const diskFullRetryMs = 500;
 export const announceRetryMs = 500;
 /** The default maximum number of learners in a group. */
 export const learnersMax = 1;
+/** The maximum number of replicas. They do not count as learners. The leader sends the whole log to each. */
+export const replicasMax = 8;
+/** Beyond this size of the log, no entry is kept for a replica. It stays below `logBytesUrgent`, which slows the leader. */
+export const replicaLogBytesMax = 48 << 20;
+/** A replica and its leader bear this many election timeouts of silence, since one large entry fills a slow link for seconds. */
+export const replicaPatience = 10;
 /** After this many election timeouts without a leader, a member asks its peers whether it was removed. */
 export const leaderlessTimeoutsMax = 4;
 /** Peers whose incarnations are remembered. Far more than a group ever has at once. */

@@ -37,6 +37,7 @@ export type MemberChangeRefusal =
   | "member-unknown"
   | "peer-url-taken"
   | "too-many-learners"
+  | "too-many-replicas"
   | "not-a-learner"
   | "learner-behind"
   | "last-voter"

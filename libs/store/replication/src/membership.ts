@@ -3,8 +3,10 @@
 import { AppError, type Init } from "@keelson/base";
 import { type ConfChange, type ConfState, confOf } from "@keelson/raft";
 import { raftpb } from "@keelson/wire";
+import { replicasMax } from "./limits.ts";
 import type { Member, MemberChange, MemberChangeRefusal, MemberId } from "./member.ts";
 import { decodeProposal } from "./proposals.ts";
+import { isReplica } from "./replica-id.ts";
 
 const { MemberChangeKind } = raftpb;
 const noMember: Member = { id: 0n, name: "", peerUrls: [], clientUrls: [], isLearner: false };
@@ -141,7 +143,9 @@ export function learnerLimitProblem(
   learnersMax: number,
 ): MemberChangeRefusal | undefined {
   if (change.kind !== "add" || !change.member.isLearner) return undefined;
-  return members.filter((m) => m.isLearner).length >= learnersMax ? "too-many-learners" : undefined;
+  const replicas = members.filter(isReplica).length;
+  if (isReplica(change.member)) return replicas >= replicasMax ? "too-many-replicas" : undefined;
+  return members.filter((m) => m.isLearner).length - replicas >= learnersMax ? "too-many-learners" : undefined;
 }
 
 function replaceProblem(

@@ -5,6 +5,7 @@ import { AppError } from "@keelson/base";
 import type { RaftGroupConfig } from "./contract.ts";
 import type { Member, MemberChange, MemberChangeRefusal } from "./member.ts";
 import type { PeerRecords } from "./peer-records.ts";
+import { isReplica } from "./replica-id.ts";
 
 export interface OwnEntryParts {
   readonly config: Pick<RaftGroupConfig, "memberId" | "self" | "autoPromote">;
@@ -33,7 +34,7 @@ export class OwnEntry {
     const peerUrls = this.#newPeerUrls(known);
     if (peerUrls !== undefined) return { kind: "update", id, name, clientUrls, peerUrls };
     if (known.name !== name || !sameList(known.clientUrls, clientUrls)) return { kind: "update", id, name, clientUrls };
-    return known.isLearner && autoPromote === true ? { kind: "promote", id } : undefined;
+    return known.isLearner && !isReplica(known) && autoPromote === true ? { kind: "promote", id } : undefined;
   }
 
   /** Records the result of the proposed change. `error` is undefined when it was applied. */

@@ -115,7 +115,7 @@ export class ImportingMember implements Participant {
     this.state.finish(end);
     await this.#storage.flush();
     await this.#storage.close();
-    await writeFirstLog(this.#world, { dataDir, identity, bumpRevision: 0, markCompacted: true });
+    await writeFirstLog(this.#world, { directory: `${dataDir}/wal`, identity });
     await writeIdentity(this.#world.disk, `${dataDir}/${identityFile}`, identity);
     this.#enter("switched");
   }

@@ -79,13 +79,13 @@ export async function restoreBackup(world: RestoreWorld, path: string, options: 
     await state.flush();
     await storage.close();
     await restoreHistory(disk, options, state.revision);
-    await writeFirstLog(world, options);
+    await writeFirstLog(world, { directory: `${dataDir}/wal`, identity });
     await writeIdentity(disk, `${dataDir}/${identityFile}`, identity);
     return state.revision;
   });
 }
 
-async function withBackup<T>(
+export async function withBackup<T>(
   { disk }: BackupWorld,
   path: string,
   read: (backup: BackupFile) => Promise<T>,
@@ -120,7 +120,12 @@ async function loadDump(
   loader.finish();
 }
 
-async function loadDatabase(state: StoreState, backup: BackupFile, rebirth: RestoreOptions): Promise<void> {
+/** Replaces the state, in one write at the end. */
+export async function loadDatabase(
+  state: StoreState,
+  backup: BackupFile,
+  rebirth: Omit<RestoreOptions, "dataDir" | "identity">,
+): Promise<void> {
   const loader = state.beginDatabaseLoad({ rebirth });
   const { later } = rebirth;
   let waiting = 0;
@@ -162,12 +167,21 @@ async function restoreHistory(disk: Disk, options: RestoreOptions, resumesAt: nu
   );
 }
 
+type FirstLog = {
+  readonly directory: string;
+  readonly identity: StoreIdentity;
+  readonly segmentBytes?: number | undefined;
+};
+
 /** Writes a WAL that starts after the backup, so a member that joins later gets a snapshot, not an incomplete log. */
-export async function writeFirstLog(world: RestoreWorld, { dataDir, identity }: RestoreOptions): Promise<void> {
+export async function writeFirstLog(
+  world: Pick<RestoreWorld, "disk" | "clock" | "telemetry">,
+  { identity, ...files }: FirstLog,
+): Promise<void> {
   const failed = Promise.withResolvers<never>();
   const { wal } = await openWal({
     ...world,
-    directory: `${dataDir}/wal`,
+    ...files,
     owner: identity,
     onFatal: failed.reject,
   });

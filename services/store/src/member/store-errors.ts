@@ -39,6 +39,7 @@ export const loopErrors = {
   memberExists: { code: rpcStatus.failedPrecondition, text: "etcdserver: member ID already exist" },
   peerUrlExists: { code: rpcStatus.failedPrecondition, text: "etcdserver: Peer URLs already exists" },
   tooManyLearners: { code: rpcStatus.failedPrecondition, text: "etcdserver: too many learner members in cluster" },
+  tooManyReplicas: { code: rpcStatus.failedPrecondition, text: "etcdserver: too many replicas in cluster" },
   notALearner: { code: rpcStatus.failedPrecondition, text: "etcdserver: can only promote a learner member" },
   learnerBehind: {
     code: rpcStatus.failedPrecondition,
@@ -58,6 +59,7 @@ const refusals: Readonly<Record<MemberChangeRefusal, EtcdError>> = {
   "member-unknown": loopErrors.memberNotFound,
   "peer-url-taken": loopErrors.peerUrlExists,
   "too-many-learners": loopErrors.tooManyLearners,
+  "too-many-replicas": loopErrors.tooManyReplicas,
   "not-a-learner": loopErrors.notALearner,
   "learner-behind": loopErrors.learnerBehind,
   "last-voter": loopErrors.tooFewStarted,

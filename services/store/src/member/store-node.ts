@@ -15,6 +15,7 @@ import {
   type RaftStatus,
   createRaftGroup,
 } from "@keelson/replication";
+import { isReplicaId } from "@keelson/replication/internal";
 import { Admission } from "./admission/admission.ts";
 import { createStoreStateMachine } from "./apply-loop.ts";
 import { MemberArchive } from "./archive/member-archive.ts";
@@ -104,6 +105,8 @@ export interface StoreNode {
   random32(): number;
   /** Estimate of the leader's cluster time, ms: exact on the leader, behind by the delivery time elsewhere. */
   clusterTimeMs(): number;
+  /** True for a replica, until an operator promotes it. */
+  isReplica(): boolean;
   /** True while a CORRUPT alarm is active. */
   corrupt(): boolean;
   /** True while this member's disk is full. */
@@ -281,6 +284,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     admission,
     random32,
     requestTimeoutMs: timeoutMs,
+    isReplica: () => group.isLearner && isReplicaId(raft.memberId),
     corrupt: () => raised(CORRUPT),
     diskFull: () => diskAlarm.isRaised,
     overQuota,

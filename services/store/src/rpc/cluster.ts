@@ -4,8 +4,9 @@ import { unary, type RpcRegistration, type RpcCallContext } from "@keelson/ports
 import { loopErrors, raftFailure, toRpcError } from "../member/store-errors.ts";
 import { replacedMember } from "../member/replaces-metadata.ts";
 import { type Member, type MemberChange, parseStoreUrl } from "@keelson/replication";
+import { memberIdFrom } from "@keelson/replication/internal";
 import type { StoreNode } from "../member/store-node.ts";
-import { etcdserverpb } from "@keelson/wire";
+import { etcdserverpb, storepb } from "@keelson/wire";
 
 const { Cluster } = etcdserverpb;
 
@@ -26,7 +27,7 @@ export function clusterService(node: StoreNode): RpcRegistration[] {
     unary(Cluster.MemberAdd, async (request, context) => {
       const id = replacedBy(context);
       const member: Member = {
-        id: newMemberId(node),
+        id: newMemberId(node, "member"),
         name: "",
         peerUrls: peerUrls(request.peerURLs),
         clientUrls: [],
@@ -37,6 +38,12 @@ export function clusterService(node: StoreNode): RpcRegistration[] {
         id === undefined ? { kind: "add", member } : { kind: "replace", id, by: { ...member, isLearner: false } },
       );
       return { ...answer(members), member: toWire(member) };
+    }),
+    unary(storepb.Replicas.Add, async (request) => {
+      const id = newMemberId(node, "replica");
+      const member: Member = { id, name: "", peerUrls: peerUrls(request.peerUrls), clientUrls: [], isLearner: true };
+      const members = await change(node, { kind: "add", member });
+      return { member: toWire(member), members: members.map(toWire) };
     }),
     unary(Cluster.MemberRemove, async (request) => answer(await change(node, { kind: "remove", id: request.ID }))),
     unary(Cluster.MemberUpdate, async ({ ID: id, peerURLs }) => {
@@ -101,7 +108,6 @@ function peerUrls(urls: readonly string[]): string[] {
 }
 
 /** Random, so that an id is never reused and a removed member never counts again. */
-function newMemberId(node: StoreNode): bigint {
-  const id = (BigInt(node.random32()) << 32n) | BigInt(node.random32());
-  return id === 0n ? 1n : id;
+function newMemberId(node: StoreNode, kind: "replica" | "member"): bigint {
+  return memberIdFrom((BigInt(node.random32()) << 32n) | BigInt(node.random32()), kind);
 }

@@ -21,7 +21,7 @@ import { RpcMetrics } from "./rpc-metrics.ts";
 import { sessionTxnOf } from "./sessions.ts";
 import { SlowRequests } from "./slow-requests.ts";
 
-/** RPCs that a learner answers; everything else is refused on it. */
+/** RPCs that a learner answers; everything else is refused on it. A replica answers all. */
 const learnerPaths: ReadonlySet<string> = new Set([
   etcdserverpb.Maintenance.Status.path,
   etcdserverpb.Maintenance.Snapshot.path,
@@ -146,7 +146,7 @@ function guardedStream(node: StoreNode, path: string, { rpcMetrics, slow, inner 
 
 function admit(node: StoreNode, path: string, request: unknown): void {
   if (node.corrupt() && corruptPaths.has(path) && !isReadOnly(path, request)) throw toRpcError(loopErrors.corrupt);
-  if (node.group.isLearner) admitOnLearner(path, request);
+  if (node.group.isLearner && !node.isReplica()) admitOnLearner(path, request);
 }
 
 function awaitedLeader(node: StoreNode, { metadata }: RpcCallContext): Promise<void> | undefined {

@@ -21,6 +21,10 @@ test("the history, which shows every key, is for root", () => {
   expect(Object.values(storepb.History).map(({ path }) => policyOf(path)?.kind)).toEqual(Array(4).fill("root"));
 });
 
+test("only root adds a replica, which gets every key", () => {
+  expect(policyOf(storepb.Replicas.Add.path)?.kind).toBe("root");
+});
+
 test("few RPCs are open", () => {
   expect(named("open")).toEqual(["AuthStatus", "Authenticate", "Check", "Watch"]);
   expect(named("user")).toEqual(["MemberList", "LeaseGrant", "Status"]);

@@ -70,6 +70,8 @@ fixed(root, Auth.AuthEnable, Auth.AuthDisable, Auth.UserAdd, Auth.UserList, Auth
 fixed(root, Auth.UserGrantRole, Auth.UserRevokeRole, Auth.RoleAdd, Auth.RoleList, Auth.RoleDelete);
 fixed(root, Auth.RoleGrantPermission, Auth.RoleRevokePermission);
 fixed(root, storepb.Backup.ReadLog, storepb.Backup.ReadAuth);
+fixed(root, storepb.Replicas.Add);
+fixed(user, storepb.Replicas.Status);
 fixed({ kind: "handler" }, Watch.Watch);
 
 checked(KV.Range, "read", mayRead);

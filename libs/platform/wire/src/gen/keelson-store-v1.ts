@@ -4,7 +4,7 @@ import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import { Event, KeyValue } from "./mvccpb.ts";
-import { AlarmMember, AlarmRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserDeleteRequest, AuthUserGrantRoleRequest, AuthUserRevokeRoleRequest, CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, TxnRequest, TxnResponse } from "./etcdserverpb.ts";
+import { AlarmMember, AlarmRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserDeleteRequest, AuthUserGrantRoleRequest, AuthUserRevokeRoleRequest, CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, LeaseRevokeRequest, Member, PutRequest, ResponseHeader, TxnRequest, TxnResponse } from "./etcdserverpb.ts";
 import { Permission } from "./authpb.ts";
 
 export type SegmentListRequest = {
@@ -1605,6 +1605,207 @@ export const RevisionSpan = {
   },
   decode(bytes: Uint8Array): RevisionSpan {
     return RevisionSpan.read(new ByteReader(bytes));
+  },
+};
+
+
+export type AddReplicaRequest = {
+  readonly peerUrls: readonly string[];
+};
+
+export const AddReplicaRequest = {
+  write(m: Init<AddReplicaRequest>, w: ByteWriter): void {
+    if (m.peerUrls !== undefined) {
+      for (const item of m.peerUrls) {
+        w.uint32(10);
+        w.string(item);
+      }
+    }
+  },
+  encode(message: Init<AddReplicaRequest>): Uint8Array {
+    const w = new ByteWriter();
+    AddReplicaRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): AddReplicaRequest {
+    let peerUrls: string[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          peerUrls.push(r.string());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { peerUrls };
+  },
+  decode(bytes: Uint8Array): AddReplicaRequest {
+    return AddReplicaRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type AddReplicaResponse = {
+  readonly member: Member | undefined;
+  readonly members: readonly Member[];
+};
+
+export const AddReplicaResponse = {
+  write(m: Init<AddReplicaResponse>, w: ByteWriter): void {
+    if (m.member !== undefined) {
+      w.uint32(10);
+      if (m.member instanceof Uint8Array) w.bytes(m.member);
+      else {
+        const start = w.open();
+        Member.write(m.member, w);
+        w.close(start);
+      };
+    }
+    if (m.members !== undefined) {
+      for (const item of m.members) {
+        w.uint32(18);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        Member.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<AddReplicaResponse>): Uint8Array {
+    const w = new ByteWriter();
+    AddReplicaResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): AddReplicaResponse {
+    let member: Member | undefined = undefined;
+    let members: Member[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          member = Member.read(r.nested());
+          break;
+        }
+        case 18: {
+          members.push(Member.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { member, members };
+  },
+  decode(bytes: Uint8Array): AddReplicaResponse {
+    return AddReplicaResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ReplicaStatusRequest = {
+
+};
+
+export const ReplicaStatusRequest = {
+  write(_m: Init<ReplicaStatusRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<ReplicaStatusRequest>): Uint8Array {
+    const w = new ByteWriter();
+    ReplicaStatusRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReplicaStatusRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): ReplicaStatusRequest {
+    return ReplicaStatusRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ReplicaStatus = {
+  readonly header: ResponseHeader | undefined;
+  readonly isReplica: boolean;
+  readonly hasCaughtUp: boolean;
+  readonly lagMs: number;
+};
+
+export const ReplicaStatus = {
+  write(m: Init<ReplicaStatus>, w: ByteWriter): void {
+    if (m.header !== undefined) {
+      w.uint32(10);
+      if (m.header instanceof Uint8Array) w.bytes(m.header);
+      else {
+        const start = w.open();
+        ResponseHeader.write(m.header, w);
+        w.close(start);
+      };
+    }
+    if (m.isReplica === true) {
+      w.uint32(16);
+      w.bool(m.isReplica);
+    }
+    if (m.hasCaughtUp === true) {
+      w.uint32(24);
+      w.bool(m.hasCaughtUp);
+    }
+    if (m.lagMs !== undefined && m.lagMs !== 0) {
+      w.uint32(32);
+      w.int64(m.lagMs);
+    }
+  },
+  encode(message: Init<ReplicaStatus>): Uint8Array {
+    const w = new ByteWriter();
+    ReplicaStatus.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReplicaStatus {
+    let header: ResponseHeader | undefined = undefined;
+    let isReplica: boolean = false;
+    let hasCaughtUp: boolean = false;
+    let lagMs: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          header = ResponseHeader.read(r.nested());
+          break;
+        }
+        case 16: {
+          isReplica = r.bool();
+          break;
+        }
+        case 24: {
+          hasCaughtUp = r.bool();
+          break;
+        }
+        case 32: {
+          lagMs = r.uint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { header, isReplica, hasCaughtUp, lagMs };
+  },
+  decode(bytes: Uint8Array): ReplicaStatus {
+    return ReplicaStatus.read(new ByteReader(bytes));
   },
 };
 
@@ -4294,6 +4495,28 @@ export const History = {
     encodeResponse: HistoryStatusResponse.encode,
     decodeResponse: HistoryStatusResponse.decode,
   } satisfies RpcMethod<HistoryStatusRequest, HistoryStatusResponse> as RpcMethod<HistoryStatusRequest, HistoryStatusResponse>,
+};
+
+
+export const Replicas = {
+  Add: {
+    path: "/keelson.store.v1.Replicas/Add",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: AddReplicaRequest.encode,
+    decodeRequest: AddReplicaRequest.decode,
+    encodeResponse: AddReplicaResponse.encode,
+    decodeResponse: AddReplicaResponse.decode,
+  } satisfies RpcMethod<AddReplicaRequest, AddReplicaResponse> as RpcMethod<AddReplicaRequest, AddReplicaResponse>,
+  Status: {
+    path: "/keelson.store.v1.Replicas/Status",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: ReplicaStatusRequest.encode,
+    decodeRequest: ReplicaStatusRequest.decode,
+    encodeResponse: ReplicaStatus.encode,
+    decodeResponse: ReplicaStatus.decode,
+  } satisfies RpcMethod<ReplicaStatusRequest, ReplicaStatus> as RpcMethod<ReplicaStatusRequest, ReplicaStatus>,
 };
 
 

@@ -5,6 +5,7 @@ import type { RevisionRange } from "@keelson/archive";
 import { AppError } from "@keelson/base";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import type { PeerChannels, RaftGroup } from "@keelson/replication";
+import { isReplica } from "@keelson/replication/internal";
 import { storepb } from "@keelson/wire";
 import { askAgainMs, listTimeoutMs, readTimeoutMs } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
@@ -56,7 +57,9 @@ export class CatchUp {
     const { holes } = this;
     if (holes.length === 0 || (!this.mayGetMore && clock.monoMs() - this.#askedMs < askAgainMs)) return false;
     this.#askedMs = clock.monoMs();
-    const { memberId, members } = peers.status();
+    const { memberId, members: all } = peers.status();
+    // A replica may be far away or absent for long, and nobody is to wait for it.
+    const members = all.filter((member) => member.id === memberId || !isReplica(member));
     const others = members.filter(({ id }) => id !== memberId);
     const answers = (await Promise.all(others.map(({ id }) => this.#ask(peers, id)))).flat();
     const offers = holes.map((hole) => ({ hole, sources: answers.filter(({ list }) => offerOf(list, hole)) }));

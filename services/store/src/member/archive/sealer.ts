@@ -10,7 +10,7 @@ import {
   type RevisionRange,
 } from "@keelson/archive";
 import { segmentSizeMax } from "@keelson/archive/internal";
-import { AppError, must } from "@keelson/base";
+import { AppError, assert, must } from "@keelson/base";
 import type { PinnedRevision } from "@keelson/etcd";
 import { type StoredRevision, versionOf } from "@keelson/mvcc";
 import type { FlushTime } from "@keelson/ports";
@@ -21,8 +21,10 @@ import type { ArchiveParts } from "./parts.ts";
 import type { RevisionTimes } from "./revision-times.ts";
 import { UnsealedBatch } from "./unsealed-batch.ts";
 
+type SealerParts = Omit<ArchiveParts, "scope" | "pause" | "requireRoom">;
+
 export class Sealer {
-  readonly #parts: ArchiveParts;
+  readonly #parts: SealerParts;
   readonly #times: RevisionTimes;
   readonly #delayMs: number;
   /** The database has this revision on disk. */
@@ -30,7 +32,7 @@ export class Sealer {
   /** Since when revisions have been waiting. */
   #waitingSinceMs: number | undefined;
 
-  constructor(parts: ArchiveParts, times: RevisionTimes) {
+  constructor(parts: SealerParts, times: RevisionTimes) {
     this.#parts = parts;
     this.#times = times;
     this.#delayMs = Math.min(sealDelayMsMax, segmentSpanMs(parts.settings));
@@ -57,6 +59,14 @@ export class Sealer {
     await this.#seal(pending, flushTime);
     if ((this.pending?.after ?? Infinity) >= pending.last) this.#waitingSinceMs = undefined;
     return true;
+  }
+
+  /** Writes all pending revisions, due or not. Nothing may be applied meanwhile. */
+  async sealAll(): Promise<void> {
+    for (let { pending } = this; pending !== undefined; { pending } = this) {
+      await this.#seal(pending, "now");
+      assert(this.pending?.after !== pending.after, "a segment was written", { after: pending.after });
+    }
   }
 
   async #seal(pending: RevisionRange, flushTime: FlushTime): Promise<void> {
