@@ -38,6 +38,7 @@ import { leaveCommand, machineRunCommand, resetCommand } from "./commands/machin
 import { reconfigureCommand } from "./commands/machine/reconfigure.ts";
 import { tokenCreateCommand, tokenDeleteCommand, tokenListCommand } from "./commands/machine/token.ts";
 import { upgradeCommand } from "./commands/machine/upgrade.ts";
+import { takeoverCommand } from "./commands/machine/takeover.ts";
 import { mcpCommand } from "./commands/mcp.ts";
 import { memberReplaceCommand } from "./commands/member-replace.ts";
 import { imageCommands } from "./commands/image.ts";
@@ -51,6 +52,7 @@ import { snapshotRestoreCommand, snapshotStatusCommand } from "./commands/snapsh
 import { storeBackupCommand } from "./commands/store-backup.ts";
 import { storeImportCommand } from "./commands/store-import.ts";
 import { storeImportStatusCommand, storeImportSwitchCommand } from "./commands/store-import-switch.ts";
+import { replicaAddCommand, replicaStatusCommand } from "./commands/store-replica.ts";
 import { testClusterCommands } from "./commands/test-cluster.ts";
 import { etcdctlCommand, kubectlCommand } from "./commands/tools.ts";
 import { storeUpCommand, upCommand } from "./commands/up.ts";
@@ -95,6 +97,7 @@ export const commands: readonly Command[] = [
   backupExtractCommand,
   backupCommand,
   restoreCommand,
+  takeoverCommand,
   certsCheckCommand,
   certsRenewCommand,
   certsRotateCommand,
@@ -124,5 +127,7 @@ export const commands: readonly Command[] = [
   snapshotStatusCommand,
   snapshotRestoreCommand,
   memberReplaceCommand,
+  replicaAddCommand,
+  replicaStatusCommand,
   completionCommand(() => commands),
 ];

@@ -41,7 +41,21 @@ export const commandModules: Readonly<Record<string, () => Promise<object>>> = {
 
 /** These supervise processes or change the machine, with /proc, namespaces and systemd. */
 const linuxCommands = [
-  ...["up", "down", "start", "stop", "kill", "pause", "resume", "node", "crictl", "fork", "restore", "chaos"],
+  ...[
+    "up",
+    "down",
+    "start",
+    "stop",
+    "kill",
+    "pause",
+    "resume",
+    "node",
+    "crictl",
+    "fork",
+    "restore",
+    "takeover",
+    "chaos",
+  ],
   ...["init", "join", "leave", "reset", "upgrade", "reconfigure", "machine", "store up", "relay up", "relay down"],
 ];
 

@@ -71,7 +71,14 @@ export function statusTable(report: ClusterReport): string {
   ]);
   const warnings = report.warnings.map((warning) => `\nwarning: ${warning}`).join("");
   const backup = report.backup === undefined ? "" : `\ncontinuous backup to ${report.backup}`;
-  return `${table([["NAME", "STATE", "ROLE", "PID", "RESTARTS", "REVISION", "ADDRESS"], ...rows])}${backup}${warnings}`;
+  const replica = report.processes.find(({ role }) => role === "replica");
+  const lag = replica === undefined ? "" : `\nlag of this standby: ${lagText(replica.lagMs)}`;
+  return `${table([["NAME", "STATE", "ROLE", "PID", "RESTARTS", "REVISION", "ADDRESS"], ...rows])}${lag}${backup}${warnings}`;
+}
+
+/** A replica's lag, rounded up because it is an upper bound. */
+export function lagText(lagMs: number | undefined): string {
+  return lagMs === undefined ? "unknown: it has not caught up yet" : `${(Math.ceil(lagMs / 100) / 10).toFixed(1)} s`;
 }
 
 /** Columns as wide as their widest cell, `gap` apart; the first row is the header. */

@@ -72,7 +72,8 @@ export class Agent implements ApiView {
     this.state = ({ nothing: "halted", maintenance: "maintenance", everything: "running" } as const)[run];
     this.#followsApi = run === "everything" && settings.role !== "store";
     const { data } = machine.disk;
-    if (run === "maintenance" && settings.operation?.forcesNewCluster === true && data !== undefined)
+    const goesOnAlone = settings.operation?.forcesNewCluster === true || settings.operation?.takesOver === true;
+    if (run === "maintenance" && goesOnAlone && data !== undefined)
       data.store.members = [{ id: data.memberId, name: settings.name, address: machine.address, isLearner: false }];
     if (run === "everything" && data !== undefined) world.observer.onStoreStart(this);
   }
@@ -130,7 +131,9 @@ export class Agent implements ApiView {
     this.isUnreachable = store === undefined;
     if (store === undefined) return;
     const others = world.machines.filter((other) => other !== machine && world.served(other)?.store === store);
-    this.hosts = others.filter(({ agent }) => agent?.settings.role !== "store").map(({ address }) => address);
+    this.hosts = others
+      .filter(({ agent }) => agent?.settings.role !== "store" && agent?.settings.isStandby !== true)
+      .map(({ address }) => address);
   }
 }
 

@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { networkFaults } from "./network.ts";
 import { faultKinds } from "./operator.ts";
 import { generateLifecycleOptions, runLifecycleModel } from "./run-model.ts";
-import { scenarios } from "./scenarios.ts";
+import { scenarios, standbyScenarios } from "./scenarios.ts";
 
-test.each(Object.entries(scenarios))("%s", async (scenario, { expect: expected }) => {
+test.each(Object.entries({ ...scenarios, ...standbyScenarios }))("%s", async (scenario, { expect: expected }) => {
   expect((await runLifecycleModel(1, { scenario, fault: undefined, events: 0 })).violation).toBeUndefined();
   for (const kind of faultKinds) {
     let at = 0;

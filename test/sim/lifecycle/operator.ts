@@ -6,10 +6,10 @@ import { type Process, simPorts } from "./sim-ports.ts";
 import { emptyDisk, type Machine, type Store, type World } from "./world.ts";
 
 export type Command =
-  | { readonly kind: "join"; readonly role: lifecycle.MachineRole; readonly as?: string }
+  | { readonly kind: "join"; readonly role: lifecycle.MachineRole; readonly as?: string; readonly isStandby?: true }
   | { readonly kind: "leave"; readonly name?: string }
   | { readonly kind: "reset"; readonly force?: boolean }
-  | { readonly kind: "upgrade" | "reconfigure" | "restore" | "force-new-cluster" };
+  | { readonly kind: "upgrade" | "reconfigure" | "restore" | "force-new-cluster" | "takeover" };
 
 export const faultKinds = ["kill-before", "kill-after", "power-cut", "step-fails", "lose-other", "boot-all"] as const;
 
@@ -86,7 +86,7 @@ export class Operator {
   async type(machine: Machine, command: Command, fault?: Fault): Promise<Outcome> {
     const world = this.#world;
     const isForced = command.kind === "reset" && command.force === true;
-    const isRestore = command.kind === "restore" || command.kind === "force-new-cluster";
+    const isRestore = ["restore", "force-new-cluster", "takeover"].includes(command.kind);
     if (isForced) this.#faults++;
     const before = { faults: this.#faults, commands: ++this.#commands, state: this.#stateOf(machine) };
     // What a command observes in a broken network, or of two clusters, may be stale or of the other one.
@@ -198,7 +198,8 @@ export class Operator {
         const cluster = resumed?.cluster ?? store?.published;
         if (cluster === undefined) throw new AppError("machine.not-found", "no cluster answers");
         const apiServers = store?.members.map(({ address }) => `${address}:6443`) ?? [];
-        return lifecycle.join(ports, { ...described(machine, command.role, command.as), cluster, apiServers });
+        const wanted = { ...described(machine, command.role, command.as), cluster, apiServers };
+        return lifecycle.join(ports, command.isStandby === true ? { ...wanted, isStandby: true } : wanted);
       }
       case "leave":
         return lifecycle.leave(ports, command.name);
@@ -210,6 +211,8 @@ export class Operator {
         return lifecycle.reconfigure(ports, (old) => ({ ...old, cluster: { ...old.cluster, historyMs: 1 } }));
       case "force-new-cluster":
         return lifecycle.restore(ports, { kind: "own-data" });
+      case "takeover":
+        return lifecycle.restore(ports, { kind: "own-data", isTakeover: true });
       case "restore": {
         const { published: cluster, controlPlanes } = must(this.#backup, "a backup was taken");
         const origin = { cluster, controlPlanes };

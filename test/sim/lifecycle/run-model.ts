@@ -6,7 +6,7 @@ import { recordOf, signed } from "./agent.ts";
 import { FenceChecks } from "./fence-checks.ts";
 import { networkFaults } from "./network.ts";
 import { type Command, convergenceMs, type Fault, faultKinds, Operator, type Outcome } from "./operator.ts";
-import { type Scenario, scenarios } from "./scenarios.ts";
+import { type Scenario, scenarios, standbyScenarios } from "./scenarios.ts";
 import { lockLeaseMs } from "./sim-ports.ts";
 import { type Machine, World } from "./world.ts";
 
@@ -53,7 +53,8 @@ export async function runLifecycleModel(seed: number, options: LifecycleOptions)
   let wasFaulted = false;
   const story = (async (): Promise<void> => {
     await install(operator, world);
-    wasFaulted = await runScenario(operator, world, must(scenarios[options.scenario], "a scenario"), options.fault);
+    const scenario = must(scenarios[options.scenario] ?? standbyScenarios[options.scenario], "a scenario");
+    wasFaulted = await runScenario(operator, world, scenario, options.fault);
     await runRandomEvents(operator, world, prng.fork("events"), options);
     if (options.events === 0) return;
     world.network.heal();
@@ -96,7 +97,7 @@ async function runScenario(operator: Operator, world: World, scenario: Scenario,
     return wasFaulted;
   }
   // Machines that come back change what the command should do. Then only the invariants count.
-  const hasExpectation = !(wasFaulted && fault?.kind === "boot-all" && off.length > 0);
+  const hasExpectation = !(wasFaulted && fault?.kind === "boot-all" && wereOn.length < world.machines.length);
   for (const one of wereOn) if (!one.isOn) world.boot(one);
   if (wasFaulted && outcome.kind !== "done") {
     await world.sleep(lockLeaseMs);
@@ -118,7 +119,7 @@ function checkOutcome(operator: Operator, world: World, { on, command }: Scenari
   const { disk } = world.machine(on);
   const found =
     live?.members
-      .map(({ name, isLearner }) => (isLearner ? "a learner" : name))
+      .map(({ name, isLearner, isReplica = false }) => (isLearner && !isReplica ? "a learner" : name))
       .toSorted()
       .join() ?? "no quorum";
   operator.check(found === members.join(), `after ${command.kind} the members are ${found}, not ${members.join()}`);

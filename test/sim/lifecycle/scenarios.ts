@@ -17,6 +17,15 @@ export type Scenario = {
 const controlPlanes = ["cp-1", "cp-2", "cp-3"];
 const asControlPlane = { kind: "join", role: "control-plane" } as const;
 const asStoreOnly = { kind: "join", role: "store" } as const;
+const asStandby = { ...asControlPlane, isStandby: true } as const;
+
+/** Joins standbys, and then powers machines off. */
+function withStandbys(standbys: readonly string[], off: readonly string[] = []): NonNullable<Scenario["before"]> {
+  return async (operator, world) => {
+    for (const name of standbys) await operator.type(world.machine(name), asStandby);
+    for (const name of off) operator.powerOff(world.machine(name));
+  };
+}
 
 /** Leaves two control planes, and `new-1` as a store-only machine. */
 async function twoAndThird(operator: Operator, world: World): Promise<void> {
@@ -174,4 +183,52 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     command: { kind: "force-new-cluster" },
     expect: "machine.not-alone",
   },
+};
+
+/** They are apart from the others, so that recorded seeds keep picking the same scenario. */
+export const standbyScenarios: Readonly<Record<string, Scenario>> = {
+  "a standby joins": { on: "new-1", command: asStandby, expect: [...controlPlanes, "new-1"] },
+  "a standby joins under the name of a lost control plane": {
+    off: ["cp-1"],
+    on: "new-1",
+    command: { ...asStandby, as: "cp-1" },
+    expect: "machine.no-majority",
+  },
+  "a control plane joins while the standby is down": {
+    before: withStandbys(["new-1"], ["new-1"]),
+    on: "new-2",
+    command: asControlPlane,
+    expect: [...controlPlanes, "new-1", "new-2"],
+  },
+  "a lost standby is replaced": {
+    before: withStandbys(["new-1"], ["new-1"]),
+    on: "new-2",
+    command: { ...asStandby, as: "new-1" },
+    expect: [...controlPlanes, "new-1"],
+  },
+  "a standby is reset": {
+    before: withStandbys(["new-1"]),
+    on: "new-1",
+    command: { kind: "reset" },
+    expect: controlPlanes,
+  },
+  "one of two standbys takes over": {
+    before: withStandbys(["new-1", "new-2"], controlPlanes),
+    on: "new-1",
+    command: { kind: "takeover" },
+    expect: ["new-1"],
+  },
+  "a standby takes over while a control plane runs": {
+    before: withStandbys(["new-1"], ["cp-1", "cp-2"]),
+    on: "new-1",
+    command: { kind: "takeover" },
+    expect: "machine.not-alone",
+  },
+  "a new cluster is forced on a standby": {
+    before: withStandbys(["new-1"], controlPlanes),
+    on: "new-1",
+    command: { kind: "force-new-cluster" },
+    expect: "machine.not-control-plane",
+  },
+  "a control plane takes over": { on: "cp-1", command: { kind: "takeover" }, expect: "machine.not-standby" },
 };

@@ -76,7 +76,9 @@ export function simPorts(site: Site, process: Process, prng: Prng): LifecyclePor
           .filter((host) => network.hasBroadcasts || known.includes(host));
         const answering = world.listeners().filter((agent) => asked.includes(agent.machine.address));
         return {
-          runningControlPlanes: world.hostsWithStore(machine, asked),
+          runningControlPlanes: world
+            .hostsWithStore(machine, asked)
+            .filter((host) => world.agentAt(host)?.settings.isStandby !== true),
           generations: answering.flatMap(({ exchange }) => exchange.announcement().generation ?? []),
         };
       }),

@@ -107,7 +107,7 @@ export function attemptStep({ world, machine, backup }: Site, step: Step, proces
     case "await-node-ready":
       return isServing && store?.nodes.get(step.name)?.address === machine.address;
     case "await-voter":
-      return store?.members.some((one) => one.address === step.address && one.name !== "" && !one.isLearner) === true;
+      return store?.members.some((one) => one.address === step.address && one.name !== "" && !isJoining(one)) === true;
     default:
       return store !== undefined && changeCluster(world, store, step);
   }
@@ -116,10 +116,17 @@ export function attemptStep({ world, machine, backup }: Site, step: Step, proces
 function changeCluster(world: World, store: Store, step: Step): boolean {
   switch (step.kind) {
     case "add-member": {
-      const added = { id: world.newId(), name: "", address: step.address, isLearner: step.replaces === undefined };
+      const added = {
+        id: world.newId(),
+        name: "",
+        address: step.address,
+        isLearner: step.replaces === undefined,
+        isReplica: step.isReplica === true,
+      };
       const others = store.members.filter(({ id }) => id !== step.replaces);
       if (others.some(({ address }) => address === step.address)) return true;
-      if (added.isLearner && others.some((one) => one.isLearner || !world.isUp(store, one))) return false;
+      if (added.isLearner && others.some((one) => isJoining(one) || !(one.isLearner || world.isUp(store, one))))
+        return false;
       return changeMembers(world, store, [...others, added]);
     }
     case "remove-member":
@@ -144,6 +151,10 @@ function changeCluster(world: World, store: Store, step: Step): boolean {
     default:
       throw new Error(`the step ${step.kind} is not simulated`);
   }
+}
+
+function isJoining({ isLearner, isReplica = false }: StoredMember): boolean {
+  return isLearner && !isReplica;
 }
 
 function changeMembers(world: World, store: Store, members: readonly StoredMember[]): true {

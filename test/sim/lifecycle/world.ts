@@ -238,7 +238,7 @@ export class World {
     const next =
       own.name === ""
         ? { ...own, name: settings.name, isStoreOnly: settings.role === "store" }
-        : { ...own, isLearner: false };
+        : { ...own, isLearner: own.isReplica === true };
     store.members = store.members.map((member) => (member === own ? next : member));
     const peers = store.members.map(({ address }) => address).filter((address) => address !== machine.address);
     machine.disk = { ...machine.disk, peers };

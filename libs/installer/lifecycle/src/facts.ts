@@ -27,6 +27,8 @@ export type Member = {
   readonly isUp: boolean;
   /** It is the member of a store-only machine. */
   readonly isStoreOnly?: boolean;
+  /** It is the member of a standby: a learner that is not joining. */
+  readonly isReplica?: boolean;
 };
 
 export type StoreFacts = {

@@ -10,7 +10,7 @@ export type Announcement = {
   readonly address: string;
   /** It is a control plane, and knows of no newer generation than its own. */
   readonly servesApi: boolean;
-  /** It is a store-only machine, and knows of no newer generation than its own. */
+  /** It is a store-only machine or a standby, and knows of no newer generation than its own. */
   readonly isStoreOnly?: boolean;
   /** It has a store member, and knows of a newer one. Its store may still be stopping. */
   readonly isSuperseded?: boolean;
@@ -70,7 +70,7 @@ export class GenerationExchange {
 
   announcement(): Announcement {
     const servesApi = this.#servesApi();
-    const { address, role } = this.#settings;
+    const { address, role, isStandby = false } = this.#settings;
     const generation = servesApi ? this.#signatures.sign() : this.#record;
     const isSuperseded = hasStoreMember(this.#settings) && isNewer(this.newest, this.#own);
     return {
@@ -78,7 +78,7 @@ export class GenerationExchange {
       servesApi,
       isSuperseded,
       generation,
-      ...(role === "store" && !isSuperseded && { isStoreOnly: true }),
+      ...((role === "store" || isStandby) && !isSuperseded && { isStoreOnly: true }),
     };
   }
 
@@ -122,6 +122,7 @@ export class GenerationExchange {
   }
 
   #servesApi(): boolean {
+    if (this.#settings.isStandby === true) return false;
     return this.#settings.role === "control-plane" && !isNewer(this.newest, this.#own);
   }
 

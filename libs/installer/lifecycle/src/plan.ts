@@ -38,10 +38,16 @@ export type MachineStep =
   | { readonly kind: "wipe" };
 
 export type StoreStep =
-  /** As a learner that is promoted when it has caught up, or as a voter in place of the member `replaces`. */
-  | { readonly kind: "add-member"; readonly address: string; readonly replaces: string | undefined }
+  /** As a learner that is promoted when it has caught up, as a voter in place of the member `replaces`, or as a replica. */
+  | {
+      readonly kind: "add-member";
+      readonly address: string;
+      readonly replaces: string | undefined;
+      readonly isReplica?: boolean;
+    }
   /** The member at `address`, if there is one and its ID is not `except`. */
   | { readonly kind: "remove-member"; readonly address: string; readonly except?: string | undefined }
+  /** A replica gets no vote, and only has to have published its name. */
   | { readonly kind: "await-voter"; readonly address: string };
 
 export type ApiStep =

@@ -57,6 +57,13 @@ export type MachineSettings = {
   /** Of the Node, and of the store member. */
   readonly name: string;
   readonly role: MachineRole;
+  /**
+   * A control plane in reserve. It has the cluster's keys, a Node and a replica of the store, and runs the other
+   * processes of a control plane only after a takeover.
+   */
+  readonly isStandby?: boolean;
+  /** This control plane was a standby. */
+  readonly hasTakenOver?: boolean;
   /** Where other machines reach this one. */
   readonly address: string;
   /** True when the operator gave the address, false when it was detected. */
@@ -102,6 +109,8 @@ export type Operation = {
   readonly previous?: MachineSettings;
   /** The store member drops all other members when it starts. */
   readonly forcesNewCluster?: boolean;
+  /** The store member is a replica, and takes over when it starts. */
+  readonly takesOver?: boolean;
 };
 
 export function clusterIdOf({ id, storeToken }: Pick<ClusterSettings, "id" | "storeToken">): string {

@@ -6,3 +6,4 @@ export {
   type ProcessSurvey,
 } from "./rollout/control-plane-processes.ts";
 export { type ElectedKind, electedKinds, holdMsMax } from "./rollout/process-orders.ts";
+export { takeOver } from "./restore/restore-machine.ts";

@@ -14,6 +14,7 @@ export const checkNames = [
   "Rollout",
   "NodeUnreachable",
   "NodeProbes",
+  "StandbyLag",
 ] as const;
 
 export type Problem = {

@@ -4,12 +4,14 @@ import { labelValuesOf, sampleOf } from "./metrics-text.ts";
 import { httpGet } from "./probes.ts";
 import type { ProcessSpec, ProcessState } from "./process-spec.ts";
 
-export type Role = "leader" | "standby" | "follower" | "";
+export type Role = "leader" | "standby" | "follower" | "replica" | "";
 
 export type ProcessReport = ProcessState & {
   readonly role: Role;
   /** The store revision that the process has reached, if it follows the store. */
   readonly revision: number | undefined;
+  /** How far a replica of the store is behind. Absent until it has caught up for the first time. */
+  readonly lagMs?: number;
   /** What the process finds wrong. Each begins with the name of the process. */
   readonly warnings?: readonly string[];
 };
@@ -66,7 +68,10 @@ export async function reportOf(state: ProcessState, spec: ProcessSpec | undefine
   if (metrics === undefined) return { ...state, role: "", revision: undefined };
   const problems = labelValuesOf(metrics, "keelson_eventlog_problem", "message");
   const warnings = problems.map((problem) => `${state.name}: event log: ${problem}`);
-  return { ...state, role: roleOf(state.kind, metrics), revision: revisionOf(metrics), warnings };
+  const report = { ...state, role: roleOf(state.kind, metrics), revision: revisionOf(metrics), warnings };
+  const lagSeconds = sampleOf(metrics, "keelson_store_replica_lag_seconds");
+  if (lagSeconds === undefined || sampleOf(metrics, "etcd_server_is_learner") !== 1) return report;
+  return { ...report, role: "replica", ...(Number.isFinite(lagSeconds) && { lagMs: Math.round(lagSeconds * 1000) }) };
 }
 
 function roleOf(kind: ProcessState["kind"], metrics: string): Role {

@@ -1,28 +1,24 @@
 // `keelson store member replace OLD NEW-URL`: replaces a member in one joint-consensus change, so that the number of
 // voters never drops. A new member with a different address first catches up as a learner.
-import { createGrpcClient } from "@keelson/adapters/grpc";
-import { AppError, messageOf } from "@keelson/base";
-import { type RpcChannel, RpcError, type RpcMetadata, rpcStatus } from "@keelson/ports";
-import { type FlagSpec, type FlagValues, flagsHelp, parseFlags } from "@keelson/process";
+import { AppError } from "@keelson/base";
+import { RpcError, rpcStatus } from "@keelson/ports";
+import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import { isReplica } from "@keelson/replication/internal";
 import { replacesMetadata } from "@keelson/service-store/member";
 import { etcdserverpb } from "@keelson/wire";
 import type { Command, CommandContext } from "../command.ts";
-import { parseCredentials, readTls, storeTlsFlags } from "../store-access.ts";
+import { callTimeoutMs, connectToMember, hex, type MemberConnection, memberFlags } from "../store-member.ts";
 
-const { Auth, Cluster } = etcdserverpb;
+const { Cluster } = etcdserverpb;
 
 const flags = {
   endpoints: { kind: "list", default: ["127.0.0.1:2379"], help: "client URLs of the members that remain" },
-  ...storeTlsFlags,
-  user: { kind: "string", default: undefined, help: "name:password, if authentication is enabled" },
+  ...memberFlags,
   timeout: { kind: "duration", default: 600_000, help: "how long the new member may take to catch up" },
 } as const satisfies FlagSpec;
 
-type Values = FlagValues<typeof flags>;
-
 /** Delay between attempts to promote a learner that is still catching up. */
 const retryMs = 500;
-const callTimeoutMs = 10_000;
 
 export const memberReplaceCommand: Command = {
   name: "store member replace",
@@ -40,7 +36,7 @@ ${flagsHelp(flags)}`,
     const [old, urls, ...more] = parsed.positional;
     if (old === undefined || urls === undefined || more.length > 0)
       throw usage(["specify the old member and the new peer URL"]);
-    const store = await connect(parsed.values);
+    const store = await connectToMember(parsed.values);
     try {
       await replace({ ...store, context, timeoutMs: parsed.values.timeout }, old, urls.split(","));
     } finally {
@@ -50,18 +46,14 @@ ${flagsHelp(flags)}`,
   },
 };
 
-type Store = {
-  readonly channel: RpcChannel;
-  readonly members: readonly etcdserverpb.Member[];
-  readonly metadata: RpcMetadata;
-};
-
-type Task = Store & { readonly context: CommandContext; readonly timeoutMs: number };
+type Task = MemberConnection & { readonly context: CommandContext; readonly timeoutMs: number };
 
 async function replace(task: Task, old: string, peerURLs: readonly string[]): Promise<void> {
   const { channel, members, context } = task;
   const gone = members.find(({ ID, name }) => hex(ID) === old.padStart(16, "0") || name === old);
   if (gone === undefined) throw new AppError("cli.no-member", `the cluster has no member ${old}`);
+  if (isReplica({ id: gone.ID, isLearner: gone.isLearner }))
+    throw usage([`${old} is a replica, and its replacement would vote: remove it, and use keelson store replica add`]);
   const metadata = { ...task.metadata, ...replacesMetadata(gone.ID) };
   const options = { timeoutMs: callTimeoutMs };
   const here = gone.peerURLs.some((url) => peerURLs.includes(url));
@@ -102,36 +94,6 @@ async function isReplaced({ channel, metadata }: Task, gone: bigint, by: bigint)
 function isTransient({ status }: RpcError): boolean {
   const { failedPrecondition, unavailable, deadlineExceeded } = rpcStatus;
   return status === failedPrecondition || status === unavailable || status === deadlineExceeded;
-}
-
-/** The first endpoint that lists the members. */
-async function connect(values: Values): Promise<Store> {
-  const problems: string[] = [];
-  for (const endpoint of values.endpoints) {
-    const secure = endpoint.startsWith("https:") || values.cacert !== undefined;
-    const address = endpoint.replace(/^https?:\/\//, "");
-    const channel = createGrpcClient().connect(address, secure ? readTls(values) : undefined);
-    try {
-      const metadata = await logIn(channel, values.user);
-      const { members } = await channel.unary(Cluster.MemberList, {}, { metadata, timeoutMs: callTimeoutMs });
-      return { channel, members, metadata };
-    } catch (error) {
-      channel.close();
-      problems.push(`${endpoint}: ${messageOf(error)}`);
-    }
-  }
-  throw new AppError("cli.no-store", `no endpoint answers: ${problems.join("; ")}`);
-}
-
-async function logIn(channel: RpcChannel, user: string | undefined): Promise<RpcMetadata> {
-  if (user === undefined) return {};
-  const { user: name, password } = parseCredentials(user);
-  const { token } = await channel.unary(Auth.Authenticate, { name, password }, { timeoutMs: callTimeoutMs });
-  return { token };
-}
-
-function hex(id: bigint): string {
-  return id.toString(16).padStart(16, "0");
 }
 
 function usage(problems: readonly string[]): AppError {

@@ -87,7 +87,7 @@ function conflictWith(present: MachineSettings, { machine, wanted }: JoinFacts):
     return reject("machine.preflight", "this machine is in another cluster: run keelson reset first");
   const isOutdated = hasStoreMember(present) && isNewer(generationOf(wanted.cluster), generationOf(present.cluster));
   if (isOutdated || isSuperseded(machine)) return superseded;
-  const fixed = ["name", "role", "address"] as const;
+  const fixed = ["name", "role", "isStandby", "address"] as const;
   const inEffect = ["apiPort", "runtime", "criSocket", "labels", "taints", "extraArgs"] as const;
   // A renewal needs only the printed line, and not the flags of the first join.
   const compared = inEffect.filter((field) => machine.needsCertificate !== true || !isEmpty(wanted[field]));
@@ -95,6 +95,10 @@ function conflictWith(present: MachineSettings, { machine, wanted }: JoinFacts):
     (field) => JSON.stringify(present[field]) !== JSON.stringify(wanted[field]),
   );
   if (changed === undefined) return undefined;
+  if (changed === "isStandby") {
+    const role = present.isStandby === true ? "standby" : "control plane";
+    return reject("machine.preflight", `this machine is in the cluster as a ${role}: run keelson reset first`);
+  }
   const advice = changed === "extraArgs" ? "use keelson reconfigure" : "give that one, or run keelson reset first";
   return reject(
     "machine.preflight",
@@ -106,7 +110,7 @@ function isEmpty(value: object | string | number | undefined): boolean {
   return value === undefined || (typeof value === "object" && Object.keys(value).length === 0);
 }
 
-/** For a control plane, and for a store-only machine. */
+/** For a control plane, a standby and a store-only machine. */
 function planMember(facts: JoinFacts): Plan | Rejection {
   const { machine, wanted, node, store, peerUrlOf } = facts;
   const { name, address } = wanted;
@@ -145,26 +149,38 @@ function planMember(facts: JoinFacts): Plan | Rejection {
 }
 
 /** How the store gets a member for a machine that has no data of one. */
-function memberChanges({ wanted: { name, address }, store }: JoinFacts): readonly Step[] | Rejection {
+function memberChanges({ wanted, store }: JoinFacts): readonly Step[] | Rejection {
+  const { name, address, isStandby = false } = wanted;
   if (!store.hasQuorum) return noQuorum(store);
   const sameName = store.members.find((member) => member.name === name);
   if (sameName?.isUp === true) {
-    const kind = sameName.isStoreOnly === true ? "store-only machine" : "control plane";
-    return nameTaken(`the ${kind} ${name} is running at ${sameName.address}`);
+    return nameTaken(`the ${kindOf(sameName)} ${name} is running at ${sameName.address}`);
   }
-  const voters = store.members.filter(({ isLearner }) => !isLearner);
+  // A standby has no vote, so it takes the place of no voter.
+  const voters = isStandby ? [] : store.members.filter(({ isLearner }) => !isLearner);
   const replaced =
     voters.find((member) => member === sameName) ??
     voters.find((member) => member.address === address && member.name === "");
   const [down] = votersDown(store.members).filter((member) => member !== replaced);
+  if (down !== undefined && isStandby)
+    return reject("machine.no-majority", `${areDown([down])}: first ${startOrRemove(down)}`);
   if (down !== undefined)
     return reject(
       "machine.no-majority",
       `${areDown([down])}, and one more member would raise the quorum: ${startOrRemove(down)}`,
     );
   // A learner that is down was left by an interrupted join. It has no vote, and it would block every other one.
-  const abandoned = store.members.filter(({ isLearner, isUp }) => isLearner && !isUp);
-  return [...abandoned.map(removal), { kind: "add-member", address, replaces: replaced?.id }];
+  // A standby that has joined may only be cut off, and stays unless this machine takes its place.
+  const stays = (member: Member): boolean =>
+    member.isReplica === true && member.name !== "" && member.name !== name && member.address !== address;
+  const abandoned = store.members.filter((member) => member.isLearner && !member.isUp && !stays(member));
+  const addition: Step = { kind: "add-member", address, replaces: replaced?.id, ...(isStandby && { isReplica: true }) };
+  return [...abandoned.map(removal), addition];
+}
+
+function kindOf({ isReplica = false, isStoreOnly = false }: Member): string {
+  if (isReplica) return "standby";
+  return isStoreOnly ? "store-only machine" : "control plane";
 }
 
 function awaitReady({ role, name }: MachineSettings): Step {

@@ -91,7 +91,9 @@ function withForceHint({ code, reason }: Rejection): Rejection {
 
 /** A running learner is promoted without the cluster lock, also after its `keelson join` has ended. */
 function obstacleToEnding({ hasQuorum, members }: StoreFacts): Rejection | undefined {
-  const joining = members.find(({ isLearner, isUp, isStoreOnly = false }) => isLearner && isUp && !isStoreOnly);
+  const joining = members.find(
+    ({ isLearner, isUp, isStoreOnly = false, isReplica = false }) => isLearner && isUp && !isStoreOnly && !isReplica,
+  );
   if (!hasQuorum || joining === undefined) return undefined;
   const name = nameOf(joining);
   return reject("machine.not-now", `${name} is still joining: wait for it, or remove it (keelson leave ${name})`);
@@ -146,7 +148,7 @@ function obstacleToRemoving(member: Member | undefined, facts: LeaveFacts): Reje
 
 function isOnlyControlPlane({ machine, store }: LeaveFacts): boolean {
   const { settings, otherControlPlanes } = machine;
-  if (settings?.role !== "control-plane" || isSuperseded(machine)) return false;
+  if (settings?.role !== "control-plane" || settings.isStandby === true || isSuperseded(machine)) return false;
   if (settings.operation?.kind === "restore") return otherControlPlanes.length === 0;
   if (store.members.length === 0) return otherControlPlanes.length === 0;
   return store.members.every(

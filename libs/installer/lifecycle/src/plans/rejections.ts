@@ -11,10 +11,13 @@ export const superseded = reject(
   "the cluster was restored on another machine, so this control plane has stopped: run keelson reset here, then join again",
 );
 
-export function unfinished({ kind }: Operation): Rejection {
+export function unfinished({ kind, takesOver = false }: Operation): Rejection {
   if (kind === "leave")
     return reject("machine.unfinished", "this machine has left its cluster: run keelson reset to clean it up");
-  return reject("machine.unfinished", `keelson ${kind} has not finished on this machine: run it again`);
+  return reject(
+    "machine.unfinished",
+    `keelson ${takesOver ? "takeover" : kind} has not finished on this machine: run it again`,
+  );
 }
 
 export function noQuorum({ members }: StoreFacts): Rejection {

@@ -103,6 +103,7 @@ export function changedSettings(
 function obstacleToRestarting(settings: MachineSettings, { machine, store }: RestartFacts): Rejection | undefined {
   if (settings.role === "worker") return undefined;
   if (isSuperseded(machine)) return superseded;
+  if (ownMember(machine, store)?.isReplica === true) return undefined;
   // A member that is down already takes nothing from the quorum, and this may be its repair.
   if (ownMember(machine, store)?.isUp !== true) return undefined;
   const down = votersDown(store.members);
@@ -111,7 +112,8 @@ function obstacleToRestarting(settings: MachineSettings, { machine, store }: Res
   return store.hasQuorum ? undefined : noQuorum(store);
 }
 
-function notesOf({ store }: RestartFacts): readonly string[] {
+function notesOf({ machine, store }: RestartFacts): readonly string[] {
+  if (machine.settings?.isStandby === true) return [];
   const voters = store.members.filter(({ isLearner }) => !isLearner).length;
   return voters === 1 || voters === 2 ? ["with fewer than three control planes the API pauses during a restart"] : [];
 }

@@ -1,6 +1,7 @@
 // `keelson restore`: a new generation of the cluster begins on this machine, from a backup or from the machine's own
 // data. Until the last of its steps no other machine can reach it or hear of it, so a failure is rolled back.
-import type { MachineFacts } from "../facts.ts";
+// `keelson takeover` is the same plan with the data of a standby.
+import { isSuperseded, type MachineFacts } from "../facts.ts";
 import { type Generation, generationOf, nextGenerationNumber } from "../generation.ts";
 import { type Plan, reject, type Rejection, rollBack, save, type Step } from "../plan.ts";
 import {
@@ -16,7 +17,7 @@ export type RestoreSource = {
   /** Applies `--extra-args` and `--remove-extra-args`. It throws an AppError for a flag that cannot be removed. */
   readonly change?: ((settings: MachineSettings) => MachineSettings) | undefined;
 } & (
-  | { readonly kind: "own-data" }
+  | { readonly kind: "own-data"; readonly isTakeover?: boolean }
   | {
       readonly kind: "backup";
       /** What a backup with the cluster's keys says of its cluster. */
@@ -45,17 +46,26 @@ export function planRestore(facts: RestoreFacts): Plan | Rejection {
   const { machine, source, runningControlPlanes, newToken } = facts;
   const interrupted = machine.settings?.operation?.kind === "restore" ? machine.settings.operation : undefined;
   const previous = interrupted === undefined ? machine.settings : interrupted.previous;
+  const takesOver = source.kind === "own-data" && source.isTakeover === true;
+  const rest = takesOver ? restOfTakeover(machine) : undefined;
+  if (rest !== undefined) return rest;
   const base = baseOf(previous, facts);
   if ("reason" in base) return base;
   if (runningControlPlanes.length > 0)
     return reject(
       "machine.not-alone",
-      `the cluster is still running at ${runningControlPlanes.join(", ")}, and a restore would make a second one: ` +
+      `the cluster is still running at ${runningControlPlanes.join(", ")}, and a ${takesOver ? "takeover" : "restore"} would make a second one: ` +
         "run keelson reset there first (with --force if it has no quorum)",
     );
   const settings = nextGeneration(source.change?.(base) ?? base, facts);
   const checkpoint = `before-${newToken}`;
-  const operation: Operation = { kind: "restore", run: "nothing", checkpoint, ...(previous && { previous }) };
+  const operation: Operation = {
+    kind: "restore",
+    run: "nothing",
+    checkpoint,
+    ...(previous && { previous }),
+    ...(takesOver && { takesOver }),
+  };
   const stage: Step = { kind: "stage-store", from: source.kind, settings };
   return {
     prepare: [
@@ -71,7 +81,7 @@ export function planRestore(facts: RestoreFacts): Plan | Rejection {
       { kind: "write-credentials", settings },
       { kind: "activate-staged-store", checkpoint },
       // Without admission webhooks, whose pods may be gone with the old machines.
-      save(settings, { ...operation, run: "maintenance", forcesNewCluster: source.kind === "own-data" }),
+      save(settings, { ...operation, run: "maintenance", forcesNewCluster: source.kind === "own-data" && !takesOver }),
       { kind: "start" },
       { kind: "await-api" },
       { kind: "publish-join-objects", settings },
@@ -88,8 +98,31 @@ export function planRestore(facts: RestoreFacts): Plan | Rejection {
   };
 }
 
+/** A takeover that was interrupted after its point of no return has left a control plane, which may not run yet. */
+function restOfTakeover(machine: MachineFacts): Plan | undefined {
+  const { settings, otherControlPlanes } = machine;
+  if (settings?.hasTakenOver !== true || settings.operation !== undefined) return undefined;
+  if (otherControlPlanes.length > 0 || isSuperseded(machine)) return undefined;
+  return {
+    steps: [
+      { kind: "start" },
+      { kind: "await-api" },
+      { kind: "notify-nodes" },
+      { kind: "publish-join-objects", settings },
+    ],
+    notes: ["this machine had already taken over"],
+  };
+}
+
 /** The machine and the cluster that the new generation continues. */
 function baseOf(previous: MachineSettings | undefined, { machine, source }: RestoreFacts): MachineSettings | Rejection {
+  if (source.kind === "own-data" && source.isTakeover === true && previous?.isStandby !== true)
+    return reject(
+      "machine.not-standby",
+      "this machine is not a standby: on a control plane, use keelson restore --force-new-cluster",
+    );
+  if (source.kind === "own-data" && source.isTakeover !== true && previous?.isStandby === true)
+    return reject("machine.not-control-plane", "this machine is a standby: use keelson takeover");
   if (previous?.role === "worker")
     return reject("machine.not-control-plane", "a worker has no store: run this on a control plane or a new machine");
   if (previous?.role === "store")
@@ -120,7 +153,7 @@ function baseOf(previous: MachineSettings | undefined, { machine, source }: Rest
 
 function nextGeneration(base: MachineSettings, facts: RestoreFacts): MachineSettings {
   const { machine, source, generations, nowMs, newToken, peerUrlOf } = facts;
-  const settings = withoutOperation(base);
+  const { isStandby = false, ...settings } = withoutOperation(base);
   const { name, address, apiPort, cluster } = settings;
   const origin = source.kind === "backup" ? source.origin : undefined;
   const known = [...[cluster, origin?.cluster ?? cluster].map(generationOf), machine.newestGeneration, ...generations];
@@ -132,6 +165,7 @@ function nextGeneration(base: MachineSettings, facts: RestoreFacts): MachineSett
   former.delete(address);
   return {
     ...settings,
+    ...(isStandby && { hasTakenOver: true }),
     cluster: {
       ...cluster,
       id: clusterIdOf(cluster),

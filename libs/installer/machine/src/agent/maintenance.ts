@@ -23,6 +23,7 @@ export function maintenanceProcesses(specs: readonly ProcessSpec[], settings: Ma
       "listen-client-urls": clientUrl(loopback),
       "listen-peer-urls": peerUrl(loopback),
       "force-new-cluster": String(settings.operation?.forcesNewCluster === true),
+      ...(settings.operation?.takesOver === true && { "take-over": "true" }),
     },
     apiserver: {
       "bind-address": loopback,

@@ -214,7 +214,7 @@ class Agent {
   #describe(): Promise<MachineReport> {
     const { files, settings } = this.#options;
     const restoring = this.#isInMaintenance()
-      ? "keelson restore is running, or was interrupted: then run it again"
+      ? `keelson ${settings.operation?.takesOver === true ? "takeover" : "restore"} is running, or was interrupted: then run it again`
       : [];
     const ofTasks = this.#ended === undefined ? this.#tasks.flatMap((task) => task.warnings?.() ?? []) : [];
     return describeMachine({
@@ -265,6 +265,7 @@ async function prepare(files: MachineFiles, settings: MachineSettings): Promise<
   }
   if (settings.role !== "control-plane") return { files, settings, natsServer: undefined, images };
   await renewAlone(files, settings, Date.now()).catch(tolerateFullDisk);
+  if (settings.isStandby === true) return { files, settings, natsServer: undefined, images };
   return { files, settings, natsServer: findNatsServer(), metricsDatabase: findMetricsDatabase(), images };
 }
 

@@ -23,9 +23,21 @@ import { keepImages } from "./images-task.ts";
 import { applyManifests } from "./manifests-task.ts";
 import { promoteWhenReady } from "./promotion-task.ts";
 
-export function tasksOf({ role }: MachineSettings): readonly AgentTask[] {
+export function tasksOf({ role, isStandby = false }: MachineSettings): readonly AgentTask[] {
+  if (isStandby) return nodeTasks.filter((task) => !activeControlPlaneTasks.includes(task));
   return role === "store" ? storeOnlyTasks : nodeTasks;
 }
+
+/** A standby leaves these to the control planes that serve the cluster. */
+const activeControlPlaneTasks: readonly AgentTask[] = [
+  promoteWhenReady,
+  deliverCertificates,
+  keepClusterAccess,
+  holdFloatingIp,
+  runScheduledBackups,
+  runContinuousBackup,
+  keepDnsScaled,
+];
 
 const storeOnlyTasks: readonly AgentTask[] = [
   promoteWhenReady,

@@ -25,3 +25,8 @@ export function sharedEndpointOf({ cluster, apiPort }: MachineSettings): string 
   const endpoint = cluster.controlPlaneEndpoint ?? cluster.floatingIp;
   return endpoint === undefined || /:\d+$/.test(endpoint) ? endpoint : `${endpoint}:${apiPort}`;
 }
+
+/** The `host:port` of this control plane's API server. A standby has none, and names one that it found when it joined. */
+export function ownEndpointOf({ isStandby, apiServers, address, apiPort }: MachineSettings): string {
+  return (isStandby === true ? apiServers[0] : undefined) ?? `${address}:${apiPort}`;
+}

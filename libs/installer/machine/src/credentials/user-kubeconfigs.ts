@@ -8,6 +8,7 @@ import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { renderKubeconfig } from "@keelson/pki";
 import { put, refused } from "../api/api-access.ts";
+import { ownEndpointOf } from "../api/server-addresses.ts";
 import type { MachineFiles } from "../files.ts";
 import { splitEndpoint } from "../pki/machine-certificates.ts";
 import { loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
@@ -78,8 +79,11 @@ async function requestToken(client: ApiClient, request: KubeconfigRequest): Prom
 }
 
 /** Where a client outside the cluster finds the API. */
-export function externalUrl({ cluster, address, apiPort }: MachineSettings): string {
-  const { host, port = apiPort } = splitEndpoint(cluster.controlPlaneEndpoint ?? cluster.floatingIp ?? address);
+export function externalUrl(settings: MachineSettings): string {
+  const { cluster, apiPort } = settings;
+  const { host, port = apiPort } = splitEndpoint(
+    cluster.controlPlaneEndpoint ?? cluster.floatingIp ?? ownEndpointOf(settings),
+  );
   return `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
 

@@ -1,6 +1,7 @@
 // Decides which workers run a DNS server besides the control planes, with the formula and the settings of upstream's
 // cluster-proportional-autoscaler. The choice depends on nothing that a node can set to get chosen before others.
 import { isJsonObject, type Node, parseJson, quantityMilliValue, quantityOf } from "@keelson/api";
+import { standbyLabel } from "../api/role-labels.ts";
 import { decodeReport, reportAnnotation } from "../status/machine-report.ts";
 
 /** On a Node whose machine is to run a DNS server. */
@@ -44,7 +45,9 @@ export function chooseWorkers(nodes: readonly Node[], scaling: Scaling, version:
   const ready = nodes
     .filter(({ status }) => status?.conditions?.some(({ type, status: value }) => type === "Ready" && value === "True"))
     .map((node) => ({ node, report: decodeReport(node.metadata.annotations?.[reportAnnotation] ?? "") }));
-  const controlPlanes = ready.filter(({ report }) => report?.role === "control-plane").length;
+  const controlPlanes = ready.filter(
+    ({ node, report }) => report?.role === "control-plane" && node.metadata.labels?.[standbyLabel] === undefined,
+  ).length;
   return ready
     .filter(
       ({ node, report }) =>

@@ -14,7 +14,7 @@ import {
   tokenSecret,
   tokenType,
 } from "../api/join-token.ts";
-import { sharedEndpointOf } from "../api/server-addresses.ts";
+import { ownEndpointOf, sharedEndpointOf } from "../api/server-addresses.ts";
 import { newCertificateKey, uploadCerts } from "../api/shared-secrets.ts";
 import { grantAdmins } from "../credentials/grant-admins.ts";
 import type { MachineFiles } from "../files.ts";
@@ -225,7 +225,7 @@ export async function publishJoinObjects(invitation: Invitation): Promise<void> 
 
 /** Where machines that join find the API. */
 export function endpointOf(settings: MachineSettings): string {
-  return sharedEndpointOf(settings) ?? `${settings.address}:${settings.apiPort}`;
+  return sharedEndpointOf(settings) ?? ownEndpointOf(settings);
 }
 
 export type JoinLines = { readonly controlPlane: string; readonly worker: string };

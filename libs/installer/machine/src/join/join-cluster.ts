@@ -71,7 +71,7 @@ export function joinRequest(
     throw new AppError("cli.usage", "type the line that keelson init printed: keelson join HOST:PORT --token … ");
   if (hashes.length === 0 && !values["discovery-token-unsafe-skip-ca-verification"])
     throw new AppError("cli.usage", "--discovery-token-ca-cert-hash is missing: keelson init printed it");
-  const needsKey = (["control-plane", "store-only"] as const).find((flag) => values[flag]);
+  const needsKey = (["control-plane", "store-only", "standby"] as const).find((flag) => values[flag]);
   if (needsKey !== undefined && certificateKey === undefined)
     throw new AppError(
       "cli.usage",
@@ -95,7 +95,7 @@ export function joinRequest(
     : machineOf(values, role);
   return {
     files,
-    machine: disabled.length === 0 ? machine : { ...machine, disabled },
+    machine: { ...machine, ...(disabled.length > 0 && { disabled }), ...(values.standby && { isStandby: true }) },
     endpoint: endpoint.replace(/^https:\/\//i, "").replace(/\/$/, ""),
     token: parseJoinToken(token),
     hashes,
@@ -150,7 +150,7 @@ async function discoveredInputs(request: JoinRequest): Promise<JoinInputs> {
     });
     const keys = readSharedSecret(shared, certificateKey);
     const credentials = await credentialsFromKeys(files, keys);
-    const own = machine.role === "store" ? [] : [`${machine.address}:${machine.apiPort}`];
+    const own = machine.role === "store" || machine.isStandby === true ? [] : [`${machine.address}:${machine.apiPort}`];
     const servers = new Set([...(await apiServers(found, credentials)), ...own]);
     const wanted = withIpv6Address({ ...machine, cluster, apiServers: [...servers] });
     const brought = await clusterFilesFor(request, wanted, { keys, credentials });

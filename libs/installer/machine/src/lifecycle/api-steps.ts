@@ -5,13 +5,13 @@ import type { ApiClient } from "@keelson/control";
 import { type ApiStep, disabledPartsOf, type MachineSettings, type NodeFacts } from "@keelson/lifecycle";
 import { eventually, refused, retrying } from "../api/api-access.ts";
 import { publishSettings } from "../api/join-objects.ts";
+import { controlPlaneLabel, standbyLabel } from "../api/role-labels.ts";
 import { grantAdmins } from "../credentials/grant-admins.ts";
 import type { MachineFiles } from "../files.ts";
 import { awaitProcesses } from "../host/service.ts";
 import { notifyNodes } from "./survey.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
 
-const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
 const ingressService = "kube-system/ingress";
 /** A busy machine gets longer: see `Deadline`. */
 const readyLimitMs = 180_000;
@@ -35,7 +35,7 @@ export async function performApiStep(files: MachineFiles, inputs: ApiInputs, ste
       return awaitApi(withOwn);
     case "label-control-plane":
       return withOwn(async (client) => {
-        await labelControlPlane(client, step.name);
+        await labelControlPlane(client, step.name, loadSettings(files.settings));
         await grantAdmins(client, files);
       });
     case "await-node-ready":
@@ -61,8 +61,13 @@ async function awaitApi(withApi: WithApi): Promise<void> {
 }
 
 /** A kubelet may not give its own Node this role. */
-export async function labelControlPlane(client: ApiClient, name: string): Promise<void> {
-  const patch = { metadata: { labels: { [controlPlaneLabel]: "" } } };
+export async function labelControlPlane(
+  client: ApiClient,
+  name: string,
+  { isStandby }: Pick<MachineSettings, "isStandby"> = {},
+): Promise<void> {
+  const label = isStandby === true ? standbyLabel : controlPlaneLabel;
+  const patch = { metadata: { labels: { [controlPlaneLabel]: null, [standbyLabel]: null, [label]: "" } } };
   await eventually(`Node ${name}`, readyLimitMs, async () => {
     const labelled = await client.patch<Node>(resources.nodes, name, patch, { type: "merge" });
     if (labelled.ok) return true;
@@ -93,7 +98,9 @@ export async function findNode(
     return {
       address: addressOf(found.object),
       isReady: readyCondition(found.object)?.status === "True",
-      isControlPlane: found.object.metadata?.labels?.[controlPlaneLabel] !== undefined,
+      isControlPlane: [controlPlaneLabel, standbyLabel].some(
+        (label) => found.object.metadata?.labels?.[label] !== undefined,
+      ),
     };
   if (found.status.code === 403) onForbidden();
   else if (found.status.code !== 404) throw refused(`Node ${name}`, found.status);

@@ -9,7 +9,7 @@ import { isAuthentic, signGeneration } from "../discovery/generation-record.ts";
 import { PeerDiscovery } from "../discovery/peer-discovery.ts";
 import type { MachineFiles } from "../files.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
-import { hostsWithStore } from "../store/store-access.ts";
+import { isOfReplica, statusAt } from "../store/store-access.ts";
 
 /** Datagrams get lost. */
 const rounds = 3;
@@ -37,8 +37,17 @@ export async function survey(
     },
   });
   await repeat(discovery, () => discovery.ask(known));
-  const running = await Promise.all(clusters.map(({ store }) => hostsWithStore({ hosts: [...hosts], tls: store })));
+  const running = await Promise.all(clusters.map(({ store }) => hostsWithVoter([...hosts], store)));
   return { runningControlPlanes: [...new Set(running.flat())], generations };
+}
+
+/** A standby accepts no write by itself, and stops when it hears of the restore. A member that is joining counts. */
+async function hostsWithVoter(hosts: readonly string[], tls: TlsMaterial): Promise<readonly string[]> {
+  const found = hosts.map(async (host) => {
+    const status = await statusAt(host, tls);
+    return status === "absent" || isOfReplica(status) ? [] : [host];
+  });
+  return (await Promise.all(found)).flat();
 }
 
 /** Reaches nodes on other networks too, whose broadcasts this machine does not hear. */

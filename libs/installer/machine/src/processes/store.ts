@@ -34,7 +34,7 @@ export function storeMember(input: MachineInput): ProcessSpec {
     // During a join the agent promotes it.
     dynamicMembership: {
       peerAddressesFile: peerAddressesFile(files),
-      autoPromote: settings.operation?.kind !== "join",
+      autoPromote: settings.operation?.kind !== "join" && settings.isStandby !== true,
     },
   });
 }

@@ -25,6 +25,7 @@ export function machineProcesses(input: MachineInput, storeAddresses: readonly s
 function defaultProcesses(input: MachineInput, storeAddresses: readonly string[]): readonly ProcessSpec[] {
   const { settings, natsServer } = input;
   if (settings.role === "store") return [storeMember(input)];
+  if (settings.isStandby === true) return [storeMember(input), ...nodeProcesses(input)];
   if (settings.role === "worker") return [dnsServer(input), ...nodeProcesses(input)];
   return [
     ...(natsServer === undefined ? [] : [eventLogServer(input, natsServer), logStore(input, natsServer)]),

@@ -155,6 +155,11 @@ export const joinFlags = {
     default: false,
     help: "accepted for compatibility with kubeadm; --certificate-key selects the control-plane role",
   },
+  standby: {
+    kind: "bool",
+    default: false,
+    help: "keep a replica of the store, without a vote, until keelson takeover makes this the control plane; needs --certificate-key",
+  },
   "store-only": {
     kind: "bool",
     default: false,

@@ -8,6 +8,7 @@ import { machineOf } from "./read-request.ts";
 /** They configure a Node or an API server. */
 const otherFlags = [
   "control-plane",
+  "standby",
   "apiserver-bind-port",
   "node-ipv6",
   "node-labels",

@@ -4,9 +4,9 @@ import { type Node, type PersistentVolume, resources } from "@keelson/api";
 import { readCatalog } from "@keelson/components/images";
 import type { ApiClient } from "@keelson/control";
 import { refused } from "../api/api-access.ts";
+import { controlPlaneLabel, standbyLabel } from "../api/role-labels.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 
-const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
 /** One line names at most this many Nodes or claims. */
 const namesMax = 10;
 
@@ -14,6 +14,8 @@ export type RestoredCluster = {
   readonly settings: Pick<MachineSettings, "name" | "address" | "cluster">;
   /** The machine was in no cluster, so it has nothing that a backup does not carry. */
   readonly isNewMachine: boolean;
+  /** The machine was a standby, so no client knows its address. */
+  readonly wasStandby?: boolean;
   readonly nodes: readonly Node[];
   readonly volumes: readonly PersistentVolume[];
   /** The names of the images that `keelson image load` had brought. */
@@ -25,7 +27,7 @@ export type RestoredCluster = {
 /** Throws AppError `machine.refused`, or that of a request which failed. */
 export async function readLeftToDo(
   client: ApiClient,
-  machine: Pick<RestoredCluster, "settings" | "isNewMachine">,
+  machine: Pick<RestoredCluster, "settings" | "isNewMachine" | "wasStandby">,
 ): Promise<readonly string[]> {
   const nodes = await client.list<Node>(resources.nodes, { withoutOwners: true });
   if (!nodes.ok) throw refused("the list of Nodes", nodes.status);
@@ -92,17 +94,22 @@ function* localVolumes({ settings, nodes, volumes, exists }: RestoredCluster): I
     yield `The data of these claims are on the disks of other machines, and not in the backup: ${listed(elsewhere, "; ")}. Join a machine of that name that has the data. Only if its disk is lost for good, delete the claim and its pod, which then starts with an empty volume.`;
 }
 
-function* ofNewMachine({ settings, isNewMachine, loadedImages }: RestoredCluster): Iterable<string> {
-  if (!isNewMachine) return;
+function* ofNewMachine({
+  settings,
+  isNewMachine,
+  wasStandby = false,
+  loadedImages,
+}: RestoredCluster): Iterable<string> {
+  if (!isNewMachine && !wasStandby) return;
   const { controlPlaneEndpoint, floatingIp } = settings.cluster;
   if (controlPlaneEndpoint !== undefined) yield `Make ${controlPlaneEndpoint} lead to ${settings.address}.`;
   else if (floatingIp === undefined) yield `Kubeconfig files stay valid, if their server is ${settings.address}.`;
-  if (loadedImages.length > 0)
+  if (isNewMachine && loadedImages.length > 0)
     yield `Loaded images are not in the backup: ${listed(loadedImages)}. Load them again:\nkeelson image load FILE`;
 }
 
 function isControlPlane({ metadata }: Node): boolean {
-  return metadata.labels?.[controlPlaneLabel] !== undefined;
+  return [controlPlaneLabel, standbyLabel].some((label) => metadata.labels?.[label] !== undefined);
 }
 
 function isTainted({ spec }: Node): boolean {

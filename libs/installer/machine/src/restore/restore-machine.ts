@@ -93,10 +93,27 @@ export function goOnAlone(
   return run(files, "own-data", { ...(say && { say }), change });
 }
 
-type Inputs = RestoreOptions & { readonly unpack?: (member: MemberToRestore) => Promise<void> };
+/** The control planes are lost: this standby becomes the only one. Throws AppError `machine.not-alone` while one runs. */
+export function takeOver(files: MachineFiles, options: Pick<RestoreOptions, "say" | "change">): Promise<Restored> {
+  return run(files, "own-data", { ...options, isTakeover: true });
+}
+
+type Inputs = RestoreOptions & {
+  readonly isTakeover?: boolean;
+  readonly unpack?: (member: MemberToRestore) => Promise<void>;
+};
 
 async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inputs): Promise<Restored> {
-  const { origin, machine, change, unpack, readObjects, ignored = [], say = () => undefined } = inputs;
+  const {
+    origin,
+    machine,
+    change,
+    unpack,
+    readObjects,
+    ignored = [],
+    isTakeover = false,
+    say = () => undefined,
+  } = inputs;
   const present = findSettings(files.settings);
   const previous = present?.operation?.kind === "restore" ? present.operation.previous : present;
   const isOwn =
@@ -139,7 +156,7 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
       await publishJoinObjects({ files, settings, ...invitation });
     },
   });
-  await restore(ports, { kind, origin: origin && { ...origin, ...ofBackup }, machine, change });
+  await restore(ports, { kind, origin: origin && { ...origin, ...ofBackup }, machine, change, isTakeover });
   const settings = loadSettings(files.settings);
   const before = checkpointFolder(files, `before-${settings.cluster.storeToken}`);
   if (previous === undefined) rmSync(before, { recursive: true, force: true });
@@ -147,7 +164,11 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
     join: joinLines(files, settings, invitation.token, invitation.certificateKey),
     before: previous === undefined ? "" : before,
     warnings,
-    leftToDo: await findLeftToDo(files, { settings, isNewMachine: previous === undefined }),
+    leftToDo: await findLeftToDo(files, {
+      settings,
+      isNewMachine: previous === undefined,
+      wasStandby: previous?.isStandby === true,
+    }),
   };
 }
 

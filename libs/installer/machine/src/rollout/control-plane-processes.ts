@@ -117,7 +117,8 @@ export async function controlPlaneProcesses(files: MachineFiles): Promise<Contro
 async function requireMembers(store: StoreAccess): Promise<readonly Member[]> {
   const members = await listMembers(store);
   if (members.length === 0) throw new AppError("machine.no-store", "no store member answers");
-  return members;
+  // A standby leads nothing, and its absence costs no quorum.
+  return members.filter(({ isReplica }) => isReplica !== true);
 }
 
 async function surveyMachine(signer: Signer, member: Member): Promise<ProcessSurvey> {

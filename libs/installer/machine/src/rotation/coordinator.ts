@@ -27,6 +27,7 @@ import { sharedSecretName } from "../api/shared-secrets.ts";
 import type { MachineFiles } from "../files.ts";
 import { machinePki, natsUsers, readCa } from "../pki/shared-keys.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
+import { isStandbyMember } from "../store/membership.ts";
 import { storeCall } from "../store/store-access.ts";
 import { readStoreMachines } from "../store/store-machines.ts";
 import { machineCertificates } from "./all-certificates.ts";
@@ -124,12 +125,14 @@ async function allMachines(client: ApiClient, files: MachineFiles, id: string): 
   return withOwnMember(files, async (channel) => {
     const { members } = await channel.unary(etcdserverpb.Cluster.MemberList, { linearizable: true }, storeCall);
     const storeOnly = await readStoreMachines(channel);
-    return rotatingMachines({
+    const standbys = members.filter(isStandbyMember).map(({ name }) => name);
+    const machines = rotatingMachines({
       nodes,
       members: members.map(({ name }) => name),
       storeOnly: storeOnly.map(({ name, request }) => ({ name, report: request?.rotation })),
       recipients: await readRecipients(channel, id),
     });
+    return machines.map((machine) => ({ ...machine, isStandby: standbys.includes(machine.name) }));
   });
 }
 

@@ -6,6 +6,9 @@ import type { MachineSettings } from "@keelson/lifecycle";
 
 export type { ClusterSettings, ExtraArgs, MachineRole, MachineSettings } from "@keelson/lifecycle";
 
+/** Releases before 0.7 reject this format. They would run a standby as a control plane, and give it a vote. */
+const standbyFormat = 2;
+
 /** Undefined on a machine that is in no cluster. */
 export function findSettings(path: string): MachineSettings | undefined {
   return existsSync(path) ? loadSettings(path) : undefined;
@@ -20,7 +23,7 @@ export function loadSettings(path: string): MachineSettings {
     );
   try {
     const settings = JSON.parse(documentText(readFileSync(path)) ?? "") as MachineSettings;
-    if (settings.format === 1) return settings;
+    if ([1, standbyFormat].includes(settings.format)) return { ...settings, format: 1 };
   } catch (error) {
     throw new AppError("machine.bad-settings", `cannot read ${path}: ${messageOf(error)}`, { cause: error });
   }
@@ -28,5 +31,6 @@ export function loadSettings(path: string): MachineSettings {
 }
 
 export function saveSettings(path: string, settings: MachineSettings): void {
-  writeWhole(path, `${JSON.stringify(settings, null, 2)}\n`);
+  const format = settings.isStandby === true ? standbyFormat : settings.format;
+  writeWhole(path, `${JSON.stringify({ ...settings, format }, null, 2)}\n`);
 }

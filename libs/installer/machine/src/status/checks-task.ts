@@ -8,7 +8,7 @@ import { checkAlarms, checkSkew } from "./checks.ts";
 import { measureSkews } from "./clock-skew.ts";
 import { diskProblems, firewallProblems, setClockCommand, validityProblems } from "./host-problems.ts";
 import { reachabilityProblems } from "./reachability-problems.ts";
-import { rolloutProblems } from "./store-problems.ts";
+import { lagProblems, rolloutProblems } from "./store-problems.ts";
 
 const quickEveryMs = 10_000;
 /** These run other programs, or call other machines. */
@@ -20,6 +20,7 @@ export function keepChecking(context: AgentContext): RunningTask {
     repeatCheck("the disks", quickEveryMs, () => diskProblems(files)),
     repeatCheck("the clock", quickEveryMs, () => validityProblems(files, settings)),
     repeatCheck("the store's alarms", quickEveryMs, () => alarmProblems(context)),
+    repeatCheck("the standby's lag", quickEveryMs, () => lagProblems(context)),
     repeatCheck("the rollouts", quickEveryMs, () => rolloutProblems(context)),
     repeatCheck("the other nodes", quickEveryMs, () => reachabilityProblems(settings)),
     repeatCheck("the firewall", costlyEveryMs, () => firewallProblems(settings)),

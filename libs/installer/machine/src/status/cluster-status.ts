@@ -1,5 +1,6 @@
 // The status of all machines, derived from their Nodes: the contract of `keelson status --all --json`. Pure.
 import type { Node } from "@keelson/api";
+import { controlPlaneLabel, standbyLabel } from "../api/role-labels.ts";
 import type { Problem } from "../problem.ts";
 import type { MachineRole } from "../settings/machine-settings.ts";
 import {
@@ -13,7 +14,7 @@ import {
 
 export type MachineStatus = {
   readonly name: string;
-  readonly role: MachineRole;
+  readonly role: MachineRole | "standby";
   readonly address: string | undefined;
   readonly version: string | undefined;
   /** A store-only machine has none. */
@@ -82,7 +83,12 @@ function byRoleAndName(a: MachineStatus, b: MachineStatus): number {
 
 /** By its label, which a node cannot give itself. */
 export function isControlPlane({ metadata }: Node): boolean {
-  return metadata.labels?.["node-role.kubernetes.io/control-plane"] !== undefined;
+  return metadata.labels?.[controlPlaneLabel] !== undefined;
+}
+
+function roleOf(node: Node): MachineStatus["role"] {
+  if (isControlPlane(node)) return "control-plane";
+  return node.metadata.labels?.[standbyLabel] === undefined ? "worker" : "standby";
 }
 
 function machineOf(node: Node, unreachable: ReadonlySet<string>): MachineStatus {
@@ -97,14 +103,14 @@ function machineOf(node: Node, unreachable: ReadonlySet<string>): MachineStatus 
   const current = report === "current" ? last : undefined;
   return {
     name,
-    role: isControlPlane(node) ? "control-plane" : "worker",
+    role: roleOf(node),
     address:
       last?.address ??
       node.status?.addresses?.find(({ type, address }) => type === "InternalIP" && !address.includes(":"))?.address,
     version: last?.version,
     node: readiness,
     report,
-    storeRole: isControlPlane(node) ? current?.store?.role : undefined,
+    storeRole: roleOf(node) === "worker" ? undefined : current?.store?.role,
     notReady: current?.notReady ?? [],
     warnings: current?.warnings ?? [],
     problems: last?.problems ?? [],

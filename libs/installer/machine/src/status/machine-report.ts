@@ -13,7 +13,7 @@ const itemsMax = 20;
 const textLengthMax = 300;
 const remedyLengthMax = 2_000;
 
-const storeRoles = ["leader", "follower", "learner", "no-leader", "down"] as const;
+const storeRoles = ["leader", "follower", "learner", "replica", "no-leader", "down"] as const;
 export type StoreRole = (typeof storeRoles)[number];
 
 export type StoreReport = {

@@ -1,15 +1,15 @@
-// Problems of the whole cluster that a machine's own store member can show without the API: a lost quorum, and a rollout
-// that was interrupted.
+// Problems of the whole cluster that a machine's own store member can show without the API: a lost quorum, a standby
+// that is behind, and a rollout that was interrupted.
 import { setTimeout as sleep } from "node:timers/promises";
 import { text, utf8 } from "@keelson/base";
 import { commandOf, describeChange, type Rollout } from "@keelson/lifecycle";
 import type { RpcChannel } from "@keelson/ports";
 import { accepts } from "@keelson/supervisor";
-import { etcdserverpb } from "@keelson/wire";
+import { etcdserverpb, storepb } from "@keelson/wire";
 import type { MachineFiles } from "../files.ts";
 import { machinePorts } from "../listeners.ts";
 import type { Problem } from "../problem.ts";
-import type { MachineRole, MachineSettings } from "../settings/machine-settings.ts";
+import type { MachineSettings } from "../settings/machine-settings.ts";
 import { rolloutKey, rolloutLockKey } from "../store/rollout-keys.ts";
 import { addressOf, isCallFailure, storeAccess, withChannel } from "../store/store-access.ts";
 
@@ -19,6 +19,8 @@ const { Cluster, KV, Maintenance } = etcdserverpb;
 const quickCall = { timeoutMs: 3_000 } as const;
 /** A member without a leader is asked again for about as long as an election takes. */
 const election = { attempts: 6, everyMs: 500 } as const;
+/** A standby that is further behind than this has a problem. */
+const standbyLagSecondsMax = 30;
 
 type Machine = { readonly files: MachineFiles; readonly settings: MachineSettings };
 
@@ -34,7 +36,19 @@ export function quorumProblems(machine: Machine): Promise<readonly Problem[]> {
       voters.map((voter) => accepts({ host: addressOf(voter), port: machinePorts.storePeer })),
     );
     const silent = voters.filter((_, i) => listening[i] !== true).map((voter) => voter.name || addressOf(voter));
-    return [quorumProblem(machine.settings.role, silent)];
+    return [quorumProblem(machine.settings, silent)];
+  });
+}
+
+/** The message has no figure that changes, since each change of a machine's report is a write. */
+export async function lagProblems(machine: Machine): Promise<readonly Problem[]> {
+  if (machine.settings.isStandby !== true) return [];
+  return askOwnMember(machine, async (channel) => {
+    const { hasCaughtUp, lagMs } = await channel.unary(storepb.Replicas.Status, {}, quickCall);
+    if (hasCaughtUp && lagMs <= standbyLagSecondsMax * 1000) return [];
+    const message = `this standby may lack more than the last ${standbyLagSecondsMax} seconds of writes`;
+    const remedy = `Check the link to the control planes (TCP port ${machinePorts.storePeer}) and its bandwidth. keelson status on the standby shows the lag.`;
+    return [{ check: "StandbyLag", message, remedy }];
   });
 }
 
@@ -67,15 +81,16 @@ async function askOwnMember(
   }
 }
 
-function quorumProblem(role: MachineRole, silent: readonly string[]): Problem {
+function quorumProblem({ role, isStandby = false }: MachineSettings, silent: readonly string[]): Problem {
   const cause =
     silent.length === 0
       ? "all members accept connections, but elect no leader"
       : `no answer from ${silent.toSorted().join(", ")}`;
+  const command = isStandby ? "keelson takeover" : "keelson restore --force-new-cluster";
   const forGood =
     role === "store"
       ? "If a control plane is left, run keelson restore --force-new-cluster there. If all are lost for good, reset this machine and restore a backup on a new one:\n    keelson reset --force"
-      : "If they are lost for good, go on with this machine's data:\n    keelson restore --force-new-cluster";
+      : `If they are lost for good, go on with this machine's data:\n    ${command}`;
   return {
     check: "Quorum",
     message: `the store has no quorum, or this machine is cut off from it, so writes fail: ${cause}`,

@@ -2,6 +2,7 @@
 import { etcdserverpb } from "@keelson/wire";
 import type { MachineFiles } from "../files.ts";
 import { OwnMember } from "../store/own-member.ts";
+import { isOfReplica } from "../store/store-access.ts";
 import { readStoreMachines, type StoreMachine } from "../store/store-machines.ts";
 import type { MachineReport, StoreReport } from "./machine-report.ts";
 
@@ -12,10 +13,12 @@ const remoteTimeoutMs = 3_000;
 export async function askMember(member: OwnMember, timeoutMs = ownTimeoutMs): Promise<StoreReport> {
   try {
     return await member.call(async (channel) => {
-      const { header, leader, isLearner } = await channel.unary(etcdserverpb.Maintenance.Status, {}, { timeoutMs });
+      const status = await channel.unary(etcdserverpb.Maintenance.Status, {}, { timeoutMs });
+      const { header, leader, isLearner } = status;
       const { members } = await channel.unary(etcdserverpb.Cluster.MemberList, {}, { timeoutMs });
       const voters = members.flatMap((one) => (one.isLearner ? [] : one.name)).toSorted();
       if (leader === 0n) return { role: "no-leader", voters };
+      if (isOfReplica(status)) return { role: "replica", voters };
       return { role: isLearner ? "learner" : leader === header?.memberId ? "leader" : "follower", voters };
     });
   } catch {

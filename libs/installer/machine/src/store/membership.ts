@@ -3,9 +3,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, messageOf } from "@keelson/base";
 import type { Member, StoreStep } from "@keelson/lifecycle";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
+import { isReplica } from "@keelson/replication/internal";
 import { replacesMetadata } from "@keelson/service-store/member";
 import { accepts, Deadline } from "@keelson/supervisor";
-import { etcdserverpb } from "@keelson/wire";
+import { etcdserverpb, storepb } from "@keelson/wire";
 import { machinePorts, peerUrl } from "../listeners.ts";
 import {
   hostsWithStore,
@@ -44,10 +45,15 @@ export async function listMembers(access: StoreAccess): Promise<readonly Member[
       name: member.name,
       address: addressOf(member),
       isLearner: member.isLearner,
+      isReplica: isStandbyMember(member),
       isUp: await isUp(member, access),
       isStoreOnly: storeOnly.includes(memberIdText(member.ID)),
     })),
   );
+}
+
+export function isStandbyMember({ ID: id, isLearner }: etcdserverpb.Member): boolean {
+  return isReplica({ id, isLearner });
 }
 
 /** Whether enough voters accept connections for a quorum, however slowly they answer. */
@@ -115,6 +121,14 @@ export function performStoreStep(
     );
   switch (step.kind) {
     case "add-member":
+      if (step.isReplica === true)
+        return requireReplicaSupport(access).then(() =>
+          change(access, `add a replica at ${step.address}`, async (channel) => {
+            if ((await find(channel)) !== undefined) return;
+            await confirmLock(channel);
+            await channel.unary(storepb.Replicas.Add, { peerUrls: [peerUrl(step.address)] }, storeCall);
+          }),
+        );
       return change(access, `add a member at ${step.address}`, async (channel) => {
         // The answer to an earlier attempt may have been lost.
         if ((await find(channel)) !== undefined) return;
@@ -133,6 +147,20 @@ export function performStoreStep(
       });
     case "await-voter":
       return awaitVoter(step.address, () => attempt(() => withQuorum(access, find)));
+  }
+}
+
+/** The commands of an earlier release would take a standby for a machine that is joining, and remove it while it is down. */
+async function requireReplicaSupport(access: StoreAccess): Promise<void> {
+  for (const voter of (await listMembers(access)).filter(({ isLearner }) => !isLearner)) {
+    try {
+      await withChannel(voter.address, access.tls, (channel) => channel.unary(storepb.Replicas.Status, {}, storeCall));
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      const isOld = error.status === rpcStatus.unimplemented;
+      const why = isOld ? "runs a release without standbys: upgrade it first" : `does not answer: ${error.message}`;
+      throw new AppError("machine.not-now", `${voter.name} ${why}`, { cause: error });
+    }
   }
 }
 
@@ -164,9 +192,9 @@ async function awaitVoter(address: string, find: () => Promise<etcdserverpb.Memb
   const [start, catchUp] = [new Deadline(startLimitMs), new Deadline(catchUpLimitMs)];
   for (;;) {
     const member = await find();
-    if (member !== undefined && member.name !== "" && !member.isLearner) return;
+    if (member !== undefined && member.name !== "" && (!member.isLearner || isStandbyMember(member))) return;
     if (catchUp.hasPassed() || (start.hasPassed() && !(await listensToPeers(address))))
-      throw new AppError("machine.not-ready", `the store member at ${address} has not become a voter`);
+      throw new AppError("machine.not-ready", `the store member at ${address} has not caught up`);
     await sleep(retryMs);
   }
 }

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { AppError } from "@keelson/base";
 import { type RpcChannel, RpcError, rpcStatus, type TlsMaterial } from "@keelson/ports";
+import { isReplica } from "@keelson/replication/internal";
 import { accepts } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import type { MachineFiles } from "../files.ts";
@@ -59,6 +60,10 @@ export async function statusAt(host: string, tls: TlsMaterial): Promise<MemberSt
 export async function hostsWithStore({ hosts, tls }: StoreAccess): Promise<readonly string[]> {
   const statuses = await Promise.all(hosts.map((host) => statusAt(host, tls)));
   return hosts.filter((_, i) => statuses[i] !== "absent");
+}
+
+export function isOfReplica(status: MemberStatus): boolean {
+  return typeof status !== "string" && isReplica({ id: status.header?.memberId ?? 0n, isLearner: status.isLearner });
 }
 
 /** Calls the first voter to answer that it has a leader. Throws AppError `machine.no-store` when there is none. */

@@ -62,6 +62,8 @@ export type MachineReport = {
 export type RotationMachine = {
   readonly name: string;
   readonly isControlPlane: boolean;
+  /** It gets the keys of a control plane, but does not count towards the quorum. */
+  readonly isStandby?: boolean;
   readonly report: MachineReport | undefined;
 };
 
@@ -131,7 +133,7 @@ export function whyNotSkip(
   coordinator: string,
 ): string | undefined {
   if (skipped.includes(coordinator)) return `${coordinator} is this machine: run the command on another control plane`;
-  const controlPlanes = machines.filter(({ isControlPlane }) => isControlPlane);
+  const controlPlanes = machines.filter(({ isControlPlane, isStandby }) => isControlPlane && isStandby !== true);
   const remaining = controlPlanes.filter(({ name }) => !skipped.includes(name)).length;
   if (skipped.length === 0 || remaining * 2 > controlPlanes.length) return undefined;
   return `${remaining} of ${controlPlanes.length} control-plane machines are no quorum: remove lost ones with keelson leave`;

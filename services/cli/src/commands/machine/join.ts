@@ -6,10 +6,11 @@ import type { Command } from "../../command.ts";
 
 export const joinCommand: Command = {
   name: "join",
-  summary: "join this machine to a cluster, as a control plane, a worker or a store member",
+  summary: "join this machine to a cluster, as a control plane, a worker, a store member or a standby",
   help: `keelson join HOST:PORT: join a cluster, using the command that keelson init printed. With --certificate-key this machine becomes
-a control plane, otherwise a worker. With --store-only as well, it runs only a store member. The command succeeds when the Node is
-Ready or that member votes, and is rolled back if it fails. If it is interrupted, run it again.
+a control plane, otherwise a worker. With --store-only as well, it runs only a store member. With --standby it keeps a replica of the
+store for keelson takeover. The command succeeds when the Node is Ready or the store-only member votes, and is rolled back if it fails.
+If it is interrupted, run it again.
 
 ${flagsHelp(joinFlags)}`,
   flags: joinFlags,
@@ -27,13 +28,15 @@ ${flagsHelp(joinFlags)}`,
       context.out(`${JSON.stringify(request.machine, null, 2)}\n`);
       return 0;
     }
-    const { name, role } = await joinCluster(
-      skipped.includes("preflight") ? { ...request, ignored: ["all"] } : request,
-    );
+    const {
+      name,
+      role,
+      isStandby = false,
+    } = await joinCluster(skipped.includes("preflight") ? { ...request, ignored: ["all"] } : request);
     context.out(
       values.json
-        ? `${JSON.stringify({ name, role })}\n`
-        : `\n${name} has joined the cluster as a ${roleNames[role]}, and ${role === "store" ? "its member votes" : "is Ready"}.\n`,
+        ? `${JSON.stringify({ name, role: isStandby ? "standby" : role })}\n`
+        : `\n${name} has joined the cluster as a ${isStandby ? "standby" : roleNames[role]}, and ${role === "store" ? "its member votes" : "is Ready"}.\n`,
     );
     return 0;
   },

@@ -103,7 +103,7 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
       ? await goOnAlone(files, say, change)
       : await withBackup({ location, values, env: context.env }, fromBackup);
   for (const warning of restored.warnings) context.err(`warning: ${warning}\n`);
-  context.out(values.json ? `${JSON.stringify(restored, null, 2)}\n` : summary(restored));
+  context.out(values.json ? `${JSON.stringify(restored, null, 2)}\n` : restoreSummary(restored));
   return 0;
 }
 
@@ -116,7 +116,7 @@ async function readObjects(dataDir: string, configuration: Buffer | undefined): 
   }
 }
 
-function summary({ join: joinLines, before, leftToDo }: Restored): string {
+export function restoreSummary({ join: joinLines, before, leftToDo }: Restored): string {
   const steps = leftToDo.map((step) => `  - ${step.split("\n").map(printable).join("\n      ")}\n`).join("");
   return `The cluster runs with this machine as its only control plane.${before === "" ? "" : ` Its previous store is in ${before}`}
 

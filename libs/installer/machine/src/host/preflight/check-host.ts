@@ -151,13 +151,13 @@ function checkFloatingIp(facts: HostFacts, settings: MachineSettings): readonly 
 function floatingIpProblem(
   floatingIp: string,
   facts: HostFacts,
-  { address, role }: MachineSettings,
+  { address, role, isStandby }: MachineSettings,
 ): string | undefined {
   const { addresses, distribution } = facts;
   if (ipFamily(floatingIp) !== 4) return "is not an IPv4 address";
   if (floatingIp === address || addresses.some((one) => one.address === floatingIp && !one.isDeprecated))
     return "is this machine's own address; it must be one that no machine has and that DHCP does not assign";
-  if (role !== "control-plane") return undefined;
+  if (role !== "control-plane" || isStandby === true) return undefined;
   if (isLoopback(address)) return `needs a network interface, and this machine advertises ${address}`;
   const own = addresses.find((one) => one.address === address);
   if (own === undefined) return undefined; // reported as AdvertiseAddress
