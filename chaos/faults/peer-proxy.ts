@@ -8,7 +8,14 @@ import type { Prng } from "@keelson/base";
 /** Bytes held per direction of a connection before the sender is no longer read. */
 const heldBytesMax = 4 * 1024 * 1024;
 
-type Direction = { blocked: boolean; delayMs: number; jitterMs: number };
+type Direction = {
+  blocked: boolean;
+  delayMs: number;
+  jitterMs: number;
+  bytesPerMs: number;
+  /** When the bytes that were taken so far will have been sent. */
+  freeAtMs: number;
+};
 type Connection = {
   readonly from: string;
   readonly to: string;
@@ -46,7 +53,7 @@ export class PeerProxies {
   /** No direction is blocked or slow any more. */
   heal(): void {
     for (const direction of this.#directions.values())
-      Object.assign(direction, { blocked: false, delayMs: 0, jitterMs: 0 });
+      Object.assign(direction, { blocked: false, delayMs: 0, jitterMs: 0, bytesPerMs: Infinity });
     for (const connection of this.#connections) {
       this.#open(connection);
       for (const pump of connection.pumps) pump.flush();
@@ -68,6 +75,12 @@ export class PeerProxies {
     }
   }
 
+  /** All connections between the two share this bandwidth, each way. */
+  throttle(a: string, b: string, bytesPerMs: number): void {
+    this.#direction(a, b).bytesPerMs = bytesPerMs;
+    this.#direction(b, a).bytesPerMs = bytesPerMs;
+  }
+
   /** Resets every connection between the two; they may connect again at once. Returns how many there were. */
   reset(a: string, b: string): number {
     const hit = [...this.#connections].filter(({ from, to }) => (from === a && to === b) || (from === b && to === a));
@@ -84,7 +97,7 @@ export class PeerProxies {
     const key = `${from}>${to}`;
     const known = this.#directions.get(key);
     if (known !== undefined) return known;
-    const direction = { blocked: false, delayMs: 0, jitterMs: 0 };
+    const direction = { blocked: false, delayMs: 0, jitterMs: 0, bytesPerMs: Infinity, freeAtMs: 0 };
     this.#directions.set(key, direction);
     return direction;
   }
@@ -193,8 +206,10 @@ class Pump {
   }
 
   #take(chunk: Buffer): void {
-    const { delayMs, jitterMs } = this.#direction;
-    this.#held.push({ chunk, dueMs: performance.now() + delayMs + jitterMs * this.#random() });
+    const { delayMs, jitterMs, bytesPerMs, freeAtMs } = this.#direction;
+    const sentAtMs = Math.max(performance.now(), freeAtMs) + chunk.length / bytesPerMs;
+    this.#direction.freeAtMs = sentAtMs;
+    this.#held.push({ chunk, dueMs: sentAtMs + delayMs + jitterMs * this.#random() });
     this.#heldBytes += chunk.length;
     if (this.#heldBytes > heldBytesMax) this.#source.pause();
     if (this.#timer === undefined) this.flush();
