@@ -261,7 +261,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "else if (this.#intake.isDuplicate(from, bootId, sequence))",
     replace: "else if (false as boolean)",
     narrow: { ...disorder, faults: ["reset"], faultEveryMs: 150 },
-    seed: 1,
+    seed: 8,
   },
   {
     name: "retried-without-certainty",
@@ -336,7 +336,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "const next = this.#published + 1;",
     replace: "const next = this.revision + 1;",
     narrow: snapshots,
-    seed: 6,
+    seed: 2,
   },
   {
     name: "back-in-time-after-install",
@@ -388,7 +388,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "if (lease === undefined || !isDue(lease, context.clusterTimeMs))",
     replace: "if (lease === undefined)",
     narrow: leases,
-    seed: 6,
+    seed: 4,
   },
   {
     name: "revoked-lease-renewed",
@@ -431,7 +431,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "revision === (this.#txn?.readRevision ?? this.revision)",
     replace: "revision >= this.revision",
     narrow: { ...slowReaders, stepRows: 1, keys: 15, faults: [] },
-    seed: 1,
+    seed: 2,
   },
   {
     name: "lost-renewal-waits",
@@ -458,7 +458,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "this.#history?.pinned.release();",
     replace: "",
     narrow: largeRevisions,
-    seed: 1,
+    seed: 2,
   },
   {
     name: "two-store-ids",
