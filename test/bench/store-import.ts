@@ -18,6 +18,7 @@ import { eventually } from "../e2e/local-cluster.ts";
 import { endProcess } from "../harness/end-process.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { type ImportLab, keyValuesAt, startImportLab } from "../harness/store-import.ts";
+import { bundledEnvironment } from "../suite/bundled-programs.ts";
 
 const { KV, Lease } = etcdserverpb;
 
@@ -35,6 +36,7 @@ const core = "/api/v1/namespaces/default";
 export async function storeImport(args: readonly string[]): Promise<void> {
   const parsed = parseFlags(flags, { argv: args });
   if (!parsed.ok) throw new RangeError(parsed.problems.join("; "));
+  Object.assign(process.env, await bundledEnvironment());
   const lab = await startImportLab({ "quota-backend-bytes": String(2 ** 33) });
   const apiserver = await upstreamApiserver(lab.directory);
   try {

@@ -74,3 +74,20 @@ test.for([1, 2, 3, 4, 5, 6, 7, 8])("seed %i", (seed) => {
   });
   expect(new Set(dumps).size).toBe(1);
 });
+
+test("the files do not grow with the values that are replaced", () => {
+  const { storage, imported } = importSnapshot(new Harness());
+  const value = new Uint8Array(100_000);
+  const last = 601;
+  for (let revision = 2; revision <= last; revision++) {
+    // Every file gets some values that stay.
+    const name = revision % 10 === 0 ? `kept-${revision}` : "replaced";
+    const kv = { key: key(name), value, createRevision: 2, modRevision: revision, version: 1, lease: 0n };
+    imported.replay(revision, [{ type: 0, kv, prevKv: undefined }]);
+    while (imported.reclaim());
+  }
+  imported.finish({ revision: last, lastEvents: [], leases: [], auth, resources: imported.resources });
+  const member = new Harness(storage);
+  expect(keyValues(member).map((kv) => kv.value.length)).toEqual(Array.from({ length: 61 }, () => value.length));
+  expect(member.state.sizes().totalBytes).toBeLessThan((last * value.length) / 2);
+});

@@ -15,6 +15,7 @@ import {
   compareIntervalMs,
   pastEventsMs,
   preparedMs,
+  reclaimIntervalMs,
   sourceRetryMs,
 } from "./limits.ts";
 import type { ImportPhase, ImportStatus, Participant } from "./protocol.ts";
@@ -75,6 +76,7 @@ export class ImportingMember implements Participant {
       await this.#waitUntil(() => this.lastEvents.length > 0 || this.state.revision === 1, pastEventsMs);
       await this.#repeat(compareIntervalMs, () => this.#compare());
     });
+    start("reclaim", () => this.#repeat(reclaimIntervalMs, () => this.#reclaim()));
     start("auth", () => this.#repeat(authCheckMs, () => this.snapshots.refreshAuth()));
     await this.#ended.promise;
   }
@@ -141,6 +143,10 @@ export class ImportingMember implements Participant {
     if (this.#phase !== "comparing") return;
     await this.#waitUntil(() => this.state.revision >= current, compareIntervalMs);
     if (this.#comparison.hasSeenAll && this.state.revision >= current) this.#enter("ready");
+  }
+
+  async #reclaim(): Promise<void> {
+    while (this.#hold === undefined && !this.#scope.stopped && this.state.reclaim()) await this.#scope.sleep(0);
   }
 
   /** Repeats `step` until the switch, through outages of etcd. */

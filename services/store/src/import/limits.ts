@@ -9,6 +9,8 @@ export const compareTxnKeys = 64;
 export const changedKeysMax = 1_000_000;
 /** The pause between two rounds of comparing changed keys. The switch compares what has changed in the last one. */
 export const compareIntervalMs = 250;
+/** How often the disk space of replaced values is freed, since an import may run for days. */
+export const reclaimIntervalMs = 1_000;
 /** How often a change of users and roles is looked for before the switch. */
 export const authCheckMs = 30_000;
 /** The pause after etcd could not be reached. */

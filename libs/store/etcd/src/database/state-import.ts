@@ -90,6 +90,14 @@ export class StateImport {
       if (id !== 0n && leases.keys(id, { limit: 1 }).length === 0) this.#storage.write(() => leases.remove(id));
   }
 
+  /** Does one step of freeing the disk space of replaced values. Returns false if there was nothing to do. */
+  reclaim(): boolean {
+    const { reclaimer } = this.#state.store;
+    if (reclaimer?.plan({ isSweeping: false }) !== true) return false;
+    this.#storage.write(() => reclaimer.step());
+    return true;
+  }
+
   /** Reads current key-values from the tables, at least one and about `maxBytes` at most. They are copies. */
   range(
     request: Init<etcdserverpb.RangeRequest>,
