@@ -214,7 +214,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "      await file.datasync();\n      await this.#disk.syncDirectory(this.#directory);\n",
     replace: "      await file.datasync();\n",
     narrow: crashes,
-    seed: 7,
+    seed: 23,
   },
   {
     name: "tail-not-zeroed",
