@@ -30,7 +30,13 @@ export const portErrorCodes = {
   ],
   http: ["http.body-too-large", "net.bad-certificate"],
   eventBus: ["bus.unavailable", "bus.timeout", "bus.refused", "bus.bad-settings"],
-  orderedStorage: ["storage.backlog", "storage.commit-failed", "storage.defragment-failed", "storage.damaged"],
+  orderedStorage: [
+    "storage.backlog",
+    "storage.snapshot-expired",
+    "storage.commit-failed",
+    "storage.defragment-failed",
+    "storage.damaged",
+  ],
   programs: ["program.missing", "program.timeout", "program.failed"],
   secrets: ["jwt.bad-key", "jwt.no-signing-key"],
 } as const;
