@@ -1,5 +1,4 @@
 // Names that only Keelson's own packages use. No release promises them.
 export type { OidcRenewalRequest } from "./identity/oidc-renewal-main.ts";
 export { commandLineOf } from "./node/command-line.ts";
-// Names that only Keelson's own packages share. No release promises them.
 export { createNodeTcpChallenges } from "./node/tcp-challenges.ts";
