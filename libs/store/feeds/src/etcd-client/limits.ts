@@ -35,5 +35,5 @@ export const busyClient = { writes: 40, windowMs: 2_000 } as const;
 /** The timeout of asking a member whether it leads, and the least time between two rounds of asking. */
 export const leaderLookupMs = 1_000;
 export const leaderLookupRetryMs = 5_000;
-/** A busy client's writes wait for those in flight for at most this long, or until they are this many. */
-export const writeBatch = { waitMsMax: 20, sizeMax: 32 } as const;
+/** A busy client's batches: the longest wait, the largest size, and the fewest writers that wait for each other. */
+export const writeBatch = { intervalMs: 20, sizeMax: 32, writersMin: 4 } as const;
