@@ -43,7 +43,7 @@ export function wrapResponse(
     write: (bytes) => closed || ended || response.write(bytes),
     drained: () =>
       new Promise((resolve) => {
-        if (closed) return resolve();
+        if (closed || response.writableNeedDrain === false) return resolve();
         const done = (): void => {
           response.removeListener("drain", done);
           response.removeListener("close", done);
