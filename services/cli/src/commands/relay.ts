@@ -1,9 +1,10 @@
 // `keelson relay`: copies the change feed into a JetStream stream of the user's NATS.
 import { setFlagsFromString } from "node:v8";
-import { readTextFile, serveHealth } from "@keelson/adapters/node";
+import { releaseMemory } from "@keelson/adapters/internal";
+import { createYoungCollection, readTextFile, serveHealth } from "@keelson/adapters/node";
 import { isJsonObject, parseJson } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { Relay } from "@keelson/history/internal";
+import { type FeedSource, Relay } from "@keelson/history/internal";
 import { type FlagSpec, flagsHelp } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { parseOnlyFlags, sourceFlags, streamFlags, textFlag } from "../feed/flags.ts";
@@ -20,6 +21,7 @@ const flags = {
 
 /** The relay's garbage is short-lived, and by default V8 would let it take more memory than the rest of the process. */
 const heapFlags = ["--semi-space-growth-factor=1", "--heap-growing-percent=15"];
+const charactersPerCollection = 512 * 1024;
 
 export const relayCommand: Command = {
   name: "relay",
@@ -44,7 +46,7 @@ ${flagsHelp(flags)}`,
     for (const flag of heapFlags) setFlagsFromString(flag);
     await using world = await createFeedWorld(context, "keelson-relay", "info");
     const { clock, telemetry } = world;
-    const source = await openSource(world, parsed);
+    const source = collectingGarbage(await openSource(world, parsed));
     const stream = (await import("../feed/open-stream.ts")).openStream(world, parsed.values, "relay");
     const events = telemetry.metrics.counter("keelson_relay_events_total", "Events that the stream has acknowledged.");
     const latest = telemetry.metrics.gauge("keelson_relay_revision", "The revision of the last acknowledged event.");
@@ -55,10 +57,27 @@ ${flagsHelp(flags)}`,
     const relay = new Relay({ source, stream, subjectPrefix, clock, logger: telemetry.logger, onStored });
     if (healthAddress !== undefined)
       await serveHealth(healthAddress, telemetry, () => (relay.problem === undefined ? [] : [relay.problem]));
+    // The start has grown the young generation, which the flags keep at the size that it has after this.
+    releaseMemory();
     await relay.run(world.scope);
     return 0;
   },
 };
+
+/** Each line passes through several buffers, which V8 would free only after tens of megabytes. */
+function collectingGarbage(source: FeedSource): FeedSource {
+  const collect = createYoungCollection();
+  return async function* (cursor, scope) {
+    let characters = 0;
+    for await (const lines of source(cursor, scope)) {
+      yield lines;
+      for (const { length } of lines) characters += length;
+      if (characters < charactersPerCollection) continue;
+      characters = 0;
+      collect();
+    }
+  };
+}
 
 /** The error does not quote the file, which may hold a password. */
 function readConfig(path: string): Readonly<Record<string, string>> {
