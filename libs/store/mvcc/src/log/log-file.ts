@@ -38,7 +38,8 @@ export function checksumOfEntry(id: number, bytes: Uint8Array): number {
 
 /** The checksum makes a name stand for its contents, also after a crash and between members. */
 export function fileName({ sequence, tableChecksum }: FileFacts): string {
-  return `${String(sequence).padStart(12, "0")}-${tableChecksum.toString(16).padStart(8, "0")}.log`;
+  // Not ".log", which log shippers would collect and clean-up jobs would delete.
+  return `${String(sequence).padStart(12, "0")}-${tableChecksum.toString(16).padStart(8, "0")}.dat`;
 }
 
 /** Its methods throw AppError `storage.damaged`. A slot is an entry's position in the file. */
