@@ -37,7 +37,7 @@ async function valueAt(revision: number): Promise<string> {
 async function backUpReplica(): Promise<void> {
   const words = ["store", "backup", "--endpoints", store.endpoint(replica), "--to", join(store.directory, "backup")];
   const backup = spawnKeelson(words, passphrase);
-  onTestFinished(async () => void (await endProcess(backup, "SIGKILL", 10_000)));
+  onTestFinished(() => endProcess(backup, "SIGKILL", 10_000));
   let output = "";
   for (const stream of [backup.stdout, backup.stderr]) stream?.on("data", (part) => (output += String(part)));
   await expect.poll(() => output, { timeout: 60_000 }).toContain("shipping, at revision");
