@@ -29,7 +29,7 @@ async function start(flags: Readonly<Record<string, string>>) {
     return (await retried(() => store.channel(1).unary(Maintenance.HashKV, {}))).hash;
   };
   const filesWith = (text: string): string[] =>
-    globSync(`${directory}/{data,data/log}/*.{mdb,log}`).filter((path) => readFileSync(path).includes(text));
+    globSync(`${directory}/{data,data/log}/*.{mdb,dat}`).filter((path) => readFileSync(path).includes(text));
   return { store, directory, put, spawn, hashAs, filesWith };
 }
 
