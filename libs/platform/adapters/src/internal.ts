@@ -2,4 +2,3 @@
 export type { OidcRenewalRequest } from "./identity/oidc-renewal-main.ts";
 export { commandLineOf } from "./node/command-line.ts";
 export { createNodeTcpChallenges } from "./node/tcp-challenges.ts";
-export { releaseMemory } from "./node/gc-tuning.ts";

@@ -1,6 +1,5 @@
 // `keelson relay`: copies the change feed into a JetStream stream of the user's NATS.
 import { setFlagsFromString } from "node:v8";
-import { releaseMemory } from "@keelson/adapters/internal";
 import { createYoungCollection, readTextFile, serveHealth } from "@keelson/adapters/node";
 import { isJsonObject, parseJson } from "@keelson/api";
 import { AppError } from "@keelson/base";
@@ -57,8 +56,6 @@ ${flagsHelp(flags)}`,
     const relay = new Relay({ source, stream, subjectPrefix, clock, logger: telemetry.logger, onStored });
     if (healthAddress !== undefined)
       await serveHealth(healthAddress, telemetry, () => (relay.problem === undefined ? [] : [relay.problem]));
-    // The start has grown the young generation, which the flags keep at the size that it has after this.
-    releaseMemory();
     await relay.run(world.scope);
     return 0;
   },

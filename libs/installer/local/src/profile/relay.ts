@@ -39,7 +39,8 @@ export function relayProcesses(options: ClusterOptions, layout: Layout): readonl
       stage: 2,
       command: process.execPath,
       args: [ownModulesFlag, cliMain, ...relayWords, `--health-address=${healthAddress}`],
-      env: { ...environment({ layout }), NODE_COMPILE_CACHE: compileCache },
+      // Otherwise glibc keeps the freed memory of each of V8's helper threads apart.
+      env: { ...environment({ layout }), NODE_COMPILE_CACHE: compileCache, MALLOC_ARENA_MAX: "1" },
       address: healthAddress,
       logFile: layout.log("relay"),
       probe: { kind: "http", port: ports.relayHealth(options), path: "/readyz" },

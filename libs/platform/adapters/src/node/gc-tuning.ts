@@ -31,7 +31,7 @@ export function startGcTuning(): void {
     const { size, isStreaming, giveBack, nextMs } = policy.look(sample);
     const tuning = isStreaming ? "streaming" : size;
     if (tuning !== told) tell((told = tuning));
-    if (giveBack) releaseMemory();
+    if (giveBack) collect();
     before = process.cpuUsage();
     lookAfter(nextMs);
   };
@@ -52,7 +52,7 @@ function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes"> {
 }
 
 /** A full collection that also returns memory to the OS. */
-export function releaseMemory(): void {
+function collect(): void {
   setFlagsFromString("--expose-gc");
   const gc = runInNewContext("gc") as (options: { readonly type: "major"; readonly flavor: "last-resort" }) => void;
   gc({ type: "major", flavor: "last-resort" });
