@@ -225,7 +225,7 @@ describe("time", () => {
     ]);
   });
 
-  test("an old Job is explained to whoever asks about it", () => {
+  test("an old Job is explained when it is named", () => {
     expect(rootsOf([job(195 * day)], { type: "object", ref: job(0).ref })).toEqual(["JobFailed job/run has failed"]);
   });
 });

@@ -51,7 +51,7 @@ const flags = {
   "peer-trusted-ca-file": {
     kind: "string",
     default: undefined,
-    help: "CA of the other members, and of whoever may switch",
+    help: "CA of the other members, and of the clients that may switch",
   },
 } as const satisfies FlagSpec;
 

@@ -1,6 +1,6 @@
 // What the name of a state, a condition or a reason says, from the English words in it. No word belongs to one operator.
 
-/** `idle` is a state that somebody chose, and `busy` one that should pass. */
+/** `idle` is a configured state, and `busy` a transient one. */
 export type Tone = "bad" | "idle" | "busy" | "good";
 
 const wordsLike = (...lines: readonly string[]): RegExp => new RegExp(`^(?:${lines.join("|")})$`);

@@ -50,7 +50,7 @@ export type AdmissionCheck = {
   readonly countsPods?: boolean;
   /** True if `admits` does not know what the plug-in makes of the pod's fields. */
   readonly isOpaque?: boolean;
-  /** True if it would reject any pod, so that whoever created the workload only ran into it. */
+  /** True if it would reject any pod, so that the creation of the workload is not the cause. */
   readonly rejectsAll?: boolean;
 };
 

@@ -16,7 +16,7 @@ export const assumptions = {
   noDiscovery: "No running program is assumed to find these by a label or a convention",
   inertMetadata: "No operator or program is assumed to act on the changed labels and annotations of these",
   intendedPermissions: "The RBAC permissions that these grant are assumed to be intended",
-  intendedExposure: "Whoever can reach the new addresses of these is assumed to be meant to",
+  intendedExposure: "The exposure of these at new addresses is assumed to be intended",
   unusedPortNames: "No monitor or mesh in another namespace is assumed to use the port names of these",
   fittingPolicy: "These are assumed to allow what the new pods need",
   compatibleSchema: "The operators of these CRDs are assumed to work with their new schemas",

@@ -49,7 +49,7 @@ export const configurationRules: readonly Rule[] = [
     isProof: true,
     type: "created",
     kinds: ["Namespace", "ServiceAccount", "PodTemplate", "Lease"],
-    // Whoever holds a Lease keeps the others from leading.
+    // The holder of a Lease blocks the other candidates.
     claim: ({ object }) => stringAt(object, "spec", "holderIdentity") === "" && "is created",
   },
   {
