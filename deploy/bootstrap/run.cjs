@@ -41,7 +41,7 @@ const commands = {
   unit: (args) =>
     handOver("vitest", [...(args.includes("--watch") ? [] : ["run"]), ...args], { env: environment(), cwd: root }),
   nightly: (args) => {
-    if (!asksForHelp(args) && !args.includes("--status")) ensureNightlyPrograms();
+    if (!asksForHelp(args) && !args.includes("--status") && !args.includes("--dry-run")) ensureNightlyPrograms();
     handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   check: () => {

@@ -1,5 +1,5 @@
 // `npm run nightly`: runs the long tiers one after another, prints one line for each and keeps their logs. Exit code 1 when a
-// tier fails.
+// tier fails, and otherwise 2 when one is inconclusive. With `--release` it runs the release check.
 import { randomInt } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -7,10 +7,24 @@ import { messageOf } from "@keelson/base";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { repository } from "../docs/documents.ts";
 import { bundledEnvironment } from "../suite/bundled-programs.ts";
-import { cleanCommit, type Pass, readPasses, recordOutcome } from "./passes.ts";
-import { type Outcome, runTier, type TierRun } from "./run-tier.ts";
+import {
+  cleanCommit,
+  hasChanged,
+  type Pass,
+  readLastRuns,
+  readPasses,
+  recordLastRun,
+  recordOutcome,
+  resolveCommit,
+} from "./passes.ts";
+import { checkRelease, describeCheck, type Part, type ReleaseCheck } from "./release-check.ts";
+import { planTier, tierPlans } from "./release-plan.ts";
+import { exitCodes, type Outcome, outcomeLine, runTier, type Verdict, worstOf } from "./run-tier.ts";
 import { type Budget, type NightlyTier, nightlyTiers } from "./tiers.ts";
 
+type Settings = Budget & { readonly logs: string; readonly isResumed: boolean; readonly signal: AbortSignal };
+
+const lastRunsFile = join(repository, ".cache/nightly/last-runs.json");
 const passesFile = join(repository, ".cache/nightly/passes.json");
 const seedMax = 1_000_000_000;
 /** A command may take this much longer than `--minutes`. The slowest ones have a fixed amount of work. */
@@ -28,6 +42,10 @@ const flags = {
   logs: { kind: "string", default: undefined, help: "folder for the logs; default: a new one in .cache/nightly" },
   resume: { kind: "bool", default: false, help: "skip the tiers that have passed on this commit" },
   status: { kind: "bool", default: false, help: "run nothing, and print the commit on which each tier last passed" },
+  release: { kind: "bool", default: false, help: "the release check: fresh seeds, then the tiers whose code changed" },
+  budget: { kind: "int", default: 180, min: 1, max: 1_440, help: "with --release: minutes for all fresh seeds" },
+  since: { kind: "string", default: undefined, help: "with --release: a commit on which all tiers passed elsewhere" },
+  "dry-run": { kind: "bool", default: false, help: "with --release: print what would run, and why" },
 } as const satisfies FlagSpec;
 
 const help = `Usage: npm run nightly -- [TIER…] [flags]
@@ -49,6 +67,12 @@ async function main(argv: readonly string[]): Promise<number> {
   const names = parsed.positional.map((name) => name.toLowerCase());
   const unknown = names.filter((name) => !nightlyTiers.some((tier) => tier.name === name));
   if (unknown.length > 0) return refuse(`no tier is called ${unknown.join(", ")}`);
+  const { release } = parsed.values;
+  const misplaced = argv.find((word) =>
+    (release ? /^--?(minutes|status)\b/ : /^--?(budget|since|dry-run)\b/).test(word),
+  );
+  if (misplaced !== undefined) return refuse(`${misplaced} ${release ? "cannot be combined with" : "needs"} --release`);
+  if (release && names.length > 0) return refuse("--release takes no tier");
   const tiers = nightlyTiers.filter(({ name }) => names.length === 0 || names.includes(name));
   const passes = readPasses(passesFile);
   if (parsed.values.status) {
@@ -56,50 +80,106 @@ async function main(argv: readonly string[]): Promise<number> {
     return 0;
   }
 
-  const budget = { seed: parsed.values.seed || randomInt(1, seedMax), minutes: parsed.values.minutes };
-  const logs = resolve(parsed.values.logs ?? join(".cache/nightly", new Date().toISOString().replaceAll(":", "-")));
-  mkdirSync(logs, { recursive: true });
   const interruption = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => interruption.abort());
+  const { values } = parsed;
+  const settings: Settings = {
+    seed: values.seed || randomInt(1, seedMax),
+    minutes: values.minutes,
+    logs: resolve(values.logs ?? join(".cache/nightly", new Date().toISOString().replaceAll(":", "-"))),
+    isResumed: values.resume,
+    signal: interruption.signal,
+  };
+  if (!values.release) return runNightly(tiers, settings);
+  return runRelease(settings, { budgetMinutes: values.budget, since: values.since, isDryRun: values["dry-run"] });
+}
 
-  say(`seed ${budget.seed}, logs in ${logs}`);
-  let failed = 0;
+async function runNightly(tiers: readonly NightlyTier[], settings: Settings): Promise<number> {
+  say(`seed ${settings.seed}, logs in ${settings.logs}`);
+  const passes = readPasses(passesFile);
+  const verdicts: Verdict[] = [];
   for (const tier of tiers) {
     const commit = cleanCommit(repository);
-    if (parsed.values.resume && commit !== undefined && passes[tier.name]?.commit === commit) {
+    if (settings.isResumed && commit !== undefined && passes[tier.name]?.commit === commit) {
       say(describePass(tier.name, passes[tier.name]));
+      verdicts.push("pass");
       continue;
     }
     const startedMs = performance.now();
-    const place = { logFile: join(logs, `${tier.name}.log`), signal: interruption.signal };
-    const { passed, summary } = await run(tier, budget, place);
-    const seconds = Math.round((performance.now() - startedMs) / 1_000);
-    say(`${passed ? "ok  " : "FAIL"} ${tier.name.padEnd(12)} ${String(seconds).padStart(5)} s  ${summary}`);
-    if (!passed) failed++;
-    if (commit === undefined || commit !== cleanCommit(repository) || interruption.signal.aborted) continue;
-    recordOutcome(passesFile, tier.name, commit, passed ? { date: new Date().toISOString(), seconds } : undefined);
+    const outcome = await run(tier, { name: tier.name, commands: tier.commands(settings) }, settings);
+    const tookMs = performance.now() - startedMs;
+    const { verdict } = outcome;
+    say(outcomeLine(tier.name, outcome, tookMs));
+    verdicts.push(verdict);
+    if (commit === undefined || commit !== cleanCommit(repository) || settings.signal.aborted) continue;
+    const pass = { date: new Date().toISOString(), seconds: Math.round(tookMs / 1_000) };
+    recordOutcome(passesFile, tier.name, commit, verdict === "pass" ? pass : undefined);
+    recordLastRun(lastRunsFile, tier.name, { commit, verdict });
   }
-  say(`${tiers.length - failed} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  const count = (wanted: Verdict): number => verdicts.filter((verdict) => verdict === wanted).length;
+  const inconclusive = count("inconclusive") === 0 ? "" : `, ${count("inconclusive")} inconclusive`;
+  say(`${count("pass")} passed, ${count("fail")} failed${inconclusive}`);
+  return exitCodes[worstOf(verdicts)];
 }
 
-async function run(tier: NightlyTier, budget: Budget, place: Pick<TierRun, "logFile" | "signal">): Promise<Outcome> {
+async function runRelease(
+  settings: Settings,
+  options: Pick<ReleaseCheck, "budgetMinutes" | "since"> & { readonly isDryRun: boolean },
+): Promise<number> {
+  const commit = cleanCommit(repository);
+  if (commit === undefined) return refuse("--release needs a git checkout without uncommitted changes");
+  const since = options.since === undefined ? undefined : resolveCommit(repository, options.since);
+  if (options.since !== undefined && since === undefined) return refuse(`--since: ${options.since} is no commit`);
+  const check: ReleaseCheck = {
+    ...settings,
+    budgetMinutes: options.budgetMinutes,
+    commit,
+    since,
+    tiers: nightlyTiers.map((tier) => planTier(tier, tierPlans[tier.name])),
+    lastRuns: readLastRuns(lastRunsFile),
+    hasChanged: (earlier, pathspecs) => hasChanged(repository, earlier, pathspecs),
+    run: async (tier, part) => {
+      const outcome = cleanCommit(repository) === commit ? await run(tier, part, settings) : undefined;
+      if (outcome !== undefined && cleanCommit(repository) === commit) return outcome;
+      return { verdict: "inconclusive", summary: "the checkout has changed" };
+    },
+    record: (name, verdict) => {
+      const wasInterrupted = settings.signal.aborted && verdict === "inconclusive";
+      if (!wasInterrupted) recordLastRun(lastRunsFile, name, { commit, verdict });
+    },
+    nowMs: () => performance.now(),
+    say,
+  };
+  if (options.isDryRun) {
+    for (const line of describeCheck(check)) say(line);
+    return 0;
+  }
+  say(`seed ${settings.seed}, logs in ${settings.logs}`);
+  const verdict = await checkRelease(check);
+  say(
+    `release check of ${commit.slice(0, 8)}, with ${check.budgetMinutes} minutes for seeds: ${verdict.toUpperCase()}`,
+  );
+  return exitCodes[verdict];
+}
+
+async function run(tier: NightlyTier, { name, ...part }: Part, { logs, minutes, signal }: Settings): Promise<Outcome> {
   try {
+    mkdirSync(logs, { recursive: true });
     const bundled = tier.runsSources === true ? {} : await bundledEnvironment();
     // Every tier starts clusters of its own. With KUBECONFIG, conformance tests would run against the user's.
     const env = { ...bundled, CI: "true", KEELSON_TESTS: tier.selection ?? "", KUBECONFIG: undefined };
-    const limitMs = (budget.minutes + overrunMinutesMax) * 60_000;
-    return await runTier({ ...place, commands: tier.commands(budget), env, limitMs });
+    const limitMs = (minutes + overrunMinutesMax) * 60_000;
+    return await runTier({ ...part, logFile: join(logs, `${name}.log`), signal, env, limitMs });
   } catch (error) {
     process.stderr.write(`${messageOf(error)}\n`);
-    return { passed: false, summary: "could not start" };
+    return { verdict: "fail", summary: "could not start" };
   }
 }
 
 function describePass(tier: string, pass: Pass | undefined): string {
-  if (pass === undefined) return `     ${tier.padEnd(12)} has not passed`;
+  if (pass === undefined) return `     ${tier.padEnd(21)} has not passed`;
   const when = `passed on ${pass.commit.slice(0, 8)}, ${pass.date.slice(0, 10)}`;
-  return `ok   ${tier.padEnd(12)} ${String(pass.seconds).padStart(5)} s  ${when}`;
+  return `ok   ${tier.padEnd(21)} ${String(pass.seconds).padStart(5)} s  ${when}`;
 }
 
 function refuse(problem: string): number {

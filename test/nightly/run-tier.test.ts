@@ -1,4 +1,4 @@
-// Proves that a nightly tier fails when any of its commands fails, hangs or is interrupted, and that its log is kept.
+// Proves that a nightly tier passes only if each of its commands ends and passes, and that its log is kept.
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,18 +14,28 @@ const hanging = ["-e", "setTimeout(() => {}, 60_000)"];
 
 test("a tier passes when all its commands do", async () => {
   const commands = [ending("one", 0), ending("two", 0)];
-  expect(await runTier({ ...run, commands })).toEqual({ passed: true, summary: "one; two" });
+  expect(await runTier({ ...run, commands })).toEqual({ verdict: "pass", summary: "one; two" });
   expect(readFileSync(run.logFile, "utf8")).toMatch(/\none\n.*\ntwo\n$/s);
 });
 
 test("a failed command fails the tier, and the next one still runs", async () => {
   const commands = [ending("one", 1), ending("two", 0)];
-  expect(await runTier({ ...run, commands })).toEqual({ passed: false, summary: "one; two" });
+  expect(await runTier({ ...run, commands })).toEqual({ verdict: "fail", summary: "one; two" });
+});
+
+test("an inconclusive command is no pass, and hides no failure", async () => {
+  expect((await runTier({ ...run, commands: [ending("starved", 2), ending("two", 0)] })).verdict).toBe("inconclusive");
+  expect((await runTier({ ...run, commands: [ending("one", 1), ending("starved", 2)] })).verdict).toBe("fail");
+});
+
+test("what the budget cuts off is inconclusive", async () => {
+  const outcome = await runTier({ ...run, commands: [hanging, ending("two", 0)], budgetMs: 100 });
+  expect(outcome).toEqual({ verdict: "inconclusive", summary: "stopped: the budget is used up; not run" });
 });
 
 test("a command that hangs is stopped", async () => {
   const outcome = await runTier({ ...run, commands: [hanging], limitMs: 100 });
-  expect(outcome).toEqual({ passed: false, summary: expect.stringContaining("stopped at its limit") });
+  expect(outcome).toEqual({ verdict: "fail", summary: expect.stringContaining("stopped at its limit") });
 });
 
 test("what a command leaves running is killed", async () => {
@@ -41,5 +51,5 @@ test("what a command leaves running is killed", async () => {
 
 test("nothing starts after an interruption", async () => {
   const outcome = await runTier({ ...run, commands: [hanging, ending("two", 0)], signal: AbortSignal.timeout(100) });
-  expect(outcome).toEqual({ passed: false, summary: "interrupted; not run" });
+  expect(outcome).toEqual({ verdict: "inconclusive", summary: "interrupted; not run" });
 });

@@ -12,12 +12,19 @@ export type TierRun = {
   readonly logFile: string;
   /** A command that takes longer is stopped and counts as failed. */
   readonly limitMs: number;
+  /** Of all commands together. What has not ended by then is inconclusive. */
+  readonly budgetMs?: number;
   /** Stops the running command; no further one starts. */
   readonly signal: AbortSignal;
 };
 
+export type Verdict = "pass" | "fail" | "inconclusive";
+
+/** As those of `keelson chaos`: a command exits with 2 if it was starved of CPU, or skipped a part. */
+export const exitCodes: Readonly<Record<Verdict, number>> = { pass: 0, fail: 1, inconclusive: 2 };
+
 export type Outcome = {
-  readonly passed: boolean;
+  readonly verdict: Verdict;
   /** The last line of each command, or why it was stopped. */
   readonly summary: string;
 };
@@ -25,19 +32,39 @@ export type Outcome = {
 /** Time for a command to take its clusters down after SIGTERM. */
 const stopGraceMs = 60_000;
 const summaryCharactersMax = 120;
+const budgetUsedUp = "stopped: the budget is used up";
 
-export async function runTier(run: TierRun): Promise<Outcome> {
+export async function runTier({ budgetMs, ...given }: TierRun): Promise<Outcome> {
+  const budget = new AbortController();
+  const timer = budgetMs === undefined ? undefined : setTimeout(() => budget.abort(budgetUsedUp), budgetMs);
+  const run = { ...given, signal: AbortSignal.any([given.signal, budget.signal]) };
   const outcomes: Outcome[] = [];
   const log = openSync(run.logFile, "w");
   try {
     for (const args of run.commands) {
       writeSync(log, `\n$ node ${args.join(" ")}\n`);
-      outcomes.push(run.signal.aborted ? { passed: false, summary: "not run" } : await runCommand(args, log, run));
+      outcomes.push(
+        run.signal.aborted ? { verdict: "inconclusive", summary: "not run" } : await runCommand(args, log, run),
+      );
     }
   } finally {
+    clearTimeout(timer);
     closeSync(log);
   }
-  return { passed: outcomes.every(({ passed }) => passed), summary: outcomes.map(({ summary }) => summary).join("; ") };
+  return {
+    verdict: worstOf(outcomes.map(({ verdict }) => verdict)),
+    summary: outcomes.map(({ summary }) => summary).join("; "),
+  };
+}
+
+export function worstOf(verdicts: readonly Verdict[]): Verdict {
+  if (verdicts.includes("fail")) return "fail";
+  return verdicts.includes("inconclusive") ? "inconclusive" : "pass";
+}
+
+export function outcomeLine(name: string, { verdict, summary }: Outcome, tookMs: number): string {
+  const word = verdict === "pass" ? "ok  " : verdict.toUpperCase();
+  return `${word} ${name.padEnd(21)} ${String(Math.round(tookMs / 1_000)).padStart(5)} s  ${summary}`;
 }
 
 async function runCommand(args: readonly string[], log: number, run: TierRun): Promise<Outcome> {
@@ -55,16 +82,19 @@ async function runCommand(args: readonly string[], log: number, run: TierRun): P
       if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
     }
   };
-  let stopped: string | undefined;
+  let stopped: Outcome | undefined;
   let killer: NodeJS.Timeout | undefined;
-  const stop = (why: string): void => {
+  const stop = (verdict: Verdict, summary: string): void => {
     if (stopped !== undefined) return;
-    stopped = why;
+    stopped = { verdict, summary };
     signalGroup("SIGTERM");
     killer = setTimeout(() => signalGroup("SIGKILL"), stopGraceMs);
   };
-  const interrupt = (): void => stop("interrupted");
-  const limit = setTimeout(() => stop(`stopped at its limit of ${Math.round(run.limitMs / 1_000)} s`), run.limitMs);
+  const interrupt = (): void => stop("inconclusive", run.signal.reason === budgetUsedUp ? budgetUsedUp : "interrupted");
+  const limit = setTimeout(
+    () => stop("fail", `stopped at its limit of ${Math.round(run.limitMs / 1_000)} s`),
+    run.limitMs,
+  );
   run.signal.addEventListener("abort", interrupt);
   const code = await new Promise((resolve) => child.once("exit", resolve).once("error", resolve));
   run.signal.removeEventListener("abort", interrupt);
@@ -72,7 +102,8 @@ async function runCommand(args: readonly string[], log: number, run: TierRun): P
   clearTimeout(killer);
   // What outlives the command would hold the ports of the next one.
   signalGroup("SIGKILL");
-  return { passed: code === 0 && stopped === undefined, summary: stopped ?? lastLine(run.logFile) };
+  const verdict = code === exitCodes.pass ? "pass" : code === exitCodes.inconclusive ? "inconclusive" : "fail";
+  return stopped ?? { verdict, summary: lastLine(run.logFile) };
 }
 
 function lastLine(file: string): string {

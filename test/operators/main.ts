@@ -36,6 +36,8 @@ try {
     const command = await build(directory);
     if (typeof command === "string") {
       say(`skipped ${name}: ${command}`);
+      // The nightly run takes this code as inconclusive.
+      if (process.env["CI"] === "true") process.exitCode = 2;
       continue;
     }
     if (given === undefined) cluster ??= await startLocalCluster(["--nodes=2", "--runtime=hollow"]);
