@@ -1,10 +1,12 @@
-// Proves that the list of what the packages export counts arguments, and that losing one of its lines is noticed.
+// Proves that the list of interfaces has arguments and types, and that losing one of its lines is noticed.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { exportsOf } from "./exports.ts";
-import { missing } from "./surface.ts";
+import { linesOfSchema } from "./mcp-tools.ts";
+import { shapesOf } from "./shapes.ts";
+import { isPromised, missing } from "./surface.ts";
 
 test("functions are listed with the arguments they need and take, also through re-exports", () => {
   const folder = mkdtempSync(join(tmpdir(), "keelson-exports-"));
@@ -51,4 +53,43 @@ test("what is gone, or asks for more, is missing; what takes more is not", () =>
   const then = ["flag store --name", "export a function f 1..2", "export a function C.g 0..0"];
   expect(missing(then, ["flag store --name", "export a function f 1..3", "export a function C.g 0.."])).toEqual([]);
   expect(missing(then, ["export a function f 2..2", "export a function C.g 1..1"])).toEqual(then);
+});
+
+test("a record takes no internal export", () => {
+  const lines = ["export @keelson/a/internal const x", "export @keelson/a const internal", "flag store --internal"];
+  expect(lines.filter(isPromised)).toEqual(lines.slice(1));
+});
+
+test("a change of a type loses a line if it can break a user's program", { timeout: 60_000 }, () => {
+  const original = `type Options = { key: string; mode?: "a" | "b" };
+type Result = { items: readonly { size: number; next?: Result }[]; note?: string };
+export declare function get(options: Options): Promise<Result>;
+declare const result: Result;
+JSON.stringify(result);`;
+  const edits: readonly (readonly [from: string, to: string, lost: readonly string[]])[] = [
+    ["Result", "Renamed", []],
+    ["key: string", "key?: string | number; more?: boolean", []],
+    ["note?: string", "note: string; more: number", []],
+    [' | "b"', "", ['type get(0).mode takes "b"']],
+    ["key: string", "key: string; more: boolean", ["type get(0) requires {key}"]],
+    ["options: Options", "options: Options, more: number", ["type get requires {0}"]],
+    ["note?: string", "note?: number", ["type get()<0>.note may be string", "json $.note may be string"]],
+    ["size:", "size?:", ["type get()<0>.items[].size is number", "json $.items[].size is number"]],
+  ];
+  const folder = mkdtempSync(join(tmpdir(), "keelson-types-"));
+  const texts = [original, ...edits.map(([from, to]) => original.replaceAll(from, to))];
+  for (const [index, text] of texts.entries()) writeFileSync(join(folder, `${index}.mts`), text);
+  const files = Object.fromEntries(texts.map((_, index) => [`v${index}`, `${index}.mts`]));
+  const lines = shapesOf(folder, { libraries: files, commands: files });
+  rmSync(folder, { recursive: true });
+  const version = (index: number): readonly string[] =>
+    lines.filter((line) => line.includes(` v${index} `)).map((line) => line.replace(` v${index}`, ""));
+  expect(edits.map((_, index) => missing(version(0), version(index + 1)))).toEqual(edits.map(([, , lost]) => lost));
+});
+
+test("a tool may gain an optional argument, and no required one", () => {
+  const then = linesOfSchema({ properties: { a: { type: "string" } } }, "mcp why");
+  const properties = { a: { type: "string" }, b: { type: "integer" } };
+  expect(missing(then, linesOfSchema({ properties }, "mcp why"))).toEqual([]);
+  expect(missing(then, linesOfSchema({ properties, required: ["b"] }, "mcp why"))).toEqual(["mcp why requires {}"]);
 });

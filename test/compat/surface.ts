@@ -1,5 +1,5 @@
 // The public interfaces, as sorted lines of text: commands, flags, gRPC and event log messages, routes, metrics,
-// package exports and the client library.
+// package exports, the types of the libraries and of commands' JSON, and the MCP tools.
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -7,24 +7,40 @@ import { pathToFileURL } from "node:url";
 import protobuf from "protobufjs";
 import type { Command } from "../../services/cli/src/command.ts";
 import { exportsOf, interfaceOf } from "./exports.ts";
+import { mcpToolsOf } from "./mcp-tools.ts";
+import { shapesOf } from "./shapes.ts";
 
 /** `root` is a checkout with its dependencies installed. */
 export async function surfaceOf(root: string): Promise<readonly string[]> {
   const lines = [serviceFlags, protos, kinds, metrics, functions, clientLibrary].flatMap((part) => part(root));
-  return [...new Set([...lines, ...(await commands(root)), ...(await ownRoutes(root))])].sort();
+  lines.push(...shapesOf(root), ...(await commands(root)), ...(await ownRoutes(root)));
+  if (lines.includes("command keelson mcp")) lines.push(...(await mcpToolsOf(root)));
+  return [...new Set(lines)].sort();
 }
 
-/** What `then` had and `now` lacks. A function may need fewer arguments and take more. */
+/** Whether a new record takes the line. `surfaceOf` lists internal exports only because the record of 0.5.0 has three. */
+export function isPromised(line: string): boolean {
+  return !/^export \S+\/internal /.test(line);
+}
+
+/** What `then` had and `now` lacks. A function may need fewer arguments and take more, and an optional result may become certain. */
 export function missing(then: readonly string[], now: readonly string[]): readonly string[] {
   const known = new Set(now);
   const functionsNow = new Map(now.map(splitCounts));
   return then.filter((line) => {
-    if (known.has(line)) return false;
+    if (known.has(line) || known.has(line.replace(" may be ", " is "))) return false;
+    if (line.includes(" requires {")) return !now.some((other) => requiresNoMore(other, line));
     const [name, counts] = splitCounts(line);
     const [needed = 0, taken = Infinity] = numbers(counts);
     const [neededNow = Infinity, takenNow = Infinity] = numbers(functionsNow.get(name) ?? "");
     return neededNow > needed || takenNow < taken;
   });
+}
+
+function requiresNoMore(now: string, then: string): boolean {
+  const [path, names = ""] = now.split(/[{}]/);
+  const [pathThen, namesThen = ""] = then.split(/[{}]/);
+  return path === pathThen && names.split(",").every((name) => name === "" || namesThen.split(",").includes(name));
 }
 
 function splitCounts(line: string): readonly [name: string, counts: string] {

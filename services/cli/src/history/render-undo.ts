@@ -77,10 +77,13 @@ export class UndoPrinter {
 }
 
 /** Returns a step for `--json`, without the bodies of its requests, which hold the values of Secrets. */
-export function shownStep(step: UndoStep): object {
+export function shownStep(step: UndoStep): ShownStep {
   const { action, object, ref, preview, why } = step;
   return { action, object, ref, why, ...(isReplacement(step) && { isReplacement: true }), ...preview };
 }
+
+type ShownStep = Pick<UndoStep, "action" | "object" | "ref"> &
+  UndoStep["preview"] & { readonly why: string | undefined; readonly isReplacement?: boolean };
 
 function isReplacement(step: UndoStep): boolean {
   return step.action === "update" && step.replacement !== undefined;
