@@ -2,6 +2,7 @@
 // from a listing, so it also repairs a location from which files have vanished. It removes only files of its own store.
 import { AppError } from "@keelson/base";
 import { askStore, fingerprintIn, lastFilesOf } from "./continuity.ts";
+import { assertStaysRestorable } from "./invariants.ts";
 import { abandonedMs, baseEveryMs, baseEveryRevisions, mergedPerHour } from "./limits.ts";
 import { headsOf, isReplaced, type KnownTimeline, readTimelines } from "./lineage.ts";
 import { mergeSegments } from "./merge.ts";
@@ -120,13 +121,15 @@ export class Maintenance {
     if (isDayOver) this.#dayStartMs = clock.monoMs();
     const nowMs = clock.wallMs();
     const expired = expiredFiles(own, { nowMs, keepMs, isDayOver }).filter((file) => file !== own.newest?.listed);
-    if (!expired.some(({ kind }) => kind === "base")) return repository.remove(expired);
-    // This timeline now reaches back by `keepMs`, so the store's earlier ones can go. Never those of another store.
+    // Once a base expires, this timeline reaches back by `keepMs`, so the store's earlier ones can go. Never another store's.
     const isOwnEarlier = (other: KnownTimeline): boolean =>
       position.storeId !== "" &&
       other.record?.storeId === position.storeId &&
       isReplaced(other, own.record?.replaces ?? {});
-    await repository.remove([...expired, ...expiredTimelines(known.filter(isOwnEarlier), { nowMs, keepMs })]);
+    const earlier = expired.some(({ kind }) => kind === "base") ? known.filter(isOwnEarlier) : [];
+    const removed = [...expired, ...expiredTimelines(earlier, { nowMs, keepMs })];
+    assertStaysRestorable(own, removed);
+    await repository.remove(removed);
   }
 
   #usable(position: Position, files: readonly ListedFile[]): Timeline {

@@ -5,6 +5,7 @@ import type { ArchivedRevision } from "@keelson/archive";
 import type { AppError } from "@keelson/base";
 import { hashAt, hashesAgree } from "./chain.ts";
 import type { SegmentProof } from "./headers.ts";
+import { assertReplaces } from "./invariants.ts";
 import { mergedBytesMax, partBytesMax } from "./limits.ts";
 import { type ListedFile, type SegmentKind, withFile } from "./names.ts";
 import { bytesOf, decodePart, encodePart, type Part } from "./parts.ts";
@@ -109,6 +110,7 @@ class MergedSegment {
     if (this.#parts.length === 0) return;
     const { runIds, meta, timeMs } = this.#end;
     const name = withFile({ ...this.#first, kind: into, last: this.last, timeMs, writer });
+    assertReplaces(name, this.#inputs);
     await repository.putSegment(name, {
       stateHash: this.#hashes.at(-1) ?? 0,
       meta,

@@ -1,7 +1,7 @@
 // The parts of a segment file: each is a segment of `@keelson/archive` that decodes on its own.
 import { createZstd } from "@keelson/adapters/zstd";
 import { type ArchivedRevision, decodeSegment, encodeSegment } from "@keelson/archive";
-import { messageOf, must } from "@keelson/base";
+import { assert, messageOf, must } from "@keelson/base";
 import { damaged } from "../errors.ts";
 import type { TimelineId } from "./names.ts";
 
@@ -13,6 +13,8 @@ const compression = createZstd();
 export function encodePart(revisions: readonly ArchivedRevision[], { store }: TimelineId): Part {
   const first = must(revisions[0], "a part has a revision").revision;
   const last = first + revisions.length - 1;
+  const isUnbroken = revisions.every(({ revision }, i) => revision === first + i);
+  assert(isUnbroken, "the revisions of a part are consecutive", { first, last });
   const label = { clusterId: BigInt(`0x${store}`), after: first - 1, last };
   return { first, last, contents: encodeSegment(revisions, { ...label, compression }) };
 }

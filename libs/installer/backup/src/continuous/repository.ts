@@ -7,6 +7,7 @@ import { ChunkReader, type Chunks } from "../chunks.ts";
 import { damaged } from "../errors.ts";
 import type { BackupStorage, NameRange } from "../storage.ts";
 import { baseMetaOf, type Meta, metaOf, parseHeader, type SegmentHeader, segmentHeaderOf } from "./headers.ts";
+import { assertWholeSegment } from "./invariants.ts";
 import type { Keyring } from "./keyring.ts";
 import { cachedMetasMax, headerBytesMax, objectBytesMax, passphraseTriesMax, removalsAtOnce } from "./limits.ts";
 import { type ListedFile, namePrefix, parseFileName } from "./names.ts";
@@ -89,11 +90,13 @@ export class Repository {
     if (isWrong) throw new AppError("backup.wrong-passphrase", text);
   }
 
-  async putSegment({ file }: ListedFile, { parts, ...fields }: Segment): Promise<void> {
+  async putSegment(listed: ListedFile, { parts, ...fields }: Segment): Promise<void> {
+    const { file } = listed;
     const header: SegmentHeader = {
       ...fields,
       parts: parts.map(({ first, last, contents }) => ({ first, last, bytes: contents.length })),
     };
+    assertWholeSegment(listed, header);
     const body = parts.map(({ contents }) => contents);
     await this.storage.put(file, await whole(this.#seal({ file, ...header }, body)));
   }

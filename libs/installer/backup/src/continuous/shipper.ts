@@ -1,7 +1,7 @@
 // Copies the store's log to a location, one segment at a time. It keeps nothing that it cannot find again at the
 // location, so it may be killed at any moment, and any number of shippers may run at once.
 import type { ArchivedRevision } from "@keelson/archive";
-import { AppError, byteString } from "@keelson/base";
+import { AppError, assert, byteString } from "@keelson/base";
 import { holdsPrefix, type mvccpb, type storepb } from "@keelson/wire";
 import { askStore, confirmedBy, pastIn } from "./continuity.ts";
 import type { SegmentProof } from "./headers.ts";
@@ -259,6 +259,7 @@ export class Shipper {
     }));
     const part = encodePart(revisions, position);
     const { first, last } = part;
+    assert(first === position.revision + 1, "a segment follows the position", { first, position: position.revision });
     const timeMs = times.at(-1)?.timeMs ?? 0;
     const proof = this.#proofOf(position, answer, times);
     await repository.putSegment(withFile({ ...position, kind: "log0", first, last, timeMs, writer: this.writer }), {

@@ -2,6 +2,7 @@
 // to the location can make the restore fail half way.
 import { type FileHandle, open } from "node:fs/promises";
 import type { ArchivedRevision } from "@keelson/archive";
+import { assert } from "@keelson/base";
 import type { ListedFile } from "./names.ts";
 import { decodePart, type Part } from "./parts.ts";
 
@@ -45,12 +46,14 @@ export class Spool {
       let reached = after;
       for (const entry of this.#entries.toSorted((a, b) => a.first - b.first)) {
         if (entry.last <= reached || entry.first > last) continue;
+        assert(entry.first <= reached + 1, "a restore skips no revision", { reached, next: entry.first });
         const contents = new Uint8Array(entry.bytes);
         await file.read(contents, 0, entry.bytes, entry.offset);
         const revisions = decodePart({ ...entry, contents }, entry.listed, entry.name);
         yield revisions.filter(({ revision }) => revision > reached && revision <= last);
         reached = Math.min(entry.last, last);
       }
+      assert(reached === last, "a restore reaches the revision that it names", { reached, last });
     } finally {
       await file.close();
     }
