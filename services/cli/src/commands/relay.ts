@@ -5,6 +5,7 @@ import { isJsonObject, parseJson } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { type FeedSource, Relay } from "@keelson/history/internal";
 import { type FlagSpec, flagsHelp } from "@keelson/process";
+import { PassingBytes } from "@keelson/process/internal";
 import type { Command } from "../command.ts";
 import { parseOnlyFlags, sourceFlags, streamFlags, textFlag } from "../feed/flags.ts";
 import { openSource } from "../feed/open-source.ts";
@@ -63,15 +64,11 @@ ${flagsHelp(flags)}`,
 
 /** Each line passes through several buffers, which V8 would free only after tens of megabytes. */
 function collectingGarbage(source: FeedSource): FeedSource {
-  const collect = createYoungCollection();
+  const passing = new PassingBytes(createYoungCollection(), charactersPerCollection);
   return async function* (cursor, scope) {
-    let characters = 0;
     for await (const lines of source(cursor, scope)) {
       yield lines;
-      for (const { length } of lines) characters += length;
-      if (characters < charactersPerCollection) continue;
-      characters = 0;
-      collect();
+      passing.add(lines.reduce((sum, { length }) => sum + length, 0));
     }
   };
 }

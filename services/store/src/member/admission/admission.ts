@@ -3,12 +3,20 @@
 // responses and full scans always queue per client. Used by the guard before every handler, and by handlers that read a
 // lot.
 import type { Clock, Metrics, RpcCallContext } from "@keelson/ports";
-import { Turns } from "@keelson/process/internal";
+import { PassingBytes, Turns } from "@keelson/process/internal";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { loopErrors, toRpcError } from "../store-errors.ts";
 import { FairLane, type LaneTicket } from "./fair-lane.ts";
-import { answerLane, answerOverdueMs, leaseLane, readLane, requestBaseBytes, walkLane, writeLane } from "./limits.ts";
-import { PassingBytes } from "./passing-bytes.ts";
+import {
+  answerLane,
+  answerOverdueMs,
+  leaseLane,
+  readLane,
+  requestBaseBytes,
+  walkLane,
+  writeLane,
+  passingBytesMax,
+} from "./limits.ts";
 import { baseCost, putCost, txnCost } from "./request-cost.ts";
 
 /** The lane and the cost function of one RPC. */
@@ -45,7 +53,7 @@ export class Admission {
   /** `collect` triggers a garbage collection. By default it does nothing. */
   constructor({ clock, metrics, collect = () => undefined }: AdmissionOptions) {
     this.#clock = clock;
-    this.passing = new PassingBytes(collect);
+    this.passing = new PassingBytes(collect, passingBytesMax);
     const { writes, leases, reads, walks } = this;
     this.turns = new Turns(clock, { isLoaded: () => writes.inFlight + leases.inFlight + reads.inFlight > 0 });
     this.#gates = new Map<string, Gate>([
