@@ -28,8 +28,8 @@ async function start(flags: Readonly<Record<string, string>>) {
     await store.ready();
     return (await retried(() => store.channel(1).unary(Maintenance.HashKV, {}))).hash;
   };
-  const filesWith = (text: string): string[] =>
-    globSync(`${directory}/{data,data/log}/*.{mdb,dat}`).filter((path) => readFileSync(path).includes(text));
+  const filesWith = (text: string, pattern = "{data,data/log}/*.{mdb,dat}"): string[] =>
+    globSync(`${directory}/${pattern}`).filter((path) => readFileSync(path).includes(text));
   return { store, directory, put, spawn, hashAs, filesWith };
 }
 
@@ -87,8 +87,10 @@ test("space comes back, erased values leave the files, and damage ends the membe
   await put("secret", utf8("leaked in format 4"));
   await put("secret", utf8("the current value"));
   await expect.poll(() => filesWith("leaked in format 4"), patiently).not.toEqual([]);
+  expect(filesWith("leaked", "wal/*")).not.toEqual([]);
   await put(`${erasuresPrefix}secret`, utf8("{}"));
   await expect.poll(() => filesWith("leaked"), patiently).toEqual([]);
+  await expect.poll(() => filesWith("leaked", "wal/*"), patiently).toEqual([]);
 
   await put("other secret", utf8("leaked before a stop"));
   const past = { key: utf8("other secret"), revision: (await put("other secret", utf8("new"))) - 1 };
@@ -97,6 +99,10 @@ test("space comes back, erased values leave the files, and damage ends the membe
   await sleep(100);
   await store.kill(1, "SIGTERM");
   expect(filesWith("leaked")).toEqual([]);
+
+  await hashAs("keep");
+  await expect.poll(() => filesWith("leaked", "wal/*"), patiently).toEqual([]);
+  await store.kill(1, "SIGTERM");
 
   const path = must(filesWith("the current value")[0], "a file has the value");
   const bytes = readFileSync(path);

@@ -1,10 +1,12 @@
 // The background work on the log of data format 4, as a member's loops see it. In earlier formats there is none.
-import { utf8 } from "@keelson/base";
+import { text, utf8 } from "@keelson/base";
 import type { MvccStore, Steps } from "@keelson/mvcc";
 import type { OrderedTable } from "@keelson/ports";
 
 /** This row of the root table exists from the start of a conversion until the next defragmentation in format 4. */
 const convertedKey = utf8("converted");
+/** This row holds `walPurgedRevision`. The root table is the member's own, so no snapshot changes it. */
+const walPurgedKey = utf8("wal-purged");
 
 /** The state machine's current store, which a snapshot may replace, and its way to write. */
 export interface MaintainedState {
@@ -28,6 +30,16 @@ export class LogMaintenance {
   /** True if the database has format 4, but its free pages may have values from a time in another format. */
   get hasValuesInFreePages(): boolean {
     return this.#state.store().entries !== undefined && this.#state.root().get(convertedKey) !== undefined;
+  }
+
+  /** The WAL has no value of the erasures up to this revision. This holds in every format. */
+  get walPurgedRevision(): number {
+    const row = this.#state.root().get(walPurgedKey);
+    return row === undefined ? 0 : Number(text(row));
+  }
+
+  walPurged(revision: number): void {
+    this.#state.write(() => this.#state.root().put(walPurgedKey, utf8(String(revision))));
   }
 
   /** Call it before the tables are copied into another format. */

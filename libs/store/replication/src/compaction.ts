@@ -9,6 +9,7 @@ import {
   logBytesSoftMax,
   logBytesStep,
   logBytesUrgent,
+  purgePollMs,
   replicaLogBytesMax,
   replicaPatience,
 } from "./limits.ts";
@@ -52,12 +53,43 @@ export class Compaction {
     if (logBytes > logBytesUrgent) this.#hurry();
   }
 
-  #start(): void {
+  /** See `RaftGroup.purgeLog`. It polls, so that a stop ends it whatever it waits for. */
+  async purge(): Promise<boolean> {
+    const { options, member, wal } = this.#parts;
+    const rotation: { segment?: number; lastIndex: number } = { lastIndex: 0 };
+    if (this.#stopped) return false;
+    wal.rotate(() => Object.assign(rotation, { segment: wal.segment, lastIndex: member.raft.view().lastIndex }));
+    for (; !this.#stopped && !options.scope.stopped; await options.scope.sleep(purgePollMs)) {
+      if (rotation.segment === undefined || this.#running) continue;
+      // A new leader may have replaced the uncommitted end of the log with fewer entries.
+      const through = Math.min(rotation.lastIndex, member.raft.view().lastIndex);
+      if (wal.startIndex >= through) return await this.#removeBefore(rotation.segment);
+      this.#start(through);
+    }
+    return false;
+  }
+
+  /** No compaction runs meanwhile, because segments must go in order. */
+  async #removeBefore(segment: number): Promise<boolean> {
+    this.#running = true;
+    try {
+      await this.#parts.wal.removeBefore(segment);
+      return true;
+    } catch (error) {
+      this.#failed(error);
+      return false;
+    } finally {
+      this.#running = false;
+    }
+  }
+
+  /** The entries up to `purged` are kept only for followers that are connected. */
+  #start(purged = 0): void {
     const { options, member } = this.#parts;
     this.#running = true;
     options.scope.run("raft-compaction", async () => {
       try {
-        await this.#compact();
+        await this.#compact(purged);
       } catch (error) {
         this.#failed(error);
       } finally {
@@ -93,12 +125,16 @@ export class Compaction {
   }
 
   /** Makes the state durable, records the log's new start in the WAL, and only then deletes entries and segments. */
-  async #compact(): Promise<void> {
+  async #compact(purged: number): Promise<void> {
     const { options, member, wal, incarnation } = this.#parts;
     const { applied, firstIndex, logBytes } = member.raft.view();
     const wanted = member.raft.wantedAfter((id) => this.#patienceWith(id, logBytes));
     const kept = options.config.snapshotCatchupEntries ?? 5_000;
-    const index = Math.min(Math.max(applied - kept, member.raft.appliedWithin(catchUpBytesMax)), wanted);
+    const index = Math.min(
+      Math.max(applied - kept, member.raft.appliedWithin(catchUpBytesMax), purged),
+      wanted,
+      applied,
+    );
     this.#compactedAt = applied;
     if (index < firstIndex) return;
     const data = encodeLogMark(member.describe(), incarnation);

@@ -178,6 +178,11 @@ export interface RaftGroup {
   transferLeadership(to?: MemberId): Promise<void>;
   /** The hash of a peer's state at a revision; undefined when the peer cannot compute it (yet). */
   askStateHash(member: Member, revision: number): Promise<number | undefined>;
+  /**
+   * Removes the entries so far from this member's WAL files, once they are applied and no connected follower needs
+   * them. Any other follower that lacks them gets a snapshot. Resolves with false if the member stops first.
+   */
+  purgeLog(): Promise<boolean>;
   status(): RaftStatus;
   /** `status().leader` without allocation. */
   readonly leader: MemberId | undefined;

@@ -64,6 +64,8 @@ export const logBytesStep = 8 << 20;
 export const logBytesHeldMax = 256 << 20;
 /** The most that a compaction keeps for followers that are not connected. One that needs more gets a snapshot. */
 export const catchUpBytesMax = 16 << 20;
+/** How often a purge of the log checks whether its entries can be compacted. */
+export const purgePollMs = 200;
 /** Delay before retrying a failed snapshot transfer. */
 export const snapshotRetryMs = 500;
 /** How long a leadership transfer waits for the new leader, also in `stop`. */

@@ -250,6 +250,10 @@ class Group implements RaftGroup {
     return this.#parts.options.transport.stateHash(peerAddress(member), revision);
   }
 
+  purgeLog(): Promise<boolean> {
+    return this.#compaction.purge();
+  }
+
   status(): RaftStatus {
     return this.#parts.member.status();
   }

@@ -18,6 +18,8 @@ import {
 import { isDiskFull } from "./disk-space.ts";
 import { zeroFillBytes } from "./limits.ts";
 
+const copySuffix = ".broken";
+
 export class WalFiles {
   readonly #disk: Disk;
   readonly #directory: string;
@@ -121,6 +123,13 @@ export class WalFiles {
     if (sequences.length > 0) await this.#disk.syncDirectory(this.#directory);
   }
 
+  /** Removes the copies that `reopen` has kept of torn segments. */
+  async removeCopies(): Promise<void> {
+    const names = (await this.#disk.list(this.#directory)).filter((name) => name.endsWith(copySuffix));
+    for (const name of names) await this.#disk.remove(`${this.#directory}/${name}`);
+    if (names.length > 0) await this.#disk.syncDirectory(this.#directory);
+  }
+
   async close(): Promise<void> {
     const file = await this.#prepared?.catch(() => undefined);
     await file?.close();
@@ -146,7 +155,7 @@ export class WalFiles {
 
   /** The copy is only evidence, so a full disk does without it. */
   async #keepCopy(sequence: number): Promise<void> {
-    const path = `${this.#path(sequence)}.broken`;
+    const path = `${this.#path(sequence)}${copySuffix}`;
     const bytes = await this.#read(sequence);
     try {
       const copy = await this.#disk.open(path, { create: true });

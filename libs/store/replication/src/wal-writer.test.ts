@@ -24,6 +24,17 @@ function entry(index: number, term: number, size: number): EntryRecord {
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe("the log writer", () => {
+  test("keeps the mark of a snapshot's install when the segment that has it is removed", async () => {
+    const disk = createMemoryDisk();
+    const { wal } = await open(disk);
+    const restoring = { kind: "restoring", index: 40, term: 2, data: Uint8Array.of(1) } as const;
+    await new Promise<void>((resolve) => wal.append([restoring], resolve));
+    await new Promise<void>((resolve) => wal.rotate(resolve));
+    await wal.removeBefore(wal.segment);
+    await wal.close();
+    expect((await open(disk)).recovered).toMatchObject({ restoring, segments: [{ sequence: 2 }] });
+  });
+
   test("keeps what it confirmed, whatever the crash left of the rest", async () => {
     for (let seed = 0; seed < 40; seed++) {
       const prng = createPrng(`wal-${seed}`);

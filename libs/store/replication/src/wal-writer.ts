@@ -65,9 +65,12 @@ export class WalWriter {
   #batch: number;
   #hardState: RawRecord;
   #mark: RawRecord;
+  /** The `restoring` record of a snapshot that is being installed, if there is one. */
+  #restoring: readonly RawRecord[] = [];
   /** The encoding buffer. It can be reused because a batch begins only when the previous one is on disk. */
   #buffer = new Uint8Array(0);
   #running = false;
+  #mustRotate = false;
   #failed = false;
   #closed = false;
   #busySinceMs: number | undefined;
@@ -107,6 +110,16 @@ export class WalWriter {
     return this.#space.isWaiting;
   }
 
+  /** The sequence number of the segment that is being written. */
+  get segment(): number {
+    return must(this.#segments.at(-1), "a segment").sequence;
+  }
+
+  /** The log on disk begins after this index. */
+  get startIndex(): number {
+    return this.#mark.index;
+  }
+
   async open(recovered: RecoveredLog): Promise<void> {
     const { tail } = recovered;
     if (tail === undefined || tail.offset === 0) {
@@ -143,6 +156,22 @@ export class WalWriter {
       removable.push(must(this.#segments.shift(), "a segment").sequence);
     }
     await this.#files.remove(removable);
+  }
+
+  /** Begins a new segment with the next batch. `onDurable` runs once that is on disk. */
+  rotate(onDurable: () => void): void {
+    assert(!this.#closed, "the log is open");
+    this.#mustRotate = true;
+    this.#queue.pushBack({ records: [], bytes: 0, onDurable });
+    if (!this.#running && !this.#failed) void this.#run();
+  }
+
+  /** Removes the earlier segments, whose valid entries must not be above `startIndex`, and all copies of torn ones. */
+  async removeBefore(segment: number): Promise<void> {
+    const earlier = this.#segments.map(({ sequence }) => sequence).filter((sequence) => sequence < segment);
+    this.#segments.splice(0, earlier.length);
+    await this.#files.removeCopies();
+    await this.#files.remove(earlier);
   }
 
   /** Waits for what is queued, unless the disk is full, then closes the files. */
@@ -205,11 +234,12 @@ export class WalWriter {
   }
 
   async #write(records: readonly RawRecord[]): Promise<void> {
-    if (records.length === 0) return;
-    if (this.#offset > 0 && this.#offset + batchBytes(records) > this.#segmentBytes) {
+    if (records.length === 0 && !this.#mustRotate) return;
+    if (this.#mustRotate || (this.#offset > 0 && this.#offset + batchBytes(records) > this.#segmentBytes)) {
+      this.#mustRotate = false;
       await this.#file?.close();
       this.#file = undefined;
-      await this.#startSegment(must(this.#segments.at(-1), "a segment").sequence + 1, records);
+      await this.#startSegment(this.segment + 1, records);
     } else {
       await this.#writeHere(records);
     }
@@ -233,13 +263,13 @@ export class WalWriter {
     }
   }
 
-  /** Every segment begins with the current hard state and mark, so that earlier segments can be removed. */
+  /** Every segment begins with the current hard state and marks, so that earlier segments can be removed. */
   async #startSegment(sequence: number, records: readonly RawRecord[]): Promise<void> {
     this.#file = await this.#space.run(() => this.#files.next(sequence));
     this.#offset = 0;
     this.#segments.push({ sequence, lastEntryIndex: 0 });
     const head = toRaw({ kind: "segment-head", ...this.#options.owner });
-    await this.#writeHere([head, this.#hardState, this.#mark, ...records]);
+    await this.#writeHere([head, this.#hardState, this.#mark, ...this.#restoring, ...records]);
   }
 
   #note(records: readonly RawRecord[]): void {
@@ -247,6 +277,8 @@ export class WalWriter {
       if (record.type === hardStateType) this.#hardState = record;
       else if (record.type === compactedType || record.type === restoredType)
         this.#mark = { ...record, type: compactedType };
+      if (record.type === restoringType) this.#restoring = [record];
+      else if (record.type === restoredType) this.#restoring = [];
     }
   }
 }
@@ -255,3 +287,4 @@ const entryType = toRaw({ kind: "entry", index: 1, term: 1, entryKind: 0, data: 
 const hardStateType = toRaw({ kind: "hard-state", term: 0, vote: 0n, commit: 0 }).type;
 const compactedType = toRaw({ kind: "compacted", index: 0, term: 0, data: new Uint8Array(0) }).type;
 const restoredType = toRaw({ kind: "restored", index: 0, term: 0, data: new Uint8Array(0) }).type;
+const restoringType = toRaw({ kind: "restoring", index: 0, term: 0, data: new Uint8Array(0) }).type;

@@ -43,6 +43,7 @@ import { loopErrors, toRpcError } from "./store-errors.ts";
 import { registerStoreMetrics } from "./store-metrics.ts";
 import { EraseLoop } from "./history-keys.ts";
 import { SweepLoop } from "./sweep-loop.ts";
+import { runWalPurgeLoop } from "./wal-purge-loop.ts";
 import { WatchHub } from "./watch-hub.ts";
 
 export type StoreNodeOptions = {
@@ -264,6 +265,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     sizes: () => state.sizes(),
     isWaiting: () => group.isWalFull || options.storage.isFull === true,
   });
+  runWalPurgeLoop({ state, group, scope, isDiskFull: () => diskAlarm.isRaised });
   const overQuota = (): boolean => quota.exceeded || diskAlarm.isRaised || raised(NOSPACE);
   if (archive !== undefined) {
     scope.onStop(registerArchiveMetrics(metrics, archive));
