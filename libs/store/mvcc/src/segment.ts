@@ -158,6 +158,13 @@ export function decodeRecord(
   return { revision: toRevision(revisionAt(bytes, offset)), term, cause, previous, stateHash, events };
 }
 
+/** The cause in the part of a record that follows its events. */
+export function causeOf(trailer: Uint8Array): Uint8Array {
+  readVarint(trailer, 0, varint);
+  readVarint(trailer, varint.next, varint);
+  return trailer.subarray(varint.next, varint.next + varint.value);
+}
+
 /** The part of a record that follows its events, at `at`. */
 export function decodeTrailer(bytes: Uint8Array, at: number): Pick<RevisionRecord, "term" | "cause" | "previous"> {
   readVarint(bytes, at, varint);

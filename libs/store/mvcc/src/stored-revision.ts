@@ -7,6 +7,7 @@ import { encodeKeyValue, keyOf, leaseOf, valueSpan, wholeLengthOf, withoutValue 
 import { decodedEventBytes, largeRevisionSteps, replacedSampleEvents } from "./limits.ts";
 import type { RecordIndex, Run } from "./record-index.ts";
 import {
+  causeOf,
   compareKeyAt,
   decodeTrailer,
   eventCountAt,
@@ -83,6 +84,10 @@ export class StoredRevision {
     const cursor = newCursor();
     seekEvent(this.record, recordHeadBytes, cursor);
     return this.record.subarray(cursor.at);
+  }
+
+  get cause(): Uint8Array {
+    return causeOf(this.trailer);
   }
 
   readTrailer(): Pick<RevisionRecord, "term" | "cause" | "previous"> {

@@ -51,22 +51,25 @@ export function encodeKvs(slice: KeyValues, field: KvsField = "kvs"): Uint8Array
 /** The length of `encodeKvs(slice)`. */
 export function kvsBytes({ kvs, writeWhole }: KeyValues): number {
   let size = 0;
-  for (const kv of kvs) {
-    const length = writeWhole === undefined ? kv.length : wholeLengthOf(kv);
-    size += 1 + lengthOfVarint(length) + length;
-  }
+  for (const kv of kvs) size += fieldBytes(writeWhole === undefined ? kv.length : wholeLengthOf(kv));
   return size;
+}
+
+function fieldBytes(length: number): number {
+  return 1 + lengthOfVarint(length) + length;
 }
 
 /** Encodes the key-values between a prefix and a suffix. */
 function around(front: Uint8Array, slice: KeyValues & { readonly field?: KvsField }, back: Uint8Array): Uint8Array {
   const { kvs, writeWhole } = slice;
   const tag = tags[slice.field ?? "kvs"];
-  const out = allocateBytes(front.length + kvsBytes(slice) + back.length);
+  const lengths = kvs.map((kv) => (writeWhole === undefined ? kv.length : wholeLengthOf(kv)));
+  const out = allocateBytes(lengths.reduce((sum, length) => sum + fieldBytes(length), front.length + back.length));
   out.set(front);
   let at = front.length;
-  for (const kv of kvs) {
-    const length = writeWhole === undefined ? kv.length : wholeLengthOf(kv);
+  for (let i = 0; i < kvs.length; i++) {
+    const kv = kvs[i] as Uint8Array;
+    const length = lengths[i] as number;
     out[at] = tag;
     at = putVarint(out, at + 1, length);
     if (writeWhole === undefined) out.set(kv, at);

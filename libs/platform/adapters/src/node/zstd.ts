@@ -1,4 +1,4 @@
-// The Compression port over Node's zstd, at its default level.
+// The Compression port over Node's zstd: at its default level, or at level 1 for bytes that look like ciphertext.
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import type { Compression } from "@keelson/ports";
 
@@ -6,9 +6,10 @@ export function createZstd(): Compression {
   return {
     // With the size known, zstd allocates tables that fit it and not its default window.
     compress: (bytes) => {
+      const options = { pledgedSrcSize: bytes.length };
+      if (!looksRandom(bytes)) return plain(zstdCompressSync(bytes, options));
       // Bytes that do not compress would otherwise come out in many small buffers, which are then joined.
-      const chunkSize = looksRandom(bytes) ? bytes.length + frameSpareBytes : constants.Z_DEFAULT_CHUNK;
-      return plain(zstdCompressSync(bytes, { pledgedSrcSize: bytes.length, chunkSize }));
+      return plain(zstdCompressSync(bytes, { ...options, params: fastest, chunkSize: bytes.length + frameSpareBytes }));
     },
     decompress: (bytes, length) => {
       const chunkSize = Math.max(length + 1, constants.Z_MIN_CHUNK);
@@ -22,6 +23,7 @@ export function createZstd(): Compression {
   };
 }
 
+const fastest = { [constants.ZSTD_c_compressionLevel]: 1 };
 const frameSpareBytes = 1024;
 const sampleBytes = 256;
 

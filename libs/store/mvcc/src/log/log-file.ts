@@ -114,7 +114,8 @@ export class LogFile {
     const { firstId, lastId, entries } = this.facts;
     if (id < firstId || id > lastId) return -1;
     if (!this.#isTableChecked) this.checkTable();
-    // In a file that was never rewritten the IDs have no gaps, and these bounds are equal.
+    // In a file that was never rewritten the IDs have no gaps.
+    if (lastId - firstId < entries) return this.isFreed(id - firstId) ? -1 : id - firstId;
     let low = Math.max(0, entries - 1 - (lastId - id));
     let high = Math.min(entries - 1, id - firstId);
     while (low < high) {

@@ -122,7 +122,7 @@ export class Sealer {
     const { revision, eventCount } = stored;
     const keys = stored.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
     const eventsByKey = stored.eventsByKey().map((event) => ({ ...eventOf(stored.decode(event)), sub: event.sub }));
-    const head = { revision, cause: stored.readTrailer().cause, keys: [] };
+    const head = { revision, cause: stored.cause, keys: [] };
     const stamped = must(this.#times.stamp([head], this.#lastTimeMs(label.after))[0], "a revision gets a time");
     return largeSegmentChunks({ ...stamped, eventCount, keys, eventsByKey }, label);
   }

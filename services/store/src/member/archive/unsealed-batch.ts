@@ -87,7 +87,7 @@ export class UnsealedBatch implements StreamedRevisions {
         keys.push({ key: event.key, version: versionOf(event.kv) });
         this.#addEvent(event, stored.eventCount === 1 ? alone : event.sub);
       }
-      const { cause } = stored.readTrailer();
+      const { cause } = stored;
       this.#bytes += cause.length;
       rows.push({ revision: this.#next, cause, keys });
     }
