@@ -72,6 +72,8 @@ export const compactionSamplesMax = 20_000;
 /** Rows removed by one step of the sweep after a compaction, and the pause between steps. */
 export const sweepRowsPerStep = 1_000;
 export const sweepPauseMs = 10;
+/** How long the rows of a large delete stay, so that its watchers are served first. A compaction ends the wait. */
+export const deletedRowsWait = { totalMs: 3_000, pollMs: 100 } as const;
 /** How often a sweep that a reader holds back is tried again. */
 export const heldSweepRetryMs = 1_000;
 /** While the storage's commits lag, the sweep removes this many rows for each new revision. */

@@ -2,7 +2,7 @@
 // lets a physical compaction respond only when the data is gone.
 import type { StoreState } from "@keelson/etcd";
 import type { Clock, Histogram, Metrics, OrderedStorage, Scope } from "@keelson/ports";
-import { heldSweepRetryMs, sweepPauseMs, sweepRowsPerRevision, sweepRowsPerStep } from "./limits.ts";
+import { deletedRowsWait, heldSweepRetryMs, sweepPauseMs, sweepRowsPerRevision, sweepRowsPerStep } from "./limits.ts";
 
 const sweepMs = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 4096, 16_384, 65_536];
 
@@ -50,6 +50,9 @@ export class SweepLoop {
     this.#scope.run("sweep", async (scope) => {
       // The callers of the batch that was just applied may still want to pin the revisions that it compacted.
       await scope.sleep(0);
+      const { totalMs, pollMs } = deletedRowsWait;
+      for (let ms = 0; ms < totalMs && !scope.stopped && !this.#hasCompactedRows; ms += pollMs)
+        await scope.sleep(pollMs);
       const since = this.#clock.monoMs();
       while (!scope.stopped && this.#step()) await scope.sleep(sweepPauseMs);
       this.#totalMs.record(this.#clock.monoMs() - since);
@@ -59,10 +62,13 @@ export class SweepLoop {
     });
   }
 
+  get #hasCompactedRows(): boolean {
+    return this.#state.retainedRevision < this.#state.compactedRevision;
+  }
+
   /** A reader may hold compacted revisions back. In an idle store, no batch would start the sweep after it has ended. */
   #retryIfHeld(): void {
-    const isHeld = this.#state.retainedRevision < this.#state.compactedRevision;
-    if (!isHeld || this.#isRetryScheduled || this.#scope.stopped) return;
+    if (!this.#hasCompactedRows || this.#isRetryScheduled || this.#scope.stopped) return;
     this.#isRetryScheduled = true;
     this.#scope.run("sweep-retry", async (scope) => {
       await scope.sleep(heldSweepRetryMs);
