@@ -1,48 +1,26 @@
 // Proves, situation by situation, what the kubelet does next with a pod and what it reports.
-import type { Container, Pod, PodSpec } from "@keelson/api";
+import type { Container, Pod } from "@keelson/api";
 import { describe, expect, it } from "vitest";
+import { container, main, now, pod, runtime, sandbox } from "../../testing/pods.ts";
 import {
   containerResized,
   containerStarted,
   newMemory,
+  type PodMemory,
   podRejected,
   probed,
   pullDone,
   pullFailed,
   pullStarted,
   startFailed,
-  stopRequested,
   stopFailed,
-  type PodMemory,
+  stopRequested,
 } from "../memory.ts";
 import { specHash } from "../pod-spec.ts";
 import { resizeVerdict, resourcesText } from "../resources/resize.ts";
-import type { RuntimeContainer, RuntimePod, RuntimeSandbox } from "../runtime-view.ts";
+import type { RuntimeContainer, RuntimePod } from "../runtime-view.ts";
 import { podStatus } from "../status/pod-status.ts";
 import { planPod, planRemoval, type PodAction } from "./plan-pod.ts";
-
-const now = 1_000_000;
-const main: Container = { name: "main", image: "nginx:1.25" };
-
-function pod(spec: Partial<PodSpec> = {}, metadata: Pod["metadata"] = {}): Pod {
-  return { metadata: { name: "p", namespace: "d", uid: "u", ...metadata }, spec: { containers: [main], ...spec } };
-}
-
-const sandbox: RuntimeSandbox = { id: "s0", attempt: 0, ready: true, createdMs: 1, ips: ["10.0.0.2"] };
-
-function container(overrides: Partial<RuntimeContainer> = {}): RuntimeContainer {
-  return {
-    id: "c0", sandboxId: "s0", name: "main", attempt: 0, phase: "running", createdMs: now - 5_000, startedMs: now - 5_000,
-    finishedMs: 0, exitCode: 0, reason: "", message: "", image: "nginx:1.25", imageId: "sha", specHash: specHash(main), ...overrides,
-  }; // prettier-ignore
-}
-
-function runtime(
-  sandboxes: readonly RuntimeSandbox[] = [sandbox],
-  containers: readonly RuntimeContainer[] = [],
-): RuntimePod {
-  return { uid: "u", namespace: "d", name: "p", sandboxes, containers };
-}
 
 const dead = (exitCode: number, overrides: Partial<RuntimeContainer> = {}): RuntimeContainer =>
   container({ phase: "exited", exitCode, finishedMs: now - 100, ...overrides });
@@ -546,53 +524,6 @@ it("a pod that asks for more than there is keeps what it has, and says so", () =
     ["Deferred", { cpu: "1" }, []],
     ["Infeasible", { cpu: "1" }, []],
   ]);
-});
-
-describe("conditions", () => {
-  it("keep their transition time while they do not change", () => {
-    const before = "2020-01-01T00:00:00Z";
-    const known: Pod = {
-      ...pod(),
-      status: {
-        conditions: [
-          { type: "Ready", status: "True", lastTransitionTime: before },
-          { type: "Foreign", status: "True" },
-        ],
-      },
-    };
-    const status = podStatus({
-      pod: known,
-      runtime: runtime([sandbox], [container()]),
-      memory: fresh,
-      nowMs: now,
-      runtimeName: "hollow",
-      hostIps: [],
-    });
-    expect(status.conditions?.find(({ type }) => type === "Ready")).toEqual({
-      type: "Ready",
-      status: "True",
-      lastTransitionTime: before,
-    });
-    expect(status.conditions?.find(({ type }) => type === "Initialized")?.lastTransitionTime).not.toBe(before);
-    expect(status.conditions?.some(({ type }) => type === "Foreign")).toBe(true);
-  });
-
-  it("name the containers that are not ready", () => {
-    const spec = { containers: [{ ...main, readinessProbe: {} }] };
-    const status = podStatus({
-      pod: pod(spec),
-      runtime: runtime([sandbox], [container()]),
-      memory: fresh,
-      nowMs: now,
-      runtimeName: "hollow",
-      hostIps: [],
-    });
-    expect(status.conditions?.find(({ type }) => type === "Ready")).toMatchObject({
-      status: "False",
-      reason: "ContainersNotReady",
-      message: "containers with unready status: [main]",
-    });
-  });
 });
 
 it("a stop that failed is asked for again", () => {
