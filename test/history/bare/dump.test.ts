@@ -134,6 +134,31 @@ test("an object is missing only if a whole list lacks it, and no value of a Secr
     expect(await reasonWith(part)).toBe("NotStarted");
 });
 
+test("excerpts without a name are judged if they have a status", async () => {
+  const excerpt = (fields: object): string => yaml({ apiVersion: "example.com/v1", kind: "Widget", ...fields });
+  const excerpts = [{ spec: {} }, { status: { phase: "Failed" } }, { status: { phase: "Running" } }].map(excerpt);
+  const { problems, checked } = await reportOf(fileOf(excerpts.join("---\n")));
+  expect(problems).toMatchObject([{ object: "widgets.example.com/unnamed-1" }]);
+  expect(checked).toMatchObject([{ count: 2 }]);
+});
+
+test("parts of a failing object that failed together are one problem, which quotes each", async () => {
+  const type = { apiVersion: "example.com/v1", kind: "Widget" };
+  const ownerReferences = [{ ...type, name: "whole", uid: "whole", controller: true }];
+  const widget = (name: string, status: string, minutes: number) => ({
+    ...type,
+    metadata: { name, uid: name, ownerReferences: name === "whole" ? [] : ownerReferences },
+    status: { conditions: [{ type: "Ready", status, message: `no ${name}`, lastTransitionTime: minutesAgo(minutes) }] },
+  });
+  const answerTo = async (readiness: string, minutes: number): Promise<string> => {
+    const items = [widget("whole", readiness, 10), widget("disk", "False", 20), widget("link", "False", minutes)];
+    return (await runWhy(["--from", fileOf(yaml({ ...listOf([]), items }))])).out;
+  };
+  expect(await answerTo("False", 22)).toMatch(/^1 problem.*no disk.*no link/s);
+  expect(await answerTo("False", 40)).toMatch(/^2 problems/);
+  expect(await answerTo("True", 22)).toMatch(/^2 problems/);
+});
+
 test("a damaged file is named, and a link out of the dump is not followed", async () => {
   const folder = folderOf({ "nodes.yaml": yaml(listOf(surroundings())), "pods.json": '{"items": [' });
   symlinkSync(folderOf(ofKubectl), join(folder, "elsewhere"));

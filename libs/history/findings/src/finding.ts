@@ -40,6 +40,8 @@ export type Facts = {
   /** The binding of an admission policy. */
   readonly binding?: string;
   readonly finalizer?: string;
+  /** The UID of the object's controller, if that reports trouble too. */
+  readonly failingController?: string;
   /** How a container that has started fails. */
   readonly failure?: "exited" | "killed-by-probe" | "out-of-memory" | "unready" | "evicted";
   /** The whole message of the component that reported the problem, of which `detail` may be a part. */

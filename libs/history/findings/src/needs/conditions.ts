@@ -6,7 +6,7 @@ import { reconcileGraceMs, startGraceMs } from "../limits.ts";
 import { type Context, isYoung, type Problem, type Rule, severityOf } from "../rule.ts";
 import { isTrouble, type Statement, statementOf } from "../status/statement.ts";
 import { operatorProblems } from "./operator.ts";
-import { definitionOf, dependencyProblems, partProblems, statementAbout } from "./related.ts";
+import { definitionOf, dependencyProblems, failingControllerOf, partProblems, statementAbout } from "./related.ts";
 import { warningProblems } from "./warnings.ts";
 
 /** What an object says about itself. */
@@ -64,6 +64,7 @@ function troubleProblem(context: Context, found: Found, statement: Statement): P
   const isNew =
     tone === "unmet" && isYoung(context, Math.min(createdMs(object) ?? 0, sinceMs ?? Infinity), startGraceMs);
   const endedMs = endFields.map((name) => timeAt(object, "status", name)).find((atMs = 0) => atMs > 0);
+  const failingController = failingControllerOf(context, found);
   const isSettling = (isAtWork || isNew) && causes.every((cause) => severityOf(cause) === "progressing");
   return {
     ref,
@@ -71,6 +72,7 @@ function troubleProblem(context: Context, found: Found, statement: Statement): P
     severity: isSettling ? "progressing" : "failing",
     ...wordsOf(statement),
     evidence: warning?.evidence ?? [],
+    facts: failingController === undefined ? {} : { failingController },
     // A condition that changed after the end shows that the object is still in use.
     endedMs: endedMs && Math.max(endedMs, sinceMs ?? 0),
     causes,

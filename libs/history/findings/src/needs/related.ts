@@ -1,6 +1,6 @@
 // Follows the graph of references from an object of any kind to the problems behind its own: those of what it owns, of
 // what its fields refer to, and of what its message names. This is what makes one cause one problem.
-import { type JsonObject, textAt } from "@keelson/api";
+import { controllerReference, type JsonObject, textAt } from "@keelson/api";
 import { inventoryIn } from "../cluster/inventory.ts";
 import {
   builtinRef,
@@ -83,6 +83,16 @@ export function dependencyProblems(context: Context, found: Found, message: stri
     ...failing([...referenced.filter(({ ref }) => hasName(message, ref.name)), ...namedIn(context, found, message)]),
   ];
   return named.length > 0 ? named : failing([...referenced, ...dependents]);
+}
+
+/** The UID of an object's controller, if that is at hand and says that it does not work. */
+export function failingControllerOf(context: Context, found: Found): string | undefined {
+  const uid = textAt(controllerReference(found.object), "uid");
+  if (uid === "") return undefined;
+  const controller = ownersOf(context.cluster, found)
+    .flatMap((ref) => context.cluster.peek(ref) ?? [])
+    .find(({ object }) => textAt(object, "metadata", "uid") === uid);
+  return controller !== undefined && isTrouble(statementAbout(context, controller)) ? uid : undefined;
 }
 
 /** The custom objects that an object owns. An operator's own kinds are read for that, and others count if they are at hand. */

@@ -51,6 +51,11 @@ test.for<readonly [JsonObject, string | undefined]>([
   [{ ready: true, error: { message: "no quota" } }, "bad"],
   [{ replicas: 2, readyReplicas: 2 }, "good"],
   [{ replicas: 2, readyReplicas: 1 }, "busy"],
+  [{ unavailableReplicas: 0, ...having("Available False MinimumReplicasUnavailable") }, undefined],
+  [{ unavailableReplicas: 1, ...having("Available False MinimumReplicasUnavailable") }, "unmet"],
+  [{ replicas: 2, readyReplicas: 2, ...having("Available False MinimumReplicasUnavailable") }, undefined],
+  [{ replicas: 0, readyReplicas: 0, ...having("Available False MinimumReplicasUnavailable") }, "unmet"],
+  [{ replicas: 2, readyReplicas: 2, ...having("Available False NoLeader") }, "unmet"],
   [{ url: "http://failed.example.com" }, undefined],
 ])("%j is %s", ([status, tone]) => expect(statementOf({ status })?.tone).toBe(tone));
 

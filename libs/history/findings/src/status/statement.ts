@@ -57,10 +57,33 @@ export function statementOf(object: JsonObject, definition?: JsonObject): Statem
   if (tone === "unmet" && fieldAt(object, "spec", "replicas") === 0)
     return { tone: "idle", summary: "is scaled to zero", detail: "", sinceMs: undefined };
   if (tone === "good" && hasUnknownPhase(status) && !isReadyBy(objectsAt(status, "conditions"))) return undefined;
+  if (isContradicted(all.filter(isTrouble), object)) return undefined;
   const same = all.filter((statement) => statement.tone === tone);
   const best = same.find(({ detail }) => detail !== "") ?? same[0];
   const other = all.find((one) => one.tone !== "good" && one.detail !== "");
   return best && { ...best, detail: best.detail || (other?.detail ?? ""), sinceMs: best.sinceMs ?? other?.sinceMs };
+}
+
+/**
+ * Operators copy a Deployment's conditions and its counts. If all the trouble is about the availability of replicas, and the
+ * counts show none to be missing, then one of the two is stale, and the status does not tell which.
+ */
+function isContradicted(troubles: readonly Statement[], object: JsonObject): boolean {
+  if (
+    troubles.length === 0 ||
+    !troubles.every(({ detail }) => /minimum (?:availability|replicas)|MinimumReplicas/.test(detail))
+  )
+    return false;
+  const status = objectAt(object, "status");
+  const unavailable = numberAt(status, "unavailableReplicas");
+  if (unavailable !== undefined) return unavailable === 0;
+  const replicas = numberAt(status, "replicas") ?? 0;
+  const counts = Object.keys(status).filter((name) => /(?:ready|available)Replicas$/i.test(name));
+  return (
+    replicas >= (numberAt(object, "spec", "replicas") ?? 1) &&
+    counts.length > 0 &&
+    counts.every((name) => status[name] === replicas)
+  );
 }
 
 /** A part that works does not outweigh a phase that is not understood. */

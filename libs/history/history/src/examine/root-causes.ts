@@ -1,5 +1,5 @@
 // Arranges the model's findings for a reader: each root cause once, with what it breaks. Pure.
-import { type Finding, isProblem } from "@keelson/findings";
+import { type Evidence, type Finding, isProblem } from "@keelson/findings";
 import type { Change } from "../change.ts";
 import type { Verdict } from "../diagnosis/verdict.ts";
 import { displayName, keyOfRef } from "../object-ref.ts";
@@ -7,6 +7,11 @@ import type { Effect, RootCause } from "./report.ts";
 
 /** A root cause, and all findings that follow from it, the nearest first. */
 export type Chain = { readonly root: Finding; readonly effects: readonly Finding[] };
+
+type JudgedChain = Chain & { readonly history: Verdict | undefined };
+
+/** The chains whose roots fail in the same way. */
+type Story = readonly JudgedChain[];
 
 /** The chains of the problems, in the model's order. A chosen state, such as a cordon, counts if a problem follows. */
 export function chainsOf(findings: readonly Finding[]): readonly Chain[] {
@@ -30,7 +35,9 @@ export function rootCausesOf(
 ): readonly RootCause[] {
   const judged = chains.map((chain, index) => ({ ...chain, history: verdicts[index] }));
   const messages = tellingMessagesOf(chains);
-  return [...Map.groupBy(judged, (chain) => storyOf(chain, messages)).values()].flatMap(([first, ...others]) => {
+  const stories = [...Map.groupBy(judged, (chain) => storyOf(chain, messages)).values()];
+  return withSiblingsJoined(stories).flatMap((joined) => {
+    const [first, ...others] = joined.flat();
     if (first === undefined) return [];
     const { root, history } = first;
     const faulty = new Set([first, ...others].map((chain) => keyOfRef(chain.root.ref)));
@@ -42,10 +49,12 @@ export function rootCausesOf(
     const breaks = [...byOwner.values()].flatMap((same) => same.findLast(isOfOwner) ?? same.slice(-1));
     const symptom = effects.slice(0, 1).find((one) => !breaks.includes(one) && one.reason !== "PodsNotReady");
     const owners = new Map([first, ...others].map((chain) => [keyOfRef(chain.root.owner), chain.root.owner]));
+    const statuses = joined.flatMap(([chain]) => (chain === undefined ? [] : statusOf(chain.root)));
     const advice = [root, ...effects].find((one) => one.advice !== undefined)?.advice;
     return {
       ...root,
       ...(advice !== undefined && { advice }),
+      evidence: [...(statuses.length > 1 ? statuses : []), ...root.evidence],
       // A missing key has no age, but the pod that waits for it has.
       sinceMs: root.sinceMs ?? effects.find(({ sinceMs }) => sinceMs !== undefined)?.sinceMs,
       title: titleOf(root),
@@ -79,10 +88,7 @@ function tellingMessagesOf(chains: readonly Chain[]): readonly string[] {
  * Objects that one change has broken in the same way are one problem. So are nodes in the same state, the users of one
  * image that cannot be pulled, and objects that report the same long message.
  */
-function storyOf(
-  { root, history }: Chain & { readonly history: Verdict | undefined },
-  messages: readonly string[],
-): string {
+function storyOf({ root, history }: JudgedChain, messages: readonly string[]): string {
   const { id, ref, reason, summary, detail } = root;
   if (history?.change !== undefined) return `${reason} ${history.change.revision}`;
   if (ref.resource === "nodes" || /^(?:ImageNotFound|RegistryUn)/.test(reason)) return `${reason} ${summary}`;
@@ -92,6 +98,32 @@ function storyOf(
     return start >= 0 && message.startsWith(detail.slice(start, start + message.length).replace(/…$/, ""));
   };
   return (reason === "ConditionUnmet" ? messages.find(repeats) : undefined) ?? id;
+}
+
+/** Operators wait for some minutes before they report a failure, and not all equally long. */
+const sameOnsetMs = 5 * 60_000;
+
+/**
+ * Parts of one failing object that began to fail together are one problem, even if each has its own words for it. A part
+ * whose cause the history knows stays apart.
+ */
+function withSiblingsJoined(stories: readonly Story[]): readonly (readonly Story[])[] {
+  const firstsByController = new Map<string, readonly { readonly sinceMs: number; readonly story: Story }[]>();
+  const firstSiblingOf = (story: Story): Story => {
+    const [chain] = story;
+    const controller = chain?.root.facts.failingController;
+    const sinceMs = chain?.root.sinceMs;
+    if (controller === undefined || sinceMs === undefined || chain?.history?.change !== undefined) return story;
+    const firsts = firstsByController.get(controller) ?? [];
+    const first = firsts.find((one) => Math.abs(one.sinceMs - sinceMs) <= sameOnsetMs);
+    if (first === undefined) firstsByController.set(controller, [...firsts, { sinceMs, story }]);
+    return first?.story ?? story;
+  };
+  return [...Map.groupBy(stories, firstSiblingOf).values()];
+}
+
+function statusOf({ ref, object, summary, detail }: Finding): Evidence {
+  return { source: "status", ref, text: `${object} ${summary}${detail === "" ? "" : `: ${detail}`}` };
 }
 
 function isOfOwner({ ref, owner }: Finding): boolean {

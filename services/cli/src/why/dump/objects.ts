@@ -9,6 +9,7 @@ import {
   type JsonObject,
   type JsonValue,
   listAt,
+  objectAt,
   parseApiVersion,
   stringAt,
   stringsAt,
@@ -57,7 +58,11 @@ export class DumpObjects {
   add(document: JsonValue, path: string): void {
     const isAList =
       isList(document) || (fieldAt(document, "items") !== undefined && stringAt(document, "metadata", "name") === "");
-    const items = isList(document) ? document : isAList ? listAt(document, "items") : [document];
+    const items = isList(document)
+      ? document
+      : isAList
+        ? listAt(document, "items")
+        : [withName(document, this.#count + 1)];
     const ofList = isAList
       ? (this.#statedBy(document, stringAt(document, "kind").replace(/List$/, "")) ?? this.#namedBy(path))
       : undefined;
@@ -149,6 +154,13 @@ export class DumpObjects {
     });
     return { objects, reads, kinds: collections.map(({ kind }) => kind) };
   }
+}
+
+/** An excerpt that someone has shortened may lack its name. If it has a status to judge, it gets a number. */
+function withName(document: JsonValue, number: number): JsonValue {
+  if (!isJsonObject(document) || !isJsonObject(document["status"]) || stringAt(document, "metadata", "name") !== "")
+    return document;
+  return { ...document, metadata: { ...objectAt(document, "metadata"), name: `unnamed-${number}` } };
 }
 
 /** A custom kind, as far as its name tells. Its version is empty. */
