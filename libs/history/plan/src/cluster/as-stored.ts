@@ -3,6 +3,7 @@
 import {
   builtinKinds,
   conform,
+  jsonEqual,
   type JsonObject,
   type KubeObject,
   objectAt,
@@ -13,7 +14,7 @@ import {
 } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
 import { applyDefaults, type Schema, withoutNulls } from "@keelson/crd";
-import { withField } from "@keelson/history";
+import { changedPaths, valueAt, withField, withoutFields } from "@keelson/history";
 
 /** `schema` is that of a custom resource. A malformed object is returned as it is, for the copy to reject. */
 export function asStored(type: ResourceType, given: KubeObject, schema: Schema | undefined): KubeObject {
@@ -24,6 +25,27 @@ export function asStored(type: ResourceType, given: KubeObject, schema: Schema |
   if (!conformed.ok) return object;
   // Conforming drops unknown fields, which the report has to name.
   return strategyOf(kind).defaults(conformed.unknown.length === 0 ? (conformed.value as KubeObject) : object);
+}
+
+/**
+ * The defaults here are those of Keelson's version of Kubernetes. One that the live object lacks is not the cluster's, and
+ * would look like a change in every plan. Returns `stored` without those, unless the manifest states them or they are in a list.
+ */
+export function withoutForeignDefaults(
+  type: ResourceType,
+  { live, manifest, stored }: Readonly<Record<"live" | "manifest" | "stored", JsonObject>>,
+): KubeObject {
+  const defaulted = asStored(type, structuredClone(live) as KubeObject, undefined) as JsonObject;
+  const added = changedPaths(live, defaulted).flatMap((path) => {
+    const prefixes = path.map((_, at) => path.slice(0, at + 1));
+    return prefixes.filter((prefix) => valueAt(live, prefix) === undefined).slice(0, 1);
+  });
+  const foreign = added
+    .filter((path) => path.every((step) => typeof step === "string"))
+    .filter(
+      (path) => valueAt(manifest, path) === undefined && jsonEqual(valueAt(stored, path), valueAt(defaulted, path)),
+    );
+  return withoutFields(stored, foreign as string[][]) as KubeObject;
 }
 
 function withStringData(secret: JsonObject): JsonObject {

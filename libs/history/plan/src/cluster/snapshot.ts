@@ -52,12 +52,13 @@ export type SnapshotOptions = {
   readonly needsContents: boolean;
 };
 
-/** These are many, always changing, and without consequences. */
+/** These record the work of the cluster's components. Most are many and always changing, and none has consequences in a plan. */
 export const uncopiedResources: readonly ResourceType[] = [
   resources.endpoints,
   resources.events,
   resources.ipaddresses,
   resources.leases,
+  resources.storageversionmigrations,
 ];
 const skipped: ReadonlySet<string> = new Set(uncopiedResources.map(resourceId));
 

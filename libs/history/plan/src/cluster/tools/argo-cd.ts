@@ -3,7 +3,7 @@ import { childAt, type JsonObject, objectsAt, resources, stringsAt, textAt } fro
 import { inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { inventories, withField } from "@keelson/history";
-import { lastOfEach, readLive, tryRecreation, tryWrite, type Write } from "../dry-runs.ts";
+import { lastOfEach, readLive, type Subject, subjectKey, tryRecreation, tryWrite, type Write } from "../dry-runs.ts";
 import type { WriteMethod } from "../write-methods.ts";
 import { type Application, doubtsAbout, type Source, type SyncingController } from "./application.ts";
 import { helmHooks, policyAnnotation } from "./helm.ts";
@@ -96,8 +96,12 @@ async function sync(
   const created = createsNamespace ? await createNamespace(cluster, namespace, fieldManager) : [];
   const before = await runner.run(hooksOf(all, "PreSync"));
   const lasting = all.filter(({ manifest }) => !isHook(manifest));
-  const applied = await inParallel(lasting, (one) => apply(cluster, application, one));
-  const dropped = droppedFrom((await argoCd.inventory(cluster, application)).subjects, all);
+  const { subjects: managed } = await argoCd.inventory(cluster, application);
+  const known = new Set(managed.map(subjectKey));
+  const applied = await inParallel(lasting, (one) =>
+    apply(cluster, application, { ...one, isManaged: known.has(subjectKey(one)) }),
+  );
+  const dropped = droppedFrom(managed, all);
   const automated = childAt(application.object, "spec", "syncPolicy", "automated");
   const prunes = isPruneRequested || (automated?.["prune"] === true && automated["enabled"] !== false);
   const isKept = (live: JsonObject): boolean =>
@@ -157,15 +161,16 @@ function hooksOf(all: readonly Placed[], phase: "PreSync" | "Sync" | "PostSync")
 async function apply(
   cluster: ToolCluster,
   application: Application,
-  { manifest, ...subject }: Placed,
+  { manifest, isManaged, ...subject }: Placed & { readonly isManaged: boolean },
 ): Promise<readonly Write[]> {
   const read = await readLive(cluster.send, subject);
   const option = (name: string): string | undefined => optionOf(name, manifest, application);
   // The files lack the marks that Argo CD adds, and an apply without them would remove them.
   const labels = trackingLabels.map((name) => [name, labelOf(manifest, name) || labelOf(read.live, name)] as const);
   const labelled = withMetadata(manifest, "labels", Object.fromEntries(labels));
+  const isAdopted = !isManaged && read.live !== undefined && subject.type.kind !== "CustomResourceDefinition";
   const tracked = withMetadata(labelled, "annotations", {
-    [trackingAnnotation]: annotationOf(read.live, trackingAnnotation),
+    [trackingAnnotation]: isAdopted ? trackingIdOf(subject, application) : annotationOf(read.live, trackingAnnotation),
   });
   const common = { fieldManager, isLenient: option("Validate") === "false" };
   const applying: WriteMethod =
@@ -176,6 +181,11 @@ async function apply(
   const written = await tryWrite(cluster, read, { manifest: tracked, method });
   const recreates = option("Force") === "true" && (method.kind === "replace" || written.refusal?.code === 422);
   return recreates && read.live !== undefined ? tryRecreation(cluster, read, { manifest: tracked, method }) : [written];
+}
+
+function trackingIdOf({ type, namespace, name }: Subject, application: Application): string {
+  const home = namespace || textAt(application.object, "spec", "destination", "namespace");
+  return `${application.name}:${type.group}/${type.kind}:${home}/${name}`;
 }
 
 function ignoredDifferences(application: Application): ToolWrites["caveats"] {

@@ -82,7 +82,7 @@ await cluster.create([
   }),
 ]);
 
-const least = { send: forbidding(/dryRun|secrets/)(send) };
+const least = { send: forbidding(/dryRun|secrets|storageversionmigrations/)(send) };
 const plan = (change: Change, options: Partial<PlanOptions> = {}) =>
   planChange(change, { send, clock, runs: 1, charts: rawCharts, ...options });
 const deletedBy = async (change: Change) =>
@@ -169,4 +169,11 @@ test("Argo CD prunes no CRD, and follows Prune=false on an Application only sinc
   expect(await deletedBy(change)).toEqual(["argo"]);
   await cluster.client.patch(resources.pods, "default/argo", { spec: spec("v3.10.0") }, { type: "strategic" });
   expect(await deletedBy(change)).toEqual([]);
+});
+
+test("Argo CD marks an object that it adopts, and leaves its own unchanged", async () => {
+  const change = { ...sync("argocd", "member"), objects: [claim("argo"), deployment("web", 6)] } as Change;
+  expect((await plan(change)).objects).toMatchObject([
+    { object: { name: "web" }, fields: [{ after: '"member:apps/Deployment:default/web"' }] },
+  ]);
 });
