@@ -15,6 +15,7 @@ export const checkNames = [
   "NodeUnreachable",
   "NodeProbes",
   "StandbyLag",
+  "Address",
 ] as const;
 
 export type Problem = {

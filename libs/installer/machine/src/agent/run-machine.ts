@@ -38,6 +38,7 @@ import { checkCrashLoops } from "../status/checks.ts";
 import { withoutIgnored } from "../status/host-problems.ts";
 import type { RunningTask } from "../task.ts";
 import { describeMachine } from "./describe-machine.ts";
+import { followOwnAddress } from "./follow-address.ts";
 import { maintenanceProcesses } from "./maintenance.ts";
 import { awaitOwnAddress } from "./own-address.ts";
 import { tasksOf } from "./tasks.ts";
@@ -64,6 +65,37 @@ export async function runMachine(
   onDown: () => void,
   { say = () => undefined, signal }: RunOptions = {},
 ): Promise<RunningMachine> {
+  // Certificates, listeners and flags all hold the machine's address, so a move replaces the agent. Pods keep running.
+  // If the new one cannot start, the unhandled rejection ends the process, and its service starts it again.
+  let moving = Promise.resolve();
+  const move = async (news: string): Promise<void> => {
+    say(news);
+    await agent.stop();
+    try {
+      agent = await startAgent(files, options);
+    } catch (error) {
+      if (signal?.aborted !== true) throw error;
+    }
+  };
+  const options: StartOptions = { say, signal, onDown, onMove: (news) => void (moving = move(news)) };
+  let agent = await startAgent(files, options);
+  return {
+    get settings() {
+      return agent.settings;
+    },
+    get supervisor() {
+      return agent.supervisor;
+    },
+    stop: () => moving.then(() => agent.stop()),
+  };
+}
+
+type StartOptions = Pick<AgentOptions, "say" | "onMove"> & {
+  readonly signal: AbortSignal | undefined;
+  readonly onDown: () => void;
+};
+
+async function startAgent(files: MachineFiles, { say, signal, onDown, onMove }: StartOptions): Promise<RunningMachine> {
   const stored = loadSettings(files.settings);
   const settings = await awaitOwnAddress(stored, say, signal);
   // A command that is under way owns the file.
@@ -78,7 +110,7 @@ export async function runMachine(
   const facts = await machineFacts(files);
   const mayRun = clearanceOf(facts).run !== "nothing";
   const [input] = await Promise.all([mayRun ? prepare(files, settings) : undefined, ensureBundles()]);
-  const agent = new Agent({ files, settings, facts, input, say });
+  const agent = new Agent({ files, settings, facts, input, say, onMove });
   await agent.start(onDown);
   return { settings, supervisor: agent.supervisor, stop: () => agent.stop() };
 }
@@ -90,6 +122,8 @@ type AgentOptions = {
   /** Undefined on a machine that may run nothing. */
   readonly input: MachineInput | undefined;
   readonly say: (text: string) => void;
+  /** Called when the machine has another address, which this agent cannot use. */
+  readonly onMove: (news: string) => void;
 };
 
 class Agent {
@@ -180,7 +214,7 @@ class Agent {
       problems: () => this.#problems(),
       apiServers: () => this.#apiServers.servers.addresses,
     };
-    this.#tasks = tasksOf(settings).flatMap((start) => start(context) ?? []);
+    this.#tasks = [...tasksOf(settings).flatMap((start) => start(context) ?? []), followOwnAddress(this.#options)];
   }
 
   /** The agent itself stays, to say why and to tell other machines what it has heard. */
