@@ -29,7 +29,7 @@ ls /var/log/pods | count "log directories"
 
 export async function takeCensus(cluster: NodesCluster): Promise<Census> {
   const counts = new Map<string, number>();
-  for (const node of cluster.nodes) {
+  for (const node of cluster.runningNodes) {
     const text = await cluster.onNode(node, "sh", "-c", census, "census", `${cluster.token}/${node}`);
     for (const line of text.split("\n")) {
       const [, count = "", what = ""] = /^\s*(\d+) (.+)$/.exec(line) ?? [];

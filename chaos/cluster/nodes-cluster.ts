@@ -4,6 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Pod } from "@keelson/api";
 import { AppError, must } from "@keelson/base";
+import type { ClusterReport } from "@keelson/supervisor";
 import {
   cliMain,
   type LocalCluster,
@@ -43,13 +44,16 @@ export class NodesCluster {
    * Throws AppError `chaos.tool-missing` where no real containers can run. `onStart` receives the cleanup function
    * first.
    */
-  static async start(onStart: (stop: () => Promise<void>) => void): Promise<NodesCluster> {
+  static async start(
+    onStart: (stop: () => Promise<void>) => void,
+    moreFlags: readonly string[] = [],
+  ): Promise<NodesCluster> {
     const problem = whyNoMachine();
     if (problem !== undefined) throw new AppError("chaos.tool-missing", `real containers: ${problem}`);
     const cluster = new NodesCluster();
     onStart(() => cluster.stop());
     try {
-      cluster.#starting = startLocalCluster(flags, cluster.#dataDir, cluster.#machine.enter);
+      cluster.#starting = startLocalCluster([...flags, ...moreFlags], cluster.#dataDir, cluster.#machine.enter);
       cluster.#cluster = await cluster.#starting;
       return cluster;
     } catch (error) {
@@ -61,6 +65,11 @@ export class NodesCluster {
   /** An image that is on every node: it answers on port 80 with its pod's name, and has a shell. */
   get image(): string {
     return must(this.#running.report.sample, "nodes with real containers have an image").image;
+  }
+
+  /** The nodes that run. A flag can make them fewer than `nodes`. */
+  get runningNodes(): readonly string[] {
+    return this.#running.report.nodes.map(({ name }) => name);
   }
 
   /** The token in the names of its cgroups and mounts. */
@@ -83,6 +92,10 @@ export class NodesCluster {
   /** `keelson stop`, `start` or `kill` of one process. */
   async act(action: "stop" | "start" | "kill", name: string): Promise<void> {
     succeeded(`keelson ${action} ${name}`, await this.#keelson(action, name));
+  }
+
+  status(): Promise<ClusterReport> {
+    return this.#running.status();
   }
 
   async isReady(process: string): Promise<boolean> {

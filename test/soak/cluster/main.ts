@@ -1,0 +1,94 @@
+// `node test/soak/cluster/main.ts --rounds 2000`: ages a cluster with real containers and short retentions, and exits
+// with 1 if anything grows. ../README.md lists the checks.
+import { rmSync } from "node:fs";
+import { parseArgs } from "node:util";
+import { must } from "@keelson/base";
+import { becomes } from "../../../chaos/becomes.ts";
+import { leftovers, takeCensus } from "../../../chaos/checkers/leftovers.ts";
+import { NodesCluster } from "../../../chaos/cluster/nodes-cluster.ts";
+import { temporaryDirectory } from "../../e2e/local-cluster.ts";
+import { bundledEnvironment } from "../../suite/bundled-programs.ts";
+import { type Footprint, measureFootprint } from "./footprint.ts";
+import { runRound } from "./round.ts";
+
+const { values } = parseArgs({
+  options: { rounds: { type: "string", default: "2000" }, parallel: { type: "string", default: "8" } },
+});
+const rounds = Number(values.rounds);
+const parallel = Number(values.parallel);
+if (![rounds, parallel].every((count) => Number.isInteger(count) && count > 0))
+  throw new Error("--rounds and --parallel must be positive integers");
+
+const retentions = ["--history=1m", "--history-secrets=1m", "--extra-args=apiserver.event-ttl=1m"];
+/** The footprint is measured after each batch, when no round is under way. */
+const roundsPerBatch = 40;
+/** The caches are not full in the middle of a shorter run, so its growth is shown but not judged. */
+const judgedRoundsMin = 1_000;
+const growthMax = 0.05;
+/** A figure may always grow by this much, since one connection more is a large share of a few descriptors. */
+const slack = 2;
+const apiServerMbMax = 200;
+const settleMs = 120_000;
+
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
+
+Object.assign(process.env, await bundledEnvironment());
+const folder = temporaryDirectory("soak");
+const cluster = await NodesCluster.start(() => undefined, ["--nodes=1", ...retentions]);
+try {
+  const problems = await age();
+  for (const problem of problems) say(`FAIL ${problem}`);
+  if (problems.length === 0) say(rounds < judgedRoundsMin ? "ok, but too short to judge growth" : "ok");
+  process.exitCode = problems.length === 0 ? 0 : 1;
+} finally {
+  await cluster.stop();
+  rmSync(folder, { recursive: true, force: true });
+}
+
+async function age(): Promise<readonly string[]> {
+  const report = await cluster.status();
+  const startedMs = performance.now();
+  // What a node's first pod leaves is shared by all that follow.
+  for (const node of cluster.runningNodes) await cluster.create(`resident-${node}`, node);
+  await cluster.kubectl("wait", "--for=condition=Ready", "pods", "--all", `--timeout=${settleMs}ms`);
+  const before = await takeCensus(cluster);
+  const footprints: Footprint[] = [];
+  const apiServerMb: number[] = [];
+  for (let done = 0; done < rounds;) {
+    const end = Math.min(rounds, done + roundsPerBatch);
+    const work = async (): Promise<void> => {
+      while (done < end) await runRound(cluster, { name: `round-${++done}`, folder });
+    };
+    await Promise.all(Array.from({ length: parallel }, work));
+    const footprint = await measureFootprint(report);
+    const mb = must(footprint.figures.get("apiserver-1 MB"), "the API server runs");
+    footprints.push(footprint);
+    apiServerMb.push(mb);
+    say(`${done} rounds in ${Math.round((performance.now() - startedMs) / 1_000)} s; API server ${Math.round(mb)} MB`);
+  }
+  const grown = compareHalves(footprints);
+  let left: readonly string[] = [];
+  await becomes(async () => (left = leftovers(before, await takeCensus(cluster))).length === 0, settleMs);
+  const peakMb = Math.round(Math.max(...apiServerMb));
+  const { series } = await measureFootprint(report);
+  return [
+    ...left,
+    ...(rounds < judgedRoundsMin ? [] : grown),
+    ...(peakMb < apiServerMbMax ? [] : [`the API server reached ${peakMb} MB`]),
+    ...series.filter((line) => /round-\d/.test(line)).slice(0, 10),
+  ];
+}
+
+/** Prints each figure at the middle and at the end, as means over a fifth of the run. Returns those that have grown. */
+function compareHalves(footprints: readonly Footprint[]): readonly string[] {
+  const width = Math.ceil(footprints.length / 5);
+  const meanUpTo = (end: number, name: string): number =>
+    footprints.slice(end - width, end).reduce((sum, { figures }) => sum + (figures.get(name) ?? 0), 0) / width;
+  return [...(footprints[0]?.figures.keys() ?? [])].flatMap((name) => {
+    const middle = meanUpTo(Math.ceil(footprints.length / 2), name);
+    const last = meanUpTo(footprints.length, name);
+    const line = `${name}: ${middle.toFixed(0)} to ${last.toFixed(0)}`;
+    say(`     ${line}`);
+    return last - middle > Math.max(slack, middle * growthMax) ? [line] : [];
+  });
+}
