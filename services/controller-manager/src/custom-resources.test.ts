@@ -21,7 +21,7 @@ const definition = {
 it("pods of a deleted custom resource go, and a namespace waits for its custom resources", async () => {
   const world = await createWorld([]);
   const { clock, api, scope, informers } = world;
-  const everything = new CustomResources(informers, (custom) =>
+  const everything = new CustomResources(informers, scope, (custom) =>
     createAllResourceControllers(["namespace", "garbage-collector"], custom),
   );
   const tools = { prng: createPrng("x"), recorder: { record: () => undefined }, decisions: createDecisionLog() };
@@ -72,7 +72,7 @@ it("pods of a deleted custom resource go, and a namespace waits for its custom r
 it("what a custom resource owns stays when its version is not served any more", async () => {
   const world = await createWorld([]);
   const { clock, api, scope, informers } = world;
-  const everything = new CustomResources(informers, (custom) =>
+  const everything = new CustomResources(informers, scope, (custom) =>
     createAllResourceControllers(["garbage-collector"], custom),
   );
   const tools = { prng: createPrng("x"), recorder: { record: () => undefined }, decisions: createDecisionLog() };
@@ -90,5 +90,36 @@ it("what a custom resource owns stays when its version is not served any more", 
   });
   await clock.advance(2_000);
   expect(informers.of(widgets).type.version).toBe("v2");
+  await scope.stop();
+});
+
+it.for(["leader", "standby"])("a %s forgets a deleted CRD once its garbage is collected", async (role) => {
+  const { clock, api, scope, informers } = await createWorld([]);
+  const everything = new CustomResources(informers, scope, (custom) =>
+    createAllResourceControllers(["namespace", "garbage-collector"], custom),
+  );
+  const tools = { prng: createPrng("x"), recorder: { record: () => undefined }, decisions: createDecisionLog() };
+  const loops = { clock, client: api, informers, telemetry: silentTelemetry, ...tools };
+  const isWatched = (): boolean => informers.all().some(({ type }) => type.resource === "widgets");
+  const typeMeta = { apiVersion: "example.com/v1", kind: "Widget" };
+  for (const name of ["first", "again"]) {
+    await api.create(resources.customresourcedefinitions, definition);
+    const made = await api.create(widgets, { ...typeMeta, metadata: { name, namespace: "default" } });
+    const ownerReferences = [{ ...typeMeta, name, uid: (made.ok && made.object.metadata.uid) || "" }];
+    await api.create(resources.configmaps, { metadata: { name, namespace: "default", ownerReferences } });
+    await clock.advance(2_000);
+    await api.delete(widgets, `default/${name}`);
+    await api.delete(resources.customresourcedefinitions, definition.metadata.name);
+    await clock.advance(61_000);
+    expect(isWatched(), "there was no leader to collect the ConfigMap").toBe(true);
+
+    const term = scope.child("term");
+    if (role === "leader") term.run("everything", (inner) => everything.run(loops, inner));
+    else await api.delete(resources.configmaps, `default/${name}`);
+    await clock.advance(30_000);
+    expect((await api.get(resources.configmaps, `default/${name}`)).ok).toBe(false);
+    expect(isWatched()).toBe(false);
+    await term.stop();
+  }
   await scope.stop();
 });

@@ -65,7 +65,7 @@ export function prepareControllers(
   const migrations = config.controllers.includes(migratorName)
     ? tools.informers.of(resources.storageversionmigrations)
     : undefined;
-  const everything = new CustomResources(tools.informers, (custom) =>
+  const everything = new CustomResources(tools.informers, world.scope, (custom) =>
     createAllResourceControllers(config.controllers, custom),
   );
   const loops: ControlLoopWorld = {

@@ -52,6 +52,8 @@ export interface Informers extends ObjectView {
   of<T extends ObjectLike>(type: ResourceType<T>, options?: InformerOptions<T>): Informer<T>;
   /** Switches a custom resource to another version, starting with its informer's next list. */
   moved(type: ResourceType): void;
+  /** Stops and forgets the informer of a custom resource, which was added after `start`. Nothing may read it any more. */
+  remove(type: ResourceType): void;
   /** Starts the informers; they stop with the scope. */
   start(scope: Scope): void;
   /** Resolves when every informer known at the call has its first list, or the scope stops. */

@@ -3,7 +3,8 @@
 // otherwise from that watch directly. An informer relists only when the history it needs has been compacted.
 import { resourceId, type ObjectKey, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError, assert, nextBackoffMs, type Prng } from "@keelson/base";
-import type { Clock, Logger, Scope } from "@keelson/ports";
+import type { Clock, Logger, OwnedScope, Scope } from "@keelson/ports";
+import { untilStopped } from "@keelson/process";
 import type { ApiClient } from "../client/contract.ts";
 import { type RepairSource, type ResourceEvent, type ResourceFeed, undelivered } from "@keelson/feeds";
 import type { Informer, InformerOptions, Informers, InformerSource } from "./contract.ts";
@@ -43,13 +44,15 @@ class SharedInformers implements Informers {
   readonly #watch: typeof followWatch;
   readonly #informers = new Map<string, ResourceInformer<ObjectLike>>();
   /** Spares every read of a controller the building and hashing of an id. */
-  readonly #byType = new WeakMap<ResourceType, ResourceInformer<ObjectLike>>();
+  #byType = new WeakMap<ResourceType, ResourceInformer<ObjectLike>>();
   /** Informers fed by the log, by the log's name of their resource. */
   readonly #fed = new Map<string, ResourceInformer<ObjectLike>>();
   readonly #relists = new Map<string, () => void>();
   /** Open watches, both those that feed informers and those that repair the feed. */
   readonly #watches = new Set<WatchFollower>();
-  readonly #unserved = new Set<ResourceInformer<ObjectLike>>();
+  readonly #unserved = new WeakSet<ResourceInformer<ObjectLike>>();
+  /** The scopes of the informers that were added after the start, by id. */
+  readonly #removable = new Map<string, OwnedScope>();
   #feed: ResourceFeed | undefined;
   #scope: Scope | undefined;
 
@@ -70,8 +73,24 @@ class SharedInformers implements Informers {
     const isSharing = this.#watch === followWatch;
     const informer = new ResourceInformer<T>(type, options, this.#world.clock.monoMs, { isSharing });
     this.#informers.set(id, informer as unknown as ResourceInformer<ObjectLike>);
-    if (this.#scope !== undefined) this.#follow(this.#scope, informer as unknown as ResourceInformer<ObjectLike>);
+    if (this.#scope !== undefined) {
+      const scope = this.#scope.child(id);
+      this.#removable.set(id, scope);
+      this.#follow(scope, informer as unknown as ResourceInformer<ObjectLike>);
+    }
     return informer;
+  }
+
+  remove(type: ResourceType): void {
+    const id = resourceId(type);
+    const informer = this.#informers.get(id);
+    const scope = this.#removable.get(id);
+    if (informer === undefined || scope === undefined) return;
+    this.#informers.delete(id);
+    this.#removable.delete(id);
+    this.#byType = new WeakMap();
+    informer.lose(); // releases the callers of `synced`
+    this.#scope?.run(`remove ${id}`, () => scope.stop());
   }
 
   moved(type: ResourceType): void {
@@ -118,8 +137,8 @@ class SharedInformers implements Informers {
 
   async synced(): Promise<void> {
     const all = Promise.all([...this.#informers.values()].map((informer) => informer.until(() => informer.synced)));
-    const stopped = new Promise<void>((resolve) => void this.#scope?.onStop(resolve));
-    await Promise.race([all, stopped]);
+    const done = all.then(() => undefined);
+    await (this.#scope === undefined ? done : untilStopped(this.#scope, done));
   }
 
   async reached(scope: Scope, revision: number): Promise<void> {
