@@ -5,6 +5,7 @@ import {
   eventMemoryMax,
   eventsOfObjectBurst,
   eventsOfObjectEveryMs,
+  eventSweepEveryMs,
   similarEventsMax,
   similarEventsMs,
 } from "./limits.ts";
@@ -21,9 +22,16 @@ type Budget = { left: number; atMs: number };
 export class EventCorrelator {
   readonly #similar = new Map<string, Similar>();
   readonly #budgets = new Map<string, Budget>();
+  #sweptMs = 0;
+
+  /** The number of entries that are remembered. */
+  get size(): number {
+    return this.#similar.size + this.#budgets.size;
+  }
 
   /** Returns undefined if the Event is dropped. */
   take(note: EventNote, component: string, nowMs: number): Correlated | undefined {
+    if (nowMs - this.#sweptMs >= eventSweepEveryMs) this.#sweep(nowMs);
     const { subject } = note;
     const about = [component, subject.kind, subject.namespace, subject.name, subject.uid];
     const family = JSON.stringify([...about, subject.fieldPath, note.type, note.reason]);
@@ -31,6 +39,15 @@ export class EventCorrelator {
     if (!this.#hasBudget(JSON.stringify(about), nowMs)) return undefined;
     if (!isCombined) return { note, series: `${family}${note.message}` };
     return { note: { ...note, message: `(combined from similar events): ${note.message}` }, series: family };
+  }
+
+  /** Forgets the entries that no longer differ from new ones. */
+  #sweep(nowMs: number): void {
+    this.#sweptMs = nowMs;
+    for (const [family, { lastMs }] of this.#similar)
+      if (nowMs - lastMs > similarEventsMs) this.#similar.delete(family);
+    for (const [subject, budget] of this.#budgets)
+      if (refilled(budget, nowMs) === eventsOfObjectBurst) this.#budgets.delete(subject);
   }
 
   #countSimilar(family: string, message: string, nowMs: number): number {
@@ -47,10 +64,14 @@ export class EventCorrelator {
 
   #hasBudget(subject: string, nowMs: number): boolean {
     const known = this.#budgets.get(subject) ?? { left: eventsOfObjectBurst, atMs: nowMs };
-    const left = Math.min(eventsOfObjectBurst, known.left + (nowMs - known.atMs) / eventsOfObjectEveryMs);
+    const left = refilled(known, nowMs);
     refresh(this.#budgets, subject, { left: left >= 1 ? left - 1 : left, atMs: nowMs });
     return left >= 1;
   }
+}
+
+function refilled({ left, atMs }: Budget, nowMs: number): number {
+  return Math.min(eventsOfObjectBurst, left + (nowMs - atMs) / eventsOfObjectEveryMs);
 }
 
 /** Marks an entry as most recently used, and evicts the least recently used one when the map is full. */

@@ -13,6 +13,7 @@ export class Expectations {
   readonly #clock: Clock;
   readonly #watched: ReadonlySet<string>;
   readonly #open = new Map<ObjectKey, readonly Open[]>();
+  #sweepAtSize = 0;
 
   /** `watched`: resources of the controller's view; writes to others are not waited for. */
   constructor(informers: Informers, clock: Clock, watched: readonly ResourceType[]) {
@@ -26,7 +27,17 @@ export class Expectations {
     const added = expectations
       .filter(({ type }) => this.#watched.has(idOf(type)))
       .map((expectation) => ({ expectation, untilMs }));
-    if (added.length > 0) this.#open.set(key, [...this.#unmet(key), ...added]);
+    if (added.length === 0) return;
+    this.#open.set(key, [...this.#unmet(key), ...added]);
+    if (this.#open.size < this.#sweepAtSize) return;
+    // Nothing else asks about a key whose last plan has deleted its own object.
+    for (const other of this.#open.keys()) this.settled(other);
+    this.#sweepAtSize = 2 * (this.#open.size + 1);
+  }
+
+  /** The number of keys that are remembered. */
+  get size(): number {
+    return this.#open.size;
   }
 
   /** True when nothing that `key` wrote is still missing in the view. */

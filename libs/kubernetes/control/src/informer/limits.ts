@@ -5,6 +5,8 @@ export const watchSecondsMin = 300;
 export const watchSecondsMax = 600;
 /** A watch that is silent for this long is considered dead; servers send a bookmark every minute. */
 export const watchSilenceMs = 150_000;
+/** Older ones may be forgotten, since by then the informer's revision proves the same. */
+export const tombstoneAgeMs = 300_000;
 /** A resumed watch is expected to receive its first bookmark within this time. */
 export const firstBookmarkMs = 1_000;
 /** How often an idle watch is reopened for a waiting caller before the resource is relisted. */

@@ -1,7 +1,7 @@
 // The objects of one informer with their indexes. Lists come back in key order; objects are shared, not copied.
 import { keyOf, type Change, type ChangeOrigin, type ObjectKey, type ObjectLike } from "@keelson/api";
-import { assert } from "@keelson/base";
-import { tombstonesMax } from "./limits.ts";
+import { assert, Deque } from "@keelson/base";
+import { tombstoneAgeMs, tombstonesMax } from "./limits.ts";
 import { shareWith } from "./share.ts";
 import { SortedStore } from "./sorted-store.ts";
 
@@ -13,6 +13,8 @@ export class ObjectStore<T extends ObjectLike> {
   readonly #seenMs = new Map<ObjectKey, number>();
   /** Uids of deleted objects, oldest first. */
   readonly #gone = new Set<string>();
+  /** The same UIDs, oldest first. */
+  readonly #tombstones = new Deque<{ readonly uid: string; readonly atMs: number }>();
   readonly #monoMs: () => number;
   readonly #isSharing: boolean;
   /** Objects that arrive together tend to be alike: created from one template, or reporting the same status. */
@@ -54,7 +56,7 @@ export class ObjectStore<T extends ObjectLike> {
     return this.#seenMs.get(key);
   }
 
-  /** True when the object with this uid was here and is gone (the last `tombstonesMax` are remembered). */
+  /** True when the object with this uid was here and is gone (within `tombstonesMax` and `tombstoneAgeMs`). */
   gone(uid: string): boolean {
     return this.#gone.has(uid);
   }
@@ -104,7 +106,12 @@ export class ObjectStore<T extends ObjectLike> {
     const uid = previous?.metadata?.uid;
     if (uid === undefined || uid === uidNow) return;
     this.#gone.add(uid);
-    if (this.#gone.size > tombstonesMax) this.#gone.delete(this.#gone.values().next().value as string);
+    const atMs = this.#monoMs();
+    this.#tombstones.pushBack({ uid, atMs });
+    while (this.#tombstones.size > tombstonesMax || atMs - this.#tombstones.at(0).atMs > tombstoneAgeMs) {
+      this.#gone.delete(this.#tombstones.at(0).uid);
+      this.#tombstones.popFront();
+    }
   }
 
   /** Drops all objects without recording them as deleted. */
