@@ -32,8 +32,8 @@ export const proxyResponseTimeoutMs = 600_000;
 /** Changes kept per resource for watches that resume; older ones come from the store. */
 export const historyEventsMax = 8_192;
 export const historyEventsMin = 512;
-/** Changes older than this are dropped once more than `historyEventsMin` are kept. */
-export const historyAgeMs = 300_000;
+/** Changes older than this are dropped once more than `historyEventsMin` are kept. As upstream, it outlasts a bookmark's minute. */
+export const historyAgeMs = 75_000;
 /** Encoded size of the objects that stay parsed; older ones are parsed again on access. */
 export const parsedBytesMax = 16 * 1024 * 1024;
 /** Events that one watch writes before yielding to the event loop. */

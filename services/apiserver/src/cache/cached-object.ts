@@ -58,6 +58,10 @@ export class CachedObject {
     return this.#object ?? this.#hold(parseStored(this.value, this.revision));
   }
 
+  get isParsed(): boolean {
+    return this.#object !== undefined;
+  }
+
   /** Like `object`, but does not keep it parsed. For callers that go through many objects once. */
   get transient(): KubeObject {
     return this.#object ?? parseStored(this.value, this.revision);

@@ -135,6 +135,9 @@ export class Collection {
 
   #dropOldest(): void {
     const dropped = this.#history.popFront();
+    // Watchers may have parsed these past states.
+    dropped?.previous?.shrink();
+    if (dropped?.type === "DELETED") dropped.object.shrink();
     this.#firstSequence++;
     this.#historyStart = dropped?.revision ?? this.#historyStart;
   }

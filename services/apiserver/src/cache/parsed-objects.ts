@@ -4,17 +4,33 @@ import { Deque } from "@keelson/base";
 import { parsedBytesMax } from "../limits.ts";
 import type { CachedObject } from "./cached-object.ts";
 
+/** `offset` is the encoded size of all the objects that were added before. */
+type Entry = { readonly object: CachedObject; readonly offset: number };
+
 export class ParsedObjects {
-  readonly #objects = new Deque<CachedObject>();
-  #bytes = 0;
+  readonly #entries = new Deque<Entry>();
+  #offset = 0;
+  #sweepAtSize = 0;
+
+  /** The number of objects that this keeps in memory. */
+  get size(): number {
+    return this.#entries.size;
+  }
 
   add(object: CachedObject): void {
-    while (this.#bytes > parsedBytesMax) {
-      const oldest = this.#objects.popFront() as CachedObject;
-      this.#bytes -= oldest.value.length;
-      oldest.shrink();
+    while (this.#entries.size > 0 && this.#offset - this.#entries.at(0).offset > parsedBytesMax)
+      this.#entries.popFront()?.object.shrink();
+    if (this.#entries.size >= this.#sweepAtSize) this.#sweep();
+    this.#entries.pushBack({ object, offset: this.#offset });
+    this.#offset += object.value.length;
+  }
+
+  /** Lets go of replaced and deleted objects, with which even an empty cluster would fill the limit. */
+  #sweep(): void {
+    for (let left = this.#entries.size; left > 0; left--) {
+      const entry = this.#entries.popFront();
+      if (entry?.object.isParsed === true) this.#entries.pushBack(entry);
     }
-    this.#objects.pushBack(object);
-    this.#bytes += object.value.length;
+    this.#sweepAtSize = 2 * this.#entries.size;
   }
 }
