@@ -54,3 +54,15 @@ test("its collection is dropped, and the next one does not claim to have its his
   expect(namesAfterSweep()).not.toContain("example.com/widgets");
   expect(cache.collection("example.com/widgets").positionAfter(before)).toBeUndefined();
 });
+
+test("OpenAPI v2 loses its schema, and the built-in kinds are not encoded again", async () => {
+  const accept = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
+  const get = (etag = "") => api.send({ path: "/openapi/v2", headers: { accept, "if-none-match": etag } });
+  const before = await get();
+  expect(before.text().includes("com.example.v1.Widget")).toBe(true);
+  expect((await get(before.headers["etag"])).code).toBe(304);
+  await deleteDefinition();
+  const after = await get(before.headers["etag"]);
+  expect(["io.k8s.api.core.v1.Pod", "Widget"].map((name) => after.text().includes(name))).toEqual([true, false]);
+  expect(after.writes[0] === before.writes[0]).toBe(true);
+});

@@ -20,6 +20,7 @@ export type Answer =
       readonly code: number;
       readonly contentType: string;
       readonly pieces: AsyncIterable<Uint8Array>;
+      readonly headers?: HttpHeaders;
     }
   /** The handler wrote the response itself. */
   | { readonly kind: "streamed" };

@@ -79,7 +79,7 @@ function asJson(object: unknown): Encoded {
 
 async function sendPieces(
   { request, response, ...context }: RequestContext,
-  { code, contentType, pieces }: Extract<Answer, { readonly kind: "pieces" }>,
+  { code, contentType, pieces, headers }: Extract<Answer, { readonly kind: "pieces" }>,
   { compressPieces }: RespondWorld,
 ): Promise<number> {
   const packed = context.settings.isCompressed && acceptsGzip(request.headers) ? compressPieces?.(pieces) : undefined;
@@ -87,6 +87,7 @@ async function sendPieces(
     ...commonHeaders(context),
     "content-type": contentType,
     ...(packed === undefined ? {} : { "content-encoding": "gzip", vary: "Accept-Encoding" }),
+    ...headers,
   });
   if (request.method !== "HEAD") {
     for await (const piece of packed ?? pieces) {

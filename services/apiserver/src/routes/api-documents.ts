@@ -2,6 +2,7 @@
 // of its kinds changes.
 import {
   aggregatedDiscoveryDocument,
+  createKindTable,
   encodeOpenApiV2,
   encodeProtobufObject,
   type Kind,
@@ -58,11 +59,23 @@ export function aggregatedDiscovery(
   });
 }
 
-export function openApiV2(kinds: KindTable, form: "json" | "protobuf"): Encoded {
-  return once(kinds, `v2 ${form}`, () => {
-    const document = openApiV2Document(kinds, options);
-    return form === "json" ? json(document) : encodeOpenApiV2(document);
-  });
+export function openApiV2Json(kinds: KindTable): Encoded {
+  return once(kinds, "v2 json", () => json(openApiV2Document(kinds, options)));
+}
+
+/**
+ * The parts of the protobuf document, which kubectl downloads for every List. Protobuf merges messages that follow each
+ * other, so the megabytes of the built-in kinds are encoded and kept once, however often the CRDs change.
+ */
+export function openApiV2Protobuf(kinds: KindTable): readonly Encoded[] {
+  const builtIn = kinds.all.filter(({ definition }) => definition !== undefined);
+  const others = kinds.all.filter(({ definition }) => definition === undefined);
+  const encode = (part: readonly Kind[], isSupplement: boolean): Uint8Array =>
+    encodeOpenApiV2(openApiV2Document(createKindTable(part), { ...options, isSupplement }));
+  return [
+    whileUnchanged(ofBuiltInKinds, builtIn, () => encode(builtIn, false)),
+    once(kinds, "v2 protobuf", () => encode(others, true)),
+  ];
 }
 
 export function openApiIndex(kinds: KindTable): Encoded {
@@ -71,10 +84,21 @@ export function openApiIndex(kinds: KindTable): Encoded {
   );
 }
 
-type GroupDocument = Encoded & { readonly kinds: readonly Kind[] };
+/** Documents about some of a table's kinds, keyed by the first, so that most survive the creation or deletion of a CRD. */
+type PartialDocuments = WeakMap<Kind, Encoded & { readonly kinds: readonly Kind[] }>;
 
-/** Documents per group version, keyed by its first kind, so that most survive the creation or deletion of a CRD. */
-const ofGroups = new WeakMap<Kind, GroupDocument>();
+const ofGroups: PartialDocuments = new WeakMap();
+const ofBuiltInKinds: PartialDocuments = new WeakMap();
+
+function whileUnchanged(cache: PartialDocuments, kinds: readonly Kind[], build: () => Uint8Array): Encoded {
+  const [first] = kinds;
+  const known = first && cache.get(first);
+  if (known?.kinds.length === kinds.length && kinds.every((kind, index) => known.kinds[index] === kind)) return known;
+  const bytes = build();
+  const document = { bytes, hash: openApiHash(bytes), kinds };
+  if (first !== undefined) cache.set(first, document);
+  return document;
+}
 
 /** The documents of version 3 by their path: `apis/apps/v1`. */
 export function openApiV3(kinds: KindTable): ReadonlyMap<string, Encoded> {
@@ -82,14 +106,7 @@ export function openApiV3(kinds: KindTable): ReadonlyMap<string, Encoded> {
   for (const { group, versions } of kinds.groups)
     for (const version of versions) {
       const own = kinds.ofGroupVersion(group, version);
-      const [first] = own;
-      if (first === undefined) continue;
-      let document = ofGroups.get(first);
-      if (document?.kinds.length !== own.length || own.some((kind, index) => document?.kinds[index] !== kind)) {
-        const bytes = json(openApiV3Document(kinds, { group, version }, options));
-        document = { bytes, hash: openApiHash(bytes), kinds: own };
-        ofGroups.set(first, document);
-      }
+      const document = whileUnchanged(ofGroups, own, () => json(openApiV3Document(kinds, { group, version }, options)));
       out.set(openApiV3Path({ group, version }), document);
     }
   return out;

@@ -24,7 +24,8 @@ import {
   type DiscoveryForm,
   type Encoded,
   openApiIndex,
-  openApiV2,
+  openApiV2Json,
+  openApiV2Protobuf,
   openApiV3,
 } from "./api-documents.ts";
 import { controlPlaneStatus, type ControlPlaneParts } from "./control-plane.ts";
@@ -132,10 +133,10 @@ function openApi(parts: NonResourceParts, context: RequestContext, path: string)
   if (path === "/openapi/v2") {
     const accept = context.request.headers["accept"] ?? "";
     if (acceptsOpenApiV2Protobuf(accept))
-      return cacheable(context, openApiV2(kinds, "protobuf"), openApiV2ProtobufType);
+      return cacheableParts(context, openApiV2Protobuf(kinds), openApiV2ProtobufType);
     if (negotiate(accept, { transforms: false }) === undefined)
       return answerFailure(notAcceptable(["application/json"]));
-    return cacheable(context, openApiV2(kinds, "json"), "application/json");
+    return cacheable(context, openApiV2Json(kinds), "application/json");
   }
   if (path === "/openapi/v3") return cacheable(context, openApiIndex(kinds), "application/json");
   const document = openApiV3(kinds).get(path.slice("/openapi/v3/".length));
@@ -143,7 +144,7 @@ function openApi(parts: NonResourceParts, context: RequestContext, path: string)
   const answer = cacheable(context, document, "application/json");
   // A document requested by its hash is immutable.
   const immutable = first(context.query, "hash") === document.hash;
-  if (answer.kind !== "bytes" || !immutable) return answer;
+  if (!immutable) return answer;
   return {
     ...answer,
     headers: {
@@ -155,12 +156,27 @@ function openApi(parts: NonResourceParts, context: RequestContext, path: string)
 }
 
 /** The document, or 304 when the client has it already. */
-function cacheable(context: RequestContext, document: Encoded, contentType: string): Answer {
+function cacheable(
+  context: RequestContext,
+  document: Encoded,
+  contentType: string,
+): Extract<Answer, { kind: "bytes" }> {
   const etag = `"${document.hash}"`;
   const headers = { etag, vary: "Accept", "cache-control": "public" };
   if (context.request.headers["if-none-match"] === etag)
     return { kind: "bytes", code: 304, contentType, bytes: new Uint8Array(0), headers };
   return { kind: "bytes", code: 200, contentType, bytes: document.bytes, headers };
+}
+
+/** Like `cacheable`, for a document whose parts are sent one after the other. */
+function cacheableParts(context: RequestContext, parts: readonly Encoded[], contentType: string): Answer {
+  const hash = parts.map((part) => part.hash).join("");
+  const empty = cacheable(context, { bytes: new Uint8Array(0), hash }, contentType);
+  return empty.code === 304 ? empty : { ...empty, kind: "pieces", pieces: bytesOf(parts) };
+}
+
+async function* bytesOf(parts: readonly Encoded[]): AsyncIterable<Uint8Array> {
+  yield* parts.map(({ bytes }) => bytes);
 }
 
 function rootPaths(kinds: KindTable): string[] {

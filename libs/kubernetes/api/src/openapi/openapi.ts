@@ -15,6 +15,8 @@ export type OpenApiOptions = {
   readonly serverVersion: string;
   /** OpenAPI v3 schema of a resource that has neither a definition nor a schema of its own. */
   readonly customSchema?: ((kind: Kind) => Json | undefined) | undefined;
+  /** Leaves the built-in definitions out of version 2, for a document that is merged with one that has them. */
+  readonly isSupplement?: boolean | undefined;
 };
 
 const answerTypes = ["application/json", "application/yaml", "application/vnd.kubernetes.protobuf"];
@@ -90,7 +92,8 @@ export function openApiV2Document(kinds: KindTable, options: OpenApiOptions): Js
   for (const item of kinds.all.flatMap(pathsOf)) paths[item.path] = pathV2(item);
   const definitions: Json = {};
   const everywhere = groupVersionsOf(kinds);
-  for (const name of everyDefinition()) definitions[publishedName(name)] = schemaOf(name, 2, everywhere);
+  if (options.isSupplement !== true)
+    for (const name of everyDefinition()) definitions[publishedName(name)] = schemaOf(name, 2, everywhere);
   for (const kind of kinds.all) Object.assign(definitions, customSchemas(kind, 2));
   return {
     swagger: "2.0",
