@@ -23,14 +23,17 @@ export function startGcTuning(): void {
   const policy = new HeapPolicy();
   let before = process.cpuUsage();
   let told: Tuning = "small";
+  let growsYoung = true;
   tell(told);
   const lookAfter = (passedMs: number): void => void setTimeout(look, passedMs, passedMs).unref();
   const look = (passedMs: number): void => {
     const { system, user } = process.cpuUsage(before);
     const sample = { ...sizes(), passedMs, busyMs: (user + system) / 1_000, youngCollections: takeYoungCollections() };
-    const { size, isStreaming, giveBack, nextMs } = policy.look(sample);
+    const { size, isStreaming, mayGrowYoung, giveBack, nextMs } = policy.look(sample);
     const tuning = isStreaming ? "streaming" : size;
     if (tuning !== told) tell((told = tuning));
+    if (mayGrowYoung !== growsYoung) setFlagsFromString(`--semi-space-growth-factor=${mayGrowYoung ? 2 : 1}`);
+    growsYoung = mayGrowYoung;
     if (giveBack) collect();
     before = process.cpuUsage();
     lookAfter(nextMs);
@@ -42,11 +45,12 @@ function tell(tuning: Tuning): void {
   for (const flag of flagsOf[tuning]) setFlagsFromString(flag);
 }
 
-function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes"> {
+function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes" | "semiSpaceBytes"> {
   const heap = getHeapStatistics();
   const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
   return {
     oldBytes: heap.used_heap_size - (young?.space_used_size ?? 0),
+    semiSpaceBytes: (young?.space_used_size ?? 0) + (young?.space_available_size ?? 0),
     heldBytes: heap.total_physical_size + Math.max(0, heap.external_memory - mappedFileBytes()),
   };
 }

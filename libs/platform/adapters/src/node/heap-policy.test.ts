@@ -48,3 +48,15 @@ test("garbage that gathers in a week at rest stays within bounds", () => {
   }
   expect(most).toBeLessThan(42);
 });
+
+test.for([
+  { busyMs: 500, old: 20, reaches: 4 },
+  { busyMs: 3_000, old: 100, reaches: 16 },
+  { busyMs: 8_000, old: 20, reaches: 64 },
+  { busyMs: 500, old: 300, reaches: 64 },
+])("busy for $busyMs ms in 10 s, with $old MB, the semi-space grows to $reaches MB", ({ busyMs, old, reaches }) => {
+  const policy = new HeapPolicy();
+  let size = 1;
+  while (size < 64 && policy.look({ ...rest(400, old), busyMs, semiSpaceBytes: size * mb }).mayGrowYoung) size *= 2;
+  expect(size).toBe(reaches);
+});

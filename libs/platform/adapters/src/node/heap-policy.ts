@@ -10,6 +10,9 @@
 //
 // Below those 64 MB, buffers use up the heap's headroom. So a small heap gets more of it while large values pass
 // through, or it would be collected fully after every few megabytes of them.
+//
+// V8 doubles the young generation whenever its size in survivors has added up, however long that took. So any steady
+// trickle of work would take it to its maximum. Here it grows only as far as the load makes that pay.
 
 /** The sampling interval under load; a heap can fill within seconds. */
 export const busySampleMs = 2_000;
@@ -23,6 +26,11 @@ const smallBytesMax = 64 * 1024 * 1024;
 const largeBytesMin = 192 * 1024 * 1024;
 /** Forced young collections between two samples from which the process counts as streaming. */
 const streamingCollectionsMin = 2;
+/** The size up to which a semi-space may grow, below each CPU share. Above these, and in a large heap, only V8's flag limits it. */
+const semiSpaceLimits = [
+  { shareBelow: 0.15, bytesMax: 4 * 1024 * 1024 },
+  { shareBelow: 0.5, bytesMax: 16 * 1024 * 1024 },
+] as const;
 
 export type HeapSize = "small" | "medium" | "large";
 
@@ -36,12 +44,16 @@ export interface HeapSample {
   readonly heldBytes: number;
   /** Young collections forced since the last sample, each for some megabytes of short-lived buffers. */
   readonly youngCollections?: number;
+  /** The capacity of one of the young generation's two halves. */
+  readonly semiSpaceBytes?: number;
 }
 
 export interface HeapDecision {
   readonly size: HeapSize;
   /** Whether a small heap gets more headroom for buffers. */
   readonly isStreaming: boolean;
+  /** Whether the young generation may double. */
+  readonly mayGrowYoung: boolean;
   readonly giveBack: boolean;
   /** Time until the next sample. */
   readonly nextMs: number;
@@ -52,7 +64,7 @@ export class HeapPolicy {
   /** The lowest `heldBytes` since memory was last released; undefined before the first release. */
   #leastBytes: number | undefined;
 
-  look({ passedMs, busyMs, oldBytes, heldBytes, youngCollections = 0 }: HeapSample): HeapDecision {
+  look({ passedMs, busyMs, oldBytes, heldBytes, youngCollections = 0, semiSpaceBytes = 0 }: HeapSample): HeapDecision {
     const rests = busyMs < passedMs * idleShare;
     this.#restedMs = rests ? this.#restedMs + passedMs : 0;
     const least = this.#leastBytes;
@@ -64,6 +76,8 @@ export class HeapPolicy {
       this.#restedMs = 0;
     } else if (least !== undefined) this.#leastBytes = Math.min(least, heldBytes);
     const isStreaming = size === "small" && youngCollections >= streamingCollectionsMin;
-    return { size, isStreaming, giveBack, nextMs: rests ? idleSampleMs : busySampleMs };
+    const limit = semiSpaceLimits.find(({ shareBelow }) => busyMs < passedMs * shareBelow);
+    const mayGrowYoung = size === "large" || limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
+    return { size, isStreaming, mayGrowYoung, giveBack, nextMs: rests ? idleSampleMs : busySampleMs };
   }
 }
