@@ -28,6 +28,10 @@ test("a pause between two bursts is no rest, a minute is, and what stays then is
   expect(givenBack([rest(60), rest(25), ...bursts, ...times(50, rest(200))])).toEqual([0, 14]);
 });
 
+test("a little garbage goes after a longer rest", () => {
+  expect(givenBack([rest(60), rest(25), ...times(50, rest(30))])).toEqual([0, 18]);
+});
+
 test("a heap that is not small is left to V8", () => {
   expect(new HeapPolicy().look(rest(400, 100))).toMatchObject({ size: "medium", giveBack: false });
   expect(new HeapPolicy().look(rest(400, 300))).toMatchObject({ size: "large", giveBack: false });
@@ -51,7 +55,7 @@ test("garbage that gathers in a week at rest stays within bounds", () => {
 
 test.for([
   { busyMs: 500, old: 20, reaches: 4 },
-  { busyMs: 3_000, old: 100, reaches: 16 },
+  { busyMs: 3_000, old: 100, reaches: 8 },
   { busyMs: 8_000, old: 20, reaches: 64 },
   { busyMs: 500, old: 300, reaches: 64 },
 ])("busy for $busyMs ms in 10 s, with $old MB, the semi-space grows to $reaches MB", ({ busyMs, old, reaches }) => {

@@ -19,8 +19,11 @@ export const busySampleMs = 2_000;
 const idleSampleMs = 10_000;
 /** The CPU share between two samples below which the process counts as idle. */
 const idleShare = 0.05;
-const idleMsMin = 60_000;
-const grownBytesMin = 16 * 1024 * 1024;
+/** Memory is released after either: the first follows a burst of work, and the second a trickle of garbage. */
+const releases = [
+  { idleMsMin: 60_000, grownBytesMin: 16 * 1024 * 1024 },
+  { idleMsMin: 180_000, grownBytesMin: 4 * 1024 * 1024 },
+] as const;
 /** A full collection pauses the process for about a millisecond per megabyte. */
 const smallBytesMax = 64 * 1024 * 1024;
 const largeBytesMin = 192 * 1024 * 1024;
@@ -29,7 +32,8 @@ const streamingCollectionsMin = 2;
 /** The size up to which a semi-space may grow, below each CPU share. Above these, and in a large heap, only V8's flag limits it. */
 const semiSpaceLimits = [
   { shareBelow: 0.15, bytesMax: 4 * 1024 * 1024 },
-  { shareBelow: 0.5, bytesMax: 16 * 1024 * 1024 },
+  { shareBelow: 0.4, bytesMax: 8 * 1024 * 1024 },
+  { shareBelow: 0.6, bytesMax: 16 * 1024 * 1024 },
 ] as const;
 
 export type HeapSize = "small" | "medium" | "large";
@@ -61,6 +65,8 @@ export interface HeapDecision {
 
 export class HeapPolicy {
   #restedMs = 0;
+  /** The CPU share, as a moving average over about `idleSampleMs`. */
+  #share = 0;
   /** The lowest `heldBytes` since memory was last released; undefined before the first release. */
   #leastBytes: number | undefined;
 
@@ -68,7 +74,12 @@ export class HeapPolicy {
     const rests = busyMs < passedMs * idleShare;
     this.#restedMs = rests ? this.#restedMs + passedMs : 0;
     const least = this.#leastBytes;
-    const isDue = least === undefined ? rests : this.#restedMs >= idleMsMin && heldBytes - least >= grownBytesMin;
+    const isDue =
+      least === undefined
+        ? rests
+        : releases.some(
+            ({ idleMsMin, grownBytesMin }) => this.#restedMs >= idleMsMin && heldBytes - least >= grownBytesMin,
+          );
     const size = oldBytes < smallBytesMax ? "small" : oldBytes < largeBytesMin ? "medium" : "large";
     const giveBack = size === "small" && isDue;
     if (giveBack) {
@@ -76,7 +87,8 @@ export class HeapPolicy {
       this.#restedMs = 0;
     } else if (least !== undefined) this.#leastBytes = Math.min(least, heldBytes);
     const isStreaming = size === "small" && youngCollections >= streamingCollectionsMin;
-    const limit = semiSpaceLimits.find(({ shareBelow }) => busyMs < passedMs * shareBelow);
+    this.#share += (busyMs - this.#share * passedMs) / Math.max(passedMs, idleSampleMs);
+    const limit = semiSpaceLimits.find(({ shareBelow }) => this.#share < shareBelow);
     const mayGrowYoung = size === "large" || limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
     return { size, isStreaming, mayGrowYoung, giveBack, nextMs: rests ? idleSampleMs : busySampleMs };
   }
