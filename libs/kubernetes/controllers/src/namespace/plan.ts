@@ -73,15 +73,20 @@ function planDeletion(options: NamespaceOptions, view: ObjectView, namespace: Na
       why: `waits for ${content.map(({ resource, items }) => `${items.length} ${resourceId(resource)}`).join(", ")}`,
     };
   // The view may be stale, so check every resource on the server before declaring the namespace empty.
-  const sweep: readonly Action[] = [...options.watched, ...options.unwatched].map((resource) => ({
-    verb: "deleteCollection",
-    type: resource,
-    namespace: key,
-    dependsOn,
-  }));
+  const sweep = (types: readonly ResourceType[]): readonly Action[] =>
+    types.map((resource) => ({
+      verb: "deleteCollection",
+      type: resource,
+      namespace: key,
+      dependsOn,
+    }));
   if (!(namespace.spec?.finalizers ?? []).includes(ownFinalizer))
     return { steps: [], ...withStatus(status), why: "waits for other finalizers" };
-  return { steps: [sweep, [finalize(namespace)]], why: "nothing is left in it: finalize" };
+  // A step that finds anything starts the plan again, and there are nearly always Events.
+  return {
+    steps: [sweep(options.unwatched), sweep(options.watched), [finalize(namespace)]],
+    why: "nothing is left in it: finalize",
+  };
 }
 
 function isBeingDeleted(item: ObjectLike): boolean {
