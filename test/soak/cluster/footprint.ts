@@ -1,23 +1,34 @@
 // Measures what a cluster's processes hold: memory, descriptors, metric series, and files.
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { must, parseProcessStat } from "@keelson/base";
 import type { ClusterReport } from "@keelson/supervisor";
 import { runCommand } from "../../e2e/local-cluster.ts";
 import { anonymousMb } from "../../harness/process-usage.ts";
 
 export type Footprint = {
-  /** By `PROCESS MB`, `PROCESS descriptors`, `PROCESS series`, and `files`. */
+  /** By `PROCESS descriptors`, `PROCESS series`, and `files`. */
   readonly figures: ReadonlyMap<string, number>;
   /** The metric series of all processes, each after its process's name. */
   readonly series: readonly string[];
 };
 
-/** Throws if a process of the report has ended. */
-export async function measureFootprint({ dataDir, processes }: ClusterReport): Promise<Footprint> {
+export type Measured = {
+  readonly dataDir: string;
+  readonly processes: readonly { readonly name: string; readonly pid: number }[];
+};
+
+/** The processes of the report, and their parent, which also serves the API's load balancer and the dashboard. */
+export function withSupervisor({ dataDir, processes }: ClusterReport): Measured {
+  const children = processes.map(({ name, pid }) => ({ name, pid: must(pid, `${name} runs`) }));
+  const { parentPid } = parseProcessStat(readFileSync(`/proc/${children[0]?.pid}/stat`, "utf8"));
+  return { dataDir, processes: [...children, { name: "supervisor", pid: parentPid }] };
+}
+
+/** Throws if a process has ended. */
+export async function measureFootprint({ dataDir, processes }: Measured): Promise<Footprint> {
   const figures = new Map<string, number>();
   const series: string[] = [];
   for (const { name, pid } of processes) {
-    if (pid === undefined) continue;
-    figures.set(`${name} MB`, anonymousMb(pid));
     figures.set(`${name} descriptors`, readdirSync(`/proc/${pid}/fd`).length);
     const own = await metricSeriesOf(pid);
     if (own.length > 0) figures.set(`${name} series`, own.length);
@@ -27,7 +38,38 @@ export async function measureFootprint({ dataDir, processes }: ClusterReport): P
   return { figures, series };
 }
 
-/** Empty for containerd and NATS, which have no such flag. */
+const sampleEveryMs = 1_000;
+
+/** Samples anonymous memory all the time, because a single reading depends on when garbage was last collected. */
+export class MemorySampler {
+  readonly #samples = new Map<string, number[]>();
+  readonly #peaks = new Map<string, number>();
+
+  constructor({ processes }: Measured) {
+    setInterval(() => {
+      for (const { name, pid } of processes) {
+        if (!existsSync(`/proc/${pid}`)) continue; // `measureFootprint` reports that
+        const mb = anonymousMb(pid);
+        this.#samples.set(name, [...(this.#samples.get(name) ?? []), mb]);
+        this.#peaks.set(name, Math.max(this.#peaks.get(name) ?? 0, mb));
+      }
+    }, sampleEveryMs).unref();
+  }
+
+  /** The means since the last call, by `PROCESS MB`. */
+  takeMeans(): ReadonlyMap<string, number> {
+    const means = new Map<string, number>();
+    for (const [name, all] of this.#samples) means.set(`${name} MB`, all.reduce((sum, mb) => sum + mb) / all.length);
+    this.#samples.clear();
+    return means;
+  }
+
+  peakMb(name: string): number {
+    return must(this.#peaks.get(name), `${name} was sampled`);
+  }
+}
+
+/** Empty for containerd, NATS and the supervisor, which have no such flag. */
 async function metricSeriesOf(pid: number): Promise<readonly string[]> {
   const words = readFileSync(`/proc/${pid}/cmdline`, "utf8");
   const address = /--(?:health-address=|listen-metrics-urls=http:\/\/)([\d.:]+)/.exec(words)?.[1];

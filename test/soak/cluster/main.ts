@@ -2,31 +2,39 @@
 // with 1 if anything grows. ../README.md lists the checks.
 import { rmSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { must } from "@keelson/base";
 import { becomes } from "../../../chaos/becomes.ts";
 import { leftovers, takeCensus } from "../../../chaos/checkers/leftovers.ts";
 import { NodesCluster } from "../../../chaos/cluster/nodes-cluster.ts";
 import { temporaryDirectory } from "../../e2e/local-cluster.ts";
 import { bundledEnvironment } from "../../suite/bundled-programs.ts";
-import { type Footprint, measureFootprint } from "./footprint.ts";
-import { runRound } from "./round.ts";
+import { type Footprint, measureFootprint, MemorySampler, withSupervisor } from "./footprint.ts";
+import { runRounds } from "./round.ts";
 
 const { values } = parseArgs({
-  options: { rounds: { type: "string", default: "2000" }, parallel: { type: "string", default: "8" } },
+  options: {
+    rounds: { type: "string", default: "2000" },
+    parallel: { type: "string", default: "2" },
+    lists: { type: "string", default: "10" },
+  },
 });
 const rounds = Number(values.rounds);
 const parallel = Number(values.parallel);
-if (![rounds, parallel].every((count) => Number.isInteger(count) && count > 0))
-  throw new Error("--rounds and --parallel must be positive integers");
+const lists = Number(values.lists);
+if (![rounds, parallel, lists].every((count) => Number.isInteger(count) && count > 0))
+  throw new Error("--rounds, --parallel and --lists must be positive integers");
 
-const retentions = ["--history=1m", "--history-secrets=1m", "--extra-args=apiserver.event-ttl=1m"];
-/** The footprint is measured after each batch, when no round is under way. */
+const retentions = [
+  "--history=1m",
+  "--history-secrets=1m",
+  "--extra-args=apiserver.event-ttl=1m,apiserver.log-store-max-age=1m",
+];
+/** Descriptors, files and series are counted after each batch, when no round is under way. */
 const roundsPerBatch = 40;
 /** The caches are not full in the middle of a shorter run, so its growth is shown but not judged. */
 const judgedRoundsMin = 1_000;
 const growthMax = 0.05;
-/** A figure may always grow by this much, since one connection more is a large share of a few descriptors. */
-const slack = 2;
+/** A process may always have this many descriptors more, since one connection is a large share of a few. */
+const descriptorsSlack = 2;
 const apiServerMbMax = 200;
 const settleMs = 120_000;
 
@@ -35,6 +43,8 @@ const say = (line: string): void => void process.stdout.write(`${line}\n`);
 Object.assign(process.env, await bundledEnvironment());
 const folder = temporaryDirectory("soak");
 const cluster = await NodesCluster.start(() => undefined, ["--nodes=1", ...retentions]);
+// Only kubectl inherits this. It lives for seconds, and would spend much of them on collecting garbage.
+process.env["GOGC"] = "off";
 try {
   const problems = await age();
   for (const problem of problems) say(`FAIL ${problem}`);
@@ -46,30 +56,35 @@ try {
 }
 
 async function age(): Promise<readonly string[]> {
-  const report = await cluster.status();
+  const report = withSupervisor(await cluster.status());
   const startedMs = performance.now();
   // What a node's first pod leaves is shared by all that follow.
   for (const node of cluster.runningNodes) await cluster.create(`resident-${node}`, node);
   await cluster.kubectl("wait", "--for=condition=Ready", "pods", "--all", `--timeout=${settleMs}ms`);
   const before = await takeCensus(cluster);
   const footprints: Footprint[] = [];
-  const apiServerMb: number[] = [];
+  const memory = new MemorySampler(report);
   for (let done = 0; done < rounds;) {
     const end = Math.min(rounds, done + roundsPerBatch);
     const work = async (): Promise<void> => {
-      while (done < end) await runRound(cluster, { name: `round-${++done}`, folder });
+      while (done < end) {
+        const names = Array.from({ length: Math.min(lists, end - done) }, () => `round-${++done}`);
+        await runRounds(cluster, { names, folder });
+      }
     };
     await Promise.all(Array.from({ length: parallel }, work));
-    const footprint = await measureFootprint(report);
-    const mb = must(footprint.figures.get("apiserver-1 MB"), "the API server runs");
-    footprints.push(footprint);
-    apiServerMb.push(mb);
-    say(`${done} rounds in ${Math.round((performance.now() - startedMs) / 1_000)} s; API server ${Math.round(mb)} MB`);
+    const { figures, series } = await measureFootprint(report);
+    const means = memory.takeMeans();
+    footprints.push({ series, figures: new Map([...means, ...figures]) });
+    if (footprints.length === 1) say(`rounds, seconds, files, ${[...means.keys()].join(", ")}`);
+    const row = [done, (performance.now() - startedMs) / 1_000, figures.get("files") ?? 0, ...means.values()];
+    say(row.map((figure) => figure.toFixed(0).padStart(5)).join(" "));
   }
   const grown = compareHalves(footprints);
   let left: readonly string[] = [];
   await becomes(async () => (left = leftovers(before, await takeCensus(cluster))).length === 0, settleMs);
-  const peakMb = Math.round(Math.max(...apiServerMb));
+  const peakMb = Math.round(memory.peakMb("apiserver-1"));
+  say(`     the API server's peak: ${peakMb} MB`);
   const { series } = await measureFootprint(report);
   return [
     ...left,
@@ -87,8 +102,9 @@ function compareHalves(footprints: readonly Footprint[]): readonly string[] {
   return [...(footprints[0]?.figures.keys() ?? [])].flatMap((name) => {
     const middle = meanUpTo(Math.ceil(footprints.length / 2), name);
     const last = meanUpTo(footprints.length, name);
-    const line = `${name}: ${middle.toFixed(0)} to ${last.toFixed(0)}`;
+    const line = `${name}: ${middle.toFixed(1)} to ${last.toFixed(1)}`;
     say(`     ${line}`);
+    const slack = name.endsWith(" descriptors") ? descriptorsSlack : 0;
     return last - middle > Math.max(slack, middle * growthMax) ? [line] : [];
   });
 }

@@ -1,26 +1,31 @@
 // One round in the life of a cluster: kubectl creates a List of objects with new names, waits for its Job, and deletes it.
-import { rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { NodesCluster } from "../../../chaos/cluster/nodes-cluster.ts";
 
 const timeout = "--timeout=300s";
 
-/** `folder` takes the manifest and kubectl's cache, which grows with every API group. */
-export async function runRound(
+/** Runs a round for each name, with the same three calls of kubectl. `folder` takes the manifests and kubectl's cache. */
+export async function runRounds(
   cluster: NodesCluster,
-  { name, folder }: { name: string; folder: string },
+  { names, folder }: { names: readonly string[]; folder: string },
 ): Promise<void> {
-  const file = join(folder, `${name}.json`);
-  const cache = join(folder, name);
-  writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items: objectsOf(name, cluster.image) }));
-  const kubectl = (...words: string[]) => cluster.kubectl(...words, `--cache-dir=${cache}`);
-  await kubectl("create", "-f", file);
-  await kubectl("wait", "--for=condition=Complete", `--namespace=${name}`, `job/${name}`, timeout);
-  await kubectl("delete", "--ignore-not-found", "-f", file, timeout);
-  for (const path of [file, cache]) rmSync(path, { recursive: true });
+  const own = mkdtempSync(join(folder, "rounds-"));
+  const listFlag = (name: string, items: readonly object[]): string => {
+    writeFileSync(join(own, name), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+    return `--filename=${join(own, name)}`;
+  };
+  const lists = names.map((name) => objectsOf(name, cluster.image));
+  const files = lists.map((items, i) => listFlag(`${i}.json`, items));
+  const jobs = lists.flat().filter(({ kind }) => kind === "Job");
+  const kubectl = (...words: string[]) => cluster.kubectl(...words, `--cache-dir=${own}`);
+  await kubectl("create", ...files);
+  await kubectl("wait", "--for=condition=Complete", listFlag("jobs.json", jobs), timeout);
+  await kubectl("delete", "--ignore-not-found", ...files, timeout);
+  rmSync(own, { recursive: true });
 }
 
-function objectsOf(name: string, image: string): readonly object[] {
+function objectsOf(name: string, image: string): readonly Readonly<Record<string, unknown>>[] {
   const metadata = { name, namespace: name };
   const volumes = [
     { name: "secret", secret: { secretName: name } },
