@@ -1,6 +1,7 @@
 // Proves with unmodified clients and Patroni, under a default-deny NetworkPolicy, that connections to a lost machine end,
 // and that lesser faults do no harm. The node `near` has the clients, DNS and the ingress, and `far` is lost. `other` has
 // the resets turned off, for comparison. KEELSON_POWER_CUTS and KEELSON_BLIPS set the numbers of those faults.
+// With KEELSON_AWAIT_TCP=1, the last test waits until TCP itself frees the client on `other`.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { resources } from "@keelson/api";
@@ -12,6 +13,7 @@ import { startPatroni, startPostgres } from "./lost-machine/databases.ts";
 
 const powerCuts = Number(process.env["KEELSON_POWER_CUTS"] ?? 10);
 const blips = Number(process.env["KEELSON_BLIPS"] ?? 20);
+const tcpPatience = { timeout: 1_200_000, interval: 1_000 };
 const reason = obstacle(["nft", "conntrack", "busybox", "curl", "go", "patroni", "pg_lsclusters"]);
 const patience = { timeout: 90_000, interval: 500 };
 const serverIp = "10.0.0.80";
@@ -22,7 +24,7 @@ const program = (name: string): string => `"${join(import.meta.dirname, "lost-ma
 const named = (name: string) => ({ namespace: "default", name });
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
-describe.skipIf(reason !== undefined)("a lost machine", { timeout: 600_000 }, () => {
+describe.skipIf(reason !== undefined)("a lost machine", { timeout: 1_500_000 }, () => {
   let cluster: BareCluster;
   let near: BareNode, other: BareNode, far: BareNode;
   let nearClient: Host, otherClient: Host, victim: Host;
@@ -107,6 +109,11 @@ describe.skipIf(reason !== undefined)("a lost machine", { timeout: 600_000 }, ()
     say(`the pooled client writes again after ${Math.round((performance.now() - cutMs) / 1_000)} s`);
     await sleep(10_000);
     expect(primariesSeenBy(withoutResets), "without resets, the client still waits").toBe(1);
+    if (process.env["KEELSON_AWAIT_TCP"] === "1") {
+      await withResets.kill();
+      await expect.poll(() => primariesSeenBy(withoutResets), tcpPatience).toBe(2);
+      say(`without resets, after ${Math.round((performance.now() - cutMs) / 1_000)} s`);
+    }
     const committed = [withResets, withoutResets].flatMap(commitsOf).map(([, key]) => key);
     expect((await query("SELECT key FROM rows")).split("\n")).toEqual(expect.arrayContaining(committed));
   });
