@@ -99,14 +99,21 @@ async function mountOf(world: World, part: Part): Promise<Init<criv1.Mount> | st
 
 /** The mount of a volume that has no directory, or why there can be none. */
 function imageMountOf(
-  { container, features, images }: ContainerMountsRequest,
+  { pod, container, features, images }: ContainerMountsRequest,
   plan: MountPlan,
 ): Init<criv1.Mount> | string {
   const image = images?.get(volumeImageName(plan.volume));
   if (image === undefined) return `cannot find volume "${plan.volume}" to mount into container "${container.name}"`;
   if (features?.imageVolumes !== true)
     return `volume "${plan.volume}" is of type image, which needs containerd 2.1 or CRI-O 1.31`;
-  return { containerPath: plan.containerPath, readonly: true, image: { image }, imageSubPath: plan.subPath };
+  // CRI-O looks its signature policy up by this name, and rejects the mount without it.
+  const userSpecifiedImage = pod.spec?.volumes?.find(({ name }) => name === plan.volume)?.image?.reference ?? "";
+  return {
+    containerPath: plan.containerPath,
+    readonly: true,
+    image: { image, userSpecifiedImage },
+    imageSubPath: plan.subPath,
+  };
 }
 
 /** Undefined if the path escapes the volume. No detail is given, since it would leak information about the host. */

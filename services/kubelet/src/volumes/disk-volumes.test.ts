@@ -280,7 +280,14 @@ test("an image volume is handed to a runtime that can mount it, read-only and wi
   ).toEqual({
     ok: true,
     devices: [],
-    mounts: [{ containerPath: "/m", readonly: true, image: { image: "sha256:1" }, imageSubPath: "small" }],
+    mounts: [
+      {
+        containerPath: "/m",
+        readonly: true,
+        image: { image: "sha256:1", userSpecifiedImage: "model:1" },
+        imageSubPath: "small",
+      },
+    ],
   });
 });
 

@@ -1,4 +1,4 @@
-// Tests which containers are annotated as running to completion.
+// Tests which containers are annotated as running to completion, and how their image is named.
 import type { Container, Pod } from "@keelson/api";
 import { criv1 } from "@keelson/wire";
 import { expect, test } from "vitest";
@@ -25,4 +25,10 @@ test.each([
     criv1.ContainerConfig.encode(containerConfig({ ...input, pod, container })),
   );
   expect(annotations[runsToEndAnnotation]).toBe(expected);
+});
+
+test.each([`sha256:${"ab".repeat(32)}`, "ab".repeat(32)])("a container is created from the image ID %s", (imageRef) => {
+  const input = { attempt: 0, imageRef, variables: new Map<string, string>(), mounts: [], memoryCapacityBytes: 1 };
+  const { image } = containerConfig({ ...input, pod: of("Job"), container: main });
+  expect(image).toMatchObject({ image: imageRef, userSpecifiedImage: "i" });
 });

@@ -137,6 +137,9 @@ export type ContainerConfigInput = {
   readonly hostIds?: IdRange | undefined;
 };
 
+/** The ID of an image, which CRI-O gives without its algorithm. Unlike a tag, it cannot have moved since the pull. */
+const imageIdPattern = /^sha256:|^[\da-f]{64}$/;
+
 export function containerConfig(input: ContainerConfigInput): Init<criv1.ContainerConfig> {
   const { pod, container, attempt, imageRef, variables } = input;
   const expand = (words: readonly string[] | undefined): string[] =>
@@ -144,7 +147,7 @@ export function containerConfig(input: ContainerConfigInput): Init<criv1.Contain
   const image = container.image ?? "";
   return {
     metadata: { name: container.name, attempt },
-    image: { image: imageRef.startsWith("sha256:") ? imageRef : image, annotations: {}, userSpecifiedImage: image },
+    image: { image: imageIdPattern.test(imageRef) ? imageRef : image, annotations: {}, userSpecifiedImage: image },
     command: expand(container.command),
     args: expand(container.args),
     workingDir: container.workingDir ?? "",
