@@ -19,6 +19,8 @@ export function cniConfig({ podCidrs, mtu, dataDir }: CniOptions): string {
   const config = {
     cniVersion,
     name: cniNetworkName,
+    // CRI-O would call CHECK for each new pod, and `bandwidth` 1.1 crashes in it if the pod has no limit.
+    disableCheck: true,
     plugins: [
       {
         type: "ptp",

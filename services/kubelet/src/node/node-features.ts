@@ -30,6 +30,6 @@ async function detect({ files, runtime }: World): Promise<NodeFeatures> {
     userNamespaceHandlers: status.runtimeHandlers
       .filter(({ features }) => features?.userNamespaces)
       .map(({ name }) => name),
-    needsLogDirectory: runtimeName === "docker",
+    needsLogDirectory: runtimeName !== "containerd",
   };
 }
