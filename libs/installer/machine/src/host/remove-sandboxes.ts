@@ -37,12 +37,17 @@ export function readRuntimeRecords({ layout, runtime }: MachineFiles): RuntimeRe
 
 /** Has a runtime of the host stop and remove the pods. One that does not answer keeps them: this returns why. */
 export async function removePodsOfRuntime(socket: string): Promise<string | undefined> {
-  const { ListPodSandbox, StopPodSandbox, RemovePodSandbox } = criv1.RuntimeService;
+  const { ListContainers, ListPodSandbox, StopContainer, StopPodSandbox, RemovePodSandbox } = criv1.RuntimeService;
   const channel = createGrpcClient().connect(`unix:${socket.replace(/^unix:\/\//, "")}`, undefined);
   try {
     const { items } = await channel.unary(ListPodSandbox, {}, criCall);
     for (const { id, labels } of items) {
       if (labels["io.kubernetes.pod.uid"] === undefined) continue;
+      // In StopPodSandbox, CRI-O waits until the call's deadline for a container that ignores SIGTERM.
+      const filter = { podSandboxId: id, state: { state: criv1.ContainerState.CONTAINER_RUNNING } };
+      const { containers } = await channel.unary(ListContainers, { filter }, criCall);
+      for (const { id: containerId } of containers)
+        await channel.unary(StopContainer, { containerId, timeout: 0 }, criCall);
       await channel.unary(StopPodSandbox, { podSandboxId: id }, criCall);
       await channel.unary(RemovePodSandbox, { podSandboxId: id }, criCall);
     }
