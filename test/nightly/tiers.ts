@@ -104,10 +104,11 @@ export const nightlyTiers: readonly NightlyTier[] = [
   },
   {
     name: "soak",
-    summary: "a store under mixed load, then pod churn on real nodes: nothing may grow",
+    summary: "a store under mixed load, pod churn on real nodes, and 2,000 short-lived applications: nothing may grow",
     commands: ({ seed, minutes }) => [
       ["test/soak/main.ts", `--seed=${seed}`, `--minutes=${minutes}`],
       ["chaos/run.ts", `--seed=${seed}`, `--minutes=${Math.ceil(minutes)}`, "soak"],
+      ["test/soak/cluster/main.ts"],
     ],
   },
   {
