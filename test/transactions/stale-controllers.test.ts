@@ -23,10 +23,11 @@ const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmedia
 
 beforeEach(() => startServer(clock));
 
-/** Executes the plan's first step, and returns how each action ended. */
+/** Executes the plan's first step that has actions, and returns how each action ended. */
 async function reconcile(controller: ControllerSpec, key: string, seen: readonly object[]): Promise<string[]> {
   const view = tableView(seen as ObjectLike[], { indexes: controller.indexes ?? [] });
-  const [step = []] = controller.plan(view, key, contextAt(clock.wallMs() + 60_000)).steps;
+  const { steps } = controller.plan(view, key, contextAt(clock.wallMs() + 60_000));
+  const step = steps.find((actions) => actions.length > 0) ?? [];
   const recorder = { record: () => undefined } as unknown as EventRecorder;
   const results = await executeStep({ client: clientOf(test, clock), recorder, component: "test" }, step, {});
   return results.map(({ kind }) => kind);
