@@ -128,7 +128,10 @@ export class Compaction {
   async #compact(purged: number): Promise<void> {
     const { options, member, wal, incarnation } = this.#parts;
     const { applied, firstIndex, logBytes } = member.raft.view();
-    const wanted = member.raft.wantedAfter((id) => this.#patienceWith(id, logBytes));
+    const wanted = Math.min(
+      member.raft.wantedAfter((id) => this.#patienceWith(id, logBytes)),
+      member.snapshots.wantedAfter((id) => this.#patienceWith(id, logBytes) > 0),
+    );
     const kept = options.config.snapshotCatchupEntries ?? 5_000;
     const index = Math.min(
       Math.max(applied - kept, member.raft.appliedWithin(catchUpBytesMax), purged),

@@ -68,6 +68,8 @@ export const catchUpBytesMax = 16 << 20;
 export const purgePollMs = 200;
 /** Delay before retrying a failed snapshot transfer. */
 export const snapshotRetryMs = 500;
+/** The entries after a delivered snapshot are kept this long, even if its receiver is too busy to respond. */
+export const snapshotCatchUpMs = 3_000;
 /** How long a leadership transfer waits for the new leader, also in `stop`. */
 export const transferTimeoutMs = 1_000;
 /** Messages queued for one peer while its connection is blocked. Further frames are dropped. */

@@ -99,7 +99,7 @@ export class PeerSnapshots {
     }
   }
 
-  /** A leader that is elected again asks for a second snapshot, which must not displace its first. */
+  /** A second snapshot must not displace the one that is being sent. */
   #requireIdle(to: MemberId): void {
     if (this.#receivers.has(to))
       throw new AppError("raft.overloaded", "an earlier snapshot is still being sent", { retryable: true });

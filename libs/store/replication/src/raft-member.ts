@@ -17,7 +17,7 @@ import { encodeProposal, type ForwardedProposal, type ProposalAnswer, proposerMa
 import { persistRecords } from "./persist-records.ts";
 import type { ReadTracker } from "./read-tracker.ts";
 import { type SnapshotHeader, withStallTimeout } from "./snapshot-header.ts";
-import { startSnapshot } from "./start-snapshot.ts";
+import { SnapshotSends } from "./snapshot-sends.ts";
 import { validateMemberChange } from "./validate-member-change.ts";
 import { readersRememberedMs, removedLingerMs } from "./limits.ts";
 import type { WalWriter } from "./wal-writer.ts";
@@ -41,6 +41,7 @@ export class RaftMember {
   readonly #intake = new ProposalIntake();
   readonly #outbox: Outbox;
   readonly applier: Applier;
+  readonly snapshots: SnapshotSends;
   /** The prefix of the entries that this process proposes. */
   readonly #mark: Uint8Array;
   readonly #statusCallbacks = new Set<(status: RaftStatus) => void>();
@@ -76,6 +77,7 @@ export class RaftMember {
     this.#members = parts.members;
     this.#confIndex = parts.confIndex;
     this.#committedTerm = parts.raft.termAt(parts.raft.view().applied) ?? 0;
+    this.snapshots = new SnapshotSends({ ...parts, members: () => this.#members, wake: () => this.wake() });
     this.applier = new Applier({
       ...parts,
       position: () => ({ mark: this.#mark, members: this.#members, confIndex: this.#confIndex }),
@@ -244,7 +246,7 @@ export class RaftMember {
         this.#parts.reads.dropped(effect.context);
         return;
       case "send-snapshot":
-        startSnapshot(effect.to, { ...this.#parts, members: () => this.#members, wake: () => this.wake() });
+        this.snapshots.start(effect.to);
         return;
     }
   }

@@ -1,0 +1,81 @@
+// Executes the core's effect `send-snapshot`: hands the state to the transport, and reports the outcome to the core.
+// A transfer can outlast the core's record of it, which an election or the end of the peer's process resets. So this class
+// knows which transfers are under way, and which entries their receivers will need.
+import { AppError } from "@keelson/base";
+import type { Raft } from "@keelson/raft";
+import type { RaftGroupOptions } from "./contract.ts";
+import { snapshotCatchUpMs, snapshotRetryMs } from "./limits.ts";
+import type { Member, MemberId } from "./member.ts";
+import type { SnapshotHeader } from "./snapshot-header.ts";
+
+export interface SnapshotSource {
+  readonly options: RaftGroupOptions;
+  readonly raft: Raft;
+  /** The members as of the applied index. */
+  readonly members: () => readonly Member[];
+  /** Schedules a turn of the member's loop. */
+  readonly wake: () => void;
+}
+
+export class SnapshotSends {
+  readonly #source: SnapshotSource;
+  /** The peers with an attempt whose outcome has not been reported. */
+  readonly #pending = new Set<MemberId>();
+  /** The snapshots that are being sent, or were delivered a moment ago. */
+  readonly #recent = new Set<{ readonly to: MemberId; readonly index: number }>();
+
+  constructor(source: SnapshotSource) {
+    this.#source = source;
+  }
+
+  /** The index after which the chosen receivers need the log; infinity if there are none. */
+  wantedAfter(isChosen: (id: MemberId) => boolean): number {
+    return Math.min(...[...this.#recent].filter(({ to }) => isChosen(to)).map(({ index }) => index));
+  }
+
+  /** Sends a snapshot in the background. If one is under way, its outcome also answers this request. */
+  start(to: MemberId): void {
+    if (this.#pending.has(to)) return;
+    this.#pending.add(to);
+    const { options, raft, wake } = this.#source;
+    const { transport, clock, scope, telemetry } = options;
+    const report = (isDelivered: boolean): void => {
+      this.#pending.delete(to);
+      if (raft.view().role === "leader") raft.snapshotSent(to, isDelivered);
+      wake();
+    };
+    scope.run("raft-image", async () => {
+      try {
+        const request = await transport.prepareSnapshot?.(to);
+        const isWanted = raft.view().role === "leader" && !scope.stopped;
+        if (isWanted) await this.#takeAndSend(to, request);
+        report(isWanted);
+      } catch (error) {
+        telemetry.logger.log("warn", "failed to send a snapshot", { to: to.toString(16), error: String(error) });
+        if (error instanceof AppError && error.code === "raft.state-mismatch") options.onFatal(error);
+        else clock.after(snapshotRetryMs, () => report(false));
+      }
+    });
+  }
+
+  /** The snapshot may be newer than the one that the core asked for, which the core allows. */
+  async #takeAndSend(to: MemberId, request: Uint8Array | undefined): Promise<void> {
+    const { options, raft, members } = this.#source;
+    const { conf, applied, term: leaderTerm } = raft.view();
+    const { index, term, chunks } = options.stateMachine.readSnapshot(request);
+    const sent = { to, index };
+    this.#recent.add(sent);
+    try {
+      if (index !== applied) throw new AppError("raft.state-mismatch", "the snapshot is not at the applied index");
+      const header: SnapshotHeader = { index, term, confState: conf, members: members(), leaderTerm };
+      await options.transport.sendSnapshot(to, header, chunks);
+      options.clock.after(snapshotCatchUpMs, () => this.#recent.delete(sent));
+    } catch (error) {
+      this.#recent.delete(sent);
+      throw error;
+    } finally {
+      // A snapshot pins data until it is closed, even if the transport never began to read it.
+      void chunks[Symbol.asyncIterator]().return?.();
+    }
+  }
+}
