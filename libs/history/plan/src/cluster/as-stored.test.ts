@@ -27,3 +27,11 @@ test("a default that the cluster lacks is a change only if the manifest states i
     "spec.updateStrategy.rollingUpdate.maxUnavailable",
   ]);
 });
+
+test("a manifest does not remove the finalizers in a Namespace's spec", async () => {
+  const manifest = { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } };
+  const live = { ...manifest, spec: { finalizers: ["kubernetes"] } };
+  const read = { type: resources.namespaces, namespace: "", name: "shop", live };
+  const { wanted } = await tryWrite(noDryRuns, read, { manifest, method: { kind: "replace", fieldManager: "helm" } });
+  expect(wanted).toMatchObject({ spec: live.spec });
+});

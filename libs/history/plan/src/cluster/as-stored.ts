@@ -48,6 +48,14 @@ export function withoutForeignDefaults(
   return withoutFields(stored, foreign as string[][]) as KubeObject;
 }
 
+/** An update leaves a Namespace's spec as it is, even if its manager drops it. Only the subresource `finalize` writes it. */
+export function withUnwritableFields(
+  type: ResourceType,
+  { live, stored }: Readonly<Record<"live" | "stored", JsonObject>>,
+): JsonObject {
+  return resourceId(type) === "namespaces" ? withField(stored, ["spec"], live["spec"]) : stored;
+}
+
 function withStringData(secret: JsonObject): JsonObject {
   return Object.entries(objectAt(secret, "stringData")).reduce(
     (merged, [key, value]) => withField(merged, ["data", key], encodeBase64(utf8(textAt(value)))),

@@ -16,7 +16,7 @@ import type { ManifestObject } from "@keelson/control/manifests";
 import type { Schema } from "@keelson/crd";
 import type { HttpHeaders } from "@keelson/ports";
 import type { AdmittedWrite, Manifests, Target } from "../change.ts";
-import { asStored, withoutForeignDefaults } from "./as-stored.ts";
+import { asStored, withoutForeignDefaults, withUnwritableFields } from "./as-stored.ts";
 import { deleteRequest, metadataOnly, type Send, write } from "./requests.ts";
 import { answered, readPath } from "./retries.ts";
 import { estimateWrite, requestFor, takeoverPatch, type WriteMethod } from "./write-methods.ts";
@@ -113,12 +113,10 @@ export async function tryWrite(dryRuns: DryRuns, read: Write, { manifest, method
   const base = { ...read, statedReplicas: numberAt(manifest as JsonObject, "spec", "replicas") };
   const withDefaults = async (object: KubeObject): Promise<KubeObject> => {
     if (read.live === undefined) return object;
-    const stored = asStored(read.type, object, await schemaOf(read.type)) as JsonObject;
-    return withoutForeignDefaults(read.type, {
-      live: read.live as JsonObject,
-      manifest: manifest as JsonObject,
-      stored,
-    });
+    const live = read.live as JsonObject;
+    const defaulted = asStored(read.type, object, await schemaOf(read.type)) as JsonObject;
+    const stored = withUnwritableFields(read.type, { live, stored: defaulted });
+    return withoutForeignDefaults(read.type, { live, manifest: manifest as JsonObject, stored });
   };
   const untried = async (): Promise<Write> => {
     const { wanted, refusal } = estimateWrite(read, manifest, method);
