@@ -1,13 +1,12 @@
 // `node test/helm/main.ts [FOLDER] [--only=a,b] [--rollback] [--verbose]`: plans the install, upgrade and removal of each chart
 // in FOLDER against upstream's control plane, then makes them with the real helm, and compares. README.md has the details.
-import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { isHarm, type Report } from "@keelson/plan/report";
 import { nameOf, verdictText } from "@keelson/plan/sections";
 import { differences, harmsOf, observe, predicted } from "./facts.ts";
-import { type Upstream, withUpstream } from "./upstream.ts";
+import { runIsolated, type Upstream, withUpstream } from "./upstream.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -96,8 +95,5 @@ if (values.isolated) {
   process.exitCode = outcomes.length > 0 && outcomes.every(Boolean) ? 0 : 1;
 } else {
   // The API server calls the charts' webhooks and aggregated APIs at their Services' addresses, which must lead nowhere.
-  const again = [process.execPath, ...process.argv.slice(1), "--isolated"];
-  const script = 'ip link set lo up && exec "$@"';
-  process.exitCode =
-    spawnSync("unshare", ["--net", "sh", "-c", script, "sh", ...again], { stdio: "inherit" }).status ?? 1;
+  process.exitCode = runIsolated();
 }

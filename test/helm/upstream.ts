@@ -1,5 +1,5 @@
 // Upstream's control plane with three simulated nodes, on which every pod starts, every Job succeeds and every claim gets a disk.
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,6 +19,7 @@ import { runKubelets } from "../plan/kubelets.ts";
 /** A running cluster. `run` starts a program with its kubeconfig, and `rest` waits until no pod has changed for a while. */
 export type Upstream = {
   readonly client: ApiClient;
+  readonly kubeconfig: string;
   readonly run: (program: string, args: readonly string[]) => Promise<{ code: number; output: string; errors: string }>;
   readonly rest: () => Promise<void>;
   /** Returns the Services, as `NAMESPACE/NAME`, that have lost their last ready endpoint since the last call. */
@@ -28,6 +29,13 @@ export type Upstream = {
 const quietMs = 5_000;
 const waitMsMax = 120_000;
 const provisioner = "disk.example.com";
+
+/** Runs this program again with `--isolated`, in a network namespace that has only loopback. Returns its exit code. */
+export function runIsolated(): number {
+  const again = [process.execPath, ...process.argv.slice(1), "--isolated"];
+  const script = 'ip link set lo up && exec "$@"';
+  return spawnSync("unshare", ["--net", "sh", "-c", script, "sh", ...again], { stdio: "inherit" }).status ?? 1;
+}
 
 /** Starts the cluster, and stops it when `use` has ended. */
 export async function withUpstream<Result>(use: (upstream: Upstream) => Promise<Result>): Promise<Result> {
@@ -79,7 +87,7 @@ export async function withUpstream<Result>(use: (upstream: Upstream) => Promise<
           resolve({ code: Number(error?.code ?? 0), output, errors }),
         );
       });
-    return await use({ client, run, rest, takeInterrupted });
+    return await use({ client, kubeconfig: plane.kubeconfig, run, rest, takeInterrupted });
   } finally {
     await scope.stop();
     client.close();

@@ -1,0 +1,48 @@
+// `node test/gitops/main.ts FOLDER [--only=argocd]`: compares plans with what the real controllers do on
+// upstream's control plane. README.md has the details.
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { must } from "@keelson/base";
+import { ensureBundles } from "@keelson/supervisor";
+import { temporaryDirectory } from "../e2e/local-cluster.ts";
+import { runIsolated, withUpstream } from "../helm/upstream.ts";
+import { Environment } from "./environment.ts";
+import { compareSyncs } from "./syncs.ts";
+import { tools } from "./tools.ts";
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { only: { type: "string" }, isolated: { type: "boolean", default: false } },
+});
+const definitions = must(positionals[0], "the folder of the CRDs is given");
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+const comparisons = new Map(
+  tools.map((tool) => [tool.name as string, (environment: Environment) => compareSyncs(environment, tool)]),
+);
+
+/** Resolves with whether everything matched. Otherwise the controllers' logs are kept. */
+async function compare(name: string): Promise<boolean> {
+  const comparison = must(comparisons.get(name), `${name} is a comparison`);
+  const directory = temporaryDirectory(name);
+  print(`${name} logs to ${directory}`);
+  const matches: boolean[] = [];
+  await withUpstream(async (upstream) => {
+    await using environment = new Environment(upstream, directory);
+    await environment.kubectl("create", "-f", join(definitions, name));
+    await upstream.rest();
+    for await (const { title, problems } of comparison(environment)) {
+      print([`${problems.length === 0 ? "match" : "MISS "} ${title}`, ...problems].join("\n    "));
+      matches.push(problems.length === 0);
+    }
+  });
+  print(`${name}: ${matches.filter(Boolean).length} of ${matches.length} match`);
+  if (matches.every(Boolean)) rmSync(directory, { recursive: true });
+  return matches.every(Boolean);
+}
+
+if (values.isolated) {
+  await ensureBundles();
+  for (const name of values.only?.split(",") ?? comparisons.keys()) if (!(await compare(name))) process.exitCode = 1;
+} else process.exitCode = runIsolated();

@@ -1,0 +1,104 @@
+// The GitOps controllers: how each is started and made to sync, and how a manifest asks each for the same thing.
+import { join } from "node:path";
+import { fieldAt, isTerminating, jsonEqual, type JsonObject, textAt } from "@keelson/api";
+import { type Manifest, manifest, namespaceWith } from "@keelson/plan/testing";
+import { eventually } from "../e2e/local-cluster.ts";
+import { type Environment, stepMsMax } from "./environment.ts";
+import { chartsUrl, gitUrl } from "./sources.ts";
+
+/** A GitOps controller with one application, `root`, which deploys the git repository. */
+export type Tool = {
+  /** It is also the flag of `keelson plan`. */
+  readonly name: "argocd";
+  readonly start: (environment: Environment) => Promise<void>;
+  /** Resolves when all applications have acted on the commit, with whether `root` succeeded. */
+  readonly sync: (environment: Environment, commit: string) => Promise<boolean>;
+  /** The annotations that keep an object from being pruned. */
+  readonly keep: JsonObject;
+  /** The annotations with which an object is deleted and created again if it cannot be updated. */
+  readonly force: JsonObject;
+  /** Returns the application that installs the chart into the namespace `chart`. */
+  readonly release: (version: string, values: JsonObject) => Manifest;
+};
+
+function application(name: string, { namespace, source }: { namespace: string; source: JsonObject }): Manifest {
+  return manifest("argoproj.io/v1alpha1 Application", name, {
+    metadata: { namespace: "argocd", finalizers: ["resources-finalizer.argocd.argoproj.io"] },
+    spec: {
+      project: "default",
+      source,
+      destination: { name: "in-cluster", namespace },
+      syncPolicy: { automated: { prune: true }, retry: { limit: 1 }, syncOptions: ["CreateNamespace=true"] },
+    },
+  });
+}
+
+const argoCd: Tool = {
+  name: "argocd",
+  start: async (environment) => {
+    const metadata = { labels: { "app.kubernetes.io/part-of": "argocd" } };
+    const anything = {
+      sourceRepos: ["*"],
+      destinations: [{ server: "*", namespace: "*" }],
+      clusterResourceWhitelist: [{ group: "*", kind: "*" }],
+    };
+    await environment.apply(
+      namespaceWith(
+        "argocd",
+        manifest("v1 ConfigMap", "argocd-cm", { metadata }),
+        manifest("v1 Secret", "argocd-secret", { metadata, stringData: { "server.secretkey": "unused" } }),
+        manifest("argoproj.io/v1alpha1 AppProject", "default", { spec: anything }),
+        application("root", { namespace: "default", source: { repoURL: gitUrl, path: ".", targetRevision: "main" } }),
+      ),
+    );
+    const redis = "--redis=127.0.0.1:6379";
+    environment.start("redis-server", ["--bind", "127.0.0.1", "--save", ""]);
+    environment.start("argocd", [redis, "--address=127.0.0.1", "--metrics-address=127.0.0.1"], {
+      ARGOCD_BINARY_NAME: "argocd-repo-server",
+      ARGOCD_GPG_ENABLED: "false",
+      ARGOCD_ASK_PASS_SOCK: join(environment.directory, "ask-pass"),
+      ARGOCD_PLUGINSOCKFILEPATH: join(environment.directory, "charts"),
+    });
+    environment.start(
+      "argocd",
+      [redis, "--namespace=argocd", "--repo-server=127.0.0.1:8081", "--commit-server=127.0.0.1:8086"],
+      {
+        ARGOCD_BINARY_NAME: "argocd-application-controller",
+        ARGOCD_FAKE_IN_CLUSTER: "true",
+      },
+    );
+  },
+  sync: async (environment, commit) => {
+    await environment.kubectl(
+      "annotate",
+      "--overwrite",
+      "-n=argocd",
+      "application/root",
+      "argocd.argoproj.io/refresh=normal",
+    );
+    const readAll = () => environment.list("argoproj.io/v1alpha1/applications");
+    const isRoot = (one: JsonObject): boolean => textAt(one, "metadata", "name") === "root";
+    const isSynced = (one: JsonObject): boolean => textAt(one, "status", "sync", "status") === "Synced";
+    const isDone = (one: JsonObject): boolean => {
+      if (one["operation"] !== undefined || isTerminating(one)) return false;
+      const result = fieldAt(one, "status", "operationState", "syncResult");
+      if (!isRoot(one)) return jsonEqual(fieldAt(result, "source"), fieldAt(one, "spec", "source"));
+      return (
+        textAt(one, "status", "sync", "revision") === commit && (isSynced(one) || textAt(result, "revision") === commit)
+      );
+    };
+    await eventually("Argo CD to sync", async () => (await readAll()).every(isDone), stepMsMax);
+    return (await readAll())
+      .filter(isRoot)
+      .every((one) => isSynced(one) || textAt(one, "status", "operationState", "phase") === "Succeeded");
+  },
+  keep: { "argocd.argoproj.io/sync-options": "Prune=false" },
+  force: { "argocd.argoproj.io/sync-options": "Force=true,Replace=true" },
+  release: (version, values) =>
+    application("shop", {
+      namespace: "chart",
+      source: { repoURL: chartsUrl, chart: "shop", targetRevision: version, helm: { valuesObject: values } },
+    }),
+};
+
+export const tools: readonly Tool[] = [argoCd];
