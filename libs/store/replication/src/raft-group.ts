@@ -200,10 +200,7 @@ class Group implements RaftGroup {
   }
 
   submit(payload: Uint8Array, waiter: ProposalWaiter, options: { readonly timeoutMs?: number } = {}): void {
-    if (this.#stopping) {
-      waiter.failed(stopped());
-      return;
-    }
+    if (this.#stopping) return waiter.failed(stopped());
     const timeoutMs = options.timeoutMs ?? this.#requestTimeoutMs;
     this.#endIdle();
     this.#parts.proposals.submit({ kind: "command", payload, nowMs: this.#now(), timeoutMs }, waiter);
@@ -438,13 +435,9 @@ class Group implements RaftGroup {
     }
   }
 
-  #logStatus(status: RaftStatus): void {
-    this.#parts.options.telemetry.logger.log("info", "raft status", {
-      role: status.role,
-      leader: status.leader?.toString(16) ?? "none",
-      term: status.term,
-      members: status.members.length,
-    });
+  #logStatus({ role, leader, term, members }: RaftStatus): void {
+    const fields = { role, leader: leader?.toString(16) ?? "none", term, members: members.length };
+    this.#parts.options.telemetry.logger.log("info", "raft status", fields);
   }
 
   #now(): number {
