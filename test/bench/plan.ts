@@ -103,8 +103,7 @@ async function measureAll(pods: number): Promise<ReadonlyMap<string, Measured>> 
 async function serve({ send }: MemoryCluster): Promise<ReturnType<typeof createServer>> {
   const server = createServer(async (request, response) => {
     const { method = "GET", url: target = "/" } = request;
-    // The API server in memory has no real gzip.
-    const { authorization: _token, "accept-encoding": _encoding, ...headers } = request.headers as HttpHeaders;
+    const { authorization: _token, ...headers } = request.headers as HttpHeaders;
     const answer = await send({ method, target, headers, body: await buffer(request) });
     response.writeHead(answer.status, answer.headers).end(await buffer(answer.body));
   });

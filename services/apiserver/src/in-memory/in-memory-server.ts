@@ -107,7 +107,7 @@ async function call(handler: HttpHandler, request: HttpClientRequest): Promise<H
       method,
       path,
       query,
-      headers,
+      headers: { ...headers, "accept-encoding": "identity" }, // this server does not compress
       remoteAddress: "127.0.0.1",
       clientCertificate: caller,
       body: async () => body,
