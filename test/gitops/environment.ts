@@ -41,7 +41,7 @@ export class Environment {
     const log = openSync(join(directory, `${program}.log`), "a");
     const child = spawn(program, args, { cwd: directory, env, stdio: ["ignore", log, log] });
     closeSync(log);
-    this.#programs.defer(async () => void (await endProcess(child, "SIGTERM", stopMs)));
+    this.#programs.defer(() => endProcess(child, "SIGTERM", stopMs));
   }
 
   async kubectl(...words: readonly string[]): Promise<string> {
