@@ -19,7 +19,7 @@ export type Change = {
   readonly title: string;
   readonly put?: readonly Manifest[];
   readonly remove?: readonly string[];
-  /** A command of kubectl that somebody has run before the commit. */
+  /** A kubectl command that changes the cluster before the commit. */
   readonly byHand?: string;
 };
 
