@@ -44,9 +44,12 @@ async function runOn(
     const outcomes = await observe({ ...stage, fault, cluster, count }, outage, planned);
     for (const { path, lastFailureMs: ms, lastError, hasRecovered } of outcomes ?? []) {
       const moves = planned.some((probe) => probe.path === path && probe.moves);
+      const isBystander = planned.some((probe) => probe.path === path && probe.client === outage.bystander);
       const objectiveMs = moves ? moveObjectiveMs : scenario.objectiveMs;
       recoveries.push({ label: `${outage.kind}: ${path}`, ms, objectiveMs });
       if (!hasRecovered) stage.violation("connections", `${outage.label}: ${path} did not recover (${lastError})`);
+      else if (lastError !== undefined && isBystander)
+        stage.violation("connections", `${outage.label}: ${path} failed (${lastError})`);
       else if (ms > (objectiveMs ?? Infinity))
         options.say(`          ${path}, after ${Math.round(ms)} ms: ${lastError}`);
     }

@@ -54,6 +54,11 @@ const flags = {
     oneOf: ["none", "wireguard"],
     help: "scenarios with an application: as for keelson init",
   },
+  "default-deny": {
+    kind: "bool",
+    default: false,
+    help: "scenarios with an application: a NetworkPolicy lets its pods reach only each other and DNS",
+  },
   checkout: {
     kind: "string",
     default: undefined,
@@ -124,13 +129,20 @@ async function main(argv: readonly string[], suite: Suite): Promise<number> {
   }
   const jobs = positional.flatMap((word) => jobsOf(word, scenarios, values)).map((job) => onEtcd(job, values.etcd));
   if (jobs.length === 0) return noScenario(wanted);
-  const { "extra-args": extraArgs, "pod-encryption": podEncryption, checkout } = values;
-  const hasMachineFlags = extraArgs.length > 0 || podEncryption !== "none" || checkout !== undefined;
+  const { "extra-args": extraArgs, "pod-encryption": podEncryption, "default-deny": isDefaultDeny, checkout } = values;
+  const hasMachineFlags = extraArgs.length > 0 || podEncryption !== "none" || isDefaultDeny || checkout !== undefined;
   if (hasMachineFlags && jobs.some(({ scenario }) => scenario.starts !== "application"))
-    return fail("--extra-args, --pod-encryption and --checkout are only for scenarios with an application");
+    return fail(
+      "--extra-args, --pod-encryption, --default-deny and --checkout are only for scenarios with an application",
+    );
   const runs = await runCampaign({
     runner: suite,
-    application: { extraArgs, podEncryption, checkout: checkout === undefined ? undefined : resolve(checkout) },
+    application: {
+      extraArgs,
+      podEncryption,
+      isDefaultDeny,
+      checkout: checkout === undefined ? undefined : resolve(checkout),
+    },
     jobs,
     rounds: values.rounds,
     seed: values.seed,

@@ -28,6 +28,8 @@ export type ApplicationClusterOptions = {
   readonly extraArgs?: readonly string[];
   /** The value of `--pod-encryption`. */
   readonly podEncryption?: string;
+  /** A NetworkPolicy lets the pods reach only each other and DNS. */
+  readonly isDefaultDeny?: boolean;
   /** The checkout that the machines run; by default this one. */
   readonly checkout?: string | undefined;
 };
@@ -42,11 +44,13 @@ export class ApplicationCluster {
   readonly loadBalancerIps: readonly string[];
   /** The addresses of two Gateways, with different first candidates. */
   readonly gatewayIps: readonly string[];
+  readonly isDefaultDeny: boolean;
   readonly #shared = join(this.lab.folder, "shared");
   #objects: readonly object[] = [];
   #outsideClient: ChildProcess | undefined;
 
-  private constructor(machines: readonly string[]) {
+  private constructor({ machines, isDefaultDeny = false }: ApplicationClusterOptions) {
+    this.isDefaultDeny = isDefaultDeny;
     this.machines = machines;
     this.controlPlanes = machines.filter((name) => name.startsWith("cp-"));
     const addressOf = (name: string, nth: number): string =>
@@ -66,7 +70,7 @@ export class ApplicationCluster {
     const key = JSON.stringify(options);
     if (this.#standing?.key === key) return this.#standing.cluster;
     await this.stop();
-    const cluster = new ApplicationCluster(options.machines);
+    const cluster = new ApplicationCluster(options);
     this.#standing = { key, cluster };
     await cluster.#install(options);
     await cluster.#deploy();
@@ -214,8 +218,14 @@ export class ApplicationCluster {
 
     await this.#apply(gatewayDefinitions);
     await this.kubectl("wait", "--for=condition=Established", "crd", "--all", `--timeout=${startLimitMs}ms`);
-    const { loadBalancerIps, gatewayIps } = this;
-    this.#objects = applicationObjects({ folder: this.#shared, ca: ca.certificate, loadBalancerIps, gatewayIps });
+    const { loadBalancerIps, gatewayIps, isDefaultDeny } = this;
+    this.#objects = applicationObjects({
+      folder: this.#shared,
+      ca: ca.certificate,
+      loadBalancerIps,
+      gatewayIps,
+      isDefaultDeny,
+    });
     await this.#apply(this.#objects);
 
     const program = join(import.meta.dirname, "../traffic/application/main.ts");

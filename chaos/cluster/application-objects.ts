@@ -28,6 +28,8 @@ export type ApplicationSettings = {
   readonly loadBalancerIps: readonly string[];
   /** Each gets a Gateway. */
   readonly gatewayIps: readonly string[];
+  /** A NetworkPolicy shuts out all but the pods, so they cannot extend the API either. */
+  readonly isDefaultDeny: boolean;
 };
 
 const gatewayGroup = "gateway.networking.k8s.io";
@@ -49,7 +51,7 @@ export function applicationObjects(settings: ApplicationSettings): readonly obje
     ...services(settings.loadBalancerIps),
     ingress(),
     ...gateways(settings.gatewayIps),
-    ...apiExtensions(settings.ca),
+    ...(settings.isDefaultDeny ? [defaultDeny()] : apiExtensions(settings.ca)),
   ];
 }
 
@@ -126,6 +128,18 @@ function services(loadBalancerIps: readonly string[]): readonly object[] {
       }),
     ),
   ];
+}
+
+function defaultDeny(): object {
+  const own = { podSelector: {} };
+  const dns = { namespaceSelector: {}, podSelector: { matchLabels: { "k8s-app": "kube-dns" } } };
+  const egress = [{ to: [own] }, { to: [dns], ports: [{ port: 53, protocol: "UDP" }] }];
+  return {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "NetworkPolicy",
+    metadata: { name: "default-deny" },
+    spec: { podSelector: {}, ingress: [{ from: [own] }], egress },
+  };
 }
 
 function ingress(): object {

@@ -88,9 +88,9 @@ function rebootWorker(cluster: ApplicationCluster, round: number): Fault {
   return { ...powerCut(cluster, lost), label: `power cut and boot of ${lost}`, begin, end: () => Promise.resolve() };
 }
 
-function partition(ways: "one-way" | "two-way") {
+function partition(ways: "one-way" | "two-way", pair: readonly [string, string] = workers) {
   return ({ lab }: ApplicationCluster, round: number): Fault => {
-    const [from, to] = round % 2 === 0 ? workers : ([workers[1], workers[0]] as const);
+    const [from, to] = round % 2 === 0 ? pair : ([pair[1], pair[0]] as const);
     const both = [
       [from, to],
       [to, from],
@@ -100,6 +100,7 @@ function partition(ways: "one-way" | "two-way") {
       label: ways === "one-way" ? `nothing from ${from} arrives at ${to}` : `${from} and ${to} lose each other`,
       lost: undefined,
       observers: both,
+      bystander: machines.findLast((name) => !pair.includes(name)) ?? "",
       begin: () => dropBetween(lab, ways === "one-way" ? both.slice(0, 1) : both),
       end: () => repairNetwork(lab),
     };
@@ -121,6 +122,11 @@ const cases: readonly Pick<ApplicationScenario, "name" | "fault" | "run">[] = [
     name: "application-one-way-partition",
     fault: "one worker's packets do not arrive at another, and both still reach the API servers",
     run: repeated(partition("one-way")),
+  },
+  {
+    name: "application-dns-partition",
+    fault: "a worker and a control plane lose each other, whose DNS server also answers the other nodes",
+    run: repeated(partition("two-way", ["cp-3", workers[1]])),
   },
   {
     name: "application-worker-reboots",

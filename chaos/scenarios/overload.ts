@@ -1,11 +1,13 @@
-// A cluster in bad shape that has lost no machine: no node may be avoided.
+// A cluster in bad shape that has lost no machine: no node may be avoided, and no connection cut.
 import { spawn } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { messageOf } from "@keelson/base";
 import { becomes } from "../becomes.ts";
+import { isExposed, type ProbeRecord } from "../checkers/connections.ts";
 import { type ApplicationCluster, startLimitMs } from "../cluster/application-cluster.ts";
 import type { ApplicationScenario, ApplicationStage } from "../contract.ts";
 import { dropAtRandom, framesDropped, repairNetwork } from "../faults/machine-network.ts";
+import { planHeldConnections, startProbes } from "../traffic/application-clients.ts";
 
 const lossPercent = 2;
 const restartEveryMs = 45_000;
@@ -31,7 +33,22 @@ function saturateCpus(): () => void {
   return () => burners.forEach((burner) => burner.kill("SIGKILL"));
 }
 
-async function overload(stage: ApplicationStage): Promise<void> {
+function isCut({ attempts }: ProbeRecord): boolean {
+  return attempts.at(-1)?.node === undefined;
+}
+
+async function overloadWithConnections(stage: ApplicationStage): Promise<void> {
+  const { records, stop } = startProbes(stage.cluster, planHeldConnections(stage.cluster));
+  try {
+    if (!(await becomes(() => Promise.resolve(records.every(isExposed)), startLimitMs)))
+      throw new Error("the pods did not connect to each other");
+    await overload(stage, records);
+  } finally {
+    stop();
+  }
+}
+
+async function overload(stage: ApplicationStage, connections: readonly ProbeRecord[]): Promise<void> {
   const { cluster, fault, heal, prng, count, violation } = stage;
   const { lab, machines } = cluster;
   const awaitMonitoring = async (): Promise<void> => {
@@ -59,11 +76,16 @@ async function overload(stage: ApplicationStage): Promise<void> {
   const losses = (await countLosses(cluster)) - before;
   count("times a node was avoided", losses);
   if (losses > 0) violation("avoidance", `a node was avoided ${losses} times`);
+  count("connections held", connections.length);
+  for (const { path } of connections.filter(isCut)) violation("connections", `the connection ${path} was cut`);
 
   const lost = machines.at(-1) ?? "";
   await fault(`power cut of ${lost}, to show that a loss would be counted`, () => lab.freeze(lost));
   if (!(await becomes(async () => (await countLosses(cluster)) > before + losses, restartEveryMs)))
     violation("avoidance", `${lost} was not avoided after its power cut`);
+  const toLost = connections.filter(({ loses }) => loses === lost);
+  if (!(await becomes(() => Promise.resolve(toLost.every(isCut)), restartEveryMs)))
+    violation("connections", `a connection to ${lost} outlasted its power cut`);
   await heal("everything is repaired", () => Promise.all([lab.thaw(lost), repairNetwork(lab)]));
 }
 
@@ -72,9 +94,9 @@ export const overloadScenario: ApplicationScenario = {
   starts: "application",
   machines: ["cp-1", "worker-1", "worker-2"],
   fault: `all CPUs are saturated, ${lossPercent} % of the frames are lost, and agents are killed`,
-  invariant: "no node is avoided",
+  invariant: "no node is avoided, and no connection is cut",
   objectiveMs: undefined,
   objective: "none",
   seconds: 120,
-  run: overload,
+  run: overloadWithConnections,
 };

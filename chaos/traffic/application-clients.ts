@@ -15,6 +15,8 @@ export type Separation = {
   readonly observers: readonly (readonly [machine: string, loses: string])[];
   /** The machine that everybody loses; undefined in a partition. */
   readonly lost: string | undefined;
+  /** A machine that still reaches all others in a partition. No attempt of its pod may fail. */
+  readonly bystander?: string;
 };
 
 export type PlannedProbe = Omit<ProbeRecord, "attempts"> & {
@@ -30,7 +32,7 @@ type Surroundings = { readonly holders: ReadonlyMap<string, string>; readonly cr
 /** A probe for every way to the application that the fault can affect, and that does not begin on the lost machine. */
 export function planProbes(
   cluster: ApplicationCluster,
-  { observers, lost }: Separation,
+  { observers, lost, bystander }: Separation,
   { holders, credentials }: Surroundings,
 ): readonly PlannedProbe[] {
   const probes: PlannedProbe[] = [];
@@ -58,6 +60,9 @@ export function planProbes(
     if (address !== undefined) addOutside("LoadBalancer", http(address), node);
   }
 
+  if (bystander !== undefined) probes.push(...bystanderProbes(bystander, cluster.machines.length));
+  if (cluster.isDefaultDeny) return probes.filter(({ client }) => client !== "outside");
+
   const host = cluster.lab.address(cluster.controlPlanes.find((name) => name !== lost) ?? "");
   const api = { kind: "api", host, credentials, keepAlive: true } as const;
   const body = JSON.stringify({ metadata: { name: "probe", labels: application.admittedLabels } });
@@ -75,6 +80,31 @@ export function planProbes(
   if (holders.get(floatingIp) === lost)
     addMoving("floating IP, address moves", { ...api, host: floatingIp, path: "/version", keepAlive: false });
   return probes;
+}
+
+function bystanderProbes(client: string, members: number): readonly PlannedProbe[] {
+  const calls: Readonly<Record<string, Call>> = {
+    "a third node's ClusterIP": { kind: "http", host: application.clusterIp, port: 80 },
+    "a third node's headless Service": {
+      kind: "headless",
+      name: application.headlessName,
+      port: backendPorts.http,
+      members,
+    },
+  };
+  return Object.entries(calls).map(([path, call]) => ({ path, call, client, loses: undefined, moves: false }));
+}
+
+/** An idle connection from each machine's pod to each other one's, through the Service. */
+export function planHeldConnections({ machines }: ApplicationCluster): readonly PlannedProbe[] {
+  return machines.flatMap((client) =>
+    machines
+      .filter((node) => node !== client)
+      .map((node) => {
+        const call = { kind: "held", host: application.clusterIp, node } as const;
+        return { path: `from ${client} to ${node}`, call, client, loses: node, moves: false };
+      }),
+  );
 }
 
 export type RunningProbes = {

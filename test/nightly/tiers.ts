@@ -73,9 +73,10 @@ export const nightlyTiers: readonly NightlyTier[] = [
   },
   {
     name: "application",
-    summary: "an application's clients during power cuts with iptables and VXLAN, and 30 minutes of overload",
+    summary: "an application's clients with iptables and VXLAN, under default-deny, and in 30 minutes of overload",
     commands: ({ seed }) => [
       ["chaos/run.ts", "application-power-cuts", "--extra-args=kube-proxy.proxy-mode=iptables,pod-network.mode=vxlan"],
+      ["chaos/run.ts", "application", "--default-deny"],
       ["chaos/run.ts", `--seed=${seed}`, "--seconds=1800", "application-overload"],
     ],
   },

@@ -4,11 +4,14 @@ import { createSocket } from "node:dgram";
 import { createServer, type IncomingMessage } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { json } from "node:stream/consumers";
-import { aggregatedGroup, backendPorts, signature } from "./probe.ts";
+import { aggregatedGroup, backendPorts, heldPath, signature } from "./probe.ts";
 
 /** Starts the servers, which run until the process ends. */
 export function serveBackend(node: string, tls: { readonly cert: string; readonly key: string }): void {
-  createServer((_, response) => response.end(signature(node))).listen(backendPorts.http);
+  createServer(({ url }, response) => {
+    if (url === heldPath) response.write(signature(node));
+    else response.end(signature(node));
+  }).listen(backendPorts.http);
 
   const echo = createSocket("udp4", (datagram, { address, port }) =>
     echo.send(`${datagram.toString()} ${signature(node)}`, port, address, () => undefined),

@@ -5,7 +5,7 @@ import { type ClientRequest, request as httpRequest } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
 import { text } from "node:stream/consumers";
 import { createSecureContext } from "node:tls";
-import { attemptLimitMs, type Call, signerOf } from "./probe.ts";
+import { attemptLimitMs, type Call, heldPath, signerOf } from "./probe.ts";
 
 const apiPort = 6443;
 /** With five pods, all of this many flows miss a given one once in 7,500 tries. */
@@ -35,6 +35,11 @@ export async function openCaller(call: Call): Promise<Caller | undefined> {
       return firstAnsweredOn(
         call.node,
         Array.from({ length: flowsMax }, () => openFlow(call)),
+      );
+    case "held":
+      return firstAnsweredOn(
+        call.node,
+        Array.from({ length: flowsMax }, () => hold(call.host)),
       );
     case "api":
       return openApiCaller(call);
@@ -92,13 +97,27 @@ function resolveName(name: string): Promise<string[]> {
 }
 
 /** Takes the addresses of the answers in turn. */
-function openHeadlessCaller({ name, port }: Extract<Call, { kind: "headless" }>): Caller {
+function openHeadlessCaller({ name, port, members = 1 }: Extract<Call, { kind: "headless" }>): Caller {
   let turn = 0;
   return {
     attempt: async () => {
       const addresses = (await resolveName(name)).toSorted();
+      if (addresses.length < members) throw new Error(`the answer has only ${addresses.join(", ")}`);
       return get({ host: addresses[turn++ % addresses.length] ?? "", port });
     },
+  };
+}
+
+function hold(host: string): Caller {
+  const request = httpRequest({ host, path: heldPath, agent: false }).end();
+  const node = new Promise<string>((resolve, reject) => {
+    request.on("error", reject);
+    request.on("response", (response) => response.on("data", (chunk) => resolve(signerOf(String(chunk)))));
+    setTimeout(reject, attemptLimitMs, new Error("no answer"));
+  });
+  return {
+    attempt: () => (request.socket?.destroyed === true ? Promise.reject(new Error("the connection was cut")) : node),
+    close: () => request.destroy(),
   };
 }
 

@@ -7,6 +7,9 @@ export const attemptLimitMs = 1_000;
 /** The ports of the application's pods. */
 export const backendPorts = { http: 8080, https: 8443, udp: 8053 } as const;
 
+/** The response to this path never ends. */
+export const heldPath = "/held";
+
 /** The API group that the application serves as an aggregated API. */
 export const aggregatedGroup = "probe.example";
 
@@ -17,10 +20,12 @@ export type Credentials = { readonly ca: string; readonly cert: string; readonly
 export type Call =
   /** A new TCP connection for each attempt. */
   | { readonly kind: "http"; readonly host: string; readonly port: number; readonly hostHeader?: string }
-  /** The same, to one of the addresses that DNS gives for the name just before. */
-  | { readonly kind: "headless"; readonly name: string; readonly port: number }
+  /** The same, to one of the addresses that DNS gives for the name just before. Fewer than `members` are a failure. */
+  | { readonly kind: "headless"; readonly name: string; readonly port: number; readonly members?: number }
   /** The same, on one of `ports` for which session affinity has tied this client to the pod on `node`. */
   | { readonly kind: "affinity"; readonly host: string; readonly ports: readonly number[]; readonly node: string }
+  /** One request to the pod on `node`, whose response never ends. An attempt sends nothing, and fails once that is cut off. */
+  | { readonly kind: "held"; readonly host: string; readonly node: string }
   /** Datagrams from one socket, whose flow leads to the pod on `node`. */
   | { readonly kind: "udp-flow"; readonly host: string; readonly port: number; readonly node: string }
   /** A query from a new socket to the pod's name server. */
