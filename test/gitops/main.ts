@@ -1,4 +1,4 @@
-// `node test/gitops/main.ts FOLDER [--only=argocd]`: compares plans with what the real controllers do on
+// `node test/gitops/main.ts FOLDER [--only=flux,argocd,cert-manager]`: compares plans with what the real controllers do on
 // upstream's control plane. README.md has the details.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -7,7 +7,8 @@ import { must } from "@keelson/base";
 import { ensureBundles } from "@keelson/supervisor";
 import { temporaryDirectory } from "../e2e/local-cluster.ts";
 import { runIsolated, withUpstream } from "../helm/upstream.ts";
-import { Environment } from "./environment.ts";
+import { compareCertificates } from "./certificates.ts";
+import { Environment, type Outcome } from "./environment.ts";
 import { compareSyncs } from "./syncs.ts";
 import { tools } from "./tools.ts";
 
@@ -18,9 +19,10 @@ const { values, positionals } = parseArgs({
 const definitions = must(positionals[0], "the folder of the CRDs is given");
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-const comparisons = new Map(
-  tools.map((tool) => [tool.name as string, (environment: Environment) => compareSyncs(environment, tool)]),
-);
+const comparisons = new Map<string, (environment: Environment) => AsyncGenerator<Outcome>>([
+  ...tools.map((tool) => [tool.name, (environment: Environment) => compareSyncs(environment, tool)] as const),
+  ["cert-manager", compareCertificates],
+]);
 
 /** Resolves with whether everything matched. Otherwise the controllers' logs are kept. */
 async function compare(name: string): Promise<boolean> {

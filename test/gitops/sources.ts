@@ -36,7 +36,7 @@ export async function serveSources(directory: string): Promise<Sources> {
     ]);
   execFileSync("helm", ["repo", "index", charts]);
 
-  // This is git's smart protocol.
+  // Flux speaks only git's smart protocol.
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const name = basename(request.url ?? "");
     if (name === "refs?service=git-upload-pack") {

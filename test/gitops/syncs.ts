@@ -7,6 +7,9 @@ import type { Environment, Outcome } from "./environment.ts";
 import { chartsUrl, serveSources } from "./sources.ts";
 import type { Tool } from "./tools.ts";
 
+/** The test annotates the first to start a sync. Flux derives the second from a HelmRelease, as Kubernetes does a ReplicaSet. */
+const bookkeeping = /^(?:GitRepository|HelmChart) /;
+
 /** Each commit is planned twice: with dry runs, and as a user who may only read. */
 export async function* compareSyncs(environment: Environment, tool: Tool): AsyncGenerator<Outcome> {
   const { upstream } = environment;
@@ -39,7 +42,7 @@ export async function* compareSyncs(environment: Environment, tool: Tool): Async
     };
     const hasSucceeded = await tool.sync(environment, sources.commit());
     await upstream.rest();
-    const happened = differences(before, await observe(upstream.client));
+    const happened = differences(before, await observe(upstream.client)).filter((fact) => !bookkeeping.test(fact));
     const problems = Object.entries(plans).flatMap(([user, report]) =>
       mismatches(report, { happened, hasSucceeded }).map((text) => `${user}: ${text}`),
     );

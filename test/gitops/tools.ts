@@ -1,6 +1,6 @@
-// The GitOps controllers: how each is started and made to sync, and how a manifest asks each for the same thing.
+// Flux and Argo CD: how each is started and made to sync, and how a manifest asks each for the same thing.
 import { join } from "node:path";
-import { fieldAt, isTerminating, jsonEqual, type JsonObject, textAt } from "@keelson/api";
+import { conditionOf, fieldAt, isTerminating, jsonEqual, type JsonObject, textAt } from "@keelson/api";
 import { type Manifest, manifest, namespaceWith } from "@keelson/plan/testing";
 import { eventually } from "../e2e/local-cluster.ts";
 import { type Environment, stepMsMax } from "./environment.ts";
@@ -9,7 +9,7 @@ import { chartsUrl, gitUrl } from "./sources.ts";
 /** A GitOps controller with one application, `root`, which deploys the git repository. */
 export type Tool = {
   /** It is also the flag of `keelson plan`. */
-  readonly name: "argocd";
+  readonly name: "flux" | "argocd";
   readonly start: (environment: Environment) => Promise<void>;
   /** Resolves when all applications have acted on the commit, with whether `root` succeeded. */
   readonly sync: (environment: Environment, commit: string) => Promise<boolean>;
@@ -19,6 +19,74 @@ export type Tool = {
   readonly force: JsonObject;
   /** Returns the application that installs the chart into the namespace `chart`. */
   readonly release: (version: string, values: JsonObject) => Manifest;
+};
+
+const interval = "1h";
+
+const flux: Tool = {
+  name: "flux",
+  start: async (environment) => {
+    const sourceRef = { kind: "GitRepository", name: "root" };
+    await environment.apply(
+      namespaceWith(
+        "flux-system",
+        manifest("source.toolkit.fluxcd.io/v1 GitRepository", "root", {
+          spec: { interval, url: gitUrl, ref: { branch: "main" } },
+        }),
+        manifest("source.toolkit.fluxcd.io/v1 HelmRepository", "charts", { spec: { interval, url: chartsUrl } }),
+        manifest("kustomize.toolkit.fluxcd.io/v1 Kustomization", "root", {
+          spec: { interval, sourceRef, prune: true },
+        }),
+      ),
+    );
+    const flags = ["--metrics-addr=0", "--health-addr=127.0.0.1:0"];
+    const storage = "127.0.0.1:27451";
+    environment.start("source-controller", [
+      ...flags,
+      `--storage-path=${environment.directory}`,
+      `--storage-addr=${storage}`,
+      `--storage-adv-addr=${storage}`,
+    ]);
+    environment.start("kustomize-controller", [...flags, "--no-remote-bases"]);
+    environment.start("helm-controller", flags);
+  },
+  sync: async (environment, commit) => {
+    await environment.kubectl(
+      "annotate",
+      "--overwrite",
+      "-n=flux-system",
+      "gitrepository/root",
+      `reconcile.fluxcd.io/requestedAt=${commit}`,
+    );
+    const readiness = (one: JsonObject | undefined): string => textAt(conditionOf(one, "Ready"), "status");
+    const readRoot = async () => (await environment.list("kustomize.toolkit.fluxcd.io/v1/kustomizations"))[0];
+    const isReleased = (one: JsonObject): boolean =>
+      readiness(one) === "True" &&
+      !isTerminating(one) &&
+      textAt(one, "status", "observedGeneration") === textAt(one, "metadata", "generation");
+    const isDone = async (): Promise<boolean> => {
+      const root = await readRoot();
+      if (!textAt(root, "status", "lastAttemptedRevision").endsWith(commit) || readiness(root) === "Unknown")
+        return false;
+      return (await environment.list("helm.toolkit.fluxcd.io/v2/helmreleases")).every(isReleased);
+    };
+    await eventually("Flux to sync", isDone, stepMsMax);
+    return readiness(await readRoot()) === "True";
+  },
+  keep: { "kustomize.toolkit.fluxcd.io/prune": "disabled" },
+  force: { "kustomize.toolkit.fluxcd.io/force": "enabled" },
+  release: (version, values) =>
+    manifest("helm.toolkit.fluxcd.io/v2 HelmRelease", "shop", {
+      metadata: { namespace: "flux-system" },
+      spec: {
+        interval,
+        releaseName: "shop",
+        targetNamespace: "chart",
+        install: { createNamespace: true },
+        chart: { spec: { chart: "shop", version, sourceRef: { kind: "HelmRepository", name: "charts" } } },
+        values,
+      },
+    }),
 };
 
 function application(name: string, { namespace, source }: { namespace: string; source: JsonObject }): Manifest {
@@ -101,4 +169,4 @@ const argoCd: Tool = {
     }),
 };
 
-export const tools: readonly Tool[] = [argoCd];
+export const tools: readonly Tool[] = [flux, argoCd];
