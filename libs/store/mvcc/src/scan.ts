@@ -60,7 +60,21 @@ function visitCurrent({ tables }: PastView, { from, to }: KeyBounds, { reverse, 
   for (const { key, value } of tables.current.range(from, to, { reverse })) if (!take(value, key, 1)) return;
 }
 
-function visitPast(view: PastView, { from, to }: KeyBounds, { reverse, take }: RowVisit): void {
+/** Before the first tombstone there is nothing to merge, so those rows are read without their keys. */
+function visitPast(view: PastView, bounds: KeyBounds, visit: RowVisit): void {
+  if (visit.reverse) return visitMerged(view, bounds, visit);
+  const [tombstone] = view.tables.graves.range(bounds.from, bounds.to, { limit: 1 });
+  const takeRow = (current: Uint8Array): boolean => {
+    if (modRevisionOf(current) <= view.revision) return visit.take(current, undefined, 1);
+    const key = keyOf(current);
+    return visit.take(valueBefore(view, key, current), key, historyLookupRows);
+  };
+  const step = { goesOn: true };
+  view.tables.current.visit(bounds.from, tombstone?.key ?? bounds.to, (current) => (step.goesOn = takeRow(current)));
+  if (step.goesOn && tombstone !== undefined) visitMerged(view, { from: tombstone.key, to: bounds.to }, visit);
+}
+
+function visitMerged(view: PastView, { from, to }: KeyBounds, { reverse, take }: RowVisit): void {
   const { tables } = view;
   const rows = mergeRows(
     tables.current.range(from, to, { reverse }),

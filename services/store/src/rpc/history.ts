@@ -117,7 +117,7 @@ function largeRevision(
     const events = logged.map((event) => eventOf(stored.decode(event)));
     return message.encode({ events: await maskedEvents(archive, events) });
   };
-  const head = message.encode({ revision: stored.revision, cause: stored.readTrailer().cause });
+  const head = message.encode({ revision: stored.revision, cause: stored.cause });
   const rest = RevisionsResponse.encode({ remaining });
   const pinned = node.state.pinRetained(stored.revision);
   return answerWithLarge(node, context, {
@@ -216,7 +216,7 @@ async function scan(call: Call, request: storepb.ScanRequest): Promise<Init<stor
       if (first === undefined || first.revision > until) return { ...positions, revisions: [] };
       if (first.isLarge) {
         const keys = (): Keys => first.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
-        const row = { revision: first.revision, cause: first.readTrailer().cause, keys };
+        const row = { revision: first.revision, cause: first.cause, keys };
         return scanLarge(call, { row, pinned: state.pinRetained(first.revision) }, positions);
       }
       return { ...positions, revisions: scanDatabase(state, range.after).filter(({ revision }) => revision <= until) };

@@ -23,7 +23,7 @@ export function readPage(stored: Opened, revision: number, first: number): Revis
   const events = stored.readEvents({ first, bytesMax: pageBytesMax, previousValue });
   return {
     revision,
-    cause: first === 0 ? stored.readTrailer().cause : new Uint8Array(),
+    cause: first === 0 ? stored.cause : new Uint8Array(),
     stateHash: stored.stateHash,
     events: eventsOf({ events }),
     eventsLeft: Math.max(0, stored.eventCount - first - events.length),

@@ -7,9 +7,6 @@ import { taken } from "../member/stalled-readers.ts";
 import type { etcdserverpb } from "@keelson/wire";
 import { databaseVersion } from "../version.ts";
 
-/** A value is read into a buffer, copied into its page, and encoded in a message. */
-const buffersPerPart = 3;
-
 /** Sends the database in blobs, then its SHA-256 in one of its own. */
 export async function sendSnapshot(
   node: StoreNode,
@@ -39,7 +36,7 @@ export async function sendSnapshot(
       if (part.length > 0 && sent - sentBeforeTurn < snapshotTurnBytesMax) continue;
       await taken(sink, node.options.clock);
       if (context.cancelled) return;
-      passing.add(buffersPerPart * (sent - sentBeforeTurn));
+      passing.add(sent - sentBeforeTurn);
       sentBeforeTurn = sent;
       await turns.next();
     }
