@@ -1,9 +1,11 @@
 // Plans each commit, lets the real controller sync it, and compares.
+import { isTerminating } from "@keelson/api";
 import type { Report } from "@keelson/plan/report";
 import { manifest, within } from "@keelson/plan/testing";
+import { eventually } from "../e2e/local-cluster.ts";
 import { differences, observe, predicted } from "../helm/facts.ts";
 import { changesFor, edited } from "./changes.ts";
-import type { Environment, Outcome } from "./environment.ts";
+import { type Environment, type Outcome, stepMsMax } from "./environment.ts";
 import { chartsUrl, serveSources } from "./sources.ts";
 import type { Tool } from "./tools.ts";
 
@@ -41,6 +43,9 @@ export async function* compareSyncs(environment: Environment, tool: Tool): Async
       reader: await environment.keelson<Report>(...words, "--as=reader"),
     };
     const hasSucceeded = await tool.sync(environment, sources.commit());
+    // Flux does not wait for what it prunes, and the namespace controller starts only after five seconds.
+    const areNamespacesGone = async () => !(await environment.list("/v1/namespaces")).some(isTerminating);
+    await eventually("the deleted namespaces to be gone", areNamespacesGone, stepMsMax);
     await upstream.rest();
     const happened = differences(before, await observe(upstream.client)).filter((fact) => !bookkeeping.test(fact));
     const problems = Object.entries(plans).flatMap(([user, report]) =>

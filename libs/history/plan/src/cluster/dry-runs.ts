@@ -45,6 +45,8 @@ export type Write = Subject & {
   readonly wanted?: KubeObject | undefined;
   /** What the caller has no right to: the dry run, or even to read the object. Only the copy checks such a write. */
   readonly forbidden?: "dry-run" | "read" | undefined;
+  /** The writes that the tool makes instead, if the copy finds this one invalid. */
+  readonly ifInvalid?: readonly Write[] | undefined;
   /** True for the creation and deletion of a hook. The next write waits until a Job or Pod that is a hook has ended. */
   readonly isHook?: boolean | undefined;
   /** True for a deletion that nobody has asked for by name: the input only lacks the object. */
@@ -150,6 +152,16 @@ export async function tryCreation(dryRuns: DryRuns, read: Write, { manifest, met
 /** Tries to delete an object and to create it again. */
 export async function tryRecreation(dryRuns: DryRuns, read: Write, attempt: Attempt): Promise<readonly Write[]> {
   return [await tryDelete(dryRuns, read), await tryCreation(dryRuns, read, attempt)];
+}
+
+/** Tries a write by a tool that answers a change to an immutable field by deleting the object and creating it again. */
+export async function tryWriteOrRecreation(dryRuns: DryRuns, read: Write, attempt: Attempt): Promise<readonly Write[]> {
+  const written = await tryWrite(dryRuns, read, attempt);
+  if (read.live === undefined) return [written];
+  if (written.refusal?.code === 422) return tryRecreation(dryRuns, read, attempt);
+  if (written.forbidden === undefined) return [written];
+  const deletion = { ...read, forbidden: written.forbidden };
+  return [{ ...written, ifInvalid: [deletion, await tryCreation(dryRuns, deletion, attempt)] }];
 }
 
 export async function tryDelete({ send, isSupported }: DryRuns, subject: Subject): Promise<Write> {

@@ -37,11 +37,7 @@ export async function replayWrites(
   snapshot: Snapshot,
   writes: readonly Write[],
 ): Promise<readonly Replayed[]> {
-  const tried = [];
-  for (const one of writes) {
-    const request = isUnchanged(one) ? undefined : requestOf(snapshot, one);
-    tried.push({ one, attempt: request && { request, alone: await write(copy.server.request, request) } });
-  }
+  const tried = await tryEachAlone(copy, snapshot, writes);
   const replayed: Replayed[] = [];
   const stuckHooks = new Set<string>();
   for (const { one, attempt } of tried) {
@@ -57,6 +53,22 @@ export async function replayWrites(
   return replayed;
 }
 
+/** `alone` is the copy's response before any other write. */
+type Attempt = { readonly request: WriteRequest; readonly alone: ApiResponse };
+type Tried = { readonly one: Write; readonly attempt: Attempt | undefined };
+
+async function tryEachAlone(copy: Copy, snapshot: Snapshot, writes: readonly Write[]): Promise<readonly Tried[]> {
+  const tried: Tried[] = [];
+  for (const one of writes) {
+    const request = isUnchanged(one) ? undefined : requestOf(snapshot, one);
+    const attempt = request && { request, alone: await write(copy.server.request, request) };
+    if (attempt?.alone.code === 422 && one.ifInvalid !== undefined)
+      tried.push(...(await tryEachAlone(copy, snapshot, one.ifInvalid)));
+    else tried.push({ one, attempt });
+  }
+  return tried;
+}
+
 function withoutRequest(one: Write): Replayed {
   if (one.refusal !== undefined) return { write: one, result: "rejected", message: one.refusal.message };
   if (isUnchanged(one)) return { write: one, result: "unchanged" };
@@ -64,12 +76,8 @@ function withoutRequest(one: Write): Replayed {
   return { write: one, result: "not-simulated", message };
 }
 
-/** `alone` is the copy's response before any other write. Where that differs from the cluster's, the cluster is right. */
-async function replay(
-  copy: Copy,
-  one: Write,
-  { request, alone }: { request: WriteRequest; alone: ApiResponse },
-): Promise<Replayed> {
+/** Where the copy's response differs from the cluster's, the cluster is right. */
+async function replay(copy: Copy, one: Write, { request, alone }: Attempt): Promise<Replayed> {
   const { refusal } = one;
   const messageAlone = textAt(alone.body, "message");
   if (refusal !== undefined && (alone.code !== refusal.code || messageAlone !== refusal.message))

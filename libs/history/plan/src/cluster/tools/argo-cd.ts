@@ -3,7 +3,16 @@ import { childAt, type JsonObject, objectsAt, resources, stringsAt, textAt } fro
 import { inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { inventories, withField } from "@keelson/history";
-import { lastOfEach, readLive, type Subject, subjectKey, tryRecreation, tryWrite, type Write } from "../dry-runs.ts";
+import {
+  lastOfEach,
+  readLive,
+  type Subject,
+  subjectKey,
+  tryRecreation,
+  tryWrite,
+  tryWriteOrRecreation,
+  type Write,
+} from "../dry-runs.ts";
 import type { WriteMethod } from "../write-methods.ts";
 import { type Application, doubtsAbout, type Source, type SyncingController } from "./application.ts";
 import { helmHooks, policyAnnotation } from "./helm.ts";
@@ -178,9 +187,9 @@ async function apply(
       ? { ...common, kind: "server-side", isForced: true }
       : { ...common, kind: "client-side" };
   const method: WriteMethod = option("Replace") === "true" ? { ...common, kind: "replace" } : applying;
-  const written = await tryWrite(cluster, read, { manifest: tracked, method });
-  const recreates = option("Force") === "true" && (method.kind === "replace" || written.refusal?.code === 422);
-  return recreates && read.live !== undefined ? tryRecreation(cluster, read, { manifest: tracked, method }) : [written];
+  const attempt = { manifest: tracked, method };
+  if (option("Force") !== "true" || read.live === undefined) return [await tryWrite(cluster, read, attempt)];
+  return (method.kind === "replace" ? tryRecreation : tryWriteOrRecreation)(cluster, read, attempt);
 }
 
 function trackingIdOf({ type, namespace, name }: Subject, application: Application): string {

@@ -4,7 +4,7 @@ import { inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { inventories } from "@keelson/history";
 import type { Caveat } from "../../report.ts";
-import { lastOfEach, readLive, tryRecreation, tryWrite, type Write } from "../dry-runs.ts";
+import { lastOfEach, readLive, tryWrite, tryWriteOrRecreation, type Write } from "../dry-runs.ts";
 import type { Application, Source, SyncingController } from "./application.ts";
 import { encryptedWrites, isEncrypted } from "./sops.ts";
 import {
@@ -128,11 +128,8 @@ async function apply(
   const takesOver = [manifest, read.live].some((one) => hasPolicy(one, "ssa", "merge")) ? undefined : replacedManagers;
   const method = { kind: "server-side", isForced: true, takesOver, fieldManager: "kustomize-controller" } as const;
   const attempt = { manifest: withMetadata(manifest, "labels", labels), method };
-  const written = await tryWrite(cluster, read, attempt);
-  // With `force`, Flux answers a change to an immutable field by deleting the object, even if that is a claim.
   const isForced = fieldAt(application.object, "spec", "force") === true || hasPolicy(manifest, "force", "enabled");
-  const recreates = isForced && read.live !== undefined && written.refusal?.code === 422;
-  return recreates ? tryRecreation(cluster, read, attempt) : [written];
+  return isForced ? tryWriteOrRecreation(cluster, read, attempt) : [await tryWrite(cluster, read, attempt)];
 }
 
 /** The output of `flux build` can be told from the plain files by its labels. */

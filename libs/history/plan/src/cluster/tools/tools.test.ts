@@ -102,6 +102,13 @@ const cluster = await startMemoryCluster([
   deployment("web", 1),
 ]);
 const access = { send: cluster.send, clock: cluster.clock, objectsMax: 1_000 };
+const readOnly: Send = async (request) => {
+  if (request.method === "GET") return cluster.send(request);
+  const message = 'x is forbidden: User "ci" cannot patch resource "x"';
+  const body = Readable.from([utf8(JSON.stringify({ message }))]);
+  return { status: 403, headers: { "content-type": "application/json" }, body, cancel: () => undefined };
+};
+const forced = { "argocd.argoproj.io/sync-options": "Force=true" };
 
 /** Returns a line for each write, and one for each caveat. */
 async function writesOf(change: Change) {
@@ -293,6 +300,18 @@ describe("GitOps", () => {
     });
   });
 
+  test.each([
+    ["Flux", sync("flux", "apps", claim("flux-data", "fast")), true],
+    ["Argo CD", sync("argocd", "manual", marked(claim("argo-data", "fast"), forced)), true],
+    ["Flux, with a valid edit", sync("flux", "apps", marked(claim("flux-data"), { a: "b" })), false],
+  ])("without dry runs, the copy tells whether force recreates a claim: %s", async (_, change, isRecreated) => {
+    const report = await planChange(change, { ...access, send: readOnly });
+    expect(report.rejected).toEqual([]);
+    expect(report.objects.map(({ action }) => action).toSorted()).toEqual(
+      isRecreated ? ["created", "deleted"] : ["updated"],
+    );
+  });
+
   test("deleting an application deletes its objects, through applications of applications", async () => {
     expect((await writesOf(remove("application", "root"))).lines).toEqual([
       "delete argo-conf",
@@ -340,12 +359,6 @@ test("without the right to a dry run, a server-side apply still removes dropped 
       { isDryRun: false },
     );
   }
-  const message = 'x is forbidden: User "ci" cannot patch resource "x"';
-  const readOnly: Send = async (request) => {
-    if (request.method === "GET") return cluster.send(request);
-    const body = Readable.from([utf8(JSON.stringify({ message }))]);
-    return { status: 403, headers: { "content-type": "application/json" }, body, cancel: () => undefined };
-  };
   const objects = [deployment("probed", 0), patched(custom, { spec: { backups: null } }), deployment("web", 3)];
   const outcomes = async (send: Send) => {
     const { writes } = await readScenario(
