@@ -26,7 +26,7 @@ if (![rounds, parallel, lists].every((count) => Number.isInteger(count) && count
 const retentions = [
   "--history=1m",
   "--history-secrets=1m",
-  "--extra-args=apiserver.event-ttl=1m,apiserver.log-store-max-age=1m",
+  "--extra-args=apiserver.event-ttl=1m,apiserver.log-store-max-age=1m,apiserver.log-store-max-size=16Mi",
 ];
 /** Descriptors, files and series are counted after each batch, when no round is under way. */
 const roundsPerBatch = 40;

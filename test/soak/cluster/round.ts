@@ -4,6 +4,8 @@ import { join } from "node:path";
 import type { NodesCluster } from "../../../chaos/cluster/nodes-cluster.ts";
 
 const timeout = "--timeout=300s";
+/** NATS caches the block of logs that it is filling. With less output, the whole run would not fill the first one. */
+const script = "cp /secret/word /data/word && head -c 100000 /dev/urandom | base64 -w 1000";
 
 /** Runs a round for each name, with the same three calls of kubectl. `folder` takes the manifests and kubectl's cache. */
 export async function runRounds(
@@ -32,9 +34,7 @@ function objectsOf(name: string, image: string): readonly Readonly<Record<string
     { name: "data", persistentVolumeClaim: { claimName: name } },
   ];
   const volumeMounts = volumes.map((volume) => ({ name: volume.name, mountPath: `/${volume.name}` }));
-  const containers = [
-    { name: "main", image, command: ["sh", "-c", "cat /secret/word | tee /data/word"], volumeMounts },
-  ];
+  const containers = [{ name: "main", image, command: ["sh", "-c", script], volumeMounts }];
   const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
   const group = `${name}.example.com`;
   const versions = [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema: { type: "object" } } }];

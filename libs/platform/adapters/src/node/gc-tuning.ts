@@ -2,10 +2,13 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { type HeapSample, busySampleMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
+import { optionalLibcFunction } from "./libc-function.ts";
 import { mappedFileBytes } from "./map-file.ts";
 import { takeYoungCollections } from "./young-collection.ts";
 
 type Tuning = HeapSize | "streaming";
+
+const mallocTrim = optionalLibcFunction("int malloc_trim(size_t)");
 
 const buffersCounted = "--external-memory-accounted-in-global-limit";
 const buffersApart = "--no-external-memory-accounted-in-global-limit";
@@ -29,12 +32,13 @@ export function startGcTuning(): void {
   const look = (passedMs: number): void => {
     const { system, user } = process.cpuUsage(before);
     const sample = { ...sizes(), passedMs, busyMs: (user + system) / 1_000, youngCollections: takeYoungCollections() };
-    const { size, isStreaming, mayGrowYoung, giveBack, nextMs } = policy.look(sample);
+    const { size, isStreaming, mayGrowYoung, giveBack, trimsMalloc, nextMs } = policy.look(sample);
     const tuning = isStreaming ? "streaming" : size;
     if (tuning !== told) tell((told = tuning));
     if (mayGrowYoung !== growsYoung) setFlagsFromString(`--semi-space-growth-factor=${mayGrowYoung ? 2 : 1}`);
     growsYoung = mayGrowYoung;
     if (giveBack) collect();
+    if (trimsMalloc) mallocTrim()?.(0);
     before = process.cpuUsage();
     lookAfter(nextMs);
   };

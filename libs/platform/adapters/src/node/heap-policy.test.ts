@@ -64,3 +64,12 @@ test.for([
   while (size < 64 && policy.look({ ...rest(400, old), busyMs, semiSpaceBytes: size * mb }).mayGrowYoung) size *= 2;
   expect(size).toBe(reaches);
 });
+
+test.for([
+  { when: "every 10 s under load", look: { ...work(60), passedMs: 2_000, busyMs: 2_000 }, at: [4, 9] },
+  { when: "after the start and then rarely at rest", look: { ...rest(25), busyMs: 30 }, at: [0, 8] },
+  { when: "never beside a large heap", look: { ...rest(400, 300), busyMs: 9_000 }, at: [] },
+])("malloc is trimmed $when", ({ look, at }) => {
+  const policy = new HeapPolicy();
+  expect(times(10, look).flatMap((one, i) => (policy.look(one).trimsMalloc ? [i] : []))).toEqual(at);
+});

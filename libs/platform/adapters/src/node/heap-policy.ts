@@ -13,6 +13,9 @@
 //
 // V8 doubles the young generation whenever its size in survivors has added up, however long that took. So any steady
 // trickle of work would take it to its maximum. Here it grows only as far as the load makes that pay.
+//
+// Buffers and the compiler's scratch memory come from malloc. glibc returns only the free end of an arena to the system, so
+// a process would keep the most that it has ever needed. The free pages are therefore trimmed after some work.
 
 /** The sampling interval under load; a heap can fill within seconds. */
 export const busySampleMs = 2_000;
@@ -35,6 +38,8 @@ const semiSpaceLimits = [
   { shareBelow: 0.4, bytesMax: 8 * 1024 * 1024 },
   { shareBelow: 0.6, bytesMax: 16 * 1024 * 1024 },
 ] as const;
+/** The elapsed time and the CPU time between two trims. A trim takes about half a millisecond for each megabyte it frees. */
+const trimAfter = { passedMs: 10_000, busyMs: 250 } as const;
 
 export type HeapSize = "small" | "medium" | "large";
 
@@ -59,6 +64,8 @@ export interface HeapDecision {
   /** Whether the young generation may double. */
   readonly mayGrowYoung: boolean;
   readonly giveBack: boolean;
+  /** Whether malloc's free pages go back to the system. Never with a large heap, where that pause would be long. */
+  readonly trimsMalloc: boolean;
   /** Time until the next sample. */
   readonly nextMs: number;
 }
@@ -69,6 +76,7 @@ export class HeapPolicy {
   #share = 0;
   /** The lowest `heldBytes` since memory was last released; undefined before the first release. */
   #leastBytes: number | undefined;
+  #sinceTrim = { passedMs: 0, busyMs: 0 };
 
   look({ passedMs, busyMs, oldBytes, heldBytes, youngCollections = 0, semiSpaceBytes = 0 }: HeapSample): HeapDecision {
     const rests = busyMs < passedMs * idleShare;
@@ -90,6 +98,14 @@ export class HeapPolicy {
     this.#share += (busyMs - this.#share * passedMs) / Math.max(passedMs, idleSampleMs);
     const limit = semiSpaceLimits.find(({ shareBelow }) => this.#share < shareBelow);
     const mayGrowYoung = size === "large" || limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
-    return { size, isStreaming, mayGrowYoung, giveBack, nextMs: rests ? idleSampleMs : busySampleMs };
+    const trimsMalloc = size !== "large" && (this.#isTrimDue(passedMs, busyMs) || giveBack);
+    return { size, isStreaming, mayGrowYoung, giveBack, trimsMalloc, nextMs: rests ? idleSampleMs : busySampleMs };
+  }
+
+  #isTrimDue(passedMs: number, busyMs: number): boolean {
+    const since = { passedMs: this.#sinceTrim.passedMs + passedMs, busyMs: this.#sinceTrim.busyMs + busyMs };
+    const isDue = since.passedMs >= trimAfter.passedMs && since.busyMs >= trimAfter.busyMs;
+    this.#sinceTrim = isDue ? { passedMs: 0, busyMs: 0 } : since;
+    return isDue;
   }
 }
