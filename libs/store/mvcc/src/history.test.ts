@@ -1,6 +1,6 @@
 // Proves that a historical read closes its storage cursors before it pauses. An open one would prevent all page reuse.
 import { expect, it } from "vitest";
-import { utf8 } from "@keelson/base";
+import { text, utf8 } from "@keelson/base";
 import type { TableEntry } from "@keelson/ports";
 import { mvccpb } from "@keelson/wire";
 import type { PastView } from "./history.ts";
@@ -10,10 +10,13 @@ import { scanPages } from "./scan.ts";
 it("closes its iterators at the end of a step", () => {
   const open = new Set<string>();
   const table = (name: string, keys: readonly string[]) => ({
-    *range(): Generator<TableEntry, void> {
+    visit(from: Uint8Array, to: Uint8Array | undefined, visitor: (value: Uint8Array) => boolean): void {
+      for (const { value } of this.range(from, to)) if (!visitor(value)) return;
+    },
+    *range(from: Uint8Array, to: Uint8Array | undefined): Generator<TableEntry, void> {
       open.add(name);
       try {
-        for (const key of keys)
+        for (const key of keys.filter((one) => one >= text(from) && (to === undefined || one < text(to))))
           yield {
             key: utf8(key),
             value: name === "graves" ? encodeU64(4) : mvccpb.KeyValue.encode({ key: utf8(key), modRevision: 3 }),
