@@ -9,6 +9,7 @@ const { isCheckout, root } = require("./toolchain.cjs");
 
 /** Replaces this process, so that the program has its ID and gets every signal. Returns only where that is impossible. */
 function replaceProcess(command, args, env) {
+  if (process.platform === "win32") return; // `process.execve` would print a warning before it throws
   try {
     accessSync(command, constants.X_OK); // `process.execve` aborts the process if it fails
     (process.execve ?? execveOfLibc)(command, [command, ...args], env);

@@ -1,5 +1,6 @@
 // Uses an installed npm package as a person would, on whatever system runs this file. It imports nothing of the checkout.
-//   node smoke-main.ts FOLDER [--no-addons]     FOLDER has node_modules/keelson
+//   node smoke-main.ts FOLDER [--no-addons | --external-store]     FOLDER has node_modules/keelson
+// With --external-store nothing opens a database, and the client uses a store that runs on 127.0.0.1:12379.
 import assert from "node:assert/strict";
 import { type ChildProcessWithoutNullStreams, spawn, type SpawnOptionsWithoutStdio } from "node:child_process";
 import { once } from "node:events";
@@ -11,7 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import type * as Client from "@keelson/client";
 
-export type SmokeFlag = "--no-addons" | "--in-cluster";
+export type SmokeFlag = "--no-addons" | "--external-store" | "--in-cluster";
 
 const [given = "", ...flags] = process.argv.slice(2);
 const has = (flag: SmokeFlag): boolean => flags.includes(flag);
@@ -86,7 +87,8 @@ async function checkInCluster(): Promise<void> {
   await check("plan -f", () => succeeds(["plan", "-f", "map.yaml"], /planned/));
   await check("mcp", useMcp);
   if (isWindows) await check("no program of the current folder is run", plantProgram);
-  if (!has("--no-addons")) await check("record, and its recording opened twice", useRecording);
+  if (!has("--no-addons") && !has("--external-store"))
+    await check("record, and its recording opened twice", useRecording);
 }
 
 function writePluginKubeconfig(): string {
@@ -151,19 +153,21 @@ async function useClient(): Promise<void> {
     `--advertise-client-urls=${url}`,
     "--listen-peer-urls=http://127.0.0.1:12380",
   ];
-  const store = start(["--data-dir=store", ...urls], {}, "programs/keelson-store.cjs");
+  const store = has("--external-store")
+    ? undefined
+    : start(["--data-dir=store", ...urls], {}, "programs/keelson-store.cjs");
   const library = createRequire(join(folder, "program.js")).resolve("keelson/client");
   const { connect } = (await import(pathToFileURL(library).href)) as typeof Client;
   while ((await fetch(`${url}/readyz`).catch(() => undefined))?.ok !== true) {
-    if (store.child.exitCode !== null) assert.fail((await store.ended).text);
+    if (store !== undefined && store.child.exitCode !== null) assert.fail((await store.ended).text);
     await sleep(200);
   }
   const client = connect({ endpoints: [url] });
   await client.put("greeting", "hello");
   assert.equal((await client.get("greeting"))?.value, "hello");
   client.close();
-  store.child.kill();
-  await store.ended;
+  store?.child.kill();
+  await store?.ended;
 }
 
 await (has("--in-cluster") ? checkInCluster() : checkCommands());

@@ -64,6 +64,7 @@ class NodeFile implements DiskFile {
       await this.#endAppending();
       this.#durable ??= await open(this.#path, constants.O_WRONLY | constants.O_DSYNC);
       await writeAll(this.#durable, bytes, offset);
+      if (process.platform === "win32") await this.#durable.datasync(); // Node.js has no O_DSYNC there
     });
   }
 
