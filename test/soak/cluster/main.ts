@@ -61,6 +61,18 @@ async function age(): Promise<readonly string[]> {
   // What a node's first pod leaves is shared by all that follow.
   for (const node of cluster.runningNodes) await cluster.create(`resident-${node}`, node);
   await cluster.kubectl("wait", "--for=condition=Ready", "pods", "--all", `--timeout=${settleMs}ms`);
+  // Each process but the supervisor has a mirror pod, whose directory must be in the first census.
+  const areMirrored = async (): Promise<boolean> => {
+    const pods = await cluster.kubectl(
+      "get",
+      "pods",
+      "-n=kube-system",
+      "--field-selector=status.phase=Running",
+      "-o=name",
+    );
+    return pods.trim().split("\n").length >= report.processes.length - 1;
+  };
+  if (!(await becomes(areMirrored, settleMs))) throw new Error("some processes have no mirror pod");
   const before = await takeCensus(cluster);
   const footprints: Footprint[] = [];
   const memory = new MemorySampler(report);
