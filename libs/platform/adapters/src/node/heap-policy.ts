@@ -24,8 +24,8 @@ const idleSampleMs = 10_000;
 const idleShare = 0.05;
 /** Memory is released after either: the first follows a burst of work, and the second a trickle of garbage. */
 const releases = [
-  { idleMsMin: 60_000, grownBytesMin: 16 * 1024 * 1024 },
-  { idleMsMin: 180_000, grownBytesMin: 4 * 1024 * 1024 },
+  { idleMsMin: 60_000, grownBytesMin: 8 * 1024 * 1024 },
+  { idleMsMin: 180_000, grownBytesMin: 2 * 1024 * 1024 },
 ] as const;
 /** A full collection pauses the process for about a millisecond per megabyte. */
 const smallBytesMax = 64 * 1024 * 1024;
