@@ -1,6 +1,7 @@
 // `node test/soak/cluster/main.ts --rounds 2000`: ages a cluster with real containers and short retentions, and exits
 // with 1 if anything grows. ../README.md lists the checks.
 import { rmSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { becomes } from "../../../chaos/becomes.ts";
 import { leftovers, takeCensus } from "../../../chaos/checkers/leftovers.ts";
@@ -30,6 +31,8 @@ const retentions = [
 ];
 /** Descriptors, files and series are counted after each batch, when no round is under way. */
 const roundsPerBatch = 40;
+/** What is retained for a time grows with the rate, so the rate must not follow the machine's speed. */
+const batchMsMin = 60_000;
 /** The caches are not full in the middle of a shorter run, so its growth is shown but not judged. */
 const judgedRoundsMin = 1_000;
 const growthMax = 0.05;
@@ -84,7 +87,7 @@ async function age(): Promise<readonly string[]> {
         await runRounds(cluster, { names, folder });
       }
     };
-    await Promise.all(Array.from({ length: parallel }, work));
+    await Promise.all([...Array.from({ length: parallel }, work), sleep(batchMsMin)]);
     const { figures, series } = await measureFootprint(report);
     const means = memory.takeMeans();
     footprints.push({ series, figures: new Map([...means, ...figures]) });
