@@ -109,12 +109,11 @@ export class BusHealth {
     this.#turnAt = untilMs;
   }
 
-  /** How long `down` keeps its value if no message arrives. */
+  /** How long `down` keeps the value that the last tick saw, if no message arrives. 0 if it has changed since. */
   quietMs(now: number): number {
     if (!this.#present || this.#disconnected) return Number.POSITIVE_INFINITY;
-    const freshMs = (this.#beaconAt ?? this.#since) + this.#limits.beaconStaleMs - now;
-    if (freshMs > 0) return freshMs;
-    return now < this.#graceUntil ? 0 : Number.POSITIVE_INFINITY;
+    if (this.#turnAt < this.#staleAt) return Math.max(0, this.#staleAt - now);
+    return this.#turnAt < this.#graceUntil ? 0 : Number.POSITIVE_INFINITY;
   }
 
   /** Beacons are fresh and not contradicted. */
@@ -127,7 +126,7 @@ export class BusHealth {
   down(now: number): boolean {
     if (!this.#present || this.#disconnected || this.#suspect(now)) return true;
     if (now < this.#graceUntil) return false;
-    return now - (this.#beaconAt ?? this.#since) >= this.#limits.beaconStaleMs;
+    return now >= this.#staleAt;
   }
 
   /** Resets all state, because the cluster id changed. */
@@ -140,6 +139,10 @@ export class BusHealth {
     this.#stream = undefined;
     this.#heads = undefined;
     this.#headsAt = 0;
+  }
+
+  get #staleAt(): number {
+    return (this.#beaconAt ?? this.#since) + this.#limits.beaconStaleMs;
   }
 
   #suspect(now: number): boolean {

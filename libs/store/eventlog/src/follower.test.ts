@@ -339,3 +339,15 @@ test("a revision that is fetched for a reference keeps the reference's cause", (
   machine.repaired(1, record(11), 2);
   expect(machine.takeEffects()).toMatchObject([{ kind: "deliver", record: { ...record(11), cause: utf8("{}") } }]);
 });
+
+test.for([
+  { what: "the last beacon", ticks: [150, 300, 450, 499.9], expiry: 500 },
+  { what: "the grace period after a stall", ticks: [700, 799.9], expiry: 800 },
+])("the next tick is not delayed when $what expires during a tick", ({ ticks, expiry }) => {
+  const machine = started();
+  for (const now of ticks) machine.tick(now);
+  expect(decided(machine)).toEqual([]);
+  expect(machine.restMs(expiry + 0.1)).toBe(20);
+  machine.tick(expiry + 20.1);
+  expect(decided(machine)).toEqual(["watch * after 10"]);
+});
