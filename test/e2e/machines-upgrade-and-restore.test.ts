@@ -1,8 +1,10 @@
 // Proves that a cluster of the previous release, with its history and a running continuous backup, is upgraded by that
-// release's `upgrade --all`, and is then restored on new machines to moments from before and after the upgrade.
+// release's `upgrade --all` and converted to data format 4 under the ledger's traffic. It is then restored on new machines
+// to moments from before and after the upgrade.
 import { join } from "node:path";
 import { productVersion } from "@keelson/base";
 import type { ClusterStatus } from "@keelson/machine";
+import type { LedgerVerdict } from "@keelson/operator-chaos/internal";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { checkOutRelease } from "../harness/earlier-release.ts";
 import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
@@ -12,14 +14,22 @@ import { buildPackage } from "../vm/packages.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const previous = { commit: "fb3e4d07", version: "0.5.0" };
+const previous = { commit: "f225221e", version: "0.6.0" };
+/** Later than `previous`, also while this checkout still has that version. */
+const nextVersion = productVersion.replace(/\d+$/, "99");
+const ledgerProgram = join(import.meta.dirname, "../ledger/program.ts");
+const listLedger = ["get", "configmaps", "-n=ledger", "-o=jsonpath={range .items[*]}{.metadata.uid}{.data}{end}"];
 const asAdmin = `--kubeconfig=${adminKubeconfig}`;
-const names = ["cp-1", "cp-2", "cp-3", "worker-1"];
+const controlPlanes = ["cp-1", "cp-2", "cp-3"];
+const names = [...controlPlanes, "worker-1"];
 const limitMs = 1_200_000;
 
 describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${previous.commit}`, () => {
   let lab: Lab;
   let location: string;
+  let release: string;
+  /** The ledger's objects at each tag. */
+  const ledgerAt = new Map<string, string>();
 
   async function keelson(name: string, ...words: readonly string[]): Promise<string> {
     const out = outputOf(await lab.keelson(name, ...words), words);
@@ -33,6 +43,7 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${previous
     await lab.apply("cp-1", JSON.stringify({ ...object, kind: "ConfigMap", data: { color } }));
     await lab.apply("cp-1", JSON.stringify({ ...object, kind: "Secret", stringData: { color } }));
     await keelson("cp-1", "tag", color, asAdmin);
+    ledgerAt.set(color, outputOf(await lab.keelson("cp-1", "at", asAdmin, color, ...listLedger), listLedger));
   }
 
   /** The colors in the ConfigMap's history, oldest first. */
@@ -56,31 +67,48 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${previous
       KEELSON_RELEASE: checkOutRelease(previous.commit, join(lab.folder, "previous")),
       KEELSON_BACKUP_PASSPHRASE: "correct horse battery staple",
     });
+    const built = join(lab.folder, "built.deb");
+    await buildPackage(built);
+    release = new LaterReleases(join(lab.folder, "releases"), built).build(nextVersion);
     await lab.act("up", "3", "1");
   }, limitMs);
   afterAll(() => lab.close());
 
-  test("is upgraded while its backup runs, and keeps its history", { timeout: limitMs }, async () => {
-    await expectAllOn(previous.version);
-    await setColor("red");
-    expect(await keelson("cp-2", "backup", "continuous", "--to", location)).toContain("timeline 1");
-    await setColor("green");
+  test(
+    "is upgraded and converted while its backup runs, and keeps every write and its history",
+    { timeout: limitMs },
+    async () => {
+      await expectAllOn(previous.version);
+      await lab.kubectl("cp-1", "create", "namespace", "ledger");
+      const servers = controlPlanes.map((name) => `https://${lab.address(name)}:6443`);
+      const ledger = lab.start("cp-1", [process.execPath, ledgerProgram, adminKubeconfig, ...servers]);
+      await setColor("red");
+      expect(await keelson("cp-2", "backup", "continuous", "--to", location)).toContain("timeline 1");
+      await setColor("green");
 
-    const built = join(lab.folder, "built.deb");
-    await buildPackage(built);
-    const release = new LaterReleases(join(lab.folder, "releases"), built).build(productVersion);
-    await keelson("cp-1", "upgrade", "--all", "--min-ready=3s", "--package", release);
-    await expectAllOn(productVersion);
+      await keelson("cp-1", "upgrade", "--all", "--min-ready=3s", "--package", release);
+      await expectAllOn(nextVersion);
+      await keelson("cp-1", "reconfigure", "--all", "--min-ready=3s", "--extra-args=store.data-format=4");
+      await expectAllOn(nextVersion);
+      for (const name of controlPlanes) {
+        const { out } = await lab.run(name, ["grep", "-rh", "converting the data directory", "/var/lib/keelson/logs"]);
+        expect(out).toContain('"from":3,"to":4');
+      }
 
-    await setColor("blue");
-    await setColor("black");
-    expect(await pastColors("cp-3")).toEqual(["red", "green", "blue", "black"]);
-    const isShipped = async (): Promise<boolean> =>
-      (await keelson("cp-1", "backup", "verify", location)).includes("tag black");
-    await eventually("the last tag in the backup", isShipped, 120_000);
-    expect((await lab.keelson("cp-1", "status")).out).not.toMatch(/warning: .*continuous backup/);
-    for (const name of names) await lab.act("lose", name);
-  });
+      await setColor("blue");
+      await setColor("black");
+      const verdict = JSON.parse(await ledger.stop()) as LedgerVerdict;
+      process.stdout.write(`ledger: ${JSON.stringify(verdict)}\n`);
+      expect(verdict.findings).toEqual([]);
+      expect(ledgerAt.get("blue")).not.toBe(ledgerAt.get("green"));
+      expect(await pastColors("cp-3")).toEqual(["red", "green", "blue", "black"]);
+      const isShipped = async (): Promise<boolean> =>
+        (await keelson("cp-1", "backup", "verify", location)).includes("tag black");
+      await eventually("the last tag in the backup", isShipped, 120_000);
+      expect((await lab.keelson("cp-1", "status")).out).not.toMatch(/warning: .*continuous backup/);
+      for (const name of names) await lab.act("lose", name);
+    },
+  );
 
   // The restored history begins where the backup does.
   test.each([
@@ -96,5 +124,6 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${previous
       lab.kubectl(name, "get", kind, "theme", "-o", "jsonpath={.data.color}");
     expect([await colorOf("configmap"), atob(await colorOf("secret"))]).toEqual([tag, tag]);
     expect(await pastColors(name)).toEqual(colors);
+    expect(await lab.kubectl(name, ...listLedger)).toBe(ledgerAt.get(tag));
   });
 });
