@@ -1,4 +1,4 @@
-// `program.ts KUBECONFIG SERVER…`: the ledger for a cluster on other machines. It writes to the namespace `ledger` until
+// `program.ts KUBECONFIG NAMESPACE SERVER…`: the ledger for a cluster on other machines. It writes until
 // SIGTERM, and then prints its verdict as JSON.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { must } from "@keelson/base";
 import { ApiTransport, parseKubeconfig } from "@keelson/control";
 import { Ledger, readChanges } from "@keelson/operator-chaos/internal";
 
-const [kubeconfig = "", ...servers] = process.argv.slice(2);
+const [kubeconfig = "", namespace = "", ...servers] = process.argv.slice(2);
 const config = parseKubeconfig(readFileSync(kubeconfig, "utf8"), () => "");
 const clock = createNodeClock();
 const options = { http: createNodeHttpClient(), clock, headers: {}, timeoutMs: 60_000 };
@@ -15,7 +15,6 @@ const transports = servers.map(
   (_, first) =>
     new ApiTransport({ ...config, servers: [...servers.slice(first), ...servers.slice(0, first)] }, options),
 );
-const namespace = "ledger";
 
 const stopped = once(process, "SIGTERM");
 const ledger = await Ledger.start({ transports, clock, namespace, seed: "1", thinkMs: 1_000 });
