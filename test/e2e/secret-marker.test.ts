@@ -25,6 +25,9 @@ import {
 /** Every value of the Secret contains it. */
 const marker = "Zq7xK2mWv9RtLp4c";
 
+/** CI visits fewer pages, and runs each command only on the cluster and with its default flags. The nightly run does all. */
+const isShort = process.env["KEELSON_TESTS"] === "all";
+
 /** Commands that can reach the cluster and are not run with generated arguments, and why. */
 const notGenerated: readonly (readonly [names: RegExp, reason: string])[] = [
   [/^(kubectl|at|etcdctl|crictl|node shell)$/, "they run another program, which prints what it is asked for"],
@@ -183,7 +186,7 @@ test.skipIf(chromiumPath() === undefined)(
       await page.getByRole("link", { name: "Changes" }).first().waitFor();
       // A Set is iterated up to its current end, so this visits what the pages link to as well.
       const paths = new Set(["/", "/objects/secrets", ...revisions.map((revision) => `/changes/${revision}`)]);
-      for (const path of paths.values().take(60)) {
+      for (const path of paths.values().take(isShort ? 4 : 60)) {
         await page.evaluate(`history.pushState(null, "", ${JSON.stringify(path)})`);
         await settle();
         const links = await page.evaluate<string[]>(
@@ -264,8 +267,9 @@ test.each(generated.toSorted((a, b) => order(a) - order(b)))(
     try {
       const [cluster = [], ...copies] = sourcesOf(command);
       for (const words of argumentLists()) {
-        if (await run([...words, ...cluster]))
-          for (const variant of variantsOf(command)) await run([...words, ...cluster, ...variant]);
+        const hasRun = await run([...words, ...cluster]);
+        if (isShort) continue;
+        if (hasRun) for (const variant of variantsOf(command)) await run([...words, ...cluster, ...variant]);
         // The copies have revisions of their own.
         if (["", "secret/db"].includes(words.join())) for (const copy of copies) await run([...words, ...copy]);
       }

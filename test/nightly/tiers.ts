@@ -24,7 +24,7 @@ export const nightlyTiers: readonly NightlyTier[] = [
     name: "e2e",
     summary: "end-to-end tests that are too slow for CI",
     selection: "slow",
-    commands: () => [["test/run.ts"]],
+    commands: () => [["test/run.ts"], ["deploy/bootstrap/run.cjs", "e2e", "secret-marker"]],
   },
   {
     name: "nodes",

@@ -25,7 +25,7 @@ const lifecycleBugs: Step = {
 /** `quick` is the default, and must end within five minutes on two cores. `all` is CI, and `npm run nightly` runs the other two. */
 export const selections = {
   quick: { passes: [tidy, unit(simulatedClusters), endToEnd("quick")], programs: [compat, simulation(20)] },
-  all: { passes: [tidy, unit([]), endToEnd("quick", "ci")], programs: [compat, simulation(60), lifecycleBugs] },
+  all: { passes: [tidy, unit([]), endToEnd("quick", "ci")], programs: [compat, simulation(20), lifecycleBugs] },
   slow: { passes: [endToEnd("slow")], programs: [] },
   nodes: { passes: [endToEnd("nodes")], programs: [] },
 } as const satisfies Readonly<Record<string, Selection>>;

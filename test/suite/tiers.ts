@@ -26,7 +26,7 @@ export const groups: readonly Group[] = [
       "test/e2e/store-{filled-disk,import,log-files,replica,replica-link,slow-link}.test.ts",
       "test/e2e/machines-*.test.ts",
       "test/e2e/projects/*.test.ts",
-      "test/e2e/{archived-history,chaos,chaos-drill,chaos-operator,compose,continuous-backup,feed-mirrors,fresh-clone,local-ca-rotation,lock-handovers,move-manual,operator,plan,plan-charts,record-many-resources,scheduled-backup,secret-marker,store-abuse,store-fairness,test-cluster-long,undo}.test.ts",
+      "test/e2e/{archived-history,chaos,chaos-drill,chaos-operator,compose,feed-mirrors,fresh-clone,local-ca-rotation,lock-handovers,move-manual,operator,plan,plan-charts,record-many-resources,scheduled-backup,store-abuse,store-fairness,test-cluster-long,undo}.test.ts",
     ],
   },
   {

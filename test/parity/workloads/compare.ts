@@ -19,6 +19,7 @@ Without --record or --replay, runs upstream and then Keelson, and changes no rec
   --only A,B    only scenarios whose name contains A or B
   --unrecorded  only scenarios without a recording
   --quick       leave out the slow scenarios
+  --every N     only the first scenario of each file, and every Nth after it
   --parallel N  scenarios at a time (default 40)
   --timeout N   seconds for a scenario that sets no limit of its own (default 180)
   --verbose     print every scenario with its duration and observations
@@ -32,6 +33,7 @@ const options = {
   only: { type: "string", default: "" },
   unrecorded: { type: "boolean", default: false },
   quick: { type: "boolean", default: false },
+  every: { type: "string", default: "1" },
   parallel: { type: "string", default: "40" },
   timeout: { type: "string", default: "180" },
   verbose: { type: "boolean", default: false },
@@ -107,7 +109,8 @@ async function choose(flags: Flags): Promise<Chosen> {
   const chosen = new Map<string, ScenarioFile>();
   for (const file of await loadScenarioFiles(flags.file.split(","))) {
     const recording = readRecording(file);
-    for (const { name, slow = false } of file.scenarios) {
+    for (const [index, { name, slow = false }] of file.scenarios.entries()) {
+      if (index % Number(flags.every) !== 0) continue;
       if (chosen.has(name)) throw new Error(`two scenarios are named "${name}"`);
       const isLeftOut = (flags.quick && slow) || (flags.unrecorded && Object.hasOwn(recording, name));
       if (!isLeftOut && words.some((word) => name.includes(word))) chosen.set(name, file);

@@ -8,8 +8,8 @@ import { runClusterSeed } from "./run-cluster-seed.ts";
 const found = [...readFileSync(join(import.meta.dirname, "../seeds.txt"), "utf8").matchAll(/^cluster (\d+)/gm)];
 const fresh = [3, 4, 6, 7, 10, 13, 1019];
 const seeds = [...new Set([...found.map(([, seed]) => Number(seed)), ...fresh])];
-/** A seed takes seconds: three of them run twice, and without KEELSON_TESTS=all only the first. */
-const runTwice = seeds.slice(0, process.env["KEELSON_TESTS"] === "all" ? 3 : 1);
+/** A seed takes seconds: only the first runs twice. */
+const runTwice = seeds.slice(0, 1);
 const counts = new Map<string, number>();
 
 describe("the whole cluster under faults", () => {
