@@ -6,7 +6,7 @@ import { optionalLibcFunction } from "./libc-function.ts";
 import { mappedFileBytes } from "./map-file.ts";
 import { takeYoungCollections } from "./young-collection.ts";
 
-type Tuning = HeapSize | "streaming";
+type Tuning = HeapSize | "streaming" | "trickling";
 
 const mallocTrim = optionalLibcFunction("int malloc_trim(size_t)");
 
@@ -16,6 +16,7 @@ const flagsOf: Readonly<Record<Tuning, readonly string[]>> = {
   // Left to itself, V8 lets a busy heap grow to four times its live size.
   small: ["--heap-growing-percent=100", "--no-memory-reducer-favors-memory", buffersApart],
   streaming: ["--heap-growing-percent=250", "--no-memory-reducer-favors-memory", buffersApart],
+  trickling: ["--heap-growing-percent=30", "--no-memory-reducer-favors-memory", buffersApart],
   medium: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", buffersApart],
   // Without an idle core, marking such a heap holds up requests for a second or more, so it is done less often.
   large: ["--heap-growing-percent=100", "--memory-reducer-favors-memory", buffersCounted],
@@ -32,8 +33,8 @@ export function startGcTuning(): void {
   const look = (passedMs: number): void => {
     const { system, user } = process.cpuUsage(before);
     const sample = { ...sizes(), passedMs, busyMs: (user + system) / 1_000, youngCollections: takeYoungCollections() };
-    const { size, isStreaming, mayGrowYoung, giveBack, trimsMalloc, nextMs } = policy.look(sample);
-    const tuning = isStreaming ? "streaming" : size;
+    const { size, isStreaming, isTrickling, mayGrowYoung, giveBack, trimsMalloc, nextMs } = policy.look(sample);
+    const tuning = isStreaming ? "streaming" : isTrickling ? "trickling" : size;
     if (tuning !== told) tell((told = tuning));
     if (mayGrowYoung !== growsYoung) setFlagsFromString(`--semi-space-growth-factor=${mayGrowYoung ? 2 : 1}`);
     growsYoung = mayGrowYoung;

@@ -73,3 +73,14 @@ test.for([
   const policy = new HeapPolicy();
   expect(times(10, look).flatMap((one, i) => (policy.look(one).trimsMalloc ? [i] : []))).toEqual(at);
 });
+
+test.for([
+  { when: "a trickle of work fills it slowly", busyMs: 200, cycle: 100, isTrickling: true },
+  { when: "it is collected every few seconds", busyMs: 200, cycle: 4, isTrickling: false },
+  { when: "the process is busy", busyMs: 1_500, cycle: 100, isTrickling: false },
+  { when: "the process is idle", busyMs: 10, cycle: 100, isTrickling: false },
+])("a small heap gets less headroom when $when: $isTrickling", ({ busyMs, cycle, isTrickling }) => {
+  const policy = new HeapPolicy();
+  const looks = Array.from({ length: 60 }, (_, i) => ({ ...rest(60, 20 + (i % cycle) / 4), passedMs: 2_000, busyMs }));
+  expect(looks.map((look) => policy.look(look).isTrickling).slice(40)).toEqual(Array(20).fill(isTrickling));
+});

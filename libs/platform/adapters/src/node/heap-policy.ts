@@ -11,6 +11,9 @@
 // Below those 64 MB, buffers use up the heap's headroom. So a small heap gets more of it while large values pass
 // through, or it would be collected fully after every few megabytes of them.
 //
+// A process with a steady trickle of work is never idle, and would fill all of its headroom with garbage. It gets less for
+// as long as its full collections are rare.
+//
 // V8 doubles the young generation whenever its size in survivors has added up, however long that took. So any steady
 // trickle of work would take it to its maximum. Here it grows only as far as the load makes that pay.
 //
@@ -38,6 +41,8 @@ const semiSpaceLimits = [
   { shareBelow: 0.4, bytesMax: 8 * 1024 * 1024 },
   { shareBelow: 0.6, bytesMax: 16 * 1024 * 1024 },
 ] as const;
+/** Work is a trickle below this CPU share, without a long rest, and when the last full collection is this long ago. */
+const trickle = { shareBelow: 0.4, restedMsBelow: 60_000, uncollectedMsMin: 8_000 } as const;
 /** The elapsed time and the CPU time between two trims. A trim takes about half a millisecond for each megabyte it frees. */
 const trimAfter = { passedMs: 10_000, busyMs: 250 } as const;
 
@@ -61,6 +66,8 @@ export interface HeapDecision {
   readonly size: HeapSize;
   /** Whether a small heap gets more headroom for buffers. */
   readonly isStreaming: boolean;
+  /** Whether a small heap gets less headroom, because it fills slowly. */
+  readonly isTrickling: boolean;
   /** Whether the young generation may double. */
   readonly mayGrowYoung: boolean;
   readonly giveBack: boolean;
@@ -76,6 +83,9 @@ export class HeapPolicy {
   #share = 0;
   /** The lowest `heldBytes` since memory was last released; undefined before the first release. */
   #leastBytes: number | undefined;
+  #lastOldBytes = 0;
+  /** The time since the old generation last shrank. */
+  #uncollectedMs = 0;
   #sinceTrim = { passedMs: 0, busyMs: 0 };
 
   look({ passedMs, busyMs, oldBytes, heldBytes, youngCollections = 0, semiSpaceBytes = 0 }: HeapSample): HeapDecision {
@@ -99,7 +109,16 @@ export class HeapPolicy {
     const limit = semiSpaceLimits.find(({ shareBelow }) => this.#share < shareBelow);
     const mayGrowYoung = size === "large" || limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
     const trimsMalloc = size !== "large" && (this.#isTrimDue(passedMs, busyMs) || giveBack);
-    return { size, isStreaming, mayGrowYoung, giveBack, trimsMalloc, nextMs: rests ? idleSampleMs : busySampleMs };
+    const isTrickling = this.#fillsSlowly(passedMs, oldBytes) && size === "small" && !isStreaming && !giveBack;
+    const nextMs = rests ? idleSampleMs : busySampleMs;
+    return { size, isStreaming, isTrickling, mayGrowYoung, giveBack, trimsMalloc, nextMs };
+  }
+
+  #fillsSlowly(passedMs: number, oldBytes: number): boolean {
+    this.#uncollectedMs = oldBytes < this.#lastOldBytes ? 0 : this.#uncollectedMs + passedMs;
+    this.#lastOldBytes = oldBytes;
+    const { shareBelow, restedMsBelow, uncollectedMsMin } = trickle;
+    return this.#share < shareBelow && this.#restedMs < restedMsBelow && this.#uncollectedMs >= uncollectedMsMin;
   }
 
   #isTrimDue(passedMs: number, busyMs: number): boolean {
