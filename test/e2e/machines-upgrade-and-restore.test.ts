@@ -17,7 +17,7 @@ import { whyNoMachine } from "./offline-machine.ts";
 const previous = { commit: "f225221e", version: "0.6.0" };
 /** Later than `previous`, also while this checkout still has that version. */
 const nextVersion = productVersion.replace(/\d+$/, "99");
-const ledgerProgram = join(import.meta.dirname, "../ledger/program.ts");
+const ledgerProgram = join(import.meta.dirname, "ledger-program.ts");
 const listLedger = ["get", "configmaps", "-n=ledger", "-o=jsonpath={range .items[*]}{.metadata.uid}{.data}{end}"];
 const asAdmin = `--kubeconfig=${adminKubeconfig}`;
 const controlPlanes = ["cp-1", "cp-2", "cp-3"];

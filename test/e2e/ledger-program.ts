@@ -1,4 +1,4 @@
-// `program.ts KUBECONFIG NAMESPACE SERVER…`: the ledger for a cluster on other machines. It writes until
+// `ledger-program.ts KUBECONFIG NAMESPACE SERVER…`: the ledger for a cluster on other machines. It writes until
 // SIGTERM, and then prints its verdict as JSON.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
