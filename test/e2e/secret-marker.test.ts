@@ -25,7 +25,7 @@ import {
 /** Every value of the Secret contains it. */
 const marker = "Zq7xK2mWv9RtLp4c";
 
-/** CI visits fewer pages, and runs each command only on the cluster and with its default flags. The nightly run does all. */
+/** CI leaves out the dashboard, the backup and the variants of each command. The nightly run does all. */
 const isShort = process.env["KEELSON_TESTS"] === "all";
 
 /** Commands that can reach the cluster and are not run with generated arguments, and why. */
@@ -161,7 +161,7 @@ test("the search finds the values where a user asks for them", async () => {
   expect(leakIn("show", shown.out)).toHaveLength(1);
 });
 
-test.skipIf(chromiumPath() === undefined)(
+test.skipIf(isShort || chromiumPath() === undefined)(
   "no page of the dashboard receives a value",
   { timeout: 600_000 },
   async () => {
@@ -186,7 +186,7 @@ test.skipIf(chromiumPath() === undefined)(
       await page.getByRole("link", { name: "Changes" }).first().waitFor();
       // A Set is iterated up to its current end, so this visits what the pages link to as well.
       const paths = new Set(["/", "/objects/secrets", ...revisions.map((revision) => `/changes/${revision}`)]);
-      for (const path of paths.values().take(isShort ? 4 : 60)) {
+      for (const path of paths.values().take(60)) {
         await page.evaluate(`history.pushState(null, "", ${JSON.stringify(path)})`);
         await settle();
         const links = await page.evaluate<string[]>(
@@ -265,11 +265,10 @@ test.each(generated.toSorted((a, b) => order(a) - order(b)))(
     // A backup is the one file that is meant to hold the values.
     process.chdir(command.name === "backup" ? folder : join(folder, "written"));
     try {
-      const [cluster = [], ...copies] = sourcesOf(command);
+      const [cluster = [], ...copies] = sourcesOf(command).slice(0, isShort ? 2 : undefined);
       for (const words of argumentLists()) {
-        const hasRun = await run([...words, ...cluster]);
-        if (isShort) continue;
-        if (hasRun) for (const variant of variantsOf(command)) await run([...words, ...cluster, ...variant]);
+        if ((await run([...words, ...cluster])) && !isShort)
+          for (const variant of variantsOf(command)) await run([...words, ...cluster, ...variant]);
         // The copies have revisions of their own.
         if (["", "secret/db"].includes(words.join())) for (const copy of copies) await run([...words, ...copy]);
       }

@@ -21,6 +21,11 @@ export const allowedSkips: readonly AllowedSkip[] = [
     reason: "needs Docker Engine and cri-dockerd; Debian has no package of the latter",
   },
   {
+    file: "test/e2e/secret-marker.test.ts",
+    name: /^no page of the dashboard/,
+    reason: "visits up to 60 pages; the nightly tier e2e runs it",
+  },
+  {
     file: "services/kube-proxy/proof/packets.test.ts",
     name: /^a service in user space (?!\().*(local policy|source ranges|hint for this node)/,
     reason:
