@@ -55,7 +55,7 @@ test("garbage that gathers in a week at rest stays within bounds", () => {
 
 test.for([
   { busyMs: 500, old: 20, reaches: 4 },
-  { busyMs: 3_000, old: 100, reaches: 8 },
+  { busyMs: 4_500, old: 100, reaches: 8 },
   { busyMs: 8_000, old: 20, reaches: 64 },
   { busyMs: 500, old: 300, reaches: 64 },
 ])("busy for $busyMs ms in 10 s, with $old MB, the semi-space grows to $reaches MB", ({ busyMs, old, reaches }) => {
@@ -75,12 +75,12 @@ test.for([
 });
 
 test.for([
-  { when: "a trickle of work fills it slowly", busyMs: 200, cycle: 100, isTrickling: true },
+  { when: "a trickle of work fills it slowly", busyMs: 200, cycle: 15, isTrickling: true },
   { when: "it is collected every few seconds", busyMs: 200, cycle: 4, isTrickling: false },
   { when: "the process is busy", busyMs: 1_500, cycle: 100, isTrickling: false },
   { when: "the process is idle", busyMs: 10, cycle: 100, isTrickling: false },
-])("a small heap gets less headroom when $when: $isTrickling", ({ busyMs, cycle, isTrickling }) => {
+])("a heap gets less headroom when $when: $isTrickling", ({ busyMs, cycle, isTrickling }) => {
   const policy = new HeapPolicy();
-  const looks = Array.from({ length: 60 }, (_, i) => ({ ...rest(60, 20 + (i % cycle) / 4), passedMs: 2_000, busyMs }));
+  const looks = Array.from({ length: 60 }, (_, i) => ({ ...rest(60, 62 + (i % cycle) / 4), passedMs: 2_000, busyMs }));
   expect(looks.map((look) => policy.look(look).isTrickling).slice(40)).toEqual(Array(20).fill(isTrickling));
 });

@@ -37,12 +37,12 @@ const largeBytesMin = 192 * 1024 * 1024;
 const streamingCollectionsMin = 2;
 /** The size up to which a semi-space may grow, below each CPU share. Above these, and in a large heap, only V8's flag limits it. */
 const semiSpaceLimits = [
-  { shareBelow: 0.15, bytesMax: 4 * 1024 * 1024 },
-  { shareBelow: 0.4, bytesMax: 8 * 1024 * 1024 },
+  { shareBelow: 0.4, bytesMax: 4 * 1024 * 1024 },
+  { shareBelow: 0.5, bytesMax: 8 * 1024 * 1024 },
   { shareBelow: 0.6, bytesMax: 16 * 1024 * 1024 },
 ] as const;
-/** Work is a trickle below this CPU share, without a long rest, and when the last full collection is this long ago. */
-const trickle = { shareBelow: 0.4, restedMsBelow: 60_000, uncollectedMsMin: 8_000 } as const;
+/** Work is a trickle below this CPU share, without a long rest, and for `lastsMs` after a time without a full collection. */
+const trickle = { shareBelow: 0.4, restedMsBelow: 60_000, uncollectedMsMin: 8_000, lastsMs: 20_000 } as const;
 /** The elapsed time and the CPU time between two trims. A trim takes about half a millisecond for each megabyte it frees. */
 const trimAfter = { passedMs: 10_000, busyMs: 250 } as const;
 
@@ -66,7 +66,7 @@ export interface HeapDecision {
   readonly size: HeapSize;
   /** Whether a small heap gets more headroom for buffers. */
   readonly isStreaming: boolean;
-  /** Whether a small heap gets less headroom, because it fills slowly. */
+  /** Whether the heap gets less headroom, because it fills slowly. Never a large one. */
   readonly isTrickling: boolean;
   /** Whether the young generation may double. */
   readonly mayGrowYoung: boolean;
@@ -86,6 +86,7 @@ export class HeapPolicy {
   #lastOldBytes = 0;
   /** The time since the old generation last shrank. */
   #uncollectedMs = 0;
+  #trickleLeftMs = 0;
   #sinceTrim = { passedMs: 0, busyMs: 0 };
 
   look({ passedMs, busyMs, oldBytes, heldBytes, youngCollections = 0, semiSpaceBytes = 0 }: HeapSample): HeapDecision {
@@ -109,7 +110,7 @@ export class HeapPolicy {
     const limit = semiSpaceLimits.find(({ shareBelow }) => this.#share < shareBelow);
     const mayGrowYoung = size === "large" || limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
     const trimsMalloc = size !== "large" && (this.#isTrimDue(passedMs, busyMs) || giveBack);
-    const isTrickling = this.#fillsSlowly(passedMs, oldBytes) && size === "small" && !isStreaming && !giveBack;
+    const isTrickling = this.#fillsSlowly(passedMs, oldBytes) && size !== "large" && !isStreaming && !giveBack;
     const nextMs = rests ? idleSampleMs : busySampleMs;
     return { size, isStreaming, isTrickling, mayGrowYoung, giveBack, trimsMalloc, nextMs };
   }
@@ -117,8 +118,9 @@ export class HeapPolicy {
   #fillsSlowly(passedMs: number, oldBytes: number): boolean {
     this.#uncollectedMs = oldBytes < this.#lastOldBytes ? 0 : this.#uncollectedMs + passedMs;
     this.#lastOldBytes = oldBytes;
-    const { shareBelow, restedMsBelow, uncollectedMsMin } = trickle;
-    return this.#share < shareBelow && this.#restedMs < restedMsBelow && this.#uncollectedMs >= uncollectedMsMin;
+    const { shareBelow, restedMsBelow, uncollectedMsMin, lastsMs } = trickle;
+    this.#trickleLeftMs = this.#uncollectedMs >= uncollectedMsMin ? lastsMs : this.#trickleLeftMs - passedMs;
+    return this.#share < shareBelow && this.#restedMs < restedMsBelow && this.#trickleLeftMs > 0;
   }
 
   #isTrimDue(passedMs: number, busyMs: number): boolean {
