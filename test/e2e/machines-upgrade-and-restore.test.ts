@@ -52,21 +52,24 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${previous
     return [...log.matchAll(/^\+ +color: (\w+)$/gm)].map(([, color = ""]) => color).toReversed();
   }
 
-  async function expectOn(version: string, wanted = names): Promise<void> {
+  /** Waits until `count` machines are healthy and have the version, and returns their names. */
+  async function expectOn(version: string, count = names.length): Promise<readonly string[]> {
+    let healthy: readonly string[] = [];
     const isSo = async (): Promise<boolean> => {
       const { machines } = JSON.parse((await lab.keelson("cp-1", "status", "--all", "--json")).out) as ClusterStatus;
-      const healthy = machines.filter((one) => one.version === version && one.notReady.length === 0);
-      return wanted.every((name) => healthy.some((one) => one.name === name));
+      healthy = machines.filter((one) => one.version === version && one.notReady.length === 0).map(({ name }) => name);
+      return healthy.length >= count;
     };
     await eventually(`healthy machines with ${version}`, isSo, 180_000);
+    return healthy;
   }
 
   /** Writes through the API servers of `machines`, until the returned function is called. */
   async function startLedger(namespace: string, machines: readonly string[]): Promise<() => Promise<LedgerVerdict>> {
-    await lab.kubectl("cp-1", "create", "namespace", namespace);
+    await lab.kubectl(machines[0] ?? "", "create", "namespace", namespace);
     const servers = machines.map((name) => `https://${lab.address(name)}:6443`);
     const ledger = lab.start("cp-1", [process.execPath, ledgerProgram, adminKubeconfig, namespace, ...servers]);
-    process.stdout.write(`ledger in ${namespace}: started at ${new Date().toISOString()}\n`);
+    process.stdout.write(`ledger in ${namespace}: writes through ${machines.join(", ")}\n`);
     return async () => {
       const verdict = await ledger.stop();
       process.stdout.write(`ledger in ${namespace}: ${verdict}`);
@@ -99,7 +102,7 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${previous
       await setColor("green");
 
       const [stopUpgraded] = await Promise.all([
-        expectOn(nextVersion, ["cp-1"]).then(() => startLedger("upgraded", ["cp-1"])),
+        expectOn(nextVersion, 1).then((first) => startLedger("upgraded", first)),
         keelson("cp-1", "upgrade", "--all", "--min-ready=3s", "--package", release),
       ]);
       await expectOn(nextVersion);
