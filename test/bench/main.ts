@@ -49,6 +49,10 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     what: "20,000 log lines a second from one node, and API write latency with and without them",
     load: async () => (await import("./logs.ts")).logs,
   },
+  manual: {
+    what: "every figure of docs/reference/performance.md, or of the sections whose titles have the given words",
+    load: async () => (await import("./manual.ts")).manual,
+  },
   nodes: {
     what: "real containers: time to Running, a full node, a rolling restart under load",
     load: async () => (await import("./nodes.ts")).nodes,

@@ -1,6 +1,6 @@
 // Proves that two control planes and a store-only machine lose no acknowledged write and keep working while any one of them is
 // killed, that leadership returns to a control plane, and that the third stays small. It also takes the third through status,
-// reconfigure, a CA rotation, a restore and a reset. It prints the memory figures of docs/reference/performance.md.
+// reconfigure, a CA rotation, a restore and a reset. It prints the machine's memory.
 import { spawn } from "node:child_process";
 import { copyFileSync, existsSync, globSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
