@@ -46,9 +46,10 @@ export type NatsRoutes = {
 export const natsPayloadBytesMax = 4 * 1024 * 1024;
 
 /**
- * The server's heap is so small that default garbage collection takes a third of its CPU time to save ten megabytes.
+ * Each purge of the stream loads blocks of 8 MB, and the heap grows to a multiple of those, so a higher GOGC costs much memory.
+ * GOMEMLIMIT is no way out: replays need more than any useful limit, and would slow down.
  */
-export const natsEnvironment = { GOGC: "400" } as const;
+export const natsEnvironment = { GOGC: "100" } as const;
 
 const defaultStoreBytesMax = 8 * 1024 * 1024 * 1024;
 

@@ -50,8 +50,8 @@ export function logStoreSpec(
     stage: 0,
     command: options.binary,
     args: ["-c", options.configFile],
-    // One core at most, whatever is written or searched.
-    env: { ...environment(home), GOMAXPROCS: "1" },
+    // One core at most, whatever is written or searched. The heap is mostly buffers, which are cheap to collect often.
+    env: { ...environment(home), GOMAXPROCS: "1", GOGC: "25" },
     address: options.address,
     logFile: home.layout.log(name),
     probe: { kind: "http", ...health, path: "/healthz?js-enabled-only=true" },
