@@ -1,5 +1,6 @@
 // Measures what a cluster's processes hold: memory, descriptors, metric series, and files.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { must, parseProcessStat } from "@keelson/base";
 import type { ClusterReport } from "@keelson/supervisor";
 import { runCommand } from "../../e2e/local-cluster.ts";
@@ -26,10 +27,9 @@ export function withSupervisor({ dataDir, processes }: ClusterReport): Measured 
 
 /** Throws if a process has ended. */
 export async function measureFootprint({ dataDir, processes }: Measured): Promise<Footprint> {
-  const figures = new Map<string, number>();
+  const figures = await countDescriptors(processes);
   const series: string[] = [];
   for (const { name, pid } of processes) {
-    figures.set(`${name} descriptors`, readdirSync(`/proc/${pid}/fd`).length);
     const own = await metricSeriesOf(pid);
     if (own.length > 0) figures.set(`${name} series`, own.length);
     series.push(...own.map((line) => `${name}: ${line}`));
@@ -39,6 +39,21 @@ export async function measureFootprint({ dataDir, processes }: Measured): Promis
 }
 
 const sampleEveryMs = 1_000;
+/** The supervisor probes all processes every five seconds, and keeps those connections for two. */
+const descriptorSamples = 4;
+
+/** The lowest of several counts. A leaked descriptor is in each of them. */
+async function countDescriptors(processes: Measured["processes"]): Promise<Map<string, number>> {
+  const counts = new Map<string, number>();
+  for (let sample = 0; sample < descriptorSamples; sample++) {
+    if (sample > 0) await sleep(sampleEveryMs);
+    for (const { name, pid } of processes) {
+      const key = `${name} descriptors`;
+      counts.set(key, Math.min(counts.get(key) ?? Infinity, readdirSync(`/proc/${pid}/fd`).length));
+    }
+  }
+  return counts;
+}
 
 /** Samples anonymous memory all the time, because a single reading depends on when garbage was last collected. */
 export class MemorySampler {
