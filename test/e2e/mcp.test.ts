@@ -76,7 +76,7 @@ function planIdOf({ text }: Called): string {
 const imageOfWeb = (): Promise<string> => kubectl("get", "deploy/web", "-o=jsonpath={..image}");
 
 beforeAll(async () => {
-  cluster = await startLocalCluster([...smallControlPlane, "--nodes=1", "--runtime=hollow"]);
+  cluster = await startLocalCluster([...smallControlPlane, "--nodes=1", "--runtime=hollow", "--port-base=21700"]);
   const env = [{ name: "FATAL_ERROR", valueFrom: { secretKeyRef: { name: "db", key: "word" } } }];
   await apply(
     objectOf("Secret", "db", { stringData: { word: `old${marker}`, unused: `first${marker}` } }),

@@ -1,5 +1,5 @@
 import { configDefaults, defineConfig } from "vitest/config";
-import { groups } from "../suite/tiers.ts";
+import { batches, groups } from "../suite/tiers.ts";
 
 export default defineConfig({
   test: {
@@ -11,16 +11,16 @@ export default defineConfig({
     testTimeout: 120_000,
     hookTimeout: 120_000,
     setupFiles: ["test/e2e/use-bundles.ts"],
-    projects: groups.map(({ name, include, isParallel }, i) => ({
+    projects: groups.map(({ name, include, batch }, i) => ({
       extends: true,
       test: {
         name,
         include: [...include],
         exclude: [...configDefaults.exclude, ...groups.slice(0, i).flatMap((earlier) => earlier.include)],
         // The others run one file at a time, short groups first: on two cores a timeout would measure the neighbour.
-        ...(isParallel === true
-          ? { maxWorkers: 2, sequence: { groupOrder: 0 } }
-          : { fileParallelism: false, sequence: { groupOrder: groups.length - i } }),
+        ...(batch !== undefined
+          ? { maxWorkers: 2, sequence: { groupOrder: batches.indexOf(batch) } }
+          : { fileParallelism: false, sequence: { groupOrder: batches.length + groups.length - i } }),
       },
     })),
   },

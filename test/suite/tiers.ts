@@ -4,13 +4,16 @@
 /** `quick` is `npm test`. CI runs `quick` and `ci`. `npm run nightly` runs `slow` and `nodes`. */
 export type Tier = "quick" | "ci" | "slow" | "nodes";
 
+/** Tests of the store stay apart from those that start whole clusters, whose load could cause elections. */
+export const batches = ["stores", "clusters"] as const;
+
 export type Group = {
   readonly name: string;
   readonly tier: Tier;
   /** Files that an earlier group includes are left out. */
   readonly include: readonly string[];
-  /** Two files at a time. Only for tests on ports of their own that measure neither time nor load. */
-  readonly isParallel?: boolean;
+  /** The files of a batch run two at a time. Only for tests on ports of their own that measure neither time nor load. */
+  readonly batch?: (typeof batches)[number];
 };
 
 export const groups: readonly Group[] = [
@@ -33,16 +36,25 @@ export const groups: readonly Group[] = [
     name: "long",
     tier: "ci",
     include: [
-      "test/e2e/{dashboard,dashboard-oidc,earlier-clusters,failover,history,machines,manual,package,real-nodes,store-membership,store-streaming}.test.ts",
+      "test/e2e/{dashboard,dashboard-oidc,earlier-clusters,failover,machines,real-nodes,store-membership,store-streaming}.test.ts",
       "test/event-log/faults.test.ts",
     ],
+  },
+  // One command after another, which keeps only one core busy.
+  {
+    name: "tools",
+    tier: "ci",
+    include: [
+      "test/e2e/{bad-start,continuous-backup,custom-resources,history,manual,mcp,package,secret-marker}.test.ts",
+    ],
+    batch: "clusters",
   },
   // Every command of etcdctl, backups, and a sample of the comparison with etcd.
   {
     name: "commands",
     tier: "ci",
     include: ["test/e2e/store-{backup,etcdctl,full-ext4,operations}.test.ts", "test/parity/**/*.test.ts"],
-    isParallel: true,
+    batch: "stores",
   },
   // One cluster under kubectl, and the two test clusters.
   { name: "smoke", tier: "quick", include: ["test/e2e/{envtest,kubectl,test-cluster}.test.ts"] },
@@ -50,7 +62,7 @@ export const groups: readonly Group[] = [
     name: "stores",
     tier: "ci",
     include: ["test/e2e/etcd3.test.ts", "test/e2e/store-!(failover).test.ts"],
-    isParallel: true,
+    batch: "stores",
   },
   {
     name: "clusters",
