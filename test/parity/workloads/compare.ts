@@ -48,6 +48,11 @@ type Run = { readonly chosen: Chosen; readonly flags: Flags; readonly print: (li
 /** Returns the exit code. */
 export async function compareWorkloads(args: readonly string[], print = printLine): Promise<number> {
   const { values: flags } = parseArgs({ args: [...args], options });
+  for (const name of ["every", "parallel", "timeout"] as const) {
+    if (/^[1-9]\d*$/.test(flags[name])) continue;
+    print(`--${name} must be a positive integer`);
+    return 1;
+  }
   const runsUpstream = flags.record || !flags.replay;
   const missing = runsUpstream ? missingPrograms() : [];
   const problem = whyNoMachine() ?? (missing.length > 0 ? `needs ${missing.join(", ")} on PATH` : undefined);
