@@ -15,7 +15,7 @@ import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
 const previous = { commit: "f225221e", version: "0.6.0" };
-/** Later than `previous`, also while this checkout still has that version. */
+/** The version that this checkout is packaged as. */
 const nextVersion = productVersion.replace(/\d+$/, "99");
 const ledgerProgram = join(import.meta.dirname, "ledger-program.ts");
 const listLedger = ["get", "configmaps", "-n=ledger", "-o=jsonpath={range .items[*]}{.metadata.uid}{.data}{end}"];

@@ -8,6 +8,7 @@ import { mkdir, open, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { assert, must } from "@keelson/base";
 import type { StorageFiles, StoredFile } from "@keelson/ports";
+import { syncDirectory } from "../node/directories.ts";
 import { isOutOfSpace } from "../node/free-space.ts";
 import { mapFile } from "../node/map-file.ts";
 import { DirectoryFile, type Mappings } from "./directory-file.ts";
@@ -232,16 +233,6 @@ async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
   try {
     for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at, bytes.length - at, at)).bytesWritten;
     if (process.platform === "win32") await handle.datasync(); // Node.js has no O_DSYNC there
-  } finally {
-    await handle.close();
-  }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  if (process.platform === "win32") return; // it cannot sync a directory
-  const handle = await open(path, "r");
-  try {
-    await handle.sync();
   } finally {
     await handle.close();
   }

@@ -1,11 +1,24 @@
-// Creates directories one level at a time. Node's recursive mkdir never returns on some filesystems (/proc), and a bad
-// --data-dir must give an error instead.
+// Creates and syncs directories.
 import { existsSync, mkdirSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
-/** Makes `path` and its missing parents, mode 0700. Throws what the first failing mkdir throws. */
+/**
+ * Makes `path` and its missing parents, mode 0700. Throws what the first failing mkdir throws. Node's recursive mkdir
+ * never returns on some filesystems (/proc), and a bad --data-dir must give an error instead.
+ */
 export function makeDirectories(path: string): void {
   const missing: string[] = [];
   for (let at = resolve(path); !existsSync(at); at = dirname(at)) missing.push(at);
   for (const directory of missing.reverse()) mkdirSync(directory, { mode: 0o700 });
+}
+
+export async function syncDirectory(path: string): Promise<void> {
+  if (process.platform === "win32") return; // it cannot sync a directory
+  const handle = await open(path, "r");
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
 }

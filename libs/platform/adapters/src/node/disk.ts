@@ -4,7 +4,7 @@ import { type FileHandle, open, opendir, rename, rm } from "node:fs/promises";
 import { AppError, messageOf } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
 import { DirectAppender } from "./direct-appender.ts";
-import { makeDirectories } from "./directories.ts";
+import { makeDirectories, syncDirectory } from "./directories.ts";
 import { isOutOfSpace } from "./free-space.ts";
 import { writeAll } from "./write-all.ts";
 
@@ -16,16 +16,7 @@ export function createNodeDisk(): Disk {
     makeDirectory: (path) => failing("disk.make-directory", async () => makeDirectories(path)),
     rename: (from, to) => failing("disk.rename", () => rename(from, to)),
     remove: (path) => failing("disk.remove", () => rm(path, { recursive: true, force: true })),
-    syncDirectory: (directory) =>
-      failing("disk.sync", async () => {
-        if (process.platform === "win32") return; // it cannot sync a directory
-        const handle = await open(directory, constants.O_RDONLY);
-        try {
-          await handle.sync();
-        } finally {
-          await handle.close();
-        }
-      }),
+    syncDirectory: (directory) => failing("disk.sync", () => syncDirectory(directory)),
   };
 }
 
