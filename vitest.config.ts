@@ -28,6 +28,8 @@ export default defineConfig({
     testTimeout: 20_000,
     // Files of one worker share the modules they import: four times less work. No test may change what another one sees.
     isolate: false,
+    // Node.js loads the modules itself, which is faster than Vite's runner. `vi.mock` is therefore not available.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     // By default one processor stays free.
     maxWorkers: availableParallelism(),
     sequence: { sequencer: LongestFirst },

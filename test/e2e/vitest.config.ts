@@ -10,6 +10,8 @@ export default defineConfig({
     chaiConfig: { truncateThreshold: 2_000 },
     testTimeout: 120_000,
     hookTimeout: 120_000,
+    // Node.js loads the modules itself, which is faster than Vite's runner. `vi.mock` is therefore not available.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     setupFiles: ["test/e2e/use-bundles.ts"],
     projects: groups.map(({ name, include, batch }, i) => ({
       extends: true,
