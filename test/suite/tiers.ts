@@ -21,12 +21,13 @@ export const groups: readonly Group[] = [
   { name: "workloads", tier: "ci", include: ["test/parity/workloads/replay.test.ts"] },
   // Real containers under faults.
   { name: "nodes", tier: "nodes", include: ["test/e2e/nodes/**/*.test.ts"] },
-  // Clusters that are broken, flooded or filled for minutes.
+  // Clusters that are broken, flooded or filled for minutes, and the long tests of packages, manual and dashboard.
   {
     name: "slow",
     tier: "slow",
     include: [
       "test/e2e/store-{filled-disk,import,log-files,replica,replica-link,slow-link}.test.ts",
+      "test/e2e/{bad-start,dashboard,foreground,manual,package,store-streaming}.test.ts",
       "test/e2e/machines-*.test.ts",
       "test/e2e/projects/*.test.ts",
       "test/e2e/{archived-history,chaos,chaos-drill,chaos-operator,compose,feed-mirrors,fresh-clone,local-ca-rotation,lock-handovers,move-manual,operator,plan,plan-charts,record-many-resources,scheduled-backup,store-abuse,store-fairness,test-cluster-long,undo}.test.ts",
@@ -36,7 +37,7 @@ export const groups: readonly Group[] = [
     name: "long",
     tier: "ci",
     include: [
-      "test/e2e/{dashboard,dashboard-oidc,earlier-clusters,failover,machines,real-nodes,store-membership,store-streaming}.test.ts",
+      "test/e2e/{dashboard-oidc,earlier-clusters,failover,machines,real-nodes,store-membership}.test.ts",
       "test/event-log/faults.test.ts",
     ],
   },
@@ -44,9 +45,7 @@ export const groups: readonly Group[] = [
   {
     name: "tools",
     tier: "ci",
-    include: [
-      "test/e2e/{bad-start,continuous-backup,custom-resources,history,manual,mcp,package,secret-marker}.test.ts",
-    ],
+    include: ["test/e2e/{continuous-backup,custom-resources,history,mcp,secret-marker}.test.ts"],
     batch: "clusters",
   },
   // Every command of etcdctl, backups, and a sample of the comparison with etcd.

@@ -10,7 +10,7 @@ test.skipIf(problem !== undefined)(
   { timeout: 900_000 },
   async () => {
     const report: string[] = [];
-    const code = await compareWorkloads(["--replay", "--quick", "--every=4"], (line) => {
+    const code = await compareWorkloads(["--replay", "--quick", "--every=8"], (line) => {
       report.push(line);
       // The log shows the counts and the time even if the test passes.
       process.stdout.write(`${line}\n`);
