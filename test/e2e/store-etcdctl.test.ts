@@ -166,30 +166,12 @@ async function mirrors(sides: Sides, mode: Mode, secured: boolean, mirror: Etcdc
 }
 
 describe.skipIf(!installed("etcdctl"))("etcdctl", () => {
-  let checked: EtcdctlCluster;
   let mirror: EtcdctlCluster;
-  let checks: Promise<{ readonly scale: Outcome; readonly perf: Outcome }>;
 
   beforeAll(async () => {
-    // The load check takes a minute whatever one does: it goes on beside everything else, on a member of its own.
-    [checked, mirror] = await Promise.all([
-      EtcdctlCluster.start({ kind: "keelson", members: 1, certificates }),
-      EtcdctlCluster.start({ kind: "keelson", members: 1, certificates }),
-    ]);
-    for (const args of [
-      ["user", "add", "root:pw"],
-      ["auth", "enable"],
-    ])
-      await checked.etcdctl(args);
-    const check = (...args: string[]): Promise<Outcome> =>
-      checked.etcdctl(["--user", "root:pw", "check", ...args, "--load", "s", "--auto-compact", "--auto-defrag"], {
-        limitMs: 300_000,
-        // The second check asks for /metrics without its own --cacert.
-        env: { SSL_CERT_FILE: certificates.file("ca.crt") },
-      });
-    checks = check("datascale").then(async (scale) => ({ scale, perf: await check("perf") }));
+    mirror = await EtcdctlCluster.start({ kind: "keelson", members: 1, certificates });
   });
-  afterAll(() => Promise.all([checked.stop(), mirror.stop()]));
+  afterAll(() => mirror.stop());
 
   describe("with certificates", () => {
     let sides: Sides;
@@ -251,18 +233,11 @@ describe.skipIf(!installed("etcdctl"))("etcdctl", () => {
     });
   });
 
-  it("checks performance and size", { timeout: 300_000 }, async () => {
-    const { scale, perf } = await checks;
-    expect(`${scale.stdout.toString()}${scale.stderr}`).toMatch(/PASS: Approximate system memory used/);
-    expect(`${perf.stdout.toString()}${perf.stderr}`).toMatch(
-      /Throughput is \d+ writes\/s|Throughput too low: \d+ writes\/s/,
-    );
-  });
-
   it("lists no command that was not run", () => {
     const known = new Set([
       ...[...ran.values()].flatMap((commands) => [...commands]),
       ...Object.keys(notRun),
+      // store-etcdctl-check.test.ts runs these.
       "check perf",
       "check datascale",
     ]);

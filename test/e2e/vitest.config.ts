@@ -13,10 +13,12 @@ export default defineConfig({
     // Node.js loads the modules itself, which is faster than Vite's runner. `vi.mock` is therefore not available.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     setupFiles: ["test/e2e/use-bundles.ts"],
-    projects: groups.map(({ name, include, batch }, i) => ({
+    projects: groups.map(({ name, tier, include, batch }, i) => ({
       extends: true,
       test: {
         name,
+        // In CI the files of one worker share their modules, whose loading would take longer than many of the tests.
+        isolate: tier === "slow" || tier === "nodes",
         include: [...include],
         exclude: [...configDefaults.exclude, ...groups.slice(0, i).flatMap((earlier) => earlier.include)],
         // The others run one file at a time, short groups first: on two cores a timeout would measure the neighbour.

@@ -67,7 +67,7 @@ export const tierPlans: Readonly<Record<string, TierPlan>> = {
     round: { "--world=ledger": ["--seeds=500"], faults: ["--rounds=4"], "client-go": ["--faults=20"] },
     code: [...store, ...api, "libs/testing/operator-chaos", "test/sim"],
   },
-  planted: { code: [...store, ...controlPlane, "test/sim"] },
+  planted: { code: [...store, ...controlPlane, "libs/installer", "test/sim"] },
   simulation: { weight: 16 },
 };
 

@@ -155,7 +155,7 @@ export const nightlyTiers: readonly NightlyTier[] = [
     summary: "the simulator must find every planted bug",
     runsSources: true,
     commands: () =>
-      ["store", "cluster"].map((world) => ["test/sim/planted/main.ts", `--world=${world}`, "--workers=2"]),
+      ["store", "cluster", "lifecycle"].map((world) => ["test/sim/planted/main.ts", `--world=${world}`, "--workers=2"]),
   },
   {
     name: "simulation",

@@ -17,15 +17,10 @@ const simulatedClusters = ["test/sim/**", "test/history/**", "test/backup/**", "
 
 const compat: Step = { name: "compat: what earlier releases offered is there", args: ["test/compat/main.ts"] };
 
-const lifecycleBugs: Step = {
-  name: "simulation: every bug planted into the lifecycle plans is found",
-  args: ["test/sim/planted/main.ts", "--world=lifecycle", "--workers=2"],
-};
-
 /** `quick` is the default, and must end within five minutes on two cores. `all` is CI, and `npm run nightly` runs the other two. */
 export const selections = {
   quick: { passes: [tidy, unit(simulatedClusters), endToEnd("quick")], programs: [compat, simulation(20)] },
-  all: { passes: [tidy, unit([]), endToEnd("quick", "ci")], programs: [compat, simulation(20), lifecycleBugs] },
+  all: { passes: [tidy, unit([]), endToEnd("quick", "ci")], programs: [compat, simulation(20)] },
   slow: { passes: [endToEnd("slow")], programs: [] },
   nodes: { passes: [endToEnd("nodes")], programs: [] },
 } as const satisfies Readonly<Record<string, Selection>>;

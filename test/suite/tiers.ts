@@ -5,7 +5,7 @@
 export type Tier = "quick" | "ci" | "slow" | "nodes";
 
 /** Tests of the store stay apart from those that start whole clusters, whose load could cause elections. */
-export const batches = ["stores", "clusters"] as const;
+export const batches = ["stores", "clusters", "light"] as const;
 
 export type Group = {
   readonly name: string;
@@ -26,9 +26,9 @@ export const groups: readonly Group[] = [
     name: "slow",
     tier: "slow",
     include: [
-      "test/e2e/store-{filled-disk,import,log-files,replica,replica-link,slow-link}.test.ts",
+      "test/e2e/store-{etcdctl-check,filled-disk,import,log-files,replica,replica-link,slow-link}.test.ts",
       "test/e2e/{bad-start,dashboard,foreground,manual,package,store-streaming}.test.ts",
-      "test/e2e/machines-*.test.ts",
+      "test/e2e/machines*.test.ts",
       "test/e2e/projects/*.test.ts",
       "test/e2e/{archived-history,chaos,chaos-drill,chaos-operator,compose,feed-mirrors,fresh-clone,local-ca-rotation,lock-handovers,move-manual,operator,plan,plan-charts,record-many-resources,scheduled-backup,store-abuse,store-fairness,test-cluster-long,undo}.test.ts",
     ],
@@ -37,7 +37,7 @@ export const groups: readonly Group[] = [
     name: "long",
     tier: "ci",
     include: [
-      "test/e2e/{dashboard-oidc,earlier-clusters,failover,machines,real-nodes,store-membership}.test.ts",
+      "test/e2e/{dashboard-oidc,earlier-clusters,failover,real-nodes,store-membership}.test.ts",
       "test/event-log/faults.test.ts",
     ],
   },
@@ -45,7 +45,7 @@ export const groups: readonly Group[] = [
   {
     name: "tools",
     tier: "ci",
-    include: ["test/e2e/{continuous-backup,custom-resources,history,mcp,secret-marker}.test.ts"],
+    include: ["test/e2e/{continuous-backup,custom-resources,history,mcp,secret-marker,trace}.test.ts"],
     batch: "clusters",
   },
   // Every command of etcdctl, backups, and a sample of the comparison with etcd.
@@ -56,7 +56,18 @@ export const groups: readonly Group[] = [
     batch: "stores",
   },
   // One cluster under kubectl, and the two test clusters.
-  { name: "smoke", tier: "quick", include: ["test/e2e/{envtest,kubectl,test-cluster}.test.ts"] },
+  { name: "smoke", tier: "quick", include: ["test/e2e/{envtest,kubectl,test-cluster}.test.ts"], batch: "clusters" },
+  // A few small processes that mostly wait.
+  {
+    name: "light",
+    tier: "ci",
+    include: [
+      "test/e2e/{bundles,host-firewall,launcher,pod-network,systemd,unreachable-nodes}.test.ts",
+      "test/event-log/*.test.ts",
+      "services/kube-proxy/proof/*.test.ts",
+    ],
+    batch: "light",
+  },
   {
     name: "stores",
     tier: "ci",
@@ -66,6 +77,6 @@ export const groups: readonly Group[] = [
   {
     name: "clusters",
     tier: "ci",
-    include: ["test/e2e/**/*.test.ts", "test/event-log/*.test.ts", "{libs,services}/**/proof/*.test.ts"],
+    include: ["test/e2e/**/*.test.ts", "{libs,services}/**/proof/*.test.ts"],
   },
 ];

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { runClusterSeed } from "./run-cluster-seed.ts";
 
 const found = [...readFileSync(join(import.meta.dirname, "../seeds.txt"), "utf8").matchAll(/^cluster (\d+)/gm)];
-const fresh = [3, 4, 6, 7, 10, 13, 1019];
+const fresh = [10, 13, 1019];
 const seeds = [...new Set([...found.map(([, seed]) => Number(seed)), ...fresh])];
 /** A seed takes seconds: only the first runs twice. */
 const runTwice = seeds.slice(0, 1);
