@@ -17,6 +17,7 @@ jobs:
         tier:
           [
             e2e,
+            machines,
             nodes,
             vm,
             conformance,

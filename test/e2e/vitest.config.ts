@@ -18,7 +18,7 @@ export default defineConfig({
       test: {
         name,
         // In CI the files of one worker share their modules, whose loading would take longer than many of the tests.
-        isolate: tier === "slow" || tier === "nodes",
+        isolate: tier !== "quick" && tier !== "ci",
         include: [...include],
         exclude: [...configDefaults.exclude, ...groups.slice(0, i).flatMap((earlier) => earlier.include)],
         // The others run one file at a time, short groups first: on two cores a timeout would measure the neighbour.

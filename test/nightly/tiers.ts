@@ -27,6 +27,12 @@ export const nightlyTiers: readonly NightlyTier[] = [
     commands: () => [["test/run.ts"], ["deploy/bootstrap/run.cjs", "e2e", "secret-marker"]],
   },
   {
+    name: "machines",
+    summary: "clusters of several machines, from init to upgrades and disasters",
+    selection: "machines",
+    commands: () => [["test/run.ts"]],
+  },
+  {
     name: "nodes",
     summary: "nodes with real containers under faults",
     selection: "nodes",

@@ -17,11 +17,12 @@ const simulatedClusters = ["test/sim/**", "test/history/**", "test/backup/**", "
 
 const compat: Step = { name: "compat: what earlier releases offered is there", args: ["test/compat/main.ts"] };
 
-/** `quick` is the default, and must end within five minutes on two cores. `all` is CI, and `npm run nightly` runs the other two. */
+/** `quick` is the default, and must end within five minutes on two cores. `all` is CI, and `npm run nightly` runs the others. */
 export const selections = {
   quick: { passes: [tidy, unit(simulatedClusters), endToEnd("quick")], programs: [compat, simulation(20)] },
   all: { passes: [tidy, unit([]), endToEnd("quick", "ci")], programs: [compat, simulation(20)] },
   slow: { passes: [endToEnd("slow")], programs: [] },
+  machines: { passes: [endToEnd("machines")], programs: [] },
   nodes: { passes: [endToEnd("nodes")], programs: [] },
 } as const satisfies Readonly<Record<string, Selection>>;
 

@@ -1,8 +1,8 @@
 // Which end-to-end test files run when. Each group is a vitest project (test/e2e/vitest.config.ts) and belongs to one tier.
 // A new file that no group names runs in `clusters`, and so in CI. test/tidy/tiers.test.ts checks that every test file runs exactly once.
 
-/** `quick` is `npm test`. CI runs `quick` and `ci`. `npm run nightly` runs `slow` and `nodes`. */
-export type Tier = "quick" | "ci" | "slow" | "nodes";
+/** `quick` is `npm test`. CI runs `quick` and `ci`. `npm run nightly` runs the others. */
+export type Tier = "quick" | "ci" | "slow" | "machines" | "nodes";
 
 /** Tests of the store stay apart from those that start whole clusters, whose load could cause elections. */
 export const batches = ["stores", "clusters", "light"] as const;
@@ -21,6 +21,8 @@ export const groups: readonly Group[] = [
   { name: "workloads", tier: "ci", include: ["test/parity/workloads/replay.test.ts"] },
   // Real containers under faults.
   { name: "nodes", tier: "nodes", include: ["test/e2e/nodes/**/*.test.ts"] },
+  // Clusters of several machines, from `init` to upgrades and disasters.
+  { name: "machines", tier: "machines", include: ["test/e2e/machines*.test.ts"] },
   // Clusters that are broken, flooded or filled for minutes, and the long tests of packages, manual and dashboard.
   {
     name: "slow",
@@ -28,7 +30,6 @@ export const groups: readonly Group[] = [
     include: [
       "test/e2e/store-{etcdctl-check,filled-disk,import,log-files,replica,replica-link,slow-link}.test.ts",
       "test/e2e/{bad-start,dashboard,foreground,manual,package,store-streaming}.test.ts",
-      "test/e2e/machines*.test.ts",
       "test/e2e/projects/*.test.ts",
       "test/e2e/{archived-history,chaos,chaos-drill,chaos-operator,compose,feed-mirrors,fresh-clone,local-ca-rotation,lock-handovers,move-manual,operator,plan,plan-charts,record-many-resources,scheduled-backup,store-abuse,store-fairness,test-cluster-long,undo}.test.ts",
     ],
