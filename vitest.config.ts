@@ -30,6 +30,8 @@ export default defineConfig({
     isolate: false,
     // Node.js loads the modules itself, which is faster than Vite's runner. `vi.mock` is therefore not available.
     experimental: { viteModuleRunner: false, nodeLoader: false },
+    // Otherwise V8 collects a worker's whole heap, which holds all modules, after every 64 MB of buffers.
+    execArgv: ["--external-memory-accounted-in-global-limit"],
     // By default one processor stays free.
     maxWorkers: availableParallelism(),
     sequence: { sequencer: LongestFirst },
