@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { cliMain, keelson, type Ran, runCommand, temporaryDirectory } from "../e2e/local-cluster.ts";
+import { cleanUpAfterExit } from "../harness/cleanup-guard.ts";
 import { endProcess } from "../harness/end-process.ts";
 
 export type LabMachine = {
@@ -23,6 +24,8 @@ export class MachineLab {
   readonly #network: string;
   readonly #folder = temporaryDirectory("machines");
   readonly #agents: ChildProcess[] = [];
+  /** An agent that gets SIGTERM stops the other processes of its machine. */
+  readonly #cancelCleanup = cleanUpAfterExit(["pkill", "--full", `machine run --root ${this.#folder}/`]);
 
   constructor(network: string) {
     this.#network = network;
@@ -71,6 +74,7 @@ export class MachineLab {
     this.powerCut(...machines);
     await Promise.all(this.#agents.map((agent) => endProcess(agent, "SIGKILL", 1_000)));
     rmSync(this.#folder, { recursive: true, force: true });
+    this.#cancelCleanup();
   }
 }
 
