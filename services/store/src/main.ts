@@ -1,5 +1,6 @@
 // Entry point of keelson-store: runs the store service with the Node.js adapters.
 import { existsSync } from "node:fs";
+import { exitAtOnce } from "@keelson/adapters/internal";
 import {
   createGrpcClient,
   createGrpcServer,
@@ -84,12 +85,12 @@ await runMain({
             "warn",
             "the cluster has removed this member; exiting, and its data directory cannot be used again",
           );
-          process.exit(0);
+          exitAtOnce(0);
         },
         fatal: (error) => {
           // The state in memory may be ahead of the disk. Only a restart recovers a consistent state.
           logger.log("error", "fatal: disk or WAL failure", { cause: error });
-          process.exit(1);
+          exitAtOnce(1);
         },
       },
       config,

@@ -10,6 +10,7 @@ import { createNodeTelemetry, type NodeTelemetry } from "../telemetry/telemetry.
 import { createNodeClock } from "./clock.ts";
 import { createNodeDisk } from "./disk.ts";
 import { createNodeEntropy } from "./entropy.ts";
+import { exitAtOnce } from "./exit-at-once.ts";
 import { LifelineFollowers, serveHealth } from "./health-server.ts";
 import { networkHere } from "./lifelines.ts";
 import { stderrIsJournal, takeServiceManager } from "./service-manager.ts";
@@ -128,15 +129,15 @@ async function live<Config>(
   const crash = (where: string, error: unknown): void => {
     logger.log("error", `${where} failed`, { cause: error });
     // After a failed assertion the state in memory cannot be trusted; a restart recovers it from disk.
-    if (error instanceof AssertionFailure || (error instanceof AppError && error.code === "disk.sync")) process.exit(1);
+    if (error instanceof AssertionFailure || (error instanceof AppError && error.code === "disk.sync")) exitAtOnce(1);
   };
   process.on("uncaughtException", (error) => {
     logger.log("error", "uncaught exception", { cause: error });
-    process.exit(1);
+    exitAtOnce(1);
   });
   process.on("unhandledRejection", (error) => {
     logger.log("error", "unhandled rejection", { cause: error });
-    process.exit(1);
+    exitAtOnce(1);
   });
   const scope = createScope(options.name, { clock, onFailure: crash });
   const entropy = createNodeEntropy();
@@ -166,7 +167,7 @@ async function live<Config>(
       const limitMs = stopLimitMs + (service.extraStopMs ?? 0);
       setTimeout(() => {
         logger.log("error", "did not stop in time", { limitMs });
-        process.exit(1);
+        exitAtOnce(1);
       }, limitMs).unref();
       stopping = service
         .stop()
@@ -219,5 +220,5 @@ function print(text: string): void {
 
 function fail(name: string, problem: string): void {
   process.stderr.write(`${stderrIsJournal(process.env) ? journalPriorities.error : ""}${name}: ${problem}\n`);
-  process.exit(1);
+  exitAtOnce(1);
 }
