@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { createReadStream, rmSync, statSync } from "node:fs";
 import { open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { syncDirectory } from "@keelson/adapters/internal";
 import type { Chunks } from "./chunks.ts";
 import { fileError } from "./errors.ts";
 import type { BackupStorage } from "./storage.ts";
@@ -36,7 +37,7 @@ export function directoryStorage(directory: string): BackupStorage {
         await handle.close();
         rmSync(locate(part), { force: true });
       }
-      await syncDirectory(directory);
+      await syncNames(directory);
     });
   return {
     locate,
@@ -60,15 +61,12 @@ export function directoryStorage(directory: string): BackupStorage {
 }
 
 /** The new name must be durable before retention removes older backups. */
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, "r");
+async function syncNames(directory: string): Promise<void> {
   try {
-    await handle.sync();
+    await syncDirectory(directory);
   } catch (error) {
     // Some network file systems cannot sync a directory.
     if ((error as NodeJS.ErrnoException).code !== "EINVAL") throw error;
-  } finally {
-    await handle.close();
   }
 }
 
