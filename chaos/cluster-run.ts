@@ -51,7 +51,7 @@ export async function runClusterScenario(scenario: ClusterScenario, options: Run
       pods.add();
       return record.stage.fault(label, act, how);
     };
-    await scenario.run({ ...record.stage, fault, cluster, objects, pods });
+    await scenario.run({ ...record.stage, fault, cluster, api, objects, pods });
     options.say("          healing and checking");
     await cluster.heal();
     await objects.acknowledged(answerLimitMs);

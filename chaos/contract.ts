@@ -6,6 +6,7 @@ import type { MachinesCluster } from "./cluster/machines-cluster.ts";
 import type { NodesCluster } from "./cluster/nodes-cluster.ts";
 import type { StoreCluster, StoreClusterOptions } from "./cluster/store-cluster.ts";
 import type { WholeCluster } from "./cluster/whole-cluster.ts";
+import type { ApiCaller } from "./traffic/api-caller.ts";
 import type { Separation } from "./traffic/application-clients.ts";
 import type { StoreAccess } from "./traffic/history.ts";
 import type { ObjectLoad, ObjectTraffic } from "./traffic/objects.ts";
@@ -52,6 +53,7 @@ export type Stage = {
 export type StoreStage = Stage & { readonly store: StoreCluster; readonly traffic: StoreTraffic };
 export type ClusterStage = Stage & {
   readonly cluster: WholeCluster;
+  readonly api: ApiCaller;
   readonly objects: ObjectTraffic;
   readonly pods: PodProbe;
 };

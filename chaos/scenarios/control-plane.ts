@@ -3,6 +3,7 @@ import type { ProcessKind } from "@keelson/supervisor";
 import { Link } from "../cluster/link.ts";
 import { otherCheckout } from "../cluster/other-checkout.ts";
 import type { ClusterScenario, ClusterStage } from "../contract.ts";
+import { pauseLeader, takeoverObjectiveMs } from "../faults/leader-pause.ts";
 import { fullLoad } from "../traffic/objects.ts";
 
 const gapOfWrites = "longest time without an acknowledged API write";
@@ -24,19 +25,6 @@ function killActive(kind: ProcessKind): (stage: ClusterStage) => Promise<void> {
       await stage.sleep(2_500);
       await stage.cluster.ready();
       await stage.sleep(500);
-    });
-}
-
-/** Freezes the active one past its lease and thaws it: for a moment two believe that they act. */
-function freezeActive(kind: ProcessKind): (stage: ClusterStage) => Promise<void> {
-  return (stage) =>
-    rounds(stage, 12_000, async () => {
-      const active = await stage.cluster.leader(kind);
-      await stage.fault(`SIGSTOP ${active} (active)`, () => stage.cluster.pause(active));
-      await stage.sleep(5_000);
-      await stage.heal(`SIGCONT ${active}`, () => stage.cluster.resume(active));
-      await stage.sleep(1_500);
-      await stage.cluster.ready();
     });
 }
 
@@ -251,10 +239,10 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
     measures: "bindings",
     fault: "SIGSTOP of the active scheduler past its lease, then SIGCONT: two consider themselves leader",
     invariant: "every pod is bound, none twice",
-    objectiveMs: 4_000,
+    objectiveMs: takeoverObjectiveMs,
     objective: `${untilBound} (lease + 1 s)`,
     seconds: 8,
-    run: freezeActive("scheduler"),
+    run: (stage) => rounds(stage, 12_000, () => pauseLeader(stage, "scheduler")),
   },
   {
     name: "controller-manager-kill",
@@ -273,10 +261,10 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
     measures: "replica sets",
     fault: "SIGSTOP of the active controller manager past its lease, then SIGCONT: two consider themselves leader",
     invariant: "every ReplicaSet has exactly the pods it asks for",
-    objectiveMs: 4_000,
+    objectiveMs: takeoverObjectiveMs,
     objective: `${untilPod} (lease + 1 s)`,
     seconds: 8,
-    run: freezeActive("controller-manager"),
+    run: (stage) => rounds(stage, 12_000, () => pauseLeader(stage, "controller-manager")),
   },
   {
     name: "kubelet-kill",
