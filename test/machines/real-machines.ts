@@ -80,6 +80,8 @@ export class RealMachines {
       `${mounts} && mkdir -p /run/systemd && mount -t tmpfs keelson /run/systemd`,
     );
     this.#save([...this.#places().filter(([other]) => other !== name), [name, place]]);
+    // Without shares of their own, only the pods are in the lab's cgroup.
+    setLabShares(this.#hasCpuShares ? defaultShares : podSharesPerMachine * this.#places().length);
     return view;
   }
 
@@ -154,6 +156,20 @@ export class RealMachines {
  * CPU controller there is no such limit.
  */
 const ownProcessors = `own=/sys/fs/cgroup/cpu$0/system; mkdir -p $own 2>/dev/null && echo $$ >$own/tasks; exec "$@"`;
+
+const defaultShares = 1_024;
+/** What the kubelet gives to all pods of a machine with two CPUs. */
+const podSharesPerMachine = 2_048;
+
+/**
+ * Linux gives each session the default share, and each component has its own session. With that share, all pods of the
+ * lab together would get as much CPU as one component, whatever they request. Has no effect without cgroup v1.
+ */
+function setLabShares(shares: number): void {
+  if (!existsSync("/sys/fs/cgroup/cpu/cpu.shares")) return;
+  mkdirSync("/sys/fs/cgroup/cpu/keelson-lab", { recursive: true });
+  writeFileSync("/sys/fs/cgroup/cpu/keelson-lab/cpu.shares", String(shares));
+}
 
 /** Re-executes this command in the named network namespace, which is created if it is missing. */
 export function enterWorldless(namespace: string): boolean {

@@ -3,6 +3,7 @@ import { createSocket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
 import { type ClientRequest, request as httpRequest } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
+import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { createSecureContext } from "node:tls";
 import { attemptLimitMs, type Call, heldPath, signerOf } from "./probe.ts";
@@ -54,12 +55,29 @@ async function firstAnsweredOn(node: string, callers: readonly Caller[]): Promis
   return chosen;
 }
 
+/** Uses a plain socket, because the probes share the CPUs with the cluster, and Node's HTTP client costs more of them. */
 function get({ host, port, hostHeader = host }: Omit<Extract<Call, { kind: "http" }>, "kind">): Promise<string> {
-  const signal = AbortSignal.timeout(attemptLimitMs);
-  // With keep-alive the client closes first. Otherwise the pod would keep the connection in TIME_WAIT for longer than the
-  // nodes remember it, and a node could masquerade a new connection to the same port.
-  const headers = { host: hostHeader, connection: "keep-alive" };
-  return complete(httpRequest({ host, port, headers, agent: false, signal }));
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  let state = "connecting";
+  let answer = "";
+  const fail = (why: string): void => reject(new Error(`${why} (${state})`));
+  const limit = setTimeout(fail, attemptLimitMs, "no answer");
+  const socket = connect({ host, port }, () => {
+    state = "connected";
+    // With keep-alive the client closes first. Otherwise the pod would keep the connection in TIME_WAIT for longer than the
+    // nodes remember it, and a node could masquerade a new connection to the same port.
+    socket.write(`GET / HTTP/1.1\r\nHost: ${hostHeader}\r\nConnection: keep-alive\r\n\r\n`);
+  });
+  socket.on("error", ({ message }) => fail(message)).on("end", () => fail("the server closed the connection"));
+  socket.on("data", (chunk) => {
+    answer += String(chunk);
+    if (answer.includes("\r\n") && !answer.startsWith("HTTP/1.1 200 ")) fail(JSON.stringify(answer.slice(0, 300)));
+    else if (signerOf(answer) !== "") resolve(signerOf(answer));
+  });
+  return promise.finally(() => {
+    clearTimeout(limit);
+    socket.destroy();
+  });
 }
 
 function openApiCaller({ host, path, body, credentials, keepAlive }: Extract<Call, { kind: "api" }>): Caller {
