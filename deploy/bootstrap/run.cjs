@@ -44,8 +44,11 @@ const commands = {
     if (!asksForHelp(args) && !args.includes("--status") && !args.includes("--dry-run")) ensureNightlyPrograms();
     handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
-  check: () => {
-    for (const [command, ...args] of require("./checks.cjs")) {
+  check: (flags) => {
+    const unknown = flags.find((flag) => flag !== "--no-tidy");
+    if (unknown !== undefined) fail(`check takes only --no-tidy, not ${unknown}`);
+    const { staticChecks, tidy } = require("./checks.cjs");
+    for (const [command, ...args] of flags.length > 0 ? staticChecks : [...staticChecks, tidy]) {
       const result = spawnSync(command, args, { cwd: root, env: environment(), stdio: "inherit" });
       if (result.status !== 0) fail(`${command} ${args.join(" ")} found problems`);
     }

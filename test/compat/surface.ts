@@ -1,9 +1,10 @@
 // The public interfaces, as sorted lines of text: commands, flags, gRPC and event log messages, routes, metrics,
 // package exports, the types of the libraries and of commands' JSON, and the MCP tools.
-import { execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
 import protobuf from "protobufjs";
 import type { Command } from "../../services/cli/src/command.ts";
 import { exportsOf, interfaceOf } from "./exports.ts";
@@ -12,8 +13,9 @@ import { shapesOf } from "./shapes.ts";
 
 /** `root` is a checkout with its dependencies installed. */
 export async function surfaceOf(root: string): Promise<readonly string[]> {
-  const lines = [serviceFlags, protos, kinds, metrics, functions, clientLibrary].flatMap((part) => part(root));
-  lines.push(...shapesOf(root), ...(await commands(root)), ...(await ownRoutes(root)));
+  // The first part starts the services, which load while this process reads the sources.
+  const parts = [serviceFlags, protos, kinds, metrics, functions, clientLibrary, shapesOf, commands, ownRoutes];
+  const lines = (await Promise.all(parts.map(async (part) => part(root)))).flat();
   if (lines.includes("command keelson mcp")) lines.push(...(await mcpToolsOf(root)));
   return [...new Set(lines)].sort();
 }
@@ -54,23 +56,26 @@ function numbers(counts: string): readonly number[] {
 
 async function commands(root: string): Promise<readonly string[]> {
   const all = (await exported<readonly Command[]>(join(root, "services/cli/src/catalogue.ts"), "commands")) ?? [];
-  return all.flatMap(({ name, help, flags }) => [
+  const lines = all.map(async ({ name, help, flags }) => [
     `command keelson ${name}`,
     // `chaos` is a program of its own, which prints its own help.
-    ...flagsIn(name === "chaos" ? helpOf(root, "services/cli/src/main.ts", name) : help, `keelson ${name}`),
+    ...flagsIn(name === "chaos" ? await helpOf(root, "services/cli/src/main.ts", name) : help, `keelson ${name}`),
     ...Object.keys(flags).map((flag) => `flag keelson ${name} --${flag}`),
   ]);
+  return (await Promise.all(lines)).flat();
 }
 
-function serviceFlags(root: string): readonly string[] {
-  return globSync("services/!(cli)/src/main.ts", { cwd: root }).flatMap((main) =>
-    flagsIn(helpOf(root, main), main.split("/")[1] as string),
+async function serviceFlags(root: string): Promise<readonly string[]> {
+  const lines = globSync("services/!(cli)/src/main.ts", { cwd: root }).map(async (main) =>
+    flagsIn(await helpOf(root, main), main.split("/")[1] as string),
   );
+  return (await Promise.all(lines)).flat();
 }
 
-function helpOf(root: string, main: string, ...words: readonly string[]): string {
+async function helpOf(root: string, main: string, ...words: readonly string[]): Promise<string> {
   const env = { ...process.env, NODE_COMPILE_CACHE: join(root, "node_modules/.cache/node") };
-  return execFileSync(process.execPath, [join(root, main), ...words, "--help"], { encoding: "utf8", cwd: root, env });
+  const args = [join(root, main), ...words, "--help"];
+  return (await promisify(execFile)(process.execPath, args, { cwd: root, env })).stdout;
 }
 
 function flagsIn(help: string, command: string): readonly string[] {
