@@ -118,6 +118,7 @@ class Proxy implements Service {
       logger,
       programs: world.programs,
       http: world.httpClient,
+      netProbe: world.probes?.netProbe,
       recorder,
       informers: this.#view.informers,
       nodeName,

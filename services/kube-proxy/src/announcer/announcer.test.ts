@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { type EndpointSlice, loadBalancerCondition, objectKey, resources, type Service } from "@keelson/api";
 import { AppError, createPrng, utf8 } from "@keelson/base";
 import { createInformers } from "@keelson/control";
-import type { HttpClient, HttpOrigin, Programs } from "@keelson/ports";
+import type { HttpClient, HttpOrigin, NetProbe, Programs } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createMemoryApi } from "@keelson/control/memory-api";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
@@ -24,11 +24,15 @@ async function startNodes() {
   const [cutOff, broken] = [new Set<string>(), new Set<string>()];
   /** Pairs of nodes that cannot reach each other, as `from to`. */
   const separated = new Set<string>();
+  const isCut = (from: string, to: string) => cutOff.has(from) || cutOff.has(to) || separated.has(`${from} ${to}`);
+  /** Nodes whose proxy neither answers nor runs a program, while their kernel works. */
+  const stalled = new Set<string>();
   /** By `node address`: when it expires. */
   const kernels = new Map<string, number>();
   const log: string[] = [];
   const programsOf = (name: string): Programs => ({
     run: async (command, args, options) => {
+      while (stalled.has(name) && !scope.stopped) await scope.sleep(100);
       log.push(`${name} ${command} ${args.join(" ")}`);
       const links = [{ ifname: "eth0", addr_info: [{ local: addressOf(name), prefixlen: 24 }] }];
       if (args.includes("-batch") && broken.has(name)) return { code: 1, stdout: "", stderr: "not permitted" };
@@ -44,7 +48,7 @@ async function startNodes() {
     origin: (url) => {
       const to = names.find((name) => url === `http://${addressOf(name)}:10256`) ?? "";
       const request: HttpOrigin["request"] = async ({ timeoutMs = 0 }) => {
-        if (cutOff.has(from) || cutOff.has(to) || separated.has(`${from} ${to}`)) {
+        if (isCut(from, to) || stalled.has(to)) {
           await scope.sleep(timeoutMs);
           throw new AppError("net.timeout", "no response");
         }
@@ -55,6 +59,13 @@ async function startNodes() {
         return { status: 200, headers: {}, body, cancel: () => undefined };
       };
       return { request, close: () => undefined } as unknown as HttpOrigin;
+    },
+  });
+  const netProbeOf = (from: string): NetProbe => ({
+    probe: async (address, timeoutMs) => {
+      if (names.some((to) => address === `${addressOf(to)}:10256` && !isCut(from, to))) return "accepted";
+      await scope.sleep(timeoutMs);
+      return "silent";
     },
   });
   const all = createInformers({ client, clock, prng: createPrng("informers"), logger });
@@ -77,6 +88,7 @@ async function startNodes() {
       informers,
       programs: programsOf(name),
       http: httpOf(name),
+      netProbe: netProbeOf(name),
       recorder: { record: ({ reason }) => void log.push(`${name} event ${reason}`) },
       nodeName: name,
       healthAddress: "0.0.0.0:10256",
@@ -105,7 +117,7 @@ async function startNodes() {
   };
   const holders = (): string[] =>
     names.filter((name) => !cutOff.has(name) && (kernels.get(`${name} ${vip}`) ?? 0) > clock.monoMs());
-  return { clock, client, cutOff, separated, broken, log, expose, holders };
+  return { clock, client, cutOff, separated, stalled, broken, log, expose, holders };
 }
 
 test("one node holds an address, the next takes over from a lost one, and a deletion releases it", async () => {
@@ -137,6 +149,25 @@ test("a holder that only one node cannot reach keeps the address, until it is lo
   cutOff.add(best);
   await clock.advance(2_000);
   expect(holders()).toEqual([second]);
+});
+
+test("a stalled holder keeps the address for four seconds, and is replaced before it expires", async () => {
+  const { clock, stalled, expose, holders } = await startNodes();
+  await expose(vip);
+  stalled.add(best);
+  await clock.advance(4_000);
+  expect(holders()).toEqual([best]);
+  await clock.advance(2_000);
+  expect(holders()).toEqual([best, second].toSorted());
+});
+
+test("a stalled candidate does not delay the takeover from a lost holder", async () => {
+  const { clock, cutOff, stalled, expose, holders } = await startNodes();
+  await expose(vip);
+  stalled.add(second);
+  cutOff.add(best);
+  await clock.advance(2_000);
+  expect(holders()).toEqual([third]);
 });
 
 test("a node that cannot add the address leaves it to the next, and does not take it back", async () => {

@@ -3,7 +3,7 @@
 import { ipFamily, type Service } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { EventRecorder } from "@keelson/control";
-import type { Clock, HttpClient, Logger, Programs, Scope } from "@keelson/ports";
+import type { Clock, HttpClient, Logger, NetProbe, Programs, Scope } from "@keelson/ports";
 import { type VirtualIp, VirtualIps } from "@keelson/process";
 import { portOf } from "../peer-proxies.ts";
 import { decide, type Report } from "./election.ts";
@@ -18,6 +18,8 @@ export type AnnouncerWorld = {
   readonly logger: Logger;
   readonly programs: Programs;
   readonly http: HttpClient;
+  /** Without it, a stalled proxy counts as a lost node. */
+  readonly netProbe?: NetProbe | undefined;
   readonly recorder: EventRecorder;
   readonly informers: PoolInformers;
   readonly nodeName: string;
@@ -48,7 +50,7 @@ export class Announcer {
   constructor(world: AnnouncerWorld) {
     this.#world = world;
     this.#view = new PoolView(world.informers, () => this.#wake());
-    this.#peers = new Peers(world.http, world.clock);
+    this.#peers = new Peers(world.http, world.clock, world.netProbe);
     this.#ips = new VirtualIps(world.programs);
   }
 

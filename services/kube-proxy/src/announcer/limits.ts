@@ -6,6 +6,8 @@ export const probePeriodMs = 400;
 export const probeTimeoutMs = 400;
 /** A peer that misses this many probes in a row is lost. */
 export const probeMissesMax = 3;
+/** A stalled proxy keeps its addresses for this many probes, which end before the addresses can expire. */
+export const stalledMissesMax = 12;
 /** The kernel removes an address that is not renewed. The lifetime outlasts a restart of the proxy. */
 export const lifetimeSeconds = 10;
 export const renewEveryMs = 3_000;

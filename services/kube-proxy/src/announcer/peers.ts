@@ -1,8 +1,8 @@
 // Probes the proxies of the other candidates on their health port, and keeps their last reports.
-import type { Clock, HttpClient, HttpOrigin } from "@keelson/ports";
+import type { Clock, HttpClient, HttpOrigin, NetProbe } from "@keelson/ports";
 import { fetchFromPeer } from "../peer-proxies.ts";
 import type { PeerState, Report } from "./election.ts";
-import { probeMissesMax, probeTimeoutMs } from "./limits.ts";
+import { probeMissesMax, probeTimeoutMs, stalledMissesMax } from "./limits.ts";
 
 export const reportPath = "/announcements";
 
@@ -11,11 +11,13 @@ type Peer = { readonly url: string; readonly origin: HttpOrigin; state: PeerStat
 export class Peers {
   readonly #http: HttpClient;
   readonly #clock: Clock;
+  readonly #netProbe: NetProbe | undefined;
   readonly #peers = new Map<string, Peer>();
 
-  constructor(http: HttpClient, clock: Clock) {
+  constructor(http: HttpClient, clock: Clock, netProbe: NetProbe | undefined) {
     this.#http = http;
     this.#clock = clock;
+    this.#netProbe = netProbe;
   }
 
   stateOf(node: string): PeerState {
@@ -44,12 +46,21 @@ export class Peers {
 
   /** Misses are counted instead of timed, so that a stall of this process does not make every peer look lost. */
   async #probeOne(peer: Peer): Promise<void> {
-    const report = await this.#ask(peer.origin);
+    const [report, isStalled] = await Promise.all([this.#ask(peer.origin), this.#isStalled(peer)]);
     peer.misses = report === undefined ? peer.misses + 1 : 0;
     if (report !== undefined) {
       const { holds, standsBy, seesHeld } = report;
       peer.state = { holds: new Set(holds), standsBy: new Set(standsBy), seesHeld: new Set(seesHeld) };
+    } else if (isStalled && typeof peer.state === "object") {
+      // Its kernel still forwards what it holds, and a move would break open connections. It cannot take an address.
+      peer.state = { holds: peer.state.holds, standsBy: new Set(), seesHeld: new Set() };
     } else if (peer.misses >= probeMissesMax) peer.state = "lost";
+  }
+
+  /** Whether the kernel still accepts connections for a peer that one more miss would make lost. */
+  async #isStalled({ url, misses }: Peer): Promise<boolean> {
+    if (misses + 1 < probeMissesMax || misses + 1 >= stalledMissesMax) return false;
+    return (await this.#netProbe?.probe(url.replace("http://", ""), probeTimeoutMs)) === "accepted";
   }
 
   async #ask(origin: HttpOrigin): Promise<Report | undefined> {
