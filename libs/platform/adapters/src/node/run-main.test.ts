@@ -13,7 +13,7 @@ function runFailingService(failure: string) {
   const program = `
     import { open } from "node:fs/promises";
     import { runMain } from ${JSON.stringify(import.meta.resolve("./run-main.ts"))};
-    process.on("exit", () => console.log("the exit handler ran"));
+    process.on("exit", () => process.stdout.write("the exit handler ran"));
     const error = new Error("the cause");
     const start = async () => { void open("fifo"); ${failure}; };
     const create = () => ({ start, stop: () => Promise.reject(error) });
