@@ -121,7 +121,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   },
   "libs/installer/backup": {
     layer: 4,
-    sameLayer: ["@keelson/adapters/http1-pool", "@keelson/adapters/internal", "@keelson/adapters/zstd"],
+    sameLayer: ["@keelson/adapters/http1-pool", "@keelson/adapters/zstd"],
     libraries: [/^node:/, "aws4fetch"],
   },
   "libs/installer/components": {

@@ -3,7 +3,6 @@ import { randomBytes } from "node:crypto";
 import { createReadStream, rmSync, statSync } from "node:fs";
 import { open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { syncDirectory } from "@keelson/adapters/internal";
 import type { Chunks } from "./chunks.ts";
 import { fileError } from "./errors.ts";
 import type { BackupStorage } from "./storage.ts";
@@ -37,7 +36,7 @@ export function directoryStorage(directory: string): BackupStorage {
         await handle.close();
         rmSync(locate(part), { force: true });
       }
-      await syncNames(directory);
+      await syncDirectory(directory);
     });
   return {
     locate,
@@ -61,12 +60,16 @@ export function directoryStorage(directory: string): BackupStorage {
 }
 
 /** The new name must be durable before retention removes older backups. */
-async function syncNames(directory: string): Promise<void> {
+async function syncDirectory(directory: string): Promise<void> {
+  if (process.platform === "win32") return; // it cannot sync a directory
+  const handle = await open(directory, "r");
   try {
-    await syncDirectory(directory);
+    await handle.sync();
   } catch (error) {
     // Some network file systems cannot sync a directory.
     if ((error as NodeJS.ErrnoException).code !== "EINVAL") throw error;
+  } finally {
+    await handle.close();
   }
 }
 

@@ -1,6 +1,5 @@
 // Names that only Keelson's own packages use. No release promises them.
 export type { OidcRenewalRequest } from "./identity/oidc-renewal-main.ts";
 export { commandLineOf } from "./node/command-line.ts";
-export { syncDirectory } from "./node/directories.ts";
 export { exitAtOnce } from "./node/exit-at-once.ts";
 export { createNodeTcpChallenges } from "./node/tcp-challenges.ts";
