@@ -41,12 +41,12 @@ function codeBlocks(markdown: string): string[] {
 }
 
 /** Saves a section's files under the names in their first lines, and runs its last block until the watch prints `event`. */
-async function expectWatched(heading: string, event: string): Promise<string> {
+async function expectWatched(heading: string, event: string, variables = {}): Promise<string> {
   const sections = readPage("docs/store/grpc.md").split("\n## ");
   const files = codeBlocks(sections.find((section) => section.startsWith(heading)) ?? "");
   const script = files.pop()?.replaceAll(/^python3/gm, python ?? "") ?? "";
   for (const code of files) writeFileSync(join(project, code.split(/\s/)[1] ?? ""), code);
-  const env = { ...process.env, no_proxy: "127.0.0.1" };
+  const env = { ...process.env, no_proxy: "127.0.0.1", ...variables };
   const shell = spawn("bash", ["-e", "-c", `exec 2>&1\n${script}`], { cwd: project, env, detached: true });
   onTestFinished(() => {
     if (shell.exitCode === null && shell.pid !== undefined) process.kill(-shell.pid, "SIGKILL");
@@ -69,7 +69,11 @@ test("grpc-js puts and watches", async () => {
 });
 
 test.skipIf(python === undefined)("Python's stubs put and watch (skipped without grpc_tools)", async () => {
-  await expectWatched("Python", "window shut");
+  // The package python-etcd has the same name as the generated one.
+  const installed = join(store.directory, "site-packages");
+  mkdirSync(join(installed, "etcd"), { recursive: true });
+  writeFileSync(join(installed, "etcd/__init__.py"), "");
+  await expectWatched("Python", "window shut", { PYTHONPATH: installed });
 });
 
 test("the examples of the client library run, and their process ends once the client is closed", async () => {
