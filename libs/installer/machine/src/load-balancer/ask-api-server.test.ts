@@ -41,3 +41,14 @@ test("a server that accepts connections but does not respond is unwell; a closed
   await new Promise((resolve) => server.close(resolve));
   expect(await ask({ host: "127.0.0.1", port })).toBe("gone");
 });
+
+test("a server is not gone because the asking process stalls", async () => {
+  const port = await listen(createServer({ cert: leaf.certificate, key: leaf.key }, (_, response) => response.end()));
+  // The CA is read at the start of each attempt, so the stall begins between the SYN and the event of the connection.
+  const askAndStall = askApiServers(() => {
+    process.nextTick(() => process.nextTick(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 250)));
+    return ca.certificate;
+  });
+  await new Promise(setImmediate);
+  expect(await askAndStall({ host: "127.0.0.1", port })).toBe("ready");
+});

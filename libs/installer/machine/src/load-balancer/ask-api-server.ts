@@ -34,7 +34,8 @@ function ask({ host, port }: Server, ca: string, limitMs: number): Promise<Healt
       otherwise = as;
       call.destroy();
     };
-    let late = setTimeout(giveUp, limitMs, "silent");
+    // If this process was not scheduled meanwhile, the connection is there already, and its event comes first.
+    let late = setTimeout(() => setImmediate(() => otherwise === "gone" && giveUp("silent")), limitMs);
     call.once("socket", (socket) =>
       socket.once("connect", () => {
         clearTimeout(late);
