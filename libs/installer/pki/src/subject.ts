@@ -1,12 +1,12 @@
 // Compares the names in a certificate with those that it should have.
-import { X509Certificate } from "node:crypto";
 import { isIPv6, SocketAddress } from "node:net";
+import { parseCertificate } from "./pem-cache.ts";
 import type { LeafSubject } from "./x509.ts";
 
 export type Names = Required<Pick<LeafSubject, "commonName" | "organizations" | "dnsNames" | "addresses">>;
 
 export function namesOf(certificate: string): Names {
-  const { subject, subjectAltName = "" } = new X509Certificate(certificate);
+  const { subject, subjectAltName = "" } = parseCertificate(certificate);
   const valuesOf = (parts: readonly string[], prefix: string): readonly string[] =>
     parts.filter((part) => part.startsWith(prefix)).map((part) => part.slice(prefix.length));
   const [attributes, alternatives] = [subject.split("\n"), subjectAltName.split(", ")];

@@ -1,6 +1,7 @@
 // X.509 primitives: creates CAs and leaf certificates, and reads them. Keys are ECDSA P-256, and everything is PEM, as other
 // tools expect. The library that signs is loaded only when there is something to sign.
-import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from "node:crypto";
+import { KeyObject, webcrypto } from "node:crypto";
+import { parseCertificate, parsePrivateKey } from "./pem-cache.ts";
 
 export const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 export const dayMs = 24 * 60 * 60 * 1_000;
@@ -69,16 +70,16 @@ export function bundleOf(blocks: readonly string[]): string {
 
 /** SHA-256, in lower-case hexadecimal. */
 export function fingerprintOf(certificate: string): string {
-  return new X509Certificate(certificate).fingerprint256.replaceAll(":", "").toLowerCase();
+  return parseCertificate(certificate).fingerprint256.replaceAll(":", "").toLowerCase();
 }
 
 export function isSignedBy(certificate: string, ca: string): boolean {
-  return new X509Certificate(certificate).verify(new X509Certificate(ca).publicKey);
+  return parseCertificate(certificate).verify(parseCertificate(ca).publicKey);
 }
 
 /** True also for an earlier CA of the same name. */
 export function hasIssuerName(certificate: string, ca: string): boolean {
-  return new X509Certificate(certificate).issuer === new X509Certificate(ca).subject;
+  return parseCertificate(certificate).issuer === parseCertificate(ca).subject;
 }
 
 /** Which of the certificates in `text` the private key belongs to. */
@@ -88,7 +89,7 @@ export function ownerOf(key: string, text: string): string | undefined {
 
 export function isPair({ certificate, key }: KeyPair): boolean {
   try {
-    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
+    return parseCertificate(certificate).checkPrivateKey(parsePrivateKey(key));
   } catch {
     return false; // one of them is not even PEM
   }
@@ -97,7 +98,7 @@ export function isPair({ certificate, key }: KeyPair): boolean {
 /** Of the first certificate in `text` (PEM); undefined when there is none. */
 export function validityOf(text: string): Validity | undefined {
   try {
-    const { validFrom, validTo } = new X509Certificate(text);
+    const { validFrom, validTo } = parseCertificate(text);
     return { fromMs: Date.parse(validFrom), toMs: Date.parse(validTo) };
   } catch {
     return undefined;

@@ -1,6 +1,6 @@
 // The agent's task that applies the cluster's loaded images and registries file to this machine. Control planes keep a copy
 // of every archive, so that a machine can join after the one that loaded it is gone.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { resources } from "@keelson/api";
@@ -15,9 +15,10 @@ import {
   storeCopy,
   syncEveryMs,
 } from "@keelson/components/images";
-import { type ApiClient, parseKubeconfig } from "@keelson/control";
+import type { ApiClient } from "@keelson/control";
 import { apiOf } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
+import { kubeconfigAt } from "../kubeconfig-cache.ts";
 import { ownRuntimeOf } from "../host/own-runtime.ts";
 import { hasOwnRuntime, runtimeSocket } from "../processes/node.ts";
 import { repeat } from "../repeat.ts";
@@ -71,8 +72,7 @@ export function keepImages(context: AgentContext): RunningTask | undefined {
 async function ensureArchive(files: MachineFiles, digest: string): Promise<void> {
   const directory = archivesDirectory(files.layout);
   if (existsSync(archivePath(directory, digest))) return;
-  const read = (path: string): string => readFileSync(path, "utf8");
-  const tls = parseKubeconfig(read(files.kubeconfig("kubelet")), read);
+  const tls = kubeconfigAt(files.kubeconfig("kubelet"));
   const client = apiOf(files.kubeconfig("kubelet"));
   const failures: string[] = [];
   for (const server of await apiServers(client).finally(() => client.close())) {

@@ -1,19 +1,18 @@
 // The cluster's API as `keelson init` and `keelson join` use it: as an administrator, or with a join token.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock, productVersion } from "@keelson/adapters/node";
 import { keyOf, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { type ApiClient, type ApiFailure, type ClientConfig, createApiClient, parseKubeconfig } from "@keelson/control";
+import { type ApiClient, type ApiFailure, type ClientConfig, createApiClient } from "@keelson/control";
 import { Deadline } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
-
-const readFile = (path: string): string => readFileSync(path, "utf8");
+import { kubeconfigAt } from "../kubeconfig-cache.ts";
 
 /** Creates a client from a kubeconfig; throws AppError `kubeconfig.invalid`. */
 export function apiOf(kubeconfig: string): ApiClient {
-  return clientFor(parseKubeconfig(readFile(kubeconfig), readFile));
+  return clientFor(kubeconfigAt(kubeconfig));
 }
 
 /**

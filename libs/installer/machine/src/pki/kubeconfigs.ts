@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError, messageOf } from "@keelson/base";
-import { type ClientConfig, parseKubeconfig } from "@keelson/control";
+import type { ClientConfig } from "@keelson/control";
 import {
   componentUsers,
   type ManagedCertificate,
@@ -14,6 +14,7 @@ import {
   validityOf,
 } from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
+import { kubeconfigAt } from "../kubeconfig-cache.ts";
 import { machinePorts, ownAddress } from "../listeners.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { newAdminGroup, ungrantedGroupFile } from "./admin-group.ts";
@@ -107,7 +108,7 @@ export async function ensureKubeconfigs(
 export function readKubeconfig(path: string): ClientConfig | undefined {
   if (!existsSync(path)) return undefined;
   try {
-    return parseKubeconfig(readFileSync(path, "utf8"), (name) => readFileSync(name, "utf8"));
+    return kubeconfigAt(path);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     const remedy =

@@ -1,5 +1,6 @@
 // A kubeconfig whose credentials, inline or in referenced files, are reloaded while the process runs.
 import { AppError } from "@keelson/base";
+import { memoizedOnFiles } from "@keelson/base/internal";
 import type { ProxyChoice, Secrets } from "@keelson/ports";
 import { LiveFiles, type TlsWatchOptions, watchCertificates } from "@keelson/process";
 import { type ClientConfig, loadKubeconfig, type ReadFile } from "./kubeconfig.ts";
@@ -47,22 +48,6 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
   get token(): string | undefined {
     return this.current.token;
   }
-}
-
-/** Memoizes `parse`: it runs again only when a file that it read has changed. Its errors propagate. */
-function memoizedOnFiles<Value>(readFile: ReadFile, parse: (readFile: ReadFile) => Value): () => Value {
-  let known: { readonly files: ReadonlyMap<string, string>; readonly value: Value } | undefined;
-  return () => {
-    if (known !== undefined && [...known.files].every(([path, text]) => readFile(path) === text)) return known.value;
-    const files = new Map<string, string>();
-    const value = parse((path) => {
-      const text = readFile(path);
-      files.set(path, text);
-      return text;
-    });
-    known = { files, value };
-    return value;
-  };
 }
 
 export type KubeconfigWorld = Omit<TlsWatchOptions, "certificates" | "secrets"> & {

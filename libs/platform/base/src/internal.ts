@@ -1,0 +1,3 @@
+// Names that only Keelson's own packages share. No release promises them.
+export { LruCache } from "./lru-cache.ts";
+export { memoizedOnFiles } from "./memoized-on-files.ts";
