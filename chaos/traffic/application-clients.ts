@@ -6,9 +6,6 @@ import { type ApplicationCluster, floatingIp } from "../cluster/application-clus
 import { application } from "../cluster/application-objects.ts";
 import { aggregatedGroup, type Attempt, backendPorts, type Call, type Credentials } from "./application/probe.ts";
 
-/** Calls that the kernel forwards are cheap. The others pass through a process, which shares the host's CPUs. */
-const periodMs = { kernel: 50, process: 70 } as const;
-
 /** How a fault separates machines. */
 export type Separation = {
   /** Machines that stay up, each with the node that it can no longer reach. Their pods and node ports are probed. */
@@ -107,6 +104,16 @@ export function planHeldConnections({ machines }: ApplicationCluster): readonly 
   );
 }
 
+/**
+ * The probes share the host's CPUs with the cluster. A load-balanced call meets the lost pod once in five attempts, so it is
+ * made more often than one that meets the fault every time.
+ */
+function periodMsOf({ call, path, moves }: PlannedProbe): number {
+  if (moves || call.kind === "affinity" || call.kind === "udp-flow") return call.kind === "api" ? 200 : 100;
+  const passesProcess = call.kind === "api" || /^(Ingress|Gateway)/.test(path);
+  return passesProcess ? 70 : 50;
+}
+
 export type RunningProbes = {
   /** One for each planned probe. They grow until `stop`. */
   readonly records: readonly ProbeRecord[];
@@ -119,10 +126,7 @@ export function startProbes(cluster: ApplicationCluster, planned: readonly Plann
   const numbered = planned.map((probe, id) => ({ ...probe, id }));
   const sockets = [...Map.groupBy(numbered, ({ client }) => client)].map(([client, own]) => {
     const socket = connect(cluster.proberSocket(client));
-    const probes = own.map(({ id, call, path }) => {
-      const isCheap = call.kind !== "api" && !/^(Ingress|Gateway)/.test(path);
-      return { id, call, periodMs: isCheap ? periodMs.kernel : periodMs.process };
-    });
+    const probes = own.map((probe) => ({ id: probe.id, call: probe.call, periodMs: periodMsOf(probe) }));
     socket.write(`${JSON.stringify(probes)}\n`);
     createInterface(socket)
       .on("error", () => socket.destroy())

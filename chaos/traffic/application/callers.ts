@@ -1,8 +1,8 @@
 // Makes single attempts of each kind of call.
 import { createSocket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
-import { type ClientRequest, request as httpRequest } from "node:http";
-import { Agent, request as httpsRequest } from "node:https";
+import { request as httpRequest } from "node:http";
+import { type ClientHttp2Session, connect as connectHttp2, constants } from "node:http2";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { createSecureContext } from "node:tls";
@@ -11,6 +11,8 @@ import { attemptLimitMs, type Call, heldPath, signerOf } from "./probe.ts";
 const apiPort = 6443;
 /** With five pods, all of this many flows miss a given one once in 7,500 tries. */
 const flowsMax = 40;
+
+type ApiCall = Extract<Call, { kind: "api" }>;
 
 export type Caller = {
   /** Resolves with the node that answered. Rejects on a failure, at the latest soon after `attemptLimitMs`. */
@@ -80,33 +82,41 @@ function get({ host, port, hostHeader = host }: Omit<Extract<Call, { kind: "http
   });
 }
 
-function openApiCaller({ host, path, body, credentials, keepAlive }: Extract<Call, { kind: "api" }>): Caller {
-  const agent = new Agent({ keepAlive, secureContext: createSecureContext(credentials) });
-  const method = body === undefined ? "GET" : "POST";
-  const options = { host, port: apiPort, path, method, agent, headers: { "content-type": "application/json" } };
+/** Uses HTTP/2, as client-go does. With HTTP/1.1, each attempt that is given up would cost the API server a new TLS handshake. */
+function openApiCaller(call: ApiCall): Caller {
+  const secureContext = createSecureContext(call.credentials);
+  // A session's error reaches its streams.
+  const open = (): ClientHttp2Session =>
+    connectHttp2(`https://${call.host}:${apiPort}`, { secureContext }).on("error", () => undefined);
+  let kept: ClientHttp2Session | undefined;
   return {
-    attempt: () => complete(httpsRequest({ ...options, signal: AbortSignal.timeout(attemptLimitMs) }), body),
-    close: () => agent.destroy(),
+    attempt: () => {
+      const session = kept === undefined || kept.closed || kept.destroyed ? open() : kept;
+      if (call.keepAlive) kept = session;
+      return callApi(session, call).finally(() => call.keepAlive || session.destroy());
+    },
+    close: () => kept?.destroy(),
   };
 }
 
 /** A webhook's signature arrives in the header Warning. */
-function complete(request: ClientRequest, body?: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    let isConnected = false;
-    request.on("socket", (socket) => {
-      isConnected = !socket.connecting;
-      if (!isConnected) socket.once("connect", () => (isConnected = true));
-    });
-    request.on("error", ({ message }) => reject(new Error(`${message} (${isConnected ? "connected" : "connecting"})`)));
-    request.on("response", (response) => {
-      const { statusCode = 0, headers } = response;
-      text(response).then((answer) => {
-        if (statusCode < 300) resolve(signerOf(`${headers.warning} ${answer}`));
-        else reject(new Error(`status ${statusCode}: ${answer.slice(0, 200)}`));
-      }, reject);
-    });
-    request.end(body);
+function callApi(session: ClientHttp2Session, { path, body }: ApiCall): Promise<string> {
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const fail = (why: string): void => reject(new Error(`${why} (${session.connecting ? "connecting" : "connected"})`));
+  const limit = setTimeout(fail, attemptLimitMs, "no answer");
+  const method = body === undefined ? "GET" : "POST";
+  const stream = session.request({ ":method": method, ":path": path, "content-type": "application/json" });
+  if (body !== undefined) stream.end(body);
+  stream.on("error", ({ message }: Error) => fail(message));
+  stream.on("response", ({ ":status": status = 0, warning }) => {
+    text(stream).then((answer) => {
+      if (status < 300) resolve(signerOf(`${warning} ${answer}`));
+      else fail(`status ${status}: ${answer.slice(0, 200)}`);
+    }, reject);
+  });
+  return promise.finally(() => {
+    clearTimeout(limit);
+    stream.close(constants.NGHTTP2_CANCEL);
   });
 }
 
