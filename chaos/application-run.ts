@@ -13,6 +13,9 @@ import { createWaitingStage } from "./waiting-stage.ts";
 const moveObjectiveMs = 5_000;
 /** A path that still fails this long after the fault never recovers. Marking the Node NotReady takes 50 s. */
 const observationMsMax = 75_000;
+/** A program compiles its code during its first requests. With all machines on one host, that would delay the first failover. */
+const warmUpMs = 40_000;
+const warmClusters = new WeakSet<ApplicationCluster>();
 
 export async function runApplicationScenario(scenario: ApplicationScenario, options: RunOptions): Promise<RunResult> {
   try {
@@ -83,6 +86,8 @@ async function observe(
 ): Promise<readonly PathOutcome[] | undefined> {
   const { records, stop } = startProbes(cluster, planned);
   try {
+    if (!warmClusters.has(cluster)) await sleep(warmUpMs);
+    warmClusters.add(cluster);
     if (!(await becomes(() => Promise.resolve(records.every(isExposed)), startLimitMs))) {
       const unexposed = records.filter((one) => !isExposed(one));
       const told = unexposed.map(({ path, attempts }) => `${path} (${JSON.stringify(attempts.at(-1))})`);

@@ -4,7 +4,6 @@ import { Resolver } from "node:dns/promises";
 import { request as httpRequest } from "node:http";
 import { type ClientHttp2Session, connect as connectHttp2, constants } from "node:http2";
 import { connect } from "node:net";
-import { text } from "node:stream/consumers";
 import { createSecureContext } from "node:tls";
 import { attemptLimitMs, type Call, heldPath, signerOf } from "./probe.ts";
 
@@ -109,10 +108,13 @@ function callApi(session: ClientHttp2Session, { path, body }: ApiCall): Promise<
   if (body !== undefined) stream.end(body);
   stream.on("error", ({ message }: Error) => fail(message));
   stream.on("response", ({ ":status": status = 0, warning }) => {
-    text(stream).then((answer) => {
-      if (status < 300) resolve(signerOf(`${warning} ${answer}`));
+    let answer = "";
+    stream.on("data", (chunk) => (answer += String(chunk)));
+    stream.on("end", () => {
+      if (stream.rstCode) fail(`the stream was reset with code ${stream.rstCode}`);
+      else if (status < 300) resolve(signerOf(`${warning} ${answer}`));
       else fail(`status ${status}: ${answer.slice(0, 200)}`);
-    }, reject);
+    });
   });
   return promise.finally(() => {
     clearTimeout(limit);
