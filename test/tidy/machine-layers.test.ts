@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { type FolderLayers, layerViolations } from "./folder-layers.ts";
 
 const layers: FolderLayers = [
-  ["files.ts", "full-disk.ts", "listeners.ts", "problem.ts", "settings"],
+  ["files.ts", "kubeconfig-cache.ts", "full-disk.ts", "listeners.ts", "problem.ts", "settings"],
   ["pki", "releases", "store", "task.ts"],
   ["api", "flag-files", "repeat.ts"],
   ["access", "backup", "credentials", "host", "load-balancer"],

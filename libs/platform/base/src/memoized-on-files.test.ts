@@ -5,7 +5,7 @@ import { memoizedOnFiles } from "./memoized-on-files.ts";
 
 test("parses again only after a file has changed or vanished", () => {
   const files = new Map(Object.entries({ config: "key", key: "first" }));
-  const parse = vi.fn((read: (path: string) => string) => {
+  const parse = vi.fn<(read: (path: string) => string) => string>((read) => {
     try {
       return read(read("config"));
     } catch {
