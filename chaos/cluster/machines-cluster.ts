@@ -65,6 +65,11 @@ export class MachinesCluster {
     return runCommand(process.execPath, [program, "run", by, process.execPath, cli, ...words], this.#env);
   }
 
+  /** Whether a control plane's own API server is ready. Its Node stays Ready through a short reboot, and so tells nothing. */
+  async servesApi(name: string): Promise<boolean> {
+    return (await this.kubectl(name, "--server=https://127.0.0.1:6443", "get", "--raw=/readyz")) !== undefined;
+  }
+
   async readyNodes(by: string): Promise<readonly string[]> {
     const out = (await this.kubectl(by, "get", "nodes", "--no-headers")) ?? "";
     return out.split("\n").flatMap((line) => (/^\S+ +Ready /.test(line) ? (line.split(" ")[0] ?? "") : []));

@@ -74,11 +74,15 @@ async function awayForLong({ cluster, fault, heal, sleep }: MachinesStage): Prom
 async function wrongClocks({ cluster, fault, heal, sleep, soon }: MachinesStage): Promise<void> {
   const boot = async (name: string, ...clock: readonly string[]): Promise<void> => {
     await cluster.act("cut", name);
+    await sleep(failoverMs);
     await cluster.act("boot", name, ...clock);
   };
   /** Before the next one goes: two of three are needed. */
-  const isBack = (name: string): Promise<void> =>
-    soon(`${name} is ready`, async () => (await cluster.readyNodes("cp-1")).includes(name));
+  const isBack = async (name: string): Promise<void> => {
+    await soon(`${name} serves the API`, () => cluster.servesApi(name));
+    await sleep(settleMs);
+    await soon(`${name} is ready`, async () => (await cluster.readyNodes("cp-1")).includes(name));
+  };
   for (const [name, offset] of [
     ["cp-2", "+3600"],
     ["cp-3", "-3600"],
