@@ -2,11 +2,14 @@
 import { spawn } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, type Ran, runCommand, temporaryDirectory } from "../e2e/local-cluster.ts";
 import { cleanUpAfterExit } from "../harness/cleanup-guard.ts";
 import { labId, type LabOptions, RealMachines } from "./real-machines.ts";
 
 const program = join(import.meta.dirname, "main.ts");
+/** Each look at a booting machine starts programs, which take CPU time from it. */
+const bootPollMs = 500;
 
 export const adminKubeconfig = "/etc/kubernetes/admin.conf";
 
@@ -118,6 +121,7 @@ export class Lab {
   /** Until every process of a machine that has booted is ready. */
   async awaitProcesses(name: string): Promise<void> {
     const isReady = async (): Promise<boolean> => {
+      await sleep(bootPollMs);
       const { supervisor, processes } = await this.processes(name);
       process.kill(supervisor, 0); // or the file is from before the power cut
       return processes.every(({ ready }) => ready);

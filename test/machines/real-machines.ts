@@ -81,7 +81,7 @@ export class RealMachines {
     );
     this.#save([...this.#places().filter(([other]) => other !== name), [name, place]]);
     // Without shares of their own, only the pods are in the lab's cgroup.
-    setLabShares(this.#hasCpuShares ? defaultShares : podSharesPerMachine * this.#places().length);
+    setLabShares(this.#hasCpuShares ? defaultShares : defaultShares * this.#places().length);
     return view;
   }
 
@@ -158,8 +158,6 @@ export class RealMachines {
 const ownProcessors = `own=/sys/fs/cgroup/cpu$0/system; mkdir -p $own 2>/dev/null && echo $$ >$own/tasks; exec "$@"`;
 
 const defaultShares = 1_024;
-/** What the kubelet gives to all pods of a machine with two CPUs. */
-const podSharesPerMachine = 2_048;
 
 /**
  * Linux gives each session the default share, and each component has its own session. With that share, all pods of the
