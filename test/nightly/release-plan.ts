@@ -56,7 +56,11 @@ export const tierPlans: Readonly<Record<string, TierPlan>> = {
     code: [...network, "libs/installer", "chaos"],
   },
   "operator-chaos": { code: ["libs/testing", "test/operators"] },
-  backup: { weight: 4, code: [...store, "libs/installer", "services/cli", "test/backup", "test/archive"] },
+  backup: {
+    weight: 4,
+    round: { "--seeds=2000": ["--seeds=400"] },
+    code: [...store, "libs/installer", "services/cli", "test/backup", "test/archive"],
+  },
   parity: { weight: 5, code: [...controlPlane, ...node, "test/parity"] },
   soak: { weight: 14 },
   fuzzing: { weight: 10 },
