@@ -9,7 +9,7 @@ import { mergeSegments } from "./merge.ts";
 import { type ListedFile, parseFileName, type SegmentKind, storeTag, timelineKey, withFile } from "./names.ts";
 import { unlessAbsent } from "./repository.ts";
 import type { Position } from "./resume.ts";
-import { expiredFiles, expiredTimelines } from "./retention.ts";
+import { expiredFiles, expiredTimelines, retentionTimeMs } from "./retention.ts";
 import { type CheckResult, SelfCheck, type SelfCheckOptions } from "./self-check.ts";
 import type { Shipper } from "./shipper.ts";
 import type { StoreLog } from "./store-log.ts";
@@ -119,7 +119,7 @@ export class Maintenance {
     if (own === undefined) return;
     const isDayOver = clock.monoMs() - this.#dayStartMs >= baseEveryMs;
     if (isDayOver) this.#dayStartMs = clock.monoMs();
-    const nowMs = clock.wallMs();
+    const nowMs = retentionTimeMs(clock.wallMs(), own.record?.clockJumps ?? [], keepMs);
     const expired = expiredFiles(own, { nowMs, keepMs, isDayOver }).filter((file) => file !== own.newest?.listed);
     // Once a base expires, this timeline reaches back by `keepMs`, so the store's earlier ones can go. Never another store's.
     const isOwnEarlier = (other: KnownTimeline): boolean =>

@@ -1,6 +1,7 @@
 // Decides which files retention removes. A removal is for good, and file times come from wall clocks that may be wrong, so
 // age alone is not enough. A base that looks expired is removed only if there are more bases than daily ones would
 // need to cover `keepMs`. Beyond that, one such base may go for each day that the shipper has been running.
+import type { ClockJump } from "./headers.ts";
 import { baseEveryMs } from "./limits.ts";
 import type { KnownTimeline } from "./lineage.ts";
 import type { ListedFile } from "./names.ts";
@@ -12,6 +13,14 @@ export type RetentionPolicy = {
   /** A day of monotonic time has passed since this was last set. It lets a store with few bases lose its old ones. */
   readonly isDayOver: boolean;
 };
+
+/** The time by which retention judges age: the wall clock, less its jumps ahead within the last `keepMs`. */
+export function retentionTimeMs(wallMs: number, jumps: readonly ClockJump[], keepMs: number): number {
+  return jumps.reduceRight((nowMs, { fromMs, toMs }) => {
+    const isRecent = toMs <= nowMs && nowMs < toMs + keepMs;
+    return isRecent && fromMs < toMs ? nowMs - (toMs - fromMs) : nowMs;
+  }, wallMs);
+}
 
 /**
  * The files of a timeline that no restore within `keepMs` needs. Its newest base must reach its end. Bases come first: if the
