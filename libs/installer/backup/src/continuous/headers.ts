@@ -43,7 +43,7 @@ export type TimelineRecord = {
   readonly storeId: string;
   /** The IDs of the stores that it was restored from. */
   readonly ancestors: readonly string[];
-  /** Counts the timeline's meta files, so that their order does not depend on a clock. */
+  /** Rises with each of the timeline's meta files, so that their order does not depend on a clock. */
   readonly sequence: number;
   /** The timelines that this one succeeds as long as they do not go on, by `timelineKey`. */
   readonly replaces: Readonly<Record<string, Progress>>;

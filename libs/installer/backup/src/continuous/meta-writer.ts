@@ -7,7 +7,7 @@ import type { ClockJump, Meta, TimelineRecord } from "./headers.ts";
 import { isSameJump, KnownJumps } from "./known-jumps.ts";
 import { clockJumpsMax, manifestEveryMs } from "./limits.ts";
 import { readTimeline } from "./lineage.ts";
-import { kindPrefix, withFile } from "./names.ts";
+import { kindPrefix, timelineKey, withFile } from "./names.ts";
 import type { Repository } from "./repository.ts";
 import type { Position, Resumption } from "./resume.ts";
 import type { StoreLog } from "./store-log.ts";
@@ -36,6 +36,11 @@ export class MetaWriter {
   #manifestCheckedAtMs = -Infinity;
   #isStale = false;
   #replaces: TimelineRecord["replaces"] = {};
+  /**
+   * Other timelines claim to succeed this one up to this sequence number, and only a higher one shows that it goes on. It is
+   * above the last one written if they counted a damaged meta file.
+   */
+  #replacedAtSequence = 0;
   #unwrittenJumps: readonly ClockJump[] = [];
 
   constructor(options: MetaWriterOptions) {
@@ -51,10 +56,12 @@ export class MetaWriter {
     return this.#unwrittenJumps.length > 0;
   }
 
-  /** The shipper has resumed, in a timeline that succeeds these. */
-  restart(replaces: TimelineRecord["replaces"]): void {
+  /** The shipper has resumed, in a timeline that succeeds those in `replaces`. */
+  restart({ replaces, found, position }: Resumption): void {
     this.#written = undefined;
     this.#replaces = replaces;
+    const claims = found.map(({ record }) => record?.replaces[timelineKey(position)]?.sequence ?? 0);
+    this.#replacedAtSequence = Math.max(0, ...claims);
   }
 
   /** Makes the next meta file state the jumps whose record the location has lost. */
@@ -94,7 +101,8 @@ export class MetaWriter {
     const { repository, clock } = this.#options;
     const jumps = this.#unwrittenJumps;
     const { meta: present, taken } = await this.#describe(position);
-    const meta = { ...present, gapAfter, record: { ...present.record, sequence: present.record.sequence + 1 } };
+    const sequence = Math.max(present.record.sequence, this.#replacedAtSequence) + 1;
+    const meta = { ...present, gapAfter, record: { ...present.record, sequence } };
     const range = { first: position.revision, last: position.revision };
     let listed = withFile({ ...position, kind: "meta", ...range, ...name });
     while (taken.has(listed.file)) listed = withFile({ ...listed, timeMs: listed.timeMs + 1 });

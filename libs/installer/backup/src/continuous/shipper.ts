@@ -173,13 +173,13 @@ export class Shipper {
   async #resume(member: storepb.ReadLogResponse): Promise<void> {
     const { repository, log, clock } = this.#options;
     const resumption = await resume(repository, log, { isTakeover: this.#isTakeover, forked: this.#forked });
-    const { hasBase, gapAfter, replaces, found } = resumption;
+    const { hasBase, gapAfter, found } = resumption;
     this.#leaveToLeader(resumption, member);
     const wallMs = Math.floor(clock.wallMs());
     const isNewStart = resumption.position.timeMs === 0;
     const position = isNewStart ? { ...resumption.position, timeMs: wallMs } : resumption.position;
     const hasSeenJump = this.metas.hasUnwrittenJump;
-    this.metas.restart(replaces);
+    this.metas.restart(resumption);
     this.metas.restoreJumps(resumption);
     if (isNewStart) {
       this.#times.restart(wallMs);
