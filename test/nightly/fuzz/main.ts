@@ -16,6 +16,12 @@ if (!Number.isSafeInteger(firstSeed) || !Number.isFinite(untilMs)) {
   process.exit(1);
 }
 
+/** Below the timeouts that single tests set. A slow property gets its further runs from further rounds. */
+const propertyMsMax = 8_000;
+/** A property's share of each minute, so that one round of several hundred fits into the time. */
+const propertyMsPerMinute = 100;
+const propertyMs = Math.min(propertyMsMax, Number(values.minutes) * propertyMsPerMinute || propertyMsMax);
+
 const vitest = [
   join(repository, "node_modules/vitest/vitest.mjs"),
   "run",
@@ -24,7 +30,7 @@ const vitest = [
 let seed = firstSeed;
 do {
   process.stdout.write(`seed ${seed}\n`);
-  const env = { ...process.env, KEELSON_FUZZ_SEED: String(seed) };
+  const env = { ...process.env, KEELSON_FUZZ_SEED: String(seed), KEELSON_FUZZ_PROPERTY_MS: String(propertyMs) };
   const { status } = spawnSync(process.execPath, [...vitest, ...positionals], {
     cwd: repository,
     env,

@@ -7,8 +7,7 @@ const { seed, runsFactor, defaultRuns, propertyMsMax } = vi.hoisted(() => ({
   seed: Number(process.env["KEELSON_FUZZ_SEED"]),
   runsFactor: 20,
   defaultRuns: 100,
-  /** Below the timeouts that single tests set. A slow property gets its further runs from further rounds. */
-  propertyMsMax: 8_000,
+  propertyMsMax: Number(process.env["KEELSON_FUZZ_PROPERTY_MS"]),
 }));
 
 vi.mock("fast-check", async (original) => {
