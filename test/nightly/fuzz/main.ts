@@ -18,8 +18,8 @@ if (!Number.isSafeInteger(firstSeed) || !Number.isFinite(untilMs)) {
 
 /** Below the timeouts that single tests set. A slow property gets its further runs from further rounds. */
 const propertyMsMax = 8_000;
-/** A property's share of each minute, so that one round of several hundred fits into the time. */
-const propertyMsPerMinute = 100;
+/** A property's share of each minute, so that one round of all of them fits into the time. */
+const propertyMsPerMinute = 200;
 const propertyMs = Math.min(propertyMsMax, Number(values.minutes) * propertyMsPerMinute || propertyMsMax);
 
 const vitest = [

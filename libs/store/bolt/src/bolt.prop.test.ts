@@ -42,7 +42,7 @@ function run<T>(file: Uint8Array, reading: BoltReading<T>): T {
   }
 }
 
-function readAll(file: Uint8Array): Map<string, string[]> {
+function readAll(file: Uint8Array, describeBytes = toHex): Map<string, string[]> {
   const opened = run(file, openBolt(file.length));
   const all = new Map<string, string[]>();
   for (const bucket of opened.buckets) {
@@ -50,7 +50,7 @@ function readAll(file: Uint8Array): Map<string, string[]> {
     run(
       file,
       readBucket(opened, bucket, (page) => {
-        for (const { key, value } of page) rows.push(`${toHex(key)}=${toHex(value)}`);
+        for (const { key, value } of page) rows.push(`${describeBytes(key)}=${describeBytes(value)}`);
       }),
     );
     all.set(new TextDecoder().decode(bucket.name), rows);
@@ -90,7 +90,7 @@ describe("a file", () => {
         file[Math.min(page + prng.below(96), file.length - 1)] = prng.below(256);
       }
       try {
-        readAll(file);
+        readAll(file, ({ length }) => String(length));
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== "bolt.damaged") throw error;
         refused++;
