@@ -57,15 +57,12 @@ export class MetaWriter {
   }
 
   /** The shipper has resumed, in a timeline that succeeds those in `replaces`. */
-  restart({ replaces, found, position }: Resumption): void {
+  restart({ replaces, found, position, gapAfter }: Resumption): void {
     this.#written = undefined;
     this.#replaces = replaces;
     const claims = found.map(({ record }) => record?.replaces[timelineKey(position)]?.sequence ?? 0);
     this.#replacedAtSequence = Math.max(0, ...claims);
-  }
-
-  /** Makes the next meta file state the jumps whose record the location has lost. */
-  restoreJumps({ found, position, gapAfter }: Resumption): void {
+    // The next meta file states the jumps whose record the location has lost.
     const isContinued = position.timeMs > 0 || gapAfter !== undefined;
     const lost = this.#knownJumps.reconcile(found, isContinued ? position : undefined);
     this.#unwrittenJumps = withJumps(lost, this.#unwrittenJumps);

@@ -180,7 +180,6 @@ export class Shipper {
     const position = isNewStart ? { ...resumption.position, timeMs: wallMs } : resumption.position;
     const hasSeenJump = this.metas.hasUnwrittenJump;
     this.metas.restart(resumption);
-    this.metas.restoreJumps(resumption);
     if (isNewStart) {
       this.#times.restart(wallMs);
       // No segment may follow a gap or begin a timeline before the meta file that says so.
