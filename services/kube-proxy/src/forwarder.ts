@@ -17,6 +17,9 @@ export interface Forwarder {
    * concurrently.
    */
   write(): Promise<void>;
-  /** Whether the written rules are intact; if not, the next `write` restores them. */
-  check(): Promise<boolean>;
+  /**
+   * False if the written rules are damaged; the next `write` then restores them. Other calls may overlap it. Once they have
+   * changed the desired state, `isOutdated` must return true, and the check then finds nothing.
+   */
+  check(isOutdated?: () => boolean): Promise<boolean>;
 }

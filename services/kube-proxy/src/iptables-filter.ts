@@ -56,18 +56,20 @@ export class IptablesFilter implements Forwarder {
     this.#isWritten = true;
   }
 
-  async check(): Promise<boolean> {
+  async check(isOutdated?: () => boolean): Promise<boolean> {
     if (!this.#isWritten) return false;
     for (const one of families) {
       const wanted = this.#wanted(one);
       for (const table of wanted === undefined ? [] : tables) {
         const present = await save(this.#programs, one, table);
+        if (isOutdated?.() === true) return true;
         const count = [...(wanted?.[table].values() ?? [])].reduce((sum, rules) => sum + rules.length, 0);
         const own = ownChains(present, /^-A (\S+)/).length;
-        if (own !== count || missingHooks(present, table).length > 0) this.#isWritten = false;
+        this.#isWritten = own === count && missingHooks(present, table).length === 0;
+        if (!this.#isWritten) return false;
       }
     }
-    return this.#isWritten;
+    return true;
   }
 
   /** Undefined when the family is not in use. */

@@ -10,6 +10,8 @@ export const writeTimeoutMs = 60_000;
 /** Larger tables are checked without their elements, except at every `fullChecksEvery`-th check. */
 export const comparedItemsMax = 5_000;
 export const fullChecksEvery = 120;
+/** After this many checks in a row were discarded, changes wait for the next, so that a busy node is checked too. */
+export const discardedChecksMax = 2;
 /** Session affinity sets that are preserved across a restart of the proxy; each may cost a run of nft. */
 export const clientSetsKeptMax = 200;
 /** Groups of conntrack entries deleted after one change; the others expire when their clients pause. */

@@ -51,16 +51,18 @@ export class NftFilter implements Forwarder {
     this.#isKnown = true;
   }
 
-  async check(): Promise<boolean> {
+  async check(isOutdated?: () => boolean): Promise<boolean> {
     if (!this.#isKnown) return false;
     this.#checks++;
     for (const { ip, ledger } of this.#tables) {
       // Listing a large table takes seconds, so compare only its chains.
       const isOutline = ledger.size > comparedItemsMax && this.#checks % fullChecksEvery !== 0;
       const { stdout } = await this.#list([...(isOutline ? ["-t"] : []), "list", "table", ip, serviceTable]);
-      if (!ledger.isAsListed(readListing(stdout), isOutline)) this.#isKnown = false;
+      if (isOutdated?.() === true) return true;
+      this.#isKnown = ledger.isAsListed(readListing(stdout), isOutline);
+      if (!this.#isKnown) return false;
     }
-    return this.#isKnown;
+    return true;
   }
 
   /** The session affinity entries of the existing table. */

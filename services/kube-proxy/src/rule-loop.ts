@@ -1,5 +1,4 @@
-// Syncs the node's rules with the API: batches changes, writes them in one transaction, retries on failure, and
-// periodically checks that the rules are intact.
+// Syncs the node's rules with the API: batches changes, writes them in one transaction, and retries on failure.
 import { AppError, messageOf, nextBackoffMs } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ProxyConfig } from "./config.ts";
@@ -9,6 +8,7 @@ import type { Forwarder } from "./forwarder.ts";
 import { batchMs, retryBaseMs, retryMaxMs, staleRulesMs } from "./limits.ts";
 import type { RuleHealth } from "./node-health.ts";
 import type { ProxyMetrics } from "./proxy-metrics.ts";
+import { RuleChecker } from "./rule-checker.ts";
 import type { ForwardChanges, ServiceView } from "./service-view.ts";
 
 export type RuleLoopWorld = {
@@ -27,6 +27,7 @@ export type RuleLoopWorld = {
 
 export class RuleLoop {
   readonly #world: RuleLoopWorld;
+  readonly #checker: RuleChecker;
   #wake: () => void = () => undefined;
   #problem: string | undefined = "no rules written yet";
   /** When the oldest pending change arrived. */
@@ -36,6 +37,7 @@ export class RuleLoop {
 
   constructor(world: RuleLoopWorld) {
     this.#world = world;
+    this.#checker = new RuleChecker(world, () => this.#wake());
   }
 
   /** Why the rules are out of date, if they are. */
@@ -55,19 +57,15 @@ export class RuleLoop {
   }
 
   async run(scope: Scope): Promise<void> {
-    const { clock, checkPeriodMs } = this.#world;
+    const { clock } = this.#world;
     scope.onStop(() => this.#wake());
-    let checkedMs = clock.monoMs();
     let pauseMs = batchMs;
     while (!scope.stopped) {
       const woken = new Promise<void>((resolve) => (this.#wake = resolve));
-      if (clock.monoMs() - checkedMs >= checkPeriodMs) {
-        await this.#check();
-        checkedMs = clock.monoMs();
-      }
       pauseMs = (await this.#step()) ? batchMs : nextBackoffMs(pauseMs, retryBaseMs, retryMaxMs);
       if (this.#problem === undefined && !scope.stopped) {
-        const timer = clock.after(checkPeriodMs, () => this.#wake());
+        await this.#checker.checkIfDue(scope);
+        const timer = clock.after(this.#checker.dueInMs, () => this.#wake());
         await woken;
         timer.cancel();
       }
@@ -82,7 +80,10 @@ export class RuleLoop {
     const changes = view.takeChanges();
     const written = departures.beforeWrite();
     const startMs = clock.monoMs();
-    if (changes.size > 0) this.#waitingSinceMs ??= startMs;
+    if (changes.size > 0) {
+      this.#waitingSinceMs ??= startMs;
+      this.#checker.noteChange();
+    }
     for (const [service, forwards] of changes) forwarder.replace(service, forwards);
     metrics.changed(changes.size);
     flows.note(changes);
@@ -115,19 +116,8 @@ export class RuleLoop {
     const text = cidrs?.join(" ") ?? "all";
     if (text === this.#nodePortCidrs) return;
     this.#nodePortCidrs = text;
+    this.#checker.noteChange();
     forwarder.begin(cidrs);
     view.changeAll();
-  }
-
-  async #check(): Promise<void> {
-    const { forwarder, logger } = this.#world;
-    try {
-      const isIntact = await forwarder.check();
-      if (!isIntact && this.#problem === undefined)
-        logger.log("warn", "the proxy rules were changed externally; rewriting them");
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      logger.log("warn", "failed to check the proxy rules", { reason: messageOf(error) });
-    }
   }
 }

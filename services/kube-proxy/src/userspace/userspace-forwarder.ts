@@ -78,8 +78,10 @@ export class UserspaceForwarder implements Forwarder {
     this.#addresses = JSON.stringify(await readAddresses(programs));
   }
 
-  async check(): Promise<boolean> {
-    if (JSON.stringify(await readAddresses(this.#world.programs)) !== this.#addresses) this.#addresses = undefined;
+  async check(isOutdated?: () => boolean): Promise<boolean> {
+    const addresses = JSON.stringify(await readAddresses(this.#world.programs));
+    if (isOutdated?.() === true) return true;
+    if (addresses !== this.#addresses) this.#addresses = undefined;
     return this.#addresses !== undefined;
   }
 
