@@ -80,8 +80,9 @@ function rebootWorker(cluster: ApplicationCluster, round: number): Fault {
   const lost = workers[round % workers.length] ?? "";
   const begin = async (): Promise<void> => {
     await lab.freeze(lost);
-    await lab.act("cut", lost);
     await sleep(offMs);
+    // Removing the frozen machine takes CPU time, which the others need during their failover.
+    await lab.act("cut", lost);
     await lab.act("boot", lost);
     await lab.awaitProcesses(lost);
   };
@@ -107,7 +108,9 @@ function partition(ways: "one-way" | "two-way", pair: readonly [string, string] 
   };
 }
 
-const cases: readonly Pick<ApplicationScenario, "name" | "fault" | "run">[] = [
+type Case = Pick<ApplicationScenario, "name" | "fault" | "run"> & Partial<Pick<ApplicationScenario, "machines">>;
+
+const cases: readonly Case[] = [
   {
     name: "application-power-cuts",
     fault: "a worker, and the control plane that leads the store and holds the floating IP, lose power in turn",
@@ -131,14 +134,16 @@ const cases: readonly Pick<ApplicationScenario, "name" | "fault" | "run">[] = [
   {
     name: "application-worker-reboots",
     fault: "a worker loses power, and boots before its Node is NotReady",
+    // Beside three control planes on two cores, a boot leaves the API server too little CPU time to answer.
+    machines: ["cp-1", ...workers],
     run: repeated(rebootWorker),
   },
 ];
 
 export const applicationScenarios: readonly ApplicationScenario[] = cases.map((each) => ({
+  machines,
   ...each,
   starts: "application",
-  machines,
   invariant: "every way to the application recovers while the fault lasts",
   objectiveMs: 3_000,
   objective: "from the fault to the last failed new connection, on each path; 5 s where an address must move",
