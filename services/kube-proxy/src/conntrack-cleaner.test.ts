@@ -73,3 +73,24 @@ test("the flows of an endpoint that has left every Service are deleted in one ru
     "-D --orig-dst 10.96.0.2 --orig-port-dst=53 --reply-src 10.0.0.2 --reply-port-src=53",
   ]);
 });
+
+test("flows to an endpoint that is added during a cleanup are kept", async () => {
+  const ports = [{ port: 53, protocol: "UDP" }];
+  const service = { metadata: { namespace: "a", name: "b" }, spec: { clusterIP: "10.96.0.1", ports } };
+  const stdout =
+    "udp 17 29 src=10.0.0.7 dst=10.96.0.1 sport=4000 dport=53 src=10.0.0.2 dst=10.0.0.7 sport=53 dport=4000";
+  const verbs: unknown[] = [];
+  const run: Programs["run"] = (_, [verb]) => {
+    verbs.push(verb);
+    return Promise.resolve({ code: 0, stdout, stderr: "" });
+  };
+  const cleaner = new ConntrackCleaner({ run }, silentTelemetry.logger);
+  const write = (...addresses: string[]) => {
+    const endpoints = addresses.map((one) => ({ addresses: [one] }));
+    const slice = { metadata: {}, addressType: "IPv4", ports, endpoints };
+    cleaner.note(new Map([["a/b", forwardsOf(service, [slice], { name: "node", zone: undefined })]]));
+    return cleaner.clean();
+  };
+  await Promise.all([write("10.0.0.1"), write("10.0.0.1", "10.0.0.2")]);
+  expect(verbs).toEqual(["-L", "-L"]);
+});

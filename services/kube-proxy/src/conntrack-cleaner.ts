@@ -7,7 +7,9 @@ import type { Logger, Programs } from "@keelson/ports";
 import { deletedUnlistedMax, flowsDeletedMax } from "./limits.ts";
 import type { ForwardChanges } from "./service-view.ts";
 
-type Change = { readonly before: readonly Forward[]; readonly now: readonly Forward[] };
+type Change = { readonly service: string; readonly before: readonly Forward[]; readonly now: readonly Forward[] };
+
+type Kind = { readonly protocol: Forward["protocol"]; readonly words: readonly string[] };
 
 const kinds = [
   { protocol: "UDP", words: ["-p", "udp"], concerns: () => true },
@@ -23,8 +25,12 @@ export class ConntrackCleaner {
   readonly #logger: Logger;
   /** By Service, as the rules have them. */
   readonly #forwards = new Map<string, readonly Forward[]>();
-  /** Changes since the last cleanup. */
-  #changes: Change[] = [];
+  readonly #unwritten: Change[] = [];
+  /** Changes that wait for their cleanup. */
+  readonly #written: Change[] = [];
+  /** Of the running cleanup: the addresses of endpoints that no Service has any more. */
+  #retired = new Set<string>();
+  #isCleaning = false;
   #isPossible = true;
 
   constructor(programs: Programs, logger: Logger) {
@@ -35,21 +41,29 @@ export class ConntrackCleaner {
   /** Records changes whose rules are about to be written. */
   note(changes: ForwardChanges): void {
     for (const [service, now] of changes) {
-      this.#changes.push({ before: this.#forwards.get(service) ?? [], now });
+      this.#unwritten.push({ service, before: this.#forwards.get(service) ?? [], now });
+      for (const address of now.flatMap(endpointAddressesOf)) this.#retired.delete(address);
       if (now.length === 0) this.#forwards.delete(service);
       else this.#forwards.set(service, now);
     }
   }
 
-  /** To be called once the rules are written. */
+  /** To be called once the rules are written. Later changes need not wait for it: a running cleanup takes them over. */
   async clean(): Promise<void> {
-    const changes = this.#changes;
-    this.#changes = [];
+    for (const change of this.#unwritten.splice(0)) this.#written.push(change);
+    if (this.#isCleaning) return;
+    this.#isCleaning = true;
+    while (this.#written.length > 0) await this.#cleanAfter(this.#written.splice(0));
+    this.#isCleaning = false;
+  }
+
+  async #cleanAfter(changes: readonly Change[]): Promise<void> {
     if (!this.#isPossible) return;
     try {
       for (const { protocol, words, concerns } of kinds) {
         const own = changes.map((change) => only(change, protocol)).filter(concerns);
-        if (own.some(({ before, now }) => before.length + now.length > 0)) await this.#forgetStale(words, own);
+        if (own.some(({ before, now }) => before.length + now.length > 0))
+          await this.#forgetStale({ protocol, words }, own);
       }
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
@@ -58,7 +72,7 @@ export class ConntrackCleaner {
     }
   }
 
-  async #forgetStale(words: readonly string[], changes: readonly Change[]): Promise<void> {
+  async #forgetStale({ protocol, words }: Kind, changes: readonly Change[]): Promise<void> {
     const gone = changes.flatMap(({ before }) => before);
     const forwards = changes.flatMap(({ now }) => now);
     for (const family of [4, 6] as const) {
@@ -68,11 +82,16 @@ export class ConntrackCleaner {
       // Each run reads the kernel's whole table, and an endpoint has flows from every address and port of its Services.
       // So one run deletes all flows of a retired endpoint. It exits with 1 if no entry matches.
       const retired = this.#retiredAmong(gone.filter((forward) => forward.family === family));
+      this.#retired = retired;
       const forgetAllTo = (endpoint: string) => conntrack("-D", ["--dst-nat", "--reply-src", endpoint]);
       // A UDP client gets no reply until its flow is gone, so a few endpoints do not wait for the listing.
-      if (words.includes("udp") && retired.size <= deletedUnlistedMax)
-        for (const one of retired) await forgetAllTo(one);
-      const flows = staleFlows((await conntrack("-L")).stdout, forwards, gone).slice(0, flowsDeletedMax);
+      if (protocol === "UDP" && retired.size <= deletedUnlistedMax) for (const one of retired) await forgetAllTo(one);
+      const { stdout } = await conntrack("-L");
+      // The listing may have flows to endpoints that were added while it ran.
+      const current = changes
+        .flatMap(({ service }) => this.#forwards.get(service) ?? [])
+        .filter((forward) => forward.protocol === protocol);
+      const flows = staleFlows(stdout, current, gone).slice(0, flowsDeletedMax);
       for (const [endpoint, own] of Map.groupBy(flows, (flow) => flow.endpoint)) {
         if (retired.has(readAddress(endpoint)?.text ?? "")) await forgetAllTo(endpoint);
         else for (const flow of own) await conntrack("-D", filterOf(flow));
@@ -81,7 +100,7 @@ export class ConntrackCleaner {
   }
 
   /** The addresses of those endpoints that no Service has any more. */
-  #retiredAmong(gone: readonly Forward[]): ReadonlySet<string> {
+  #retiredAmong(gone: readonly Forward[]): Set<string> {
     const retired = new Set(gone.flatMap(endpointAddressesOf));
     for (const forwards of this.#forwards.values()) {
       if (retired.size === 0) break;
@@ -107,9 +126,9 @@ function endpointAddressesOf({ everywhere, here }: Forward): readonly string[] {
   return [...everywhere, ...here].map(({ address }) => address);
 }
 
-function only({ before, now }: Change, protocol: Forward["protocol"]): Change {
+function only({ service, before, now }: Change, protocol: Forward["protocol"]): Change {
   const isOwn = (forward: Forward): boolean => forward.protocol === protocol;
-  return { before: before.filter(isOwn), now: now.filter(isOwn) };
+  return { service, before: before.filter(isOwn), now: now.filter(isOwn) };
 }
 
 function losesEndpoints({ before, now }: Change): boolean {

@@ -1,4 +1,5 @@
-// Proves that a slow check of the rules delays no change, and that damage is repaired however often the rules change.
+// Proves that neither a check of the rules nor a conntrack cleanup delays a change, and that damage is repaired however
+// often the rules change.
 import { resources } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { createInformers } from "@keelson/control";
@@ -51,13 +52,28 @@ it("repairs damage although a change arrives during every check", async () => {
   expect(kernel.isDamaged).toBe(false);
 });
 
+it("writes a change while conntrack entries of the one before are being deleted", async () => {
+  const { clock, kernel, addService } = await start();
+  await addService("UDP");
+  await clock.advance(50);
+  expect(kernel.cleanups).toBe(1);
+  const address = await addService("UDP");
+  await clock.advance(50);
+  expect(kernel.transactions.at(-1)).toContain(address);
+  expect(kernel.cleanups).toBe(1);
+  await clock.advance(listingMs);
+  expect(kernel.cleanups).toBe(2);
+});
+
 async function start() {
-  const clock = createVirtualClock();
+  const clock = createVirtualClock(async () => {
+    for (let i = 0; i < 5; i++) await new Promise<void>((resolve) => setImmediate(resolve));
+  });
   const api = createMemoryApi(clock);
   const scope = createScope("proxy", { clock, onFailure: (_path, error) => expect.unreachable(String(error)) });
   onTestFinished(() => scope.stop());
   const nft = createMemoryNft();
-  const kernel = { isDamaged: false, listings: 0, transactions: [] as string[] };
+  const kernel = { isDamaged: false, listings: 0, cleanups: 0, transactions: [] as string[] };
   const run: typeof nft.run = async (command, args, options) => {
     const result = await nft.run(command, args, options);
     if (options?.input !== undefined) kernel.transactions.push(options.input);
@@ -66,6 +82,11 @@ async function start() {
     kernel.listings++;
     await scope.sleep(listingMs);
     return kernel.isDamaged ? { ...result, stdout: "" } : result;
+  };
+  const conntrack = async () => {
+    kernel.cleanups++;
+    await scope.sleep(listingMs);
+    return { code: 0, stdout: "", stderr: "" };
   };
   const warnings: string[] = [];
   const { logger, metrics } = silentTelemetry;
@@ -80,18 +101,18 @@ async function start() {
     metrics: createProxyMetrics(metrics),
     view,
     forwarder: new NftFilter({ run }, { clusterCidrs: [], masqueradeAll: false }),
-    flows: new ConntrackCleaner(nft, logger),
+    flows: new ConntrackCleaner({ run: conntrack }, logger),
     departures: { beforeWrite: () => () => undefined },
     checkPeriodMs,
     nodePortAddresses: undefined,
     onChanges: () => undefined,
   });
   let services = 0;
-  const addService = async () => {
+  const addService = async (protocol = "TCP") => {
     const clusterIP = `10.96.1.${++services}`;
     await api.create(resources.services, {
       metadata: { name: `web-${services}`, namespace: "default" },
-      spec: { clusterIP, clusterIPs: [clusterIP], ports: [{ port: 80, protocol: "TCP" }] },
+      spec: { clusterIP, clusterIPs: [clusterIP], ports: [{ port: 80, protocol }] },
     });
     return clusterIP;
   };

@@ -62,7 +62,7 @@ export class RuleLoop {
     let pauseMs = batchMs;
     while (!scope.stopped) {
       const woken = new Promise<void>((resolve) => (this.#wake = resolve));
-      pauseMs = (await this.#step()) ? batchMs : nextBackoffMs(pauseMs, retryBaseMs, retryMaxMs);
+      pauseMs = (await this.#step(scope)) ? batchMs : nextBackoffMs(pauseMs, retryBaseMs, retryMaxMs);
       if (this.#problem === undefined && !scope.stopped) {
         await this.#checker.checkIfDue(scope);
         const timer = clock.after(this.#checker.dueInMs, () => this.#wake());
@@ -74,7 +74,7 @@ export class RuleLoop {
   }
 
   /** True if the rules are in sync. */
-  async #step(): Promise<boolean> {
+  async #step(scope: Scope): Promise<boolean> {
     const { clock, departures, flows, forwarder, logger, metrics, onChanges, view } = this.#world;
     this.#followNodeAddresses();
     const changes = view.takeChanges();
@@ -97,7 +97,7 @@ export class RuleLoop {
       this.#writtenMs = clock.wallMs();
       if (this.#problem !== undefined) logger.log("info", "rules written", { mode: forwarder.mode });
       this.#problem = undefined;
-      await flows.clean();
+      scope.run("delete stale flows", () => flows.clean());
       return true;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
