@@ -98,7 +98,8 @@ const notListening: ReadonlySet<string | undefined> = new Set([
  */
 export function askControl(socketPath: string, method: "GET" | "POST", url: string): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    const call = request({ socketPath, method, path: url }, (response) => {
+    // A stalled supervisor closes an idle connection although a request waits on it, and that reset would look like its exit.
+    const call = request({ socketPath, method, path: url, agent: false }, (response) => {
       let text = "";
       response.setEncoding("utf8");
       response.on("data", (chunk: string) => (text += chunk));
