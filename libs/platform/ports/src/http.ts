@@ -60,6 +60,8 @@ export interface HttpListenOptions {
   readonly tls: (TlsMaterial & Pick<ServerTls, "ciphers" | "minVersion" | "onChange">) | undefined;
   /** False: TLS clients are offered only HTTP/1.1. */
   readonly hasHttp2?: boolean;
+  /** Extends the minute in which an HTTP/1.1 request must arrive, once its handler has called `pieces`. */
+  readonly uploadTimeoutMs?: number;
 }
 
 export interface HttpServer {

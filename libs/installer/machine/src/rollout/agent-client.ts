@@ -73,6 +73,7 @@ async function post(origin: HttpOrigin, request: Omit<HttpClientRequest, "method
       throw new AppError("rollout.rejected", "its answer is too long");
     pieces.push(piece);
   }
+  if (response.status === 408) throw new AppError("rollout.rejected", "it timed out while receiving the request");
   const fields = parse(text(concatBytes(pieces)));
   if (response.status === 200) return fields;
   const reason = textIn(fields["error"]) || `it answered with status ${response.status}`;

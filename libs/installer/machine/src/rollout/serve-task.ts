@@ -10,7 +10,7 @@ import { machinePki, trustedCas } from "../pki/shared-keys.ts";
 import { readKubeletPair } from "../pki/worker-certificates.ts";
 import { repeat } from "../repeat.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
-import { reloadEveryMs } from "./limits.ts";
+import { prepareTimeoutMs, reloadEveryMs } from "./limits.ts";
 import { orderHandler } from "./order-handler.ts";
 import { pinCas } from "./pinned-cas.ts";
 
@@ -36,7 +36,8 @@ export function serveRollouts(context: Context): RunningTask {
     if (serving === undefined) {
       const address = `${settings.address}:${machinePorts.rollout}`;
       const tls = new LivePair(() => ({ ...(servingPair(context) ?? pair), ca: trustedCas(files) }));
-      serving = { tls, listener: await createNodeHttpServer().listen({ address, tls }, handler) };
+      const options = { address, tls, uploadTimeoutMs: prepareTimeoutMs };
+      serving = { tls, listener: await createNodeHttpServer().listen(options, handler) };
       if (signal.aborted) await close();
     } else if (pair.certificate !== serving.tls.certificate) {
       // A renewal writes the certificate and the key one after the other. In between this throws, and is tried again.

@@ -2,7 +2,7 @@
 // Every connection has deadlines for its handshake, headers and body, and bounds on header size and streams.
 import type { IncomingMessage, Server as Http1Server, ServerResponse } from "node:http";
 import { createServer as createTlsServer, type SecureContextOptions, type TLSSocket } from "node:tls";
-import type { HttpHandler, HttpListener, HttpListenOptions, HttpServer } from "@keelson/ports";
+import type { HttpHandler, HttpListener, HttpListenOptions, HttpRequest, HttpServer } from "@keelson/ports";
 import { Http2Connections } from "./http2-connections.ts";
 import {
   apiHeaderBytesMax,
@@ -26,7 +26,7 @@ export function createNodeHttpServer(): HttpServer {
   return {
     listen: (options, handler) =>
       options.tls === undefined
-        ? listenOn(http1Server(handler), options.address)
+        ? listenOn(http1Server(handler, options.uploadTimeoutMs), options.address)
         : listenSecurely(options, options.tls, handler),
   };
 }
@@ -46,10 +46,10 @@ export const http2Bounds = {
   },
 } as const;
 
-function http1Server(handler: HttpHandler): Http1Server {
+function http1Server(handler: HttpHandler, uploadTimeoutMs: number | undefined): Http1Server {
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
     const wrapped = wrapResponse(response, true);
-    handler(wrapRequest(request), wrapped).catch(() => {
+    handler(uploadTimeoutMs === undefined ? wrapRequest(request) : wrapPossibleUpload(request), wrapped).catch(() => {
       // The handler reports its own failures; one that escapes must not leave the client waiting.
       if (!response.headersSent) wrapped.head(500, {});
       wrapped.end();
@@ -58,7 +58,7 @@ function http1Server(handler: HttpHandler): Http1Server {
   const bounds = {
     maxHeaderSize: apiHeaderBytesMax,
     headersTimeout: headersTimeoutMs,
-    requestTimeout: requestTimeoutMs,
+    requestTimeout: uploadTimeoutMs ?? requestTimeoutMs,
     keepAliveTimeout: keepAliveTimeoutMs,
     connectionsCheckingInterval: slowRequestsEveryMs,
   };
@@ -70,15 +70,30 @@ function http1Server(handler: HttpHandler): Http1Server {
   return server;
 }
 
+/** Node has one timeout for all requests of a server. This applies the usual one to those that the handler does not stream. */
+function wrapPossibleUpload(request: IncomingMessage): HttpRequest {
+  const { socket } = request;
+  const timer = setTimeout(() => request.complete || socket.destroy(), requestTimeoutMs).unref();
+  request.once("end", () => clearTimeout(timer));
+  const wrapped = wrapRequest(request);
+  return {
+    ...wrapped,
+    pieces: () => {
+      clearTimeout(timer);
+      return wrapped.pieces();
+    },
+  };
+}
+
 /**
  * Serves HTTP/2 with @keelson/http2; HTTP/1.1 connections are handed to a Node server that has no socket of its own.
  */
 async function listenSecurely(
-  { address, hasHttp2 = true }: HttpListenOptions,
+  { address, hasHttp2 = true, uploadTimeoutMs }: HttpListenOptions,
   tls: NonNullable<HttpListenOptions["tls"]>,
   handler: HttpHandler,
 ): Promise<HttpListener> {
-  const http1 = http1Server(handler);
+  const http1 = http1Server(handler, uploadTimeoutMs);
   const http2 = new Http2Connections(handler);
   const server = createTlsServer(
     {
