@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { exitCodes } from "./nightly/run-tier.ts";
 import { type Selection, selections } from "./suite/selections.ts";
 import { type Report, Totals } from "./suite/totals.ts";
 
@@ -31,7 +32,7 @@ for (const { name, args } of filters.length === 0 ? selection.programs : []) {
   else totals.fail(name, "see its output above");
 }
 process.stdout.write(totals.summary());
-process.exitCode = totals.isSuccess ? 0 : 1;
+process.exitCode = exitCodes[totals.verdict];
 
 function run(name: string, command: string, args: readonly string[]): number | null {
   process.stdout.write(`\n== ${name}\n`);

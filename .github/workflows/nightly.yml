@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Each tier of test/nightly/tiers.ts on a machine of its own.
+        # Each tier of test/nightly/tiers.ts on a machine of its own, except those that need a manual setup.
         tier:
           [
             e2e,

@@ -44,7 +44,7 @@ const flags = {
   status: { kind: "bool", default: false, help: "run nothing, and print the commit on which each tier last passed" },
   release: { kind: "bool", default: false, help: "the release check: fresh seeds, then the tiers whose code changed" },
   budget: { kind: "int", default: 180, min: 1, max: 1_440, help: "with --release: minutes for all fresh seeds" },
-  since: { kind: "string", default: undefined, help: "with --release: a commit on which all tiers passed elsewhere" },
+  since: { kind: "string", default: undefined, help: "with --release: a commit on which the nightly workflow passed" },
   "dry-run": { kind: "bool", default: false, help: "with --release: print what would run, and why" },
 } as const satisfies FlagSpec;
 

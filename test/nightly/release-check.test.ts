@@ -72,6 +72,12 @@ test("a tier without a seed runs unless its last run passed on the same code", a
   expect((await simulate({ tiers, lastRuns, since: "nightly" })).ran).toBe("changed failed");
 });
 
+test("a pass of the nightly workflow does not count for a tier that the workflow leaves out", async () => {
+  const manual = fixed("manual");
+  const tiers = [fixed("other"), { ...manual, tier: { ...manual.tier, needsManualSetup: true } }];
+  expect((await simulate({ tiers, since: "nightly" })).ran).toBe("manual");
+});
+
 test("a resumed check keeps only the passes of the same commit and budget", async () => {
   const tiers = [seeded("a", 40), seeded("b", 40, "inconclusive")];
   const resumed = { tiers, lastRuns: (await simulate({ tiers })).lastRuns, isResumed: true };

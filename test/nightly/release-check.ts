@@ -20,7 +20,7 @@ export type ReleaseCheck = {
   readonly budgetMinutes: number;
   /** Seeds that passed on this commit with this budget are not run again. */
   readonly isResumed: boolean;
-  /** A commit on which all tiers have passed elsewhere. */
+  /** A commit on which the nightly workflow has passed. */
   readonly since: string | undefined;
   readonly lastRuns: LastRuns;
   readonly hasChanged: (since: string, pathspecs: readonly string[]) => boolean;
@@ -110,7 +110,8 @@ function shareMsOf({ tiers, budgetMinutes }: ReleaseCheck, planned: ReleaseTier,
 function dueOf(check: ReleaseCheck, { tier, code }: ReleaseTier): { readonly isDue: boolean; readonly reason: string } {
   const last = check.lastRuns[tier.name];
   if (last !== undefined && last.verdict !== "pass") return { isDue: true, reason: "its last run did not pass" };
-  const passed = [last?.commit, check.since].filter((commit) => commit !== undefined);
+  const elsewhere = tier.needsManualSetup === true ? undefined : check.since;
+  const passed = [last?.commit, elsewhere].filter((commit) => commit !== undefined);
   if (passed.length === 0) return { isDue: true, reason: "no pass is recorded" };
   const same = passed.find((commit) => !check.hasChanged(commit, code));
   if (same === undefined) return { isDue: true, reason: "its code has changed" };

@@ -35,6 +35,7 @@ const history = ["libs/history", "services/apiserver/src/history", "services/cli
 
 export const tierPlans: Readonly<Record<string, TierPlan>> = {
   nodes: { code: [...node, "libs/installer", "test/e2e/nodes", "test/machines", "chaos"] },
+  docker: { code: ["libs/node", "services/kubelet", "libs/installer/images", "test/e2e/nodes"] },
   vm: { code: [...node, "libs/installer", "deploy/package", "deploy/bootstrap", "test/vm"] },
   conformance: {
     code: [

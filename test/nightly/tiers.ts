@@ -17,6 +17,8 @@ export type NightlyTier = {
   readonly selection?: keyof typeof selections;
   /** The simulator plants its bugs into the sources. Everything else runs the bundles. */
   readonly runsSources?: boolean;
+  /** Nothing installs the tier's programs, so the nightly workflow leaves it out. */
+  readonly needsManualSetup?: boolean;
 };
 
 export const nightlyTiers: readonly NightlyTier[] = [
@@ -36,6 +38,13 @@ export const nightlyTiers: readonly NightlyTier[] = [
     name: "nodes",
     summary: "nodes with real containers under faults",
     selection: "nodes",
+    commands: () => [["test/run.ts"]],
+  },
+  {
+    name: "docker",
+    summary: "a node on Docker Engine; inconclusive unless Docker and cri-dockerd are installed",
+    selection: "docker",
+    needsManualSetup: true,
     commands: () => [["test/run.ts"]],
   },
   {

@@ -24,6 +24,7 @@ export const selections = {
   slow: { passes: [endToEnd("slow")], programs: [] },
   machines: { passes: [endToEnd("machines")], programs: [] },
   nodes: { passes: [endToEnd("nodes")], programs: [] },
+  docker: { passes: [endToEnd("docker")], programs: [] },
 } as const satisfies Readonly<Record<string, Selection>>;
 
 function unit(leftOut: readonly string[]): Step {

@@ -2,7 +2,7 @@
 // A new file that no group names runs in `clusters`, and so in CI. test/tidy/tiers.test.ts checks that every test file runs exactly once.
 
 /** `quick` is `npm test`. CI runs `quick` and `ci`. `npm run nightly` runs the others. */
-export type Tier = "quick" | "ci" | "slow" | "machines" | "nodes";
+export type Tier = "quick" | "ci" | "slow" | "machines" | "nodes" | "docker";
 
 /** Tests of the store stay apart from those that start whole clusters, whose load could cause elections. */
 export const batches = ["stores", "clusters", "light"] as const;
@@ -19,6 +19,8 @@ export type Group = {
 export const groups: readonly Group[] = [
   // Two nodes with real containers, compared with the recordings of upstream.
   { name: "workloads", tier: "ci", include: ["test/parity/workloads/replay.test.ts"] },
+  // A tier of its own, so that it is inconclusive where Docker is missing.
+  { name: "docker", tier: "docker", include: ["test/e2e/nodes/docker.test.ts"] },
   // Real containers under faults.
   { name: "nodes", tier: "nodes", include: ["test/e2e/nodes/**/*.test.ts"] },
   // Clusters of several machines, from `init` to upgrades and disasters.

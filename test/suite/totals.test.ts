@@ -31,11 +31,18 @@ test.each([
   const totals = new Totals(isStrict);
   totals.add("unit", result, exitCode);
   expect(totals.summary().trimEnd().split("\n").at(-1)).toBe(closingLine);
-  expect(totals.isSuccess).toBe(closingLine.endsWith(" 0 failed"));
+  expect(totals.verdict).toBe(closingLine.endsWith(" 0 failed") ? "pass" : "fail");
 });
 
 test("a run without any test is no success", () => {
-  expect(new Totals(false).isSuccess).toBe(false);
+  expect(new Totals(false).verdict).toBe("fail");
+});
+
+test("a run with nothing but listed skips is inconclusive", () => {
+  const totals = new Totals(true);
+  const assertionResults = [{ status: "skipped", fullName: listedName }];
+  totals.add("unit", { testResults: [{ name: join(repository, listedFile), message: "", assertionResults }] }, 0);
+  expect(totals.verdict).toBe("inconclusive");
 });
 
 test("allowed skips name files that exist", () => {

@@ -1,6 +1,7 @@
 // Adds up the results of a test run, from vitest's JSON reports and from programs that count as one test each.
 import { relative } from "node:path";
 import { repository } from "../docs/documents.ts";
+import type { Verdict } from "../nightly/run-tier.ts";
 import { allowedSkips } from "./allowed-skips.ts";
 
 /** The part of vitest's JSON report that is read here. */
@@ -31,8 +32,11 @@ export class Totals {
     this.#isStrict = isStrict;
   }
 
-  get isSuccess(): boolean {
-    return this.#failures.length === 0 && this.#passed > 0;
+  /** A run that skipped all its tests is inconclusive. One that found no test has failed. */
+  get verdict(): Verdict {
+    if (this.#failures.length > 0) return "fail";
+    if (this.#passed > 0) return "pass";
+    return this.#skipped > 0 ? "inconclusive" : "fail";
   }
 
   pass(): void {

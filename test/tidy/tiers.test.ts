@@ -26,9 +26,9 @@ test("every test file belongs to exactly one of CI and the nightly run", { timeo
   expect(wrong).toEqual([]);
 });
 
-test("the nightly workflow runs every tier", () => {
+test("the nightly workflow runs every tier that installs what it needs", () => {
   const workflow = readFileSync(join(repository, ".github/workflows/nightly.yml"), "utf8");
   expect(/^ +tier:\s+\[([^\]]*)\]/m.exec(workflow)?.[1]?.match(/[\w-]+/g)).toEqual(
-    nightlyTiers.map(({ name }) => name),
+    nightlyTiers.filter(({ needsManualSetup }) => needsManualSetup !== true).map(({ name }) => name),
   );
 });
