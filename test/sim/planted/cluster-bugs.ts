@@ -44,7 +44,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "stale-consistent-list",
-    seed: 2,
+    seed: 14,
     what: "a list without a revision is answered from a cache that may lag",
     file: "services/apiserver/src/rest/read-state.ts",
     find: "if (await parts.objects.catchUp())",
@@ -53,7 +53,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "list-older-than-it-says",
-    seed: 9,
+    seed: 2,
     what: "a list names a revision that its content has not reached",
     file: "services/apiserver/src/rest/read-state.ts",
     find: 'pageFromCache(parts, request, cache.revision) };\n    case "newest"',
@@ -70,7 +70,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "history-without-a-floor",
-    seed: 2,
+    seed: 5,
     what: "a watch from before the history begins at the oldest change that is left instead of 410 Gone",
     file: "services/apiserver/src/cache/collection.ts",
     find: "if (revision < this.#historyStart) return undefined;",
@@ -240,7 +240,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "late-report-counts",
-    seed: 40,
+    seed: 16,
     what: "a report that was given up, and arrives late, undoes the one after it",
     file: "services/kubelet/src/pods/status-writer.ts",
     find: "...(revision > 0 ? { resourceVersion: String(revision) } : {}) },",
@@ -265,7 +265,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "late-writes-count",
-    seed: 23,
+    seed: 5,
     what: "what a leader sent before it was deposed takes effect after it",
     ...unfenced,
     narrow: held,
