@@ -109,8 +109,9 @@ test.for<Question>([{ namespace: "bank" }, { namespace: "edge" }, { namespace: "
 test("a log among many is read for its namespace, and those beyond the limit are named", async () => {
   const { problems } = await reportWith({ namespace: "crowd" }, (reply) => reply);
   expect(problems).toMatchObject([{ object: "pod/ledger", reason: "ConnectionsExhausted" }]);
-  const { unknownTexts } = await reportWith({ namespace: "" }, (reply) => reply);
-  expect(unknownTexts).toContainEqual(expect.stringMatching(/^the logs of .* were not read: the limit is 64/));
+  const { checkedText, skippedLogs } = await reportWith({ namespace: "" }, (reply) => reply);
+  expect(checkedText).toMatch(/Skipped the logs of ready pod\/idle-\d+ in crowd and \d+ more/);
+  expect(skippedLogs).toContainEqual(expect.objectContaining({ namespace: "crowd", name: "ledger" }));
 });
 
 const endless = JSON.stringify({ kind: "PodList", metadata: { continue: "more" }, items: [] });

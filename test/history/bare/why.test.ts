@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Report } from "@keelson/history/examine";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
+import { clusterLogsMax } from "../../../libs/history/history/src/examine/limits.ts";
 import { writeExport } from "../../../services/cli/src/history/export-file.ts";
 import { Api } from "../../../services/dashboard/src/cluster/api.ts";
 import { User } from "../../../services/dashboard/src/cluster/user.ts";
@@ -210,5 +211,33 @@ describe("the dashboard's overview without a history", () => {
       health: "unknown",
       unknownTexts: [expect.stringMatching("pods")],
     });
+  });
+});
+
+describe("keelson why with more workloads than it reads logs", () => {
+  const names = Array.from({ length: clusterLogsMax + 6 }, (_, index) => `app-${index}`);
+  const logsIn = (requests: readonly string[]): number => requests.filter((one) => one.includes("/log?")).length;
+
+  test("a healthy cluster exits with 0 and names what was skipped, and --all-logs reads the rest", async () => {
+    await using large = await startBareCluster([...surroundings(), ...names.flatMap((name) => application(name))]);
+    large.intercept = (target) =>
+      target.includes("/log?")
+        ? { status: 200, body: target.includes("/app-69-") ? "FATAL: too many clients already\n".repeat(3) : "" }
+        : undefined;
+    const sampled = await large.why("--exit-code");
+    expect(sampled.code).toBe(0);
+    expect(sampled.out).toMatch(/Skipped the logs of ready pod\/app-\d+-r2-a in shop and 5 more; .*--all-logs/);
+    expect(logsIn(large.requests.splice(0))).toBe(clusterLogsMax);
+
+    const whole = await large.why("--exit-code", "--all-logs");
+    expect(whole.code).toBe(2);
+    expect(whole.out).toMatch(/deployment\/app-69/);
+    expect(whole.out).not.toContain("Skipped");
+    expect(logsIn(large.requests)).toBe(names.length);
+  });
+
+  test("the log of a failing container beyond the limit is not known", async () => {
+    await using large = await startBareCluster([...surroundings(), ...names.flatMap((name) => crashing(name))]);
+    expect((await large.why()).out).toMatch(/Not known: the logs of pod.* were not read: the limit is 64/);
   });
 });

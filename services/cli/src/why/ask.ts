@@ -4,7 +4,14 @@ import { objectsAt, textAt } from "@keelson/api";
 import { AppError, closest } from "@keelson/base";
 import { ApiError, hasStatus } from "@keelson/control";
 import { displayName, type Explanation, isResource, type ObjectRef } from "@keelson/history";
-import { examine, lastStateOf, type Question, type Report, type SavedState } from "@keelson/history/examine";
+import {
+  examine,
+  lastStateOf,
+  type LogOptions,
+  type Question,
+  type Report,
+  type SavedState,
+} from "@keelson/history/examine";
 import type { CommandContext } from "../command.ts";
 import type { Connection } from "../history/connection.ts";
 
@@ -24,14 +31,14 @@ const candidatesMax = 500;
 export async function askWhy(
   connection: Connection,
   question: Question,
-  { readsLogs, guardLogs }: { readonly readsLogs: boolean; readonly guardLogs?: CommandContext["guardLogs"] },
+  { guardLogs, ...logOptions }: LogOptions & { readonly guardLogs?: CommandContext["guardLogs"] },
 ): Promise<Answer> {
   const latest = await latestOf(connection);
   const hasChanges = latest !== undefined && question.object !== undefined;
   const explanation = hasChanges ? await explanationOf(connection, question) : undefined;
   const saved = latest && savedStateOf(connection, latest);
   const options = {
-    readsLogs,
+    ...logOptions,
     saved,
     history: latest && connection,
     fallbackNamespace: connection.namespace,

@@ -12,12 +12,12 @@ import {
 import { presentable, refKey, wantedLogs } from "@keelson/findings/internal";
 import { builtinRef, displayName, isCustom, resourceName } from "../object-ref.ts";
 import { type DiscoveredKind, kindNamed } from "./discovery.ts";
-import { type Question, scopeOf } from "./examine.ts";
+import { type LogOptions, type Question, scopeOf } from "./examine.ts";
 import { dumpLogsMax, logRoundsMax } from "./limits.ts";
 import { unreadLogs } from "./read-logs.ts";
 import { type Report, reportOf } from "./report.ts";
 import { chainsOf, rootCausesOf } from "./root-causes.ts";
-import { enumerated } from "./wording.ts";
+import { allLogsHint, enumerated } from "./wording.ts";
 
 /** The contents of a dump. */
 export type Dump = {
@@ -38,8 +38,9 @@ export type Dump = {
 export async function examineDump(
   dump: Dump,
   question: Question,
-  { readsLogs }: { readonly readsLogs: boolean },
+  { readsLogs, readsAllLogs = false }: LogOptions,
 ): Promise<Report> {
+  const logsMax = readsAllLogs ? Infinity : dumpLogsMax;
   const scope = scopeIn(dump, question);
   const logs: Log[] = [];
   const input: Input = { objects: dump.objects, reads: dump.reads, kinds: dump.kinds, nowMs: dump.atMs, logs };
@@ -50,7 +51,7 @@ export async function examineDump(
     const logsBefore = logs.length;
     for (const request of wantedLogs(input, scope, { diagnosis, tried })) {
       tried.push(request);
-      const lines = logs.length < dumpLogsMax ? await dump.readLog(request) : undefined;
+      const lines = logs.length < logsMax ? await dump.readLog(request) : undefined;
       if (lines !== undefined) logs.push({ ...request, lines });
       // Few dumps have the previous run, and it is wanted only of a container that is known to fail.
       else if (!request.isPrevious) absent.push(request);
@@ -63,7 +64,7 @@ export async function examineDump(
     ...lackingKinds(dump, diagnosis.missed),
     ...unreadLogs(
       absent,
-      logs.length < dumpLogsMax ? "are not in the dump" : `were not read: the limit is ${dumpLogsMax}`,
+      logs.length < logsMax ? "are not in the dump" : `were not read: the limit is ${logsMax}; ${allLogsHint}`,
     ),
     ...[...dump.failures, ...assumed].map((text): Unknown => ({
       reason: "Unreadable",

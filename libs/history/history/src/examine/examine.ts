@@ -15,16 +15,17 @@ import {
 } from "@keelson/findings";
 import { wantedLogs } from "@keelson/findings/internal";
 import type { HistoryClient } from "../client.ts";
-import { builtinRef } from "../object-ref.ts";
+import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { changesBehind, findingsFromPast } from "./changes-behind.ts";
 import { ClusterReader, forbidden } from "./cluster-reader.ts";
 import { discover, kindNamed, type Served } from "./discovery.ts";
-import { clusterLogsMax, logRoundsMax, namespaceLogsMax, roundsMax } from "./limits.ts";
-import { readLogs, unreadLogs } from "./read-logs.ts";
+import { clusterLogsMax, logRoundsMax, logsMsMax, namespaceLogsMax, roundsMax } from "./limits.ts";
+import { podOf, readLogs, unreadLogs } from "./read-logs.ts";
 import { type Report, reportOf } from "./report.ts";
 import { type Access, Requests } from "./requests.ts";
 import { chainsOf, rootCausesOf } from "./root-causes.ts";
 import { gapsAt, notSaved, type SavedState } from "./saved-state.ts";
+import { allLogsHint } from "./wording.ts";
 
 /** What is asked about. */
 export type Question = {
@@ -34,12 +35,18 @@ export type Question = {
   readonly namespace: string;
 };
 
-/** How a cluster is examined. */
-export type ExamineOptions = {
-  /** By default the present of a live cluster is examined. */
-  readonly saved?: SavedState | undefined;
+/** Which logs are read. */
+export type LogOptions = {
   /** Whether the logs of containers are read. A saved state has none. */
   readonly readsLogs: boolean;
+  /** Lifts the limits on the number of logs, and on the time for all of them. */
+  readonly readsAllLogs?: boolean;
+};
+
+/** How a cluster is examined. */
+export type ExamineOptions = LogOptions & {
+  /** By default the present of a live cluster is examined. */
+  readonly saved?: SavedState | undefined;
   /** The client of the cluster's history, if it has one. */
   readonly history?: HistoryClient | undefined;
   /** The namespace that is examined instead of all, if the caller may not list the pods of all. */
@@ -64,7 +71,10 @@ export async function examine(access: Access, question: Question, options: Exami
   const plain = await settle(reader, scope, { nowMs: atMs });
   const readsLogs = options.readsLogs && saved === undefined;
   const skipsLogs = !readsLogs && logsWorthReading({ ...reader.input, nowMs: atMs }, scope, plain).length > 0;
-  const diagnosis = readsLogs ? await withLogs(plain, { requests, reader, scope, nowMs: atMs }) : plain;
+  const examination = { requests, reader, scope, nowMs: atMs, readsAllLogs: options.readsAllLogs ?? false };
+  const { diagnosis, skippedLogs } = readsLogs
+    ? await withLogs(plain, examination)
+    : { diagnosis: plain, skippedLogs: [] };
 
   const asksPast = history !== undefined && scope.type === "object" && diagnosis.subject.length === 0;
   const fromPast = asksPast ? await findingsFromPast(history, scope.ref, saved?.revision) : [];
@@ -81,7 +91,10 @@ export async function examine(access: Access, question: Question, options: Exami
   const subject = [...diagnosis.subject, ...fromPast.map(({ id }) => id)];
   const { unreadable } = reader.input;
   return {
-    ...reportOf({ ...diagnosis, findings, subject, unknown }, { scope, atMs, problems, skipsLogs, unreadable }),
+    ...reportOf(
+      { ...diagnosis, findings, subject, unknown },
+      { scope, atMs, problems, skipsLogs, skippedLogs, unreadable },
+    ),
     hasHistory: history !== undefined,
     missing: [namedBy(scope)].find((ref) => ref !== undefined && reader.isMissing(ref)),
   };
@@ -92,12 +105,18 @@ type Examination = {
   readonly reader: ClusterReader;
   readonly scope: Scope;
   readonly nowMs: number;
+  readonly readsAllLogs: boolean;
 };
 
-/** Runs the model again with the logs that it wants. Those that it does not get are among the unknown. */
-async function withLogs(plain: Diagnosis, { requests, reader, scope, nowMs }: Examination): Promise<Diagnosis> {
-  const logsMax = scope.type === "all" ? clusterLogsMax : namespaceLogsMax;
-  const beyondLimit = `were not read: the limit is ${logsMax}; ask about one ${scope.type === "all" ? "namespace" : "workload"}`;
+/**
+ * Runs the model again with the logs that it wants. Those that it does not get are among the unknown. Pods without a
+ * finding are only sampled: those beyond the limit are returned as skipped, and do not keep a cluster from being healthy.
+ */
+async function withLogs(
+  plain: Diagnosis,
+  { requests, reader, scope, nowMs, readsAllLogs }: Examination,
+): Promise<{ readonly diagnosis: Diagnosis; readonly skippedLogs: readonly ObjectRef[] }> {
+  const logsMax = readsAllLogs ? Infinity : scope.type === "all" ? clusterLogsMax : namespaceLogsMax;
   const logs: Log[] = [];
   const unknown: Unknown[] = [];
   let tried: readonly LogRequest[] = [];
@@ -105,14 +124,21 @@ async function withLogs(plain: Diagnosis, { requests, reader, scope, nowMs }: Ex
   for (let round = 0; round < logRoundsMax; round++) {
     const wanted = wantedLogs({ ...reader.input, nowMs }, scope, { diagnosis, tried });
     const room = Math.max(0, logsMax - tried.length);
-    const read = await readLogs(requests, wanted.slice(0, room));
+    const read = await readLogs(requests, wanted.slice(0, room), readsAllLogs ? Infinity : logsMsMax);
     tried = [...tried, ...wanted];
     logs.push(...read.logs);
-    unknown.push(...read.unknown, ...unreadLogs(wanted.slice(room), beyondLimit));
+    unknown.push(...read.unknown);
     if (read.logs.length === 0) break;
     diagnosis = await settle(reader, scope, { nowMs, logs });
   }
-  return { ...diagnosis, unknown: [...diagnosis.unknown, ...unknown] };
+  const troubled = new Set(plain.findings.map(({ ref }) => keyOfRef(ref)));
+  const isNeeded = (request: LogRequest): boolean => troubled.has(keyOfRef(podOf(request)));
+  const unread = tried.slice(logsMax);
+  unknown.push(...unreadLogs(unread.filter(isNeeded), `were not read: the limit is ${logsMax}; ${allLogsHint}`));
+  return {
+    diagnosis: { ...diagnosis, unknown: [...diagnosis.unknown, ...unknown] },
+    skippedLogs: unread.filter((request) => !isNeeded(request)).map(podOf),
+  };
 }
 
 /** The kinds of a group that does not answer are unknown, so no rule asks for them. The metrics APIs have no objects. */

@@ -1,6 +1,6 @@
 // Examines any cluster with read rights alone. The command line and the dashboard import it as `@keelson/history/examine`.
 export { discover } from "./discovery.ts";
-export { examine, type Question } from "./examine.ts";
+export { examine, type LogOptions, type Question } from "./examine.ts";
 export { type Quote, quotesOf } from "./quotes.ts";
 export type { Effect, Report, RootCause } from "./report.ts";
 export { Requests } from "./requests.ts";

@@ -2,16 +2,16 @@
 import { utf8 } from "@keelson/base";
 import { inParallel, withQuery } from "@keelson/control";
 import type { Log, LogRequest, Unknown } from "@keelson/findings";
-import { builtinRef } from "../object-ref.ts";
-import { getsAtOnce, logMsMax, logsMsMax } from "./limits.ts";
+import { builtinRef, type ObjectRef } from "../object-ref.ts";
+import { getsAtOnce, logMsMax } from "./limits.ts";
 import type { Answer, Requests } from "./requests.ts";
 
 /** The logs that could be read, and at most one statement about those that could not. */
 export type LogsRead = { readonly logs: readonly Log[]; readonly unknown: readonly Unknown[] };
 
-/** Reads the logs in the given order. */
-export async function readLogs(requests: Requests, wanted: readonly LogRequest[]): Promise<LogsRead> {
-  const endMs = requests.clock.monoMs() + logsMsMax;
+/** Reads the logs in the given order. No request starts after `budgetMs`. */
+export async function readLogs(requests: Requests, wanted: readonly LogRequest[], budgetMs: number): Promise<LogsRead> {
+  const endMs = requests.clock.monoMs() + budgetMs;
   const forbiddenIn = new Set<string>();
   const logs: Log[] = [];
   const failures: { readonly request: LogRequest; readonly reason: string }[] = [];
@@ -53,7 +53,12 @@ export function unreadLogs(requests: readonly LogRequest[], rest: string): reado
   if (first === undefined) return [];
   const others = new Set(requests.map(({ namespace, pod }) => `${namespace}/${pod}`)).size - 1;
   const text = `the logs of pod/${first.pod}${others > 0 ? ` and ${others} more` : ""} ${rest}`;
-  return [{ reason: "Unreadable", ref: builtinRef("pods", first.namespace, first.pod), text }];
+  return [{ reason: "Unreadable", ref: podOf(first), text }];
+}
+
+/** The pod whose log is requested. */
+export function podOf({ namespace, pod }: LogRequest): ObjectRef {
+  return builtinRef("pods", namespace, pod);
 }
 
 function targetOf({ namespace, pod, container, isPrevious, tailLines, limitBytes }: LogRequest): string {

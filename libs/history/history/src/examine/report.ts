@@ -2,7 +2,7 @@
 import type { Checked, Diagnosis, Finding, Scope, Unknown, Unreadable } from "@keelson/findings";
 import type { Verdict } from "../diagnosis/verdict.ts";
 import type { ObjectRef } from "../object-ref.ts";
-import { checkedText, overTexts, underwayTexts, unknownTexts } from "./wording.ts";
+import { checkedText, overTexts, skippedLogsText, underwayTexts, unknownTexts } from "./wording.ts";
 
 /** A finding that follows from a root cause. */
 export type Effect = Pick<Finding, "id" | "ref" | "object" | "reason" | "summary" | "detail" | "similar">;
@@ -43,7 +43,9 @@ export type Report = {
   readonly underway: readonly string[];
   /** The runs that failed and ended long ago, as sentences without a full stop. They are no problems. */
   readonly over: readonly string[];
-  /** `checked` as a sentence. */
+  /** The ready pods whose logs lay beyond the limit. Their objects were checked, and `health` does not depend on them. */
+  readonly skippedLogs: readonly ObjectRef[];
+  /** `checked` and `skippedLogs` as sentences. */
   readonly checkedText: string;
   /** `unknown` as sentences without a full stop, with all kinds that RBAC forbids in one. */
   readonly unknownTexts: readonly string[];
@@ -54,13 +56,14 @@ export type Report = {
 
 type Circumstances = Pick<Report, "scope" | "atMs" | "problems"> & {
   readonly skipsLogs: boolean;
+  readonly skippedLogs?: readonly ObjectRef[];
   readonly unreadable?: readonly Unreadable[];
 };
 
 /** The report of a diagnosis, without what only a history or a live cluster can add. */
 export function reportOf(
   diagnosis: Diagnosis,
-  { scope, atMs, problems, skipsLogs, unreadable = [] }: Circumstances,
+  { scope, atMs, problems, skipsLogs, skippedLogs = [], unreadable = [] }: Circumstances,
 ): Report {
   const { findings, subject, checked, unknown, missed } = diagnosis;
   const underway = underwayTexts(findings);
@@ -76,7 +79,8 @@ export function reportOf(
     unknown,
     underway,
     over: overTexts(findings, atMs),
-    checkedText: checkedText(scope, checked) + (skipsLogs ? " Logs were not read." : ""),
+    skippedLogs,
+    checkedText: checkedText(scope, checked) + (skipsLogs ? " Logs were not read." : skippedLogsText(skippedLogs)),
     unknownTexts: unknownTexts(unknown, unreadable),
     hasHistory: false,
     missing: undefined,

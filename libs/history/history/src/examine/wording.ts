@@ -1,7 +1,7 @@
 // The sentences with which a report says what it checked and what it does not know. Pure.
 import { humanAge } from "@keelson/api";
 import type { Checked, Finding, Scope, Unknown, Unreadable } from "@keelson/findings";
-import { builtinRef, displayName, keyOfRef, resourceName } from "../object-ref.ts";
+import { builtinRef, displayName, keyOfRef, type ObjectRef, resourceName } from "../object-ref.ts";
 import { forbidden } from "./cluster-reader.ts";
 import { namedKindsMax } from "./limits.ts";
 
@@ -19,6 +19,16 @@ export function checkedText(scope: Scope, checked: readonly Checked[]): string {
     .filter(({ count }) => count > 0);
   const { what } = own;
   return others.length === 0 ? `Checked ${what}.` : `Checked ${what}; and with it ${countsText(others)}.`;
+}
+
+/** How to lift the limit on the number of logs. */
+export const allLogsHint = "keelson why --all-logs reads them";
+
+/** A sentence after a space that names the ready pods whose logs were skipped. Empty if there are none. */
+export function skippedLogsText([first, ...others]: readonly ObjectRef[]): string {
+  if (first === undefined) return "";
+  const more = others.length === 0 ? "" : ` and ${others.length} more`;
+  return ` Skipped the logs of ready ${displayName(first)} in ${first.namespace}${more}; ${allLogsHint}.`;
 }
 
 function countsText(checked: readonly Checked[]): string {

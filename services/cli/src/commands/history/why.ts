@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { AppError, shellWord } from "@keelson/base";
 import { type Change, type Explanation, isComponent, resourceName } from "@keelson/history";
-import type { Report } from "@keelson/history/examine";
+import type { LogOptions, Report } from "@keelson/history/examine";
 import type { FlagSpec } from "@keelson/process";
 import { layoutOf } from "@keelson/supervisor";
 import type { Connection } from "../../history/connection.ts";
@@ -16,6 +16,7 @@ import { showRevision } from "./show.ts";
 const flags = {
   ...scopeFlags,
   logs: { kind: "bool", default: true, help: "read the last lines of the logs that may explain a problem" },
+  "all-logs": { kind: "bool", default: false, help: "read a log of every workload, however many there are" },
   "exit-code": {
     kind: "bool",
     default: false,
@@ -57,10 +58,11 @@ changes even after its deletion, and says who set a FIELD: a path or its end, su
     if (rest.length > 1)
       throw new AppError("cli.usage", "specify one object and at most one field: keelson why deploy/web image");
     const isRevision = /^\d+$/.test(object);
-    if ((isRevision || rest.length > 0) && values["exit-code"])
+    const misplaced = (["exit-code", "all-logs"] as const).find((flag) => values[flag]);
+    if ((isRevision || rest.length > 0) && misplaced !== undefined)
       throw new AppError(
         "cli.usage",
-        "--exit-code is about problems, and cannot be combined with a field or a revision",
+        `--${misplaced} is about problems, and cannot be combined with a field or a revision`,
       );
     if (values.controllers && args.length === 0)
       throw new AppError("cli.usage", "--controllers needs an object; keelson log --all lists every write");
@@ -85,11 +87,16 @@ async function explainDump({ values, args, output }: Omit<WhyRun, "connection">)
     import("../../why/dump/ask-dump.ts"),
     import("../../why/render-report.ts"),
   ]);
-  const report = await askDump(values.from, { object: object || undefined, namespace }, { readsLogs: values.logs });
+  const report = await askDump(values.from, { object: object || undefined, namespace }, logOptionsOf(values));
   const layout = { isComplete: values.all, kubectlFlags: "", undoFlags: undefined, isSaved: true };
   if (output.isJson) output.json(report);
   else for (const line of renderReport(report, layout)) output.line(...line);
   return values["exit-code"] ? exitCodes[report.health] : 0;
+}
+
+function logOptionsOf({ logs, "all-logs": readsAllLogs }: WhyRun["values"]): LogOptions {
+  if (readsAllLogs && !logs) throw new AppError("cli.usage", "--all-logs cannot be combined with --no-logs");
+  return { readsLogs: logs, readsAllLogs };
 }
 
 async function explainField(run: WhyRun, object: string, field: string): Promise<void> {
@@ -118,7 +125,7 @@ async function explainProblems(run: WhyRun, object: string | undefined): Promise
   const asking = askWhy(
     connection,
     { object, namespace },
-    { readsLogs: values.logs, guardLogs: run.context.guardLogs },
+    { ...logOptionsOf(values), guardLogs: run.context.guardLogs },
   );
   const { report, explanation } = await asking.finally(() => clearTimeout(tuning));
   await printLimits(connection, output, ...extentsOf(report, connection));

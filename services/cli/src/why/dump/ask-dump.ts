@@ -2,7 +2,7 @@
 import { AppError, documentText, messageOf } from "@keelson/base";
 import type { LogRequest } from "@keelson/findings";
 import { logBytesMax } from "@keelson/findings/internal";
-import type { Question, Report } from "@keelson/history/examine";
+import type { LogOptions, Question, Report } from "@keelson/history/examine";
 import { type Dump, examineDump } from "@keelson/history/internal";
 import { documentsIn, splitLogs } from "./documents.ts";
 import { type DumpFile, type DumpFiles, openDump, tooLarge } from "./files.ts";
@@ -14,11 +14,11 @@ import { DumpObjects } from "./objects.ts";
 export async function askDump(
   path: string,
   question: Question,
-  { readsLogs, bytesMax = dumpBytesMax }: { readonly readsLogs: boolean; readonly bytesMax?: number },
+  { bytesMax = dumpBytesMax, ...logOptions }: LogOptions & { readonly bytesMax?: number },
 ): Promise<Report> {
   try {
     await using files = await openDump(path, bytesMax);
-    return await examineDump(await readDump(files, bytesMax), question, { readsLogs });
+    return await examineDump(await readDump(files, bytesMax), question, logOptions);
   } catch (error) {
     if (error instanceof AppError && error.code === "history.bad-request") throw error;
     // No API server has validated a dump, so the rules may fail on it too.
