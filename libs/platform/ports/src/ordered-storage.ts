@@ -64,7 +64,7 @@ export interface StoredFile {
 export interface StorageFiles {
   list(): readonly string[];
   open(name: string): StoredFile | undefined;
-  /** Copies the parts into a new file. A name that is used again must have the same contents. Only inside `write`. */
+  /** Copies the parts into a new file. It may take the name of a removed one that is not read any more. Only inside `write`. */
   create(name: string, parts: readonly Uint8Array[]): void;
   /** Only inside `write`. The disk space comes back after the next commit. */
   remove(name: string): void;

@@ -13,7 +13,7 @@ import {
   type Term,
   term,
 } from "@keelson/base";
-import type { DeferredChanges, FlushTime, OrderedStorage } from "@keelson/ports";
+import type { DeferredChanges, FlushTime, OrderedStorage, Sha256 } from "@keelson/ports";
 import {
   currentGeneration,
   type Erasure,
@@ -69,6 +69,8 @@ export interface StoreStateOptions {
   readonly stepSize?: StepSize | undefined;
   /** Is told when a read finds a damaged file, before that read throws AppError `storage.damaged`. */
   readonly onDamage?: ((error: AppError) => void) | undefined;
+  /** Lets a copy between two members leave out the files that both have. */
+  readonly sha256?: (() => Sha256) | undefined;
 }
 
 /** Opens the state that `storage` holds; an empty storage is a fresh store at revision 1. */
@@ -99,12 +101,12 @@ class StateMachine implements StoreState, DeferredChanges {
   /** On a nearly full disk, a whole step can be more than one commit has room for. */
   readonly #mustPause = (): boolean => this.#storage.pressure === "critical";
 
-  constructor({ storage, stepSize, onDamage }: StoreStateOptions) {
+  constructor({ storage, stepSize, onDamage, sha256 }: StoreStateOptions) {
     this.#storage = storage;
     this.#stepSize = stepSize;
     this.#onDamage = onDamage;
     const makeCurrent = (generation: Generation): Generation => this.#makeCurrent(generation);
-    this.copies = new StateCopies({ storage, current: () => this.#state, makeCurrent, onDamage });
+    this.copies = new StateCopies({ storage, current: () => this.#state, makeCurrent, onDamage, sha256 });
     storage.defer(this);
     this.#state = openState(storage, currentGeneration(storage), { stepSize, onDamage });
     removeLeftovers(storage, this.#state);

@@ -1,6 +1,7 @@
 // Proves that a copy of rows and files gives the sender's state, continues after a crash, rejects damage, and carries no
 // erased value.
-import { concatBytes, createPrng, must, utf8 } from "@keelson/base";
+import { concatBytes, crc32c, createPrng, must, utf8 } from "@keelson/base";
+import { storepb } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { isCopy } from "../src/internal.ts";
 import { createStoreState, type StoreState } from "../src/mod.ts";
@@ -84,6 +85,44 @@ test("files that arrived before a crash, and those of the current state, are not
     expect(contents(receiver.state)).toBe(contents(sender.state));
     expect(receiver.storage.files.list()).toHaveLength(sender.storage.files.list().length);
   }
+});
+
+/** The CRC-32C of such a value depends only on its length. */
+function endingInItsCrc(text: string): Uint8Array {
+  const value = Buffer.alloc(1_004, text);
+  value.writeUInt32LE(crc32c(value.subarray(0, 1_000)), 1_000);
+  return value;
+}
+
+/** A state whose first file has only this value. */
+async function withFirstValue(value: Uint8Array): Promise<Harness> {
+  const member = new Harness();
+  const puts = [value, new Uint8Array(4 * 1024 * 1024)].map((one, i) => ({
+    requestPut: { key: key(`k${i}`), value: one },
+  }));
+  member.apply({ txn: { success: puts } });
+  await member.state.flush();
+  return member;
+}
+
+test("a file with the same name and checksums, but other bytes, is not reused", async () => {
+  const sender = await withFirstValue(endingInItsCrc("sender"));
+  const receiver = await withFirstValue(endingInItsCrc("receiver"));
+  expect(receiver.storage.files.list()[0]).toBe(sender.storage.files.list()[0]);
+  expect(() => install(receiver, copyOf(sender, receiver))).toThrow("1 files of an earlier transfer cannot be reused");
+  install(receiver, copyOf(sender, receiver));
+  expect(receiver.range({ key: key("k0") }).values[0]).toMatch(/^sender/);
+});
+
+test("no file is reused by its name alone, as release 0.7.0 would as sender and as receiver", async () => {
+  const sender = await filled();
+  const receiver = new Harness();
+  const whole = joined(copyOf(sender, receiver));
+  install(receiver, [whole]);
+  const { version, files, offeredFiles } = storepb.CopyRequest.decode(receiver.state.copies.request());
+  expect([files.length, offeredFiles.length]).toEqual([0, sender.storage.files.list().length]);
+  const earlier = sender.state.copies.read(storepb.CopyRequest.encode({ version, files: offeredFiles }));
+  expect(joined(must(earlier, "a copy").chunks).equals(whole)).toBe(true);
 });
 
 test("a damaged file is neither reused nor sent", async () => {

@@ -1,5 +1,6 @@
 // What the tests of this package share: a state over memory with entries numbered for it, and answers in a form
 // that can be compared.
+import { createHash } from "node:crypto";
 import type { Init } from "@keelson/base";
 import { logIndex, term, utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
@@ -26,7 +27,7 @@ export class Harness {
 
   constructor(storage = new MemoryStorage()) {
     this.storage = storage;
-    this.state = createStoreState({ storage });
+    this.state = createStoreState({ storage, sha256: () => createHash("sha256") });
     this.#before = this.state.appliedIndex;
   }
 

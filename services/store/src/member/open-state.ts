@@ -2,7 +2,7 @@
 import { AppError } from "@keelson/base";
 import { type DataFormat, openStoreState, type StoreState } from "@keelson/etcd";
 import type { HistoryIndexKind, StepSize } from "@keelson/mvcc";
-import type { OrderedStorage, Telemetry } from "@keelson/ports";
+import type { OrderedStorage, Sha256, Telemetry } from "@keelson/ports";
 import { isDiskFull } from "@keelson/replication";
 import { conversionRoomBytesMin } from "./limits.ts";
 
@@ -13,13 +13,14 @@ export interface OpenStateOptions {
   readonly historyIndex?: HistoryIndexKind | undefined;
   readonly dataFormat?: DataFormat | undefined;
   readonly stepSize?: StepSize | undefined;
+  readonly sha256?: (() => Sha256) | undefined;
   readonly onFatal: (error: unknown) => void;
 }
 
 /** Throws AppError `disk.full` if a conversion does not fit. */
 export async function openState(options: OpenStateOptions): Promise<StoreState> {
-  const { storage, historyIndex, dataFormat, stepSize, telemetry } = options;
-  const opening = openStoreState({ storage, stepSize, onDamage: options.onFatal });
+  const { storage, historyIndex, dataFormat, stepSize, sha256, telemetry } = options;
+  const opening = openStoreState({ storage, stepSize, sha256, onDamage: options.onFatal });
   let step = opening.next();
   if (step.done !== true) telemetry.logger.log("info", "undoing an interrupted entry, which is then applied again");
   for (; step.done !== true; step = opening.next()) if (storage.pressure !== "low") await flushIfItFits(storage);

@@ -4,7 +4,7 @@
 import { clusterTimeStamp, type DataFormat, type ApplyResult, type StoreState } from "@keelson/etcd";
 import { DuplicateFilter } from "@keelson/etcd/internal";
 import type { HistoryIndexKind, StepSize } from "@keelson/mvcc";
-import type { Clock, Compression, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
+import type { Clock, Compression, Disk, Entropy, OrderedStorage, OwnedScope, Sha256, Telemetry } from "@keelson/ports";
 import type { Init } from "@keelson/base";
 import { etcdserverpb, type storepb } from "@keelson/wire";
 import {
@@ -67,6 +67,8 @@ export type StoreNodeOptions = {
   readonly dataFormat?: DataFormat | undefined;
   /** Undefined: the default. Only the simulator sets it. */
   readonly stepSize?: StepSize | undefined;
+  /** Without it, a snapshot also brings the files that this member has already. */
+  readonly sha256?: (() => Sha256) | undefined;
   readonly progressNotifyMs: number;
   readonly autoCompaction: AutoCompactionPolicy | undefined;
   readonly archive?:

@@ -28,7 +28,7 @@ export interface FileChanges {
   readonly removed: readonly DirectoryFile[];
 }
 
-/** It does not truncate: a file that exists has the same contents or a part of them, and may be in use. */
+/** Opening does not truncate, because a removed file of the same name may still be mapped. */
 const writeFlags = constants.O_WRONLY | constants.O_CREAT | constants.O_DSYNC;
 
 export class LogDirectory implements StorageFiles {
@@ -232,7 +232,10 @@ async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
   const handle = await open(path, writeFlags, 0o600);
   try {
     for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at, bytes.length - at, at)).bytesWritten;
-    if (process.platform === "win32") await handle.datasync(); // Node.js has no O_DSYNC there
+    const wasLonger = (await handle.stat()).size > bytes.length;
+    if (wasLonger) await handle.truncate(bytes.length);
+    // O_DSYNC does not cover a truncation, and Node.js lacks the flag on Windows.
+    if (wasLonger || process.platform === "win32") await handle.datasync();
   } finally {
     await handle.close();
   }

@@ -4154,6 +4154,7 @@ export const DumpPart = {
 export type CopyRequest = {
   readonly version: number;
   readonly files: readonly string[];
+  readonly offeredFiles: readonly string[];
 };
 
 export const CopyRequest = {
@@ -4168,6 +4169,12 @@ export const CopyRequest = {
         w.string(item);
       }
     }
+    if (m.offeredFiles !== undefined) {
+      for (const item of m.offeredFiles) {
+        w.uint32(26);
+        w.string(item);
+      }
+    }
   },
   encode(message: Init<CopyRequest>): Uint8Array {
     const w = new ByteWriter();
@@ -4177,6 +4184,7 @@ export const CopyRequest = {
   read(r: ByteReader): CopyRequest {
     let version: number = 0;
     let files: string[] = [];
+    let offeredFiles: string[] = [];
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -4188,11 +4196,15 @@ export const CopyRequest = {
           files.push(r.string());
           break;
         }
+        case 26: {
+          offeredFiles.push(r.string());
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { version, files };
+    return { version, files, offeredFiles };
   },
   decode(bytes: Uint8Array): CopyRequest {
     return CopyRequest.read(new ByteReader(bytes));
@@ -4203,6 +4215,7 @@ export const CopyRequest = {
 export type ReusedFile = {
   readonly name: string;
   readonly row: Uint8Array;
+  readonly sha256: Uint8Array;
 };
 
 export const ReusedFile = {
@@ -4215,6 +4228,10 @@ export const ReusedFile = {
       w.uint32(18);
       w.bytes(m.row);
     }
+    if (m.sha256 !== undefined && m.sha256.length > 0) {
+      w.uint32(26);
+      w.bytes(m.sha256);
+    }
   },
   encode(message: Init<ReusedFile>): Uint8Array {
     const w = new ByteWriter();
@@ -4224,6 +4241,7 @@ export const ReusedFile = {
   read(r: ByteReader): ReusedFile {
     let name: string = "";
     let row: Uint8Array = emptyBytes;
+    let sha256: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -4235,11 +4253,15 @@ export const ReusedFile = {
           row = r.bytes();
           break;
         }
+        case 26: {
+          sha256 = r.bytes();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { name, row };
+    return { name, row, sha256 };
   },
   decode(bytes: Uint8Array): ReusedFile {
     return ReusedFile.read(new ByteReader(bytes));

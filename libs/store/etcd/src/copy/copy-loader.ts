@@ -1,9 +1,9 @@
 // Fills the generation that is not current from a copy (copy-frames.ts). Nothing is visible until `finish` makes it current
 // in a single write.
-import { AppError, readVarint, text } from "@keelson/base";
+import { AppError, equalBytes, must, readVarint, text } from "@keelson/base";
 import type { Generation, Steps } from "@keelson/mvcc";
 import { FileCopy } from "@keelson/mvcc/internal";
-import type { OrderedStorage, OrderedTable, StorageFiles } from "@keelson/ports";
+import type { OrderedStorage, OrderedTable, Sha256, StorageFiles } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import type { StateLoader } from "../contract.ts";
 import { badDump } from "../dump-frames.ts";
@@ -16,8 +16,9 @@ export interface CopyLoaderOptions {
   readonly current: StateInstance;
   /** Runs inside the last write. */
   readonly makeCurrent: (generation: Generation) => void;
-  /** Is told of a file that this member has offered, but that is gone or lacks an entry which the copy needs. */
+  /** Is told of a file that this member has offered, but that is gone, damaged or not the sender's. */
   readonly onUnusable: (name: string) => void;
+  readonly sha256: (() => Sha256) | undefined;
 }
 
 export class CopyLoader implements StateLoader {
@@ -119,25 +120,28 @@ export class CopyLoader implements StateLoader {
   }
 
   /** Takes the file from an earlier transfer, or else from the current state. */
-  #reuse({ name, row }: storepb.ReusedFile): void {
+  #reuse(wanted: storepb.ReusedFile): void {
+    const { name } = wanted;
     this.#unclaimed.delete(name);
-    if (this.#readChecked(row, this.#received) !== undefined) return;
+    if (this.#readIfEqual(wanted, this.#received) !== undefined) return;
     const { files } = this.#options.current.store.tables;
-    const bytes = files && this.#readChecked(row, files);
+    const bytes = files && this.#readIfEqual(wanted, files);
     if (bytes !== undefined) return this.#received.add(name, [bytes]);
     this.#received.remove(name);
     this.#unusableFiles++;
     this.#options.onUnusable(name);
   }
 
-  /** A name does not prove enough: the file may be damaged, or have zeros for an entry that another sender had freed. */
-  #readChecked(row: Uint8Array, files: Pick<StorageFiles, "open">): Uint8Array | undefined {
+  /** Returns this member's file of that name, if the entries that the sender has not freed are the same in both. */
+  #readIfEqual({ row, sha256 }: storepb.ReusedFile, files: Pick<StorageFiles, "open">): Uint8Array | undefined {
     try {
       const copy = new FileCopy(row, files);
       if (this.#buffer.length < copy.bytesLeft) this.#buffer = new Uint8Array(copy.bytesLeft);
       const bytes = this.#buffer.subarray(0, copy.bytesLeft);
       copy.read(bytes);
-      return bytes;
+      const hash = must(this.#options.sha256, "a member that offers files can hash them")();
+      hash.update(bytes);
+      return equalBytes(hash.digest(), sha256) ? bytes : undefined;
     } catch (error) {
       if (error instanceof AppError && ["storage.damaged", "file.unreadable"].includes(error.code)) return undefined;
       throw error;

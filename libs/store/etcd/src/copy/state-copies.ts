@@ -1,8 +1,11 @@
 // Raft snapshots between two members of data format 4. Unlike a dump, a copy has each value once and nothing is rebuilt
 // from it, and it leaves out the files that the receiver has.
+//
+// A file's name only suggests that two members have the same file: it is made of a counter and a CRC, and values that end
+// in their own CRC give different files the same name. So a file is reused only if both sides find the same SHA-256.
 import { AppError, emptyBytes, logIndex, revision, term } from "@keelson/base";
 import type { Generation } from "@keelson/mvcc";
-import type { OrderedStorage } from "@keelson/ports";
+import type { OrderedStorage, Sha256 } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import type { StateDump, StateLoader } from "../contract.ts";
 import { releasing } from "../dump.ts";
@@ -17,6 +20,8 @@ export interface CopiedState {
   readonly current: () => StateInstance;
   readonly makeCurrent: (generation: Generation) => void;
   readonly onDamage: ((error: AppError) => void) | undefined;
+  /** Without it no file is reused. */
+  readonly sha256: (() => Sha256) | undefined;
 }
 
 export class StateCopies {
@@ -36,18 +41,19 @@ export class StateCopies {
     const { entries } = this.#state.current().store;
     if (entries === undefined) return emptyBytes;
     const own = entries.files.map(({ name }) => name).filter((name) => !this.#unusable.has(name));
-    return storepb.CopyRequest.encode({ version: copyVersion, files: [...this.#received.list(), ...own] });
+    const offeredFiles = this.#state.sha256 === undefined ? [] : [...this.#received.list(), ...own];
+    return storepb.CopyRequest.encode({ version: copyVersion, offeredFiles });
   }
 
   /** The state as it is now, for the member that made the request. Undefined if that member must get a dump. */
   read(request: Uint8Array): StateDump | undefined {
     const state = this.#state.current();
-    const { version, files } = storepb.CopyRequest.decode(request);
+    const { version, offeredFiles } = storepb.CopyRequest.decode(request);
     if (version !== copyVersion || state.store.entries === undefined) return undefined;
     const snapshot = this.#prefersDump ? undefined : this.#state.storage.snapshot?.();
     this.#prefersDump = false;
     if (snapshot === undefined) return undefined;
-    const copy = pinCopy(state, snapshot, new Set(files));
+    const copy = pinCopy(state, snapshot, { offered: new Set(offeredFiles), sha256: this.#state.sha256 });
     this.#pinned.add(copy);
     const meta = state.store.meta();
     return {
@@ -60,12 +66,13 @@ export class StateCopies {
 
   beginLoad(): StateLoader {
     this.releaseAll();
-    const { storage, current } = this.#state;
+    const { storage, current, sha256 } = this.#state;
     const makeCurrent = (generation: Generation): void => {
       this.#state.makeCurrent(generation);
       this.#unusable.clear();
     };
-    return new CopyLoader({ storage, current: current(), makeCurrent, onUnusable: (name) => this.#unusable.add(name) });
+    const onUnusable = (name: string): void => void this.#unusable.add(name);
+    return new CopyLoader({ storage, current: current(), makeCurrent, onUnusable, sha256 });
   }
 
   /** True while files of an unfinished copy are kept for the next one. */

@@ -3,7 +3,7 @@
 // database grow, while a held file only stays.
 import { must, utf8 } from "@keelson/base";
 import { FileCopy, GrowingBytes } from "@keelson/mvcc/internal";
-import type { TableEntry, TablesSnapshot } from "@keelson/ports";
+import type { Sha256, TableEntry, TablesSnapshot } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import { copyPieceBytes, copyRowsBytes } from "../limits.ts";
 import type { StateInstance } from "../state-instance.ts";
@@ -15,11 +15,18 @@ export interface PinnedCopy {
   readonly release: () => void;
 }
 
-/** Call it in the turn in which `snapshot` was taken. `offered` names the files that the receiver has. */
+export interface Reuse {
+  /** The names of the files that the receiver has. */
+  readonly offered: ReadonlySet<string>;
+  /** Without it every file is sent. */
+  readonly sha256: (() => Sha256) | undefined;
+}
+
+/** Call it in the turn in which `snapshot` was taken. */
 export function pinCopy(
   { generation, store }: StateInstance,
   snapshot: TablesSnapshot,
-  offered: ReadonlySet<string>,
+  { offered, sha256 }: Reuse,
 ): PinnedCopy {
   const stored = must(store.tables.files, "format 4 has files");
   const files = must(store.entries, "format 4 has a log").files.map((file) => {
@@ -35,10 +42,17 @@ export function pinCopy(
       if (name.startsWith(prefix)) yield* tableFrames(frames, name.slice(prefix.length), rows);
     }
     snapshot.release();
-    for (const { name, row } of files)
-      if (offered.has(name)) yield frames.frame(frameKinds.reusedFile, storepb.ReusedFile.encode({ name, row }));
+    const unsent = new Set(files);
+    const buffer = new Uint8Array(copyPieceBytes);
+    for (const file of files) {
+      const { name, row, copy } = file;
+      if (sha256 === undefined || !offered.has(name)) continue;
+      unsent.delete(file);
+      const reused = { name, row, sha256: digestOf(copy, sha256(), buffer) };
+      yield frames.frame(frameKinds.reusedFile, storepb.ReusedFile.encode(reused));
+    }
     yield frames.frame(frameKinds.endOfReuse);
-    for (const { name, copy } of files) if (!offered.has(name)) yield* fileFrames(frames, name, copy);
+    for (const { name, copy } of unsent) yield* fileFrames(frames, name, copy);
     yield frames.frame(frameKinds.end);
   };
   const release = (): void => {
@@ -63,6 +77,16 @@ function* tableFrames(frames: CopyFrameWriter, name: string, rows: Iterable<Tabl
     payload.length = 0;
   }
   if (payload.length > 0) yield frames.frame(frameKinds.rows, payload.view());
+}
+
+/** Reads the file to its end, through `buffer`. */
+function digestOf(copy: FileCopy, hash: Sha256, buffer: Uint8Array): Uint8Array {
+  while (copy.bytesLeft > 0) {
+    const piece = buffer.subarray(0, copy.bytesLeft);
+    copy.read(piece);
+    hash.update(piece);
+  }
+  return hash.digest();
 }
 
 function* fileFrames(frames: CopyFrameWriter, name: string, copy: FileCopy): Generator<Uint8Array, void> {

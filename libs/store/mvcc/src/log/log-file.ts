@@ -36,7 +36,7 @@ export function checksumOfEntry(id: number, bytes: Uint8Array): number {
   return crc32c(bytes, id >>> 0);
 }
 
-/** The checksum makes a name stand for its contents, also after a crash and between members. */
+/** Files with different contents rarely have the same name, but they can: a name never proves that two are equal. */
 export function fileName({ sequence, tableChecksum }: FileFacts): string {
   // Not ".log", which log shippers would collect and clean-up jobs would delete.
   return `${String(sequence).padStart(12, "0")}-${tableChecksum.toString(16).padStart(8, "0")}.dat`;
