@@ -15,12 +15,13 @@ const ending = isCheckout ? ".ts" : ".js";
 /**
  * `folder`: of the main module, from the root. A server takes over this process's ID, by which its supervisor signals it.
  * Other commands run as children, because under npm they would get each Ctrl-C twice: from the terminal and from npm.
+ * `settings`: further environment variables.
  */
-function handToMain(folder, args, { isServer = false } = {}) {
+function handToMain(folder, args, { isServer = false, settings = {} } = {}) {
   // As `keelson up` starts them (libs/installer/supervisor/src/installation.ts).
   const hooks = join(sources, "libs/installer/supervisor/src/own-modules", `main${ending}`);
   const quick = `--import=${process.platform === "win32" ? pathToFileURL(hooks).href : hooks}`;
-  const env = { ...compileCache(), ...userEnvironment() };
+  const env = { ...compileCache(), ...userEnvironment(), ...settings };
   const main = join(sources, folder, `main${ending}`);
   // systemd accepts notifications only from the process that it started.
   if (isServer || process.env.NOTIFY_SOCKET) replaceProcess(nodeBinary(), [quick, main, ...args], env);

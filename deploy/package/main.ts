@@ -19,6 +19,8 @@ const feed = join(output, "services/cli/src/feed/mod");
 const testing = join(output, "libs/testing/cluster/src/mod");
 /** The launcher reads this table, to install what nodes need. */
 const nodePrograms = join(output, "libs/installer/components/src/containerd/node-programs.json");
+/** The launcher also reads this one, to start a service. */
+const memorySettings = join(output, "libs/platform/adapters/src/memory/programs.json");
 
 rmSync(output, { recursive: true, force: true });
 compile(output);
@@ -42,6 +44,7 @@ const kept = new Set([
   `${feed}.js`,
   `${testing}.js`,
   nodePrograms,
+  memorySettings,
 ]);
 for (const file of compiled) if (!kept.has(file)) rmSync(file);
 

@@ -44,6 +44,12 @@ const shared: readonly Shared[] = [
     examples: ["function textAt(object: JsonObject, name: string): string {"],
   },
   {
+    name: "changing V8's flags at run time",
+    owners: ["libs/platform/adapters/src/memory/v8.ts"],
+    pattern: /\bsetFlagsFromString\b/,
+    examples: ['setFlagsFromString("--expose-gc");'],
+  },
+  {
     name: "shell quoting",
     owners: ["libs/platform/base/src/shell.ts"],
     pattern: /replace(?:All)?\(.*'\\+''/,

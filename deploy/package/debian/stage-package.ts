@@ -14,6 +14,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { memorySettingsOfService } from "@keelson/adapters/memory/internal";
 import { type Architecture, architectureHere } from "@keelson/images";
 import { packagedFolder, packagedUnit, packagedUnitText } from "@keelson/machine";
 import { libraryVersions } from "../binaries.ts";
@@ -103,8 +104,17 @@ function starter(script: string): string {
   return `#!/bin/sh
 home=$(readlink -f "$0")
 home=\${home%/bin/*}/lib/keelson
-exec "$home/${installedNode}" "--import=$home/${installedHooks}" "$home/${script}" "$@"
+${memoryExports(script)}exec "$home/${installedNode}" "--import=$home/${installedHooks}" "$home/${script}" "$@"
 `;
+}
+
+/** Returns the shell commands that give a service its memory settings. The user's own variables take precedence. */
+function memoryExports(script: string): string {
+  const [, service = "cli"] = /\bservices\/([a-z-]+)\//.exec(script) ?? [];
+  if (service === "cli") return "";
+  const { nodeFlags, env } = memorySettingsOfService(service);
+  const variables = Object.entries(env).map(([name, value]) => `${name}="\${${name}-${value}}"`);
+  return `export NODE_OPTIONS="${nodeFlags.join(" ")} \${NODE_OPTIONS-}" ${variables.join(" ")}\n`;
 }
 
 function packed(text: string): Uint8Array {

@@ -2,6 +2,7 @@
 // There is no shell in them.
 import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { memorySettings } from "@keelson/adapters/memory/internal";
 import {
   type Architecture,
   directory,
@@ -35,13 +36,16 @@ export function productImages(
     withFolders([...files.filter((entry) => !isModule(entry)), ...commands()]),
   ];
   const Env = [searchPath];
+  const { nodeFlags, env } = memorySettings.store;
+  const storeVariables = Object.entries({ ...env, NODE_OPTIONS: nodeFlags.join(" ") });
+  const storeEnv = [searchPath, ...storeVariables.map(([name, value]) => `${name}=${value}`)];
   return {
     keelson: { reference: `${prefix}/keelson:${version}`, architecture, layers, config: { Cmd: ["keelson"], Env } },
     "keelson-store": {
       reference: `${prefix}/keelson-store:${version}`,
       architecture,
       layers,
-      config: { Entrypoint: ["/usr/bin/keelson-store"], Env, ExposedPorts: storePorts },
+      config: { Entrypoint: ["/usr/bin/keelson-store"], Env: storeEnv, ExposedPorts: storePorts },
     },
   };
 }

@@ -1,6 +1,7 @@
 // Entry point of keelson-store: runs the store service with the Node.js adapters.
 import { existsSync } from "node:fs";
 import { exitAtOnce } from "@keelson/adapters/internal";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import {
   createGrpcClient,
   createGrpcServer,
@@ -8,7 +9,6 @@ import {
   createNodeNames,
   createNodeNetProbe,
   createNodeSecrets,
-  createYoungCollection,
   createZstd,
   diskSpace,
   lockDirectory,
@@ -57,6 +57,7 @@ await runMain({
       });
     if (config.skipsSyncs)
       logger.log("warn", "with --unsafe-no-fsync, a crash of the machine may lose or damage the data");
+    tuneProgram(memorySettings.store);
     return createStoreService(
       {
         ...world,
@@ -67,7 +68,6 @@ await runMain({
         requireRoom: requireFreeSpace,
         diskSpace,
         compression: createZstd(),
-        collect: world.tunesGc ? createYoungCollection() : () => undefined,
         secrets: createNodeSecrets(config.bcryptCost),
         rpcServer: createGrpcServer({ logger }),
         rpcClient: createGrpcClient(),

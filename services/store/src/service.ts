@@ -96,8 +96,6 @@ export type StoreWorld = {
   readonly openStorage: (directory: string) => Promise<OrderedStorage>;
   /** Connects to the event log's servers. */
   readonly openEventBus: (config: EventLogConfig) => EventBus | Promise<EventBus>;
-  /** Triggers a garbage collection of short-lived buffers, which V8 would notice late. */
-  readonly collect?: (() => void) | undefined;
   /** Ends the process: the disk failed or the log is damaged. */
   readonly fatal: (error: unknown) => void;
   /** Ends the process: the cluster has removed this member. */
@@ -366,7 +364,6 @@ async function startMember(
     },
     authTokens: authTokens(world, config),
     certificateUsers: config.certificateUsers,
-    collect: world.collect,
     onFatal: world.fatal,
     onRemoved: world.removed,
   });

@@ -4,9 +4,6 @@ import { historyIndexBytesFor } from "./history.ts";
 import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";
 import { type LogStoreAccess, logStoreFlags } from "./nats/log-store.ts";
 
-/** In a smaller young generation, a busy server's requests outlive two collections and end up in the old one. */
-export const apiserverNodeFlags: readonly string[] = ["--max-semi-space-size=64"];
-
 export type ApiserverOptions = {
   readonly bindAddress: string;
   readonly extraBindAddresses?: readonly string[];
@@ -82,6 +79,5 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
     stage: 1,
     flags,
     address: options.url,
-    nodeFlags: apiserverNodeFlags,
   });
 }

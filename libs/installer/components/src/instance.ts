@@ -1,4 +1,5 @@
 // What every specification is given: where one process of a component runs, and how it reaches the event log.
+import type { MemorySettings } from "@keelson/adapters/memory/internal";
 import type { ProcessKind, ProcessSpec } from "@keelson/supervisor";
 import { type Flags, ownProcess, type ProcessHome, render } from "./own-process.ts";
 
@@ -39,7 +40,7 @@ type Service = {
   readonly flags: Flags;
   /** What `keelson status` shows; default: the health address. */
   readonly address?: string;
-  readonly nodeFlags?: readonly string[];
+  readonly memory?: MemorySettings;
   readonly ownHealth?: boolean;
 };
 

@@ -1,5 +1,5 @@
 // One specification per component: how it is started, given its paths and addresses.
-export { apiserverNodeFlags, apiserverSpec } from "./apiserver.ts";
+export { apiserverSpec } from "./apiserver.ts";
 export { cloudControllerManagerSpec } from "./cloud-controller-manager.ts";
 export { containerdSpec } from "./containerd/containerd.ts";
 export { containerdConfig, mirrorConfig } from "./containerd/containerd-config.ts";
@@ -16,7 +16,8 @@ export { findNatsServer } from "./nats/find-server.ts";
 export { natsSpec } from "./nats/nats.ts";
 export { type NatsUserClass, natsUserClasses } from "./nats/permissions.ts";
 export { reloadNatsServers, tellNatsServers } from "./nats/reload.ts";
-export { environment, type Flags, heapFlags, ownProcess, type ProcessHome, render } from "./own-process.ts";
+export { apiserverNodeFlags, heapFlags, storeEnvironment, storeNodeFlags } from "./memory-flags.ts";
+export { environment, type Flags, ownProcess, type ProcessHome, render } from "./own-process.ts";
 export { type MissingProgram, missingNodePrograms } from "./containerd/containers-possible.ts";
 export { type Distribution, hostDistribution, installAdvice } from "./host/distribution.ts";
 export {
@@ -34,7 +35,7 @@ export { proxySpec } from "./proxy.ts";
 export { type Restartable, restartServers } from "./rolling-restart.ts";
 export { schedulerSpec } from "./scheduler.ts";
 export { simulatedFleetSpec, simulatedRuntimeSpec } from "./simulated-runtime.ts";
-export { storeEnvironment, storeNodeFlags, storeSpec } from "./store.ts";
+export { storeSpec } from "./store.ts";
 export { disableFlag, disableProblems, partsByKind, withoutDisabled } from "./disable.ts";
 export { addStandardPlugins, sharedCniFolder } from "./containerd/shared-cni-folder.ts";
 export { findMetricsDatabase, type MetricsDatabase, type MonitoringOptions, withMonitoring } from "./monitoring.ts";

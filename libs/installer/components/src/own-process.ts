@@ -1,6 +1,7 @@
 // How one of our own services is started: the Node binary, its flags, its environment and its readiness probe.
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { type MemorySettings, memorySettingsOfService, supervisedHeapFlag } from "@keelson/adapters/memory/internal";
 import {
   compileCache,
   type Layout,
@@ -11,9 +12,6 @@ import {
 } from "@keelson/supervisor";
 
 const servicesDirectory = fileURLToPath(new URL("../../../../services", import.meta.url));
-
-/** By default V8 lets the young generation of a busy process grow to 128 MB, more than most of them need in all. */
-export const heapFlags: readonly string[] = ["--max-old-space-size=2048", "--max-semi-space-size=16"];
 
 /** The data directory that owns the process, and where its log goes. */
 export type ProcessHome = {
@@ -29,14 +27,17 @@ export type OwnProcess = Omit<ProcessSpec, "command" | "args" | "env" | "logFile
   readonly healthPort: number;
   /** A command that runs it in the namespaces of a node. */
   readonly prefix?: readonly string[];
-  /** For V8. */
+  /** Default: those of the service. */
+  readonly memory?: MemorySettings;
+  /** Further flags for Node.js. */
   readonly nodeFlags?: readonly string[];
   /** The service has its own flag for it (the store's --listen-metrics-urls). */
   readonly ownHealth?: boolean;
 };
 
 export function ownProcess(input: ProcessHome, process_: OwnProcess): ProcessSpec {
-  const { service, flags, healthPort, ownHealth, prefix = [], nodeFlags = [], ...rest } = process_;
+  const { service, flags, healthPort, ownHealth, prefix = [], nodeFlags = [], memory: chosen, ...rest } = process_;
+  const memory = chosen ?? memorySettingsOfService(service);
   const host = rest.host ?? "127.0.0.1";
   const [command, ...words] = [...prefix, process.execPath];
   const clusterName = process.env["OTEL_SERVICE_NAME"]?.trim() ?? "";
@@ -45,7 +46,8 @@ export function ownProcess(input: ProcessHome, process_: OwnProcess): ProcessSpe
     command,
     args: [
       ...words,
-      ...heapFlags,
+      supervisedHeapFlag,
+      ...memory.nodeFlags,
       ...nodeFlags,
       ownModulesFlag,
       join(servicesDirectory, service, "src", `main${sourceEnding}`),
@@ -56,8 +58,7 @@ export function ownProcess(input: ProcessHome, process_: OwnProcess): ProcessSpe
     env: {
       ...environment(input),
       NODE_COMPILE_CACHE: compileCache,
-      // Otherwise glibc keeps the freed memory of each of V8's helper threads apart.
-      MALLOC_ARENA_MAX: "2",
+      ...memory.env,
       ...(input.otlpEndpoint === undefined ? {} : { OTEL_EXPORTER_OTLP_ENDPOINT: input.otlpEndpoint }),
       // With the inherited name, all components would be one service.
       ...(clusterName === "" ? {} : { OTEL_SERVICE_NAME: `${clusterName}-${service}` }),

@@ -1,17 +1,11 @@
 // A member of the store.
+import { memorySettings } from "@keelson/adapters/memory/internal";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { type HistorySettings, storeHistoryFlags } from "./history.ts";
 import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";
 
-/** A busy member fills the young generation, which then takes two to three times this many MB. */
-export const storeNodeFlags: readonly string[] = ["--max-semi-space-size=8"];
-
-/** For a member that saves memory: more frequent garbage collections, and a shorter Raft log, which is held in memory. */
-const smallNodeFlags: readonly string[] = ["--max-semi-space-size=1", "--optimize-for-size"];
+/** A member that saves memory keeps a shorter Raft log, which is held in memory. */
 const shortLog = { "snapshot-count": 1_000, "snapshot-catchup-entries": 1_000 } as const;
-
-/** By default glibc gives each thread its own malloc arena, and what one has freed cannot serve the others. */
-export const storeEnvironment: Readonly<Record<string, string>> = { MALLOC_ARENA_MAX: "1" };
 
 export type StoreOptions = Omit<HistorySettings, "historyMs"> & {
   readonly memberName: string;
@@ -77,14 +71,13 @@ export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpe
       "peer-addresses-file": dynamicMembership.peerAddressesFile,
     }),
   };
-  const spec = serviceProcess(instance, {
+  return serviceProcess(instance, {
     service: "store",
     kind: "store",
     stage: 0,
     flags,
     address: options.clientUrl,
-    nodeFlags: options.savesMemory === true ? smallNodeFlags : storeNodeFlags,
+    memory: memorySettings[options.savesMemory === true ? "small-store" : "store"],
     ownHealth: true,
   });
-  return { ...spec, env: { ...spec.env, ...storeEnvironment } };
 }

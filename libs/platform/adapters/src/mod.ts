@@ -20,7 +20,6 @@ export { runLeader } from "./node/run-leader.ts";
 export { productVersion, runMain } from "./node/run-main.ts";
 export { createNodeSecrets } from "./node/secrets.ts";
 export { journalVariable, stderrIsJournal, takeServiceManager } from "./node/service-manager.ts";
-export { createYoungCollection } from "./node/young-collection.ts";
 export { readTextFile } from "./node/text-file.ts";
 export type { LoggerOptions } from "./telemetry/logger.ts";
 export { createLogger } from "./telemetry/logger.ts";

@@ -7,5 +7,4 @@ export {
   natsAccessOf,
   type NatsAccess,
 } from "./nats-flags.ts";
-export { PassingBytes } from "./passing-bytes.ts";
 export { Turns } from "./turns.ts";

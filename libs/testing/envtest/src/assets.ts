@@ -15,6 +15,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { memorySettings } from "@keelson/adapters/memory/internal";
 import { AppError, messageOf, shellWord } from "@keelson/base";
 import { ensureBundles, mainOf, ownModulesFlag } from "@keelson/supervisor";
 
@@ -22,8 +23,6 @@ import { ensureBundles, mainOf, ownModulesFlag } from "@keelson/supervisor";
 const programs = { etcd: "store", "kube-apiserver": "envtest" } as const;
 const header = "#!/bin/sh\n# Written by keelson envtest.\n";
 const scriptBytesMax = 1024 * 1024;
-/** By default V8 doubles the young generation again during the start, and keeps that memory. */
-const youngGenerationFlag = "--max-semi-space-size=4";
 
 /** Throws AppError `dir.unusable` if the folder cannot be written, and `cli.usage` if it holds other programs. */
 export async function writeAssets(folder: string, kubectl: string | undefined): Promise<void> {
@@ -62,7 +61,7 @@ function isForeign(path: string): boolean {
 
 /** Runs the program once, which also fills the compile cache. */
 async function scriptOf(program: string, cache: string): Promise<string> {
-  const args = [youngGenerationFlag, ownModulesFlag, mainOf(program)];
+  const args = [...memorySettings.envtest.nodeFlags, ownModulesFlag, mainOf(program)];
   const env = { NODE_COMPILE_CACHE: cache };
   const { stdout: help } = await promisify(execFile)(process.execPath, [...args, "--help"], { env });
   return `${header}# envtest reads the help before every start, so it is printed without starting Node.js.

@@ -1,5 +1,6 @@
 // `keelson plan`: shows what would follow from a change, on any Kubernetes cluster. `../plan/` reads the change and writes
 // the report.
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import { createNodeClock } from "@keelson/adapters/node";
 import type { Change, Send } from "@keelson/plan";
 import { type Caveat, exitCodeOf, type Gate } from "@keelson/plan/report";
@@ -8,7 +9,6 @@ import type { Command } from "../command.ts";
 import { historyCommand } from "../history/history-command.ts";
 import { planFlags, type PlanRun, usage } from "../plan/flags.ts";
 import { isHelmCommand, splitHelmCommand } from "../plan/helm/arguments.ts";
-import { optimizeLater } from "../plan/optimize-later.ts";
 
 const description = `Copies the cluster's objects into memory, makes the change there, and runs the controllers and the scheduler on the copy.
 The cluster gets only reads and dry runs. SELECTOR is a node's name, a zone's name or a label selector of nodes.
@@ -69,7 +69,7 @@ function commandFor(readChange: ReadChange): Command {
       const { change, caveats } = await readChange(run, patient);
       // This loads a whole control plane.
       const { planChange } = await import("@keelson/plan");
-      optimizeLater();
+      tuneProgram(memorySettings.plan);
       const report = await planChange(change, {
         send,
         caveats,

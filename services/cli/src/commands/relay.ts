@@ -1,11 +1,10 @@
 // `keelson relay`: copies the change feed into a JetStream stream of the user's NATS.
-import { setFlagsFromString } from "node:v8";
-import { createYoungCollection, readTextFile, serveHealth } from "@keelson/adapters/node";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
+import { readTextFile, serveHealth } from "@keelson/adapters/node";
 import { isJsonObject, parseJson } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { type FeedSource, Relay } from "@keelson/history/internal";
+import { Relay } from "@keelson/history/internal";
 import { type FlagSpec, flagsHelp } from "@keelson/process";
-import { PassingBytes } from "@keelson/process/internal";
 import type { Command } from "../command.ts";
 import { parseOnlyFlags, sourceFlags, streamFlags, textFlag } from "../feed/flags.ts";
 import { openSource } from "../feed/open-source.ts";
@@ -18,10 +17,6 @@ const flags = {
   "health-address": textFlag("host:port that serves /livez, /readyz and /metrics over plain HTTP"),
   config: textFlag("a JSON file of flags and their values, which keeps passwords off the command line"),
 } as const satisfies FlagSpec;
-
-/** The relay's garbage is short-lived, and by default V8 would let it take more memory than the rest of the process. */
-const heapFlags = ["--semi-space-growth-factor=1", "--heap-growing-percent=15"];
-const charactersPerCollection = 512 * 1024;
 
 export const relayCommand: Command = {
   name: "relay",
@@ -43,10 +38,10 @@ ${flagsHelp(flags)}`,
       throw new AppError("cli.usage", "--subject-prefix must be a subject without wildcards, such as acme.prod");
     if (healthAddress !== undefined && !(Number(/:(\d+)$/.exec(healthAddress)?.[1]) < 2 ** 16))
       throw new AppError("cli.usage", "--health-address must be HOST:PORT");
-    for (const flag of heapFlags) setFlagsFromString(flag);
+    tuneProgram(memorySettings.relay);
     await using world = await createFeedWorld(context, "keelson-relay", "info");
     const { clock, telemetry } = world;
-    const source = collectingGarbage(await openSource(world, parsed));
+    const source = await openSource(world, parsed);
     const stream = (await import("../feed/open-stream.ts")).openStream(world, parsed.values, "relay");
     const events = telemetry.metrics.counter("keelson_relay_events_total", "Events that the stream has acknowledged.");
     const latest = telemetry.metrics.gauge("keelson_relay_revision", "The revision of the last acknowledged event.");
@@ -61,17 +56,6 @@ ${flagsHelp(flags)}`,
     return 0;
   },
 };
-
-/** Each line passes through several buffers, which V8 would free only after tens of megabytes. */
-function collectingGarbage(source: FeedSource): FeedSource {
-  const passing = new PassingBytes(createYoungCollection(), charactersPerCollection);
-  return async function* (cursor, scope) {
-    for await (const lines of source(cursor, scope)) {
-      yield lines;
-      passing.add(lines.reduce((sum, { length }) => sum + length, 0));
-    }
-  };
-}
 
 /** The error does not quote the file, which may hold a password. */
 function readConfig(path: string): Readonly<Record<string, string>> {

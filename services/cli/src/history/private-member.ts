@@ -5,9 +5,10 @@ import { once } from "node:events";
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createGrpcClient } from "@keelson/adapters/grpc";
+import { gcTuningVariable, type MemorySettings, memorySettings } from "@keelson/adapters/memory/internal";
 import { createNodeClock } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
-import { type Flags, ownProcess, render, storeEnvironment, storeNodeFlags } from "@keelson/components";
+import { type Flags, ownProcess, render } from "@keelson/components";
 import { createEtcdClient, type EtcdClient } from "@keelson/feeds";
 import type { Logger } from "@keelson/ports";
 import { ensureBundles } from "@keelson/supervisor";
@@ -18,7 +19,8 @@ export type PrivateMemberOptions = {
   /** Holds the sockets, so its path must be short. */
   readonly socketDir: string;
   readonly flags: Flags;
-  readonly nodeFlags?: readonly string[];
+  /** Default: those of any store member. */
+  readonly memory?: MemorySettings;
   /** The error if it does not start, given the end of its log. */
   readonly failure: (log: string) => AppError;
 };
@@ -66,7 +68,7 @@ export async function startPrivateMember(
   const { command, args, env } = memberProcess(options, clientUrl);
   // Detached, so that Ctrl-C does not stop it before this process has finished its writes.
   const child = spawn(command, args, {
-    env: { ...env, ...storeEnvironment },
+    env: { ...env, [gcTuningVariable]: process.env[gcTuningVariable] },
     stdio: ["pipe", "ignore", "pipe"],
     detached: true,
   });
@@ -89,7 +91,7 @@ export async function startPrivateMember(
 }
 
 function memberProcess(
-  { name, dataDir, socketDir, flags: own, nodeFlags = [] }: PrivateMemberOptions,
+  { name, dataDir, socketDir, flags: own, memory = memorySettings.store }: PrivateMemberOptions,
   clientUrl: string,
 ): ReturnType<typeof ownProcess> {
   const peerUrl = peerUrlIn(socketDir);
@@ -108,7 +110,8 @@ function memberProcess(
   return ownProcess(home, {
     ...spec,
     flags,
-    nodeFlags: [...storeNodeFlags, ...nodeFlags, endWithParent],
+    memory,
+    nodeFlags: [endWithParent],
     ownHealth: true,
     healthPort: 0,
   });

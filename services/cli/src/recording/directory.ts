@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { memorySettings } from "@keelson/adapters/memory/internal";
 import { lockDirectory } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { type JsonObject, textAt } from "@keelson/api";
@@ -110,7 +111,7 @@ export class RecordingDirectory {
         dataDir: join(this.path, "store"),
         socketDir,
         flags: own,
-        nodeFlags: ["--max-semi-space-size=2", "--optimize-for-size"],
+        memory: memorySettings["recording-store"],
         failure,
       },
       cleanup,

@@ -1,6 +1,6 @@
 // Runs the recorder with its store and its server, until a signal or a failure.
-import { setFlagsFromString } from "node:v8";
 import { createNodeHttpClient } from "@keelson/adapters/http";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import { createNodeClock, productVersion, sha256Hex } from "@keelson/adapters/node";
 import { AppError, createPrng } from "@keelson/base";
 import type { Flags } from "@keelson/components";
@@ -39,8 +39,7 @@ const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 export async function record(options: RecordOptions): Promise<void> {
   const { directory, config, namespace, history } = options;
-  // The recorder keeps no objects, so nearly all of its heap is garbage, which V8 would let grow to 300 MB.
-  for (const flag of ["--semi-space-growth-factor=1", "--optimize-for-size"]) setFlagsFromString(flag);
+  tuneProgram(memorySettings.record);
   await using cleanup = new AsyncDisposableStack();
   const logs: AuditLog[] = [];
   for (const path of options.auditLogs) logs.push(cleanup.adopt(await AuditLog.open(path), (log) => log.close()));

@@ -25,7 +25,6 @@ it("announces an installed snapshot before anybody can look at it, and resolves 
     onForeseen: () => undefined,
     metrics: silentTelemetry.metrics,
     onApplied: () => undefined,
-    onPassed: () => undefined,
     onReplaced: () => seen.push("told"),
   });
   const chunks = (async function* () {

@@ -5,7 +5,6 @@ import { isCopy } from "@keelson/etcd/internal";
 import type { Clock, Metrics, OrderedStorage } from "@keelson/ports";
 import type { Turns } from "@keelson/process/internal";
 import { isDiskFull, type ReplicatedStateMachine, SpaceWaiter, type StateMachineSnapshot } from "@keelson/replication";
-import { passingEntryBytesMin } from "./admission/limits.ts";
 import type { CopyExpiry } from "./copy-expiry.ts";
 import { pressurePollMs } from "./limits.ts";
 
@@ -20,8 +19,6 @@ export type ApplyLoopOptions = {
   readonly onApplied: (results: readonly ApplyResult[]) => void;
   /** Gets the results of lease renewals that wait behind a large entry. Nothing has changed for them yet. */
   readonly onForeseen: (results: readonly ApplyResult[]) => void;
-  /** Reports the size of large applied entries and of a snapshot's chunks, whose buffers are soon garbage. */
-  readonly onPassed: (bytes: number) => void;
   /** Awaited before a snapshot is loaded. */
   readonly beforeReplace?: (() => Promise<void>) | undefined;
   /** The state was replaced by a snapshot. */
@@ -58,10 +55,6 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
       const tookMs = clock.monoMs() - since;
       if (tookMs > slowApplyMs) slow.add(1);
       duration.record(tookMs / 1000);
-      let bytes = 0;
-      for (const { index, payload } of entries)
-        if (payload.length >= passingEntryBytesMin && index <= state.appliedIndex) bytes += payload.length;
-      options.onPassed(bytes); // may trigger a collection, which must not count as apply time
     },
     whenReady,
     foresee: (entries) => {
@@ -84,7 +77,7 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
   };
 }
 
-function readSnapshot({ state, turns, onPassed }: ApplyLoopOptions, request?: Uint8Array): StateMachineSnapshot {
+function readSnapshot({ state, turns }: ApplyLoopOptions, request?: Uint8Array): StateMachineSnapshot {
   const dump = (request && state.copies.read(request)) ?? state.dump();
   const chunks = dump.chunks[Symbol.iterator]();
   return {
@@ -95,9 +88,7 @@ function readSnapshot({ state, turns, onPassed }: ApplyLoopOptions, request?: Ui
       [Symbol.asyncIterator]: () => ({
         next: async () => {
           await turns.next();
-          const next = chunks.next() as IteratorResult<Uint8Array>;
-          if (next.done !== true) onPassed(next.value.length);
-          return next;
+          return chunks.next() as IteratorResult<Uint8Array>;
         },
         return: () => {
           chunks.return?.();
@@ -110,7 +101,7 @@ function readSnapshot({ state, turns, onPassed }: ApplyLoopOptions, request?: Ui
 
 /** Loads a dump or a copy, and returns the loader that can make it the state. */
 async function load(
-  { state, storage, copyExpiry, onPassed }: ApplyLoopOptions,
+  { state, storage, copyExpiry }: ApplyLoopOptions,
   chunks: AsyncIterable<Uint8Array>,
   pause: () => Promise<void>,
 ): Promise<StateLoader> {
@@ -120,7 +111,6 @@ async function load(
     for await (const chunk of chunks) {
       loader ??= isCopy(chunk) ? state.copies.beginLoad() : state.beginLoad();
       loader.push(chunk);
-      onPassed(chunk.length);
       await pause();
       // The pause does not wait for a full disk, so chunks would pile up in memory. The flush fails if it stays full.
       if (storage.isFull === true) await state.flush();

@@ -32,8 +32,8 @@ export interface LargeResponse {
   readonly sink: WatchSink;
   readonly clock: Clock;
   readonly stepSize: StepSize;
-  /** Waits for the next turn, after a step that encoded this many bytes. Rejects once the stream is closed. */
-  readonly pause: (bytes: number) => Promise<void>;
+  /** Waits for the next turn. Rejects once the stream is closed. */
+  readonly pause: () => Promise<void>;
 }
 
 const { WatchResponse } = etcdserverpb;
@@ -70,11 +70,11 @@ async function sendWhole(response: LargeResponse): Promise<number> {
   const front = WatchResponse.encode(common);
   let byteLength = front.length;
   let count = 0;
-  await response.pause(0);
+  await response.pause();
   for (const { bytes, events } of measureEventsInSteps(response.stored, response.selection, response.stepSize)) {
     byteLength += bytes;
     count += events;
-    await response.pause(0);
+    await response.pause();
   }
   if (count === 0) return 0;
   const pieces = async function* (): AsyncGenerator<Uint8Array> {
@@ -94,12 +94,11 @@ async function sendWhole(response: LargeResponse): Promise<number> {
 /** The watcher's encoded events, each array of them in a turn of its own. */
 async function* stepsOf({ stored, selection, stepSize, pinned, pause }: LargeResponse): AsyncGenerator<Uint8Array[]> {
   const steps = selectEventsInSteps(stored, selection, stepSize);
-  for (let bytes = 0; ;) {
-    await pause(bytes);
+  for (;;) {
+    await pause();
     if (pinned.isReplaced) throw new RpcError(rpcStatus.unavailable, "the member has installed a snapshot");
     const step = steps.next();
     if (step.done === true) return;
-    bytes = step.value.reduce((sum, event) => sum + event.length, 0);
     yield step.value;
   }
 }

@@ -188,12 +188,11 @@ export class RangeReader {
 
   /** What `use` makes of each slice, in the turn in which it is read. */
   async *#slices<T>({ request, pinned }: Layout, use: (slice: RangeSlice) => T): AsyncGenerator<T> {
-    const { turns, passing } = this.#options.admission;
+    const { turns } = this.#options.admission;
     await turns.next();
     for (const outcome of pinned.slices(request, withReferences)) {
       const slice = valueOf(outcome);
       yield use(slice);
-      passing.add(kvsBytes(slice));
       if (slice.isLast) return;
       await turns.next();
     }

@@ -77,8 +77,6 @@ export type StoreNodeOptions = {
   readonly authTokens: AuthTokenKind;
   /** Whether the common name of a verified client certificate authenticates a user. */
   readonly certificateUsers: boolean;
-  /** Triggers a garbage collection of short-lived buffers, which V8 would notice late. */
-  readonly collect?: (() => void) | undefined;
   readonly onFatal: (error: unknown) => void;
   /** The cluster has removed this member. */
   readonly onRemoved?: () => void;
@@ -132,7 +130,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const barrier = new ReadBarrier({ timeoutMs, clock, state });
   const sweep = new SweepLoop(state, scope, { clock, metrics, storage: options.storage });
   const erasures = new EraseLoop(state, scope);
-  const admission = new Admission({ clock, metrics, collect: options.collect });
+  const admission = new Admission({ clock, metrics });
   const archive =
     options.archive &&
     new MemberArchive({
@@ -160,7 +158,6 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     maxRequestBytes: options.maxRequestBytes,
     progressNotifyMs: options.progressNotifyMs,
     turns: admission.turns,
-    passing: admission.passing,
   });
   const tokens = new AuthTokens({
     clock,
@@ -181,7 +178,6 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     storage: options.storage,
     turns: admission.turns,
     onForeseen: (results) => proposer.applied(results),
-    onPassed: (bytes) => admission.passing.add(bytes),
     onApplied: (results) => {
       time.applied();
       hub.publish(results);

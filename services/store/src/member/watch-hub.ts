@@ -7,7 +7,7 @@ import { createPrng, type Prng } from "@keelson/base";
 import { type ApplyResult, encodeEvents, type StoreState } from "@keelson/etcd";
 import type { RevisionRecord, StoredRevision } from "@keelson/mvcc";
 import type { Clock, Metrics } from "@keelson/ports";
-import { PassingBytes, Turns } from "@keelson/process/internal";
+import { Turns } from "@keelson/process/internal";
 import type { ExactInt64 } from "@keelson/wire";
 import { CatchUpCache } from "./catch-up-cache.ts";
 import { catchUpReadBytes, watchResponseBytes } from "./limits.ts";
@@ -37,7 +37,6 @@ export type WatchHubOptions = {
   readonly progressNotifyMs: number;
   /** Shared with the member's other background work. Default: its own. */
   readonly turns?: Turns;
-  readonly passing?: PassingBytes;
 };
 
 /** The events of one batch for one group of watchers, each with its revision. */

@@ -311,7 +311,7 @@ export class WatchStream {
    */
   async #sendLarge(watcher: Watcher, stored: StoredRevision): Promise<void> {
     const { turns, options } = this.#hub;
-    const { state, clock, header, maxRequestBytes, passing } = options;
+    const { state, clock, header, maxRequestBytes } = options;
     const pinned = state.pinRetained(stored.revision);
     const held: Uint8Array[] = [];
     this.#held = held;
@@ -325,8 +325,7 @@ export class WatchStream {
         selection: watcher.selection,
         common: { header: header(), watchId: watcher.id },
         fragmentBytes: watcher.fragment ? maxRequestBytes + fragmentHeadroomBytes : undefined,
-        pause: async (bytes) => {
-          passing?.add(bytes);
+        pause: async () => {
           await turns.next();
           if (this.#closed) throw toRpcError(loopErrors.callerGone);
         },

@@ -144,7 +144,6 @@ async function streamRange(
   const pinned = valueOf(node.state.pin(request.revision));
   const send = async (bytes: Uint8Array): Promise<void> => {
     if (!sink.send(bytes)) await taken(sink, node.options.clock);
-    admission.passing.add(bytes.length);
   };
   try {
     let keys = rangeStreamFirstKeys;

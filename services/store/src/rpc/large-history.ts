@@ -37,9 +37,7 @@ export async function answerWithLarge<Event>(
     await admission.turns.next();
     if (context.cancelled) throw toRpcError(loopErrors.callerGone);
     if (pinned.isReplaced) throw new AppError("state.replaced", "the state was replaced while it was read");
-    const bytes = await encode(events);
-    admission.passing.add(bytes.length);
-    return bytes;
+    return encode(events);
   };
   const fields = async function* (): AsyncGenerator<Uint8Array> {
     yield head;

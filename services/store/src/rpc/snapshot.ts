@@ -13,7 +13,7 @@ export async function sendSnapshot(
   secrets: Secrets,
   { sink, context }: { readonly sink: RpcSink<etcdserverpb.SnapshotResponse>; readonly context: RpcCallContext },
 ): Promise<void> {
-  const { walks, turns, passing } = node.admission;
+  const { walks, turns } = node.admission;
   const ticket = await node.admission.enter(walks, context, 1);
   const header = node.headers.at();
   const sha = secrets.sha256();
@@ -36,7 +36,6 @@ export async function sendSnapshot(
       if (part.length > 0 && sent - sentBeforeTurn < snapshotTurnBytesMax) continue;
       await taken(sink, node.options.clock);
       if (context.cancelled) return;
-      passing.add(sent - sentBeforeTurn);
       sentBeforeTurn = sent;
       await turns.next();
     }

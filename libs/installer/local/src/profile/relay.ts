@@ -2,6 +2,7 @@
 // trusts. They start with the cluster if the relay's configuration exists, and otherwise on demand.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { memorySettings } from "@keelson/adapters/memory/internal";
 import { environment, findNatsServer } from "@keelson/components";
 import { compileCache, type Layout, ownModulesFlag, type ProcessSpec, sourceEnding } from "@keelson/supervisor";
 import { ports } from "../layout.ts";
@@ -39,8 +40,7 @@ export function relayProcesses(options: ClusterOptions, layout: Layout): readonl
       stage: 2,
       command: process.execPath,
       args: [ownModulesFlag, cliMain, ...relayWords, `--health-address=${healthAddress}`],
-      // Otherwise glibc keeps the freed memory of each of V8's helper threads apart.
-      env: { ...environment({ layout }), NODE_COMPILE_CACHE: compileCache, MALLOC_ARENA_MAX: "1" },
+      env: { ...environment({ layout }), NODE_COMPILE_CACHE: compileCache, ...memorySettings.relay.env },
       address: healthAddress,
       logFile: layout.log("relay"),
       probe: { kind: "http", port: ports.relayHealth(options), path: "/readyz" },

@@ -12,6 +12,7 @@ import {
   type ConnectionHost,
   type Role,
 } from "@keelson/http2";
+import { countTraffic } from "../memory/tune-program.ts";
 import type { Intake, Taken } from "./intake.ts";
 import { lingerMs, prefaceTimeoutMs } from "./limits.ts";
 import { asBytes } from "./raw-bytes.ts";
@@ -72,7 +73,10 @@ export class ConnectionPump {
     };
     this.connection = new Connection(role, host, serving?.streamsMax);
     this.#timer = setTimeout(() => socket.destroy(), prefaceTimeoutMs);
-    socket.on("data", (chunk: Buffer) => this.#receive(asBytes(chunk)));
+    socket.on("data", (chunk: Buffer) => {
+      this.#receive(asBytes(chunk));
+      countTraffic(chunk.length);
+    });
     socket.on("drain", () => this.#drained());
     socket.once("close", () => this.#closed());
     this.connection.start();
@@ -84,6 +88,7 @@ export class ConnectionPump {
     while (this.#writable && connection.outputBytes > 0) {
       const output = connection.takeOutput();
       if (socket.destroyed) return;
+      countTraffic(output.length);
       const more = this.#written === undefined ? socket.write(output) : socket.write(output, this.#written);
       if (this.#written === undefined && socket.writableLength === 0) connection.recycle(output);
       else if (!more || this.#written !== undefined) this.#unwritten.pushBack(output);

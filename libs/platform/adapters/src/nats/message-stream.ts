@@ -5,6 +5,7 @@ import { AppError, emptyBytes, messageOf, utf8 } from "@keelson/base";
 import type { MessageStream, StreamExtent, StreamMessage } from "@keelson/ports";
 import type { NatsAccess } from "@keelson/process/internal";
 import { headers as createHeaders, type Msg, type MsgHdrs, type NatsConnection } from "nats";
+import { countTraffic } from "../memory/tune-program.ts";
 import { type AccessWorld, natsOptionsOf } from "./access.ts";
 import { NatsLink, type NatsOptions } from "./connection.ts";
 import { objectOf, parseJson, textOf } from "./message.ts";
@@ -129,6 +130,7 @@ class NatsMessageStream implements MessageStream {
       const reply = `${this.#inbox}.${++this.#requests}`;
       try {
         client.publish(subject, data, headers === undefined ? { reply } : { reply, headers });
+        countTraffic(data.length);
         this.#pending.set(reply, { sentAtMs: performance.now(), resolve, reject });
       } catch (error) {
         reject(this.#unavailable(messageOf(error)));

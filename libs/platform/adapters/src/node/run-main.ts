@@ -4,6 +4,8 @@ import { flushCompileCache } from "node:module";
 import { AppError, AssertionFailure, messageOf, productVersion as version, toHex } from "@keelson/base";
 import type { Clock, Disk, Entropy, Lifeline, LogLevel, OwnedScope } from "@keelson/ports";
 import { createScope, flagsHelp, parseFlags, type FlagSpec, type FlagValues, type Service } from "@keelson/process";
+import { startGcTuning } from "../memory/gc-tuning.ts";
+import { gcTuningVariable, switchGcTuning } from "../memory/v8.ts";
 import { journalPriorities } from "../telemetry/logger.ts";
 import { isHttpUrl } from "../telemetry/otlp-settings.ts";
 import { createNodeTelemetry, type NodeTelemetry } from "../telemetry/telemetry.ts";
@@ -14,7 +16,6 @@ import { exitAtOnce } from "./exit-at-once.ts";
 import { LifelineFollowers, serveHealth } from "./health-server.ts";
 import { networkHere } from "./lifelines.ts";
 import { stderrIsJournal, takeServiceManager } from "./service-manager.ts";
-import { startGcTuning } from "./gc-tuning.ts";
 import { readTextFile } from "./text-file.ts";
 
 /** The dependencies that every service gets. */
@@ -69,7 +70,7 @@ const sharedFlags = {
     kind: "string",
     default: "on",
     oneOf: ["on", "off"],
-    env: "KEELSON_GC_TUNING",
+    env: gcTuningVariable,
     help: "off leaves garbage collection to V8: no flags changed at run time, no forced collections",
   },
   "log-level": { kind: "string", default: "info", help: "debug, info, warn or error" },
@@ -106,6 +107,7 @@ export async function runMain<Config>(options: MainOptions<Config>): Promise<voi
   if (otlpEndpoint !== undefined && !isHttpUrl(otlpEndpoint))
     return fail(options.name, "--otlp-endpoint must be an http or https URL, such as http://127.0.0.1:4318.");
   if (flags["check-flags"]) return;
+  switchGcTuning(flags["gc-tuning"] === "on");
   const telemetry = await createNodeTelemetry({
     service: options.name,
     instance: flags["instance-name"] ?? `${options.name}-${process.pid}`,
@@ -185,7 +187,7 @@ async function live<Config>(
     flushCompileCache();
     await service.start();
     started = true;
-    if (world.tunesGc) startGcTuning();
+    startGcTuning();
     logger.log("info", "started", { version: productVersion, node: process.version });
     systemd?.ready(`${options.name} serves`);
   } catch (error) {

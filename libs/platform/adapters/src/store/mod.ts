@@ -13,7 +13,6 @@ export { createNodeNetProbe } from "../node/net-probe.ts";
 export { runMain } from "../node/run-main.ts";
 export { createNodeSecrets } from "../node/secrets.ts";
 export { readTextFile } from "../node/text-file.ts";
-export { createYoungCollection } from "../node/young-collection.ts";
 export { createZstd } from "../node/zstd.ts";
 export * from "../deprecated.ts";
 export { withoutSyncs } from "../node/unsynced-disk.ts";

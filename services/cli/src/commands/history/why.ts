@@ -1,6 +1,6 @@
 // `keelson why`: what is wrong with a cluster, a namespace or an object, and the changes that led to it.
 import { resolve } from "node:path";
-import { setFlagsFromString } from "node:v8";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import { AppError, shellWord } from "@keelson/base";
 import { type Change, type Explanation, isComponent, resourceName } from "@keelson/history";
 import type { LogOptions, Report } from "@keelson/history/examine";
@@ -121,7 +121,7 @@ async function explainProblems(run: WhyRun, object: string | undefined): Promise
   ]);
   // The pages of a large cluster are garbage at once, and V8 would let them pile up to four times the live heap. A
   // changed flag invalidates the compile cache, so a quick answer does without it.
-  const tuning = setTimeout(() => setFlagsFromString("--heap-growing-percent=50"), largeClusterMs);
+  const tuning = setTimeout(() => tuneProgram(memorySettings.why), largeClusterMs);
   const asking = askWhy(
     connection,
     { object, namespace },

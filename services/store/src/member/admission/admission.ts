@@ -3,20 +3,11 @@
 // responses and full scans always queue per client. Used by the guard before every handler, and by handlers that read a
 // lot.
 import type { Clock, Metrics, RpcCallContext } from "@keelson/ports";
-import { PassingBytes, Turns } from "@keelson/process/internal";
+import { Turns } from "@keelson/process/internal";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { loopErrors, toRpcError } from "../store-errors.ts";
 import { FairLane, type LaneTicket } from "./fair-lane.ts";
-import {
-  answerLane,
-  answerOverdueMs,
-  leaseLane,
-  readLane,
-  requestBaseBytes,
-  walkLane,
-  writeLane,
-  passingBytesMax,
-} from "./limits.ts";
+import { answerLane, answerOverdueMs, leaseLane, readLane, requestBaseBytes, walkLane, writeLane } from "./limits.ts";
 import { baseCost, putCost, txnCost } from "./request-cost.ts";
 
 /** The lane and the cost function of one RPC. */
@@ -29,7 +20,6 @@ export interface Gate {
 export type AdmissionOptions = {
   readonly clock: Clock;
   readonly metrics: Metrics;
-  readonly collect?: (() => void) | undefined;
 };
 
 const { KV, Lease, Maintenance } = etcdserverpb;
@@ -45,15 +35,11 @@ export class Admission {
   readonly answers = new FairLane(answerLane);
   /** Full scans: hashes and snapshots. */
   readonly walks = new FairLane(walkLane);
-  /** Counts the short-lived buffers of writes, large responses and snapshots. */
-  readonly passing: PassingBytes;
   readonly #clock: Clock;
   readonly #gates: ReadonlyMap<string, Gate>;
 
-  /** `collect` triggers a garbage collection. By default it does nothing. */
-  constructor({ clock, metrics, collect = () => undefined }: AdmissionOptions) {
+  constructor({ clock, metrics }: AdmissionOptions) {
     this.#clock = clock;
-    this.passing = new PassingBytes(collect, passingBytesMax);
     const { writes, leases, reads, walks } = this;
     this.turns = new Turns(clock, { isLoaded: () => writes.inFlight + leases.inFlight + reads.inFlight > 0 });
     this.#gates = new Map<string, Gate>([

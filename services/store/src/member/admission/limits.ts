@@ -53,11 +53,6 @@ export const sliceBytesMax = 1024 * 1024;
 /** Responses of at least this size are accounted until the transport has released them. */
 export const heldAnswerBytesMin = 64 * 1024;
 
-/** Bytes written or streamed from storage between two forced garbage collections. */
-export const passingBytesMax = 4 * 1024 * 1024;
-/** Smaller entries are not counted: they make enough garbage on the heap to cause collections of their own. */
-export const passingEntryBytesMin = 1024;
-
 /** A response that its client has not read for this long counts only against that client. */
 export const answerOverdueMs = 10_000;
 

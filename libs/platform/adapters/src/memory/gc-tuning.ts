@@ -1,10 +1,9 @@
 // GC tuning: samples the heap periodically and applies the decisions of heap-policy.ts to V8.
-import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
+import { optionalLibcFunction } from "../node/libc-function.ts";
 import { type HeapSample, busySampleMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
-import { optionalLibcFunction } from "./libc-function.ts";
-import { mappedFileBytes } from "./map-file.ts";
-import { takeYoungCollections } from "./young-collection.ts";
+import { bufferBytes, takeYoungCollections } from "./tune-program.ts";
+import { collectAll, isGcTuningOn, setV8Flags } from "./v8.ts";
 
 type Tuning = HeapSize | "streaming" | "trickling";
 
@@ -24,30 +23,28 @@ const flagsOf: Readonly<Record<Tuning, readonly string[]>> = {
 
 /** Runs for the life of the process. Call it after startup, because changing V8 flags invalidates the compile cache. */
 export function startGcTuning(): void {
+  if (!isGcTuningOn()) return;
   const policy = new HeapPolicy();
   let before = process.cpuUsage();
   let told: Tuning = "small";
   let growsYoung = true;
-  tell(told);
+  setV8Flags(flagsOf[told]);
   const lookAfter = (passedMs: number): void => void setTimeout(look, passedMs, passedMs).unref();
   const look = (passedMs: number): void => {
     const { system, user } = process.cpuUsage(before);
     const sample = { ...sizes(), passedMs, busyMs: (user + system) / 1_000, youngCollections: takeYoungCollections() };
     const { size, isStreaming, isTrickling, mayGrowYoung, giveBack, trimsMalloc, nextMs } = policy.look(sample);
     const tuning = isStreaming ? "streaming" : isTrickling ? "trickling" : size;
-    if (tuning !== told) tell((told = tuning));
-    if (mayGrowYoung !== growsYoung) setFlagsFromString(`--semi-space-growth-factor=${mayGrowYoung ? 2 : 1}`);
+    if (tuning !== told) setV8Flags(flagsOf[tuning]);
+    told = tuning;
+    if (mayGrowYoung !== growsYoung) setV8Flags([`--semi-space-growth-factor=${mayGrowYoung ? 2 : 1}`]);
     growsYoung = mayGrowYoung;
-    if (giveBack) collect();
+    if (giveBack) collectAll();
     if (trimsMalloc) mallocTrim()?.(0);
     before = process.cpuUsage();
     lookAfter(nextMs);
   };
   lookAfter(busySampleMs);
-}
-
-function tell(tuning: Tuning): void {
-  for (const flag of flagsOf[tuning]) setFlagsFromString(flag);
 }
 
 function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes" | "semiSpaceBytes"> {
@@ -56,13 +53,6 @@ function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes" | "semiSpaceBytes"> 
   return {
     oldBytes: heap.used_heap_size - (young?.space_used_size ?? 0),
     semiSpaceBytes: (young?.space_used_size ?? 0) + (young?.space_available_size ?? 0),
-    heldBytes: heap.total_physical_size + Math.max(0, heap.external_memory - mappedFileBytes()),
+    heldBytes: heap.total_physical_size + bufferBytes(),
   };
-}
-
-/** A full collection that also returns memory to the OS. */
-function collect(): void {
-  setFlagsFromString("--expose-gc");
-  const gc = runInNewContext("gc") as (options: { readonly type: "major"; readonly flavor: "last-resort" }) => void;
-  gc({ type: "major", flavor: "last-resort" });
 }

@@ -1,0 +1,28 @@
+// The memory settings of each program. The table is JSON, because the launcher reads it too, before Node.js can run
+// TypeScript. The package's README gives the reason for each row.
+import table from "./programs.json" with { type: "json" };
+
+export type MemorySettings = {
+  /** Flags that V8 takes only when the process starts. */
+  readonly nodeFlags: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  /** Flags that the program sets while it runs. The sub-commands of `keelson` need them, because they share one process start. */
+  readonly runtimeFlags?: readonly string[];
+  /** The growth of buffer memory at which the program forces a young collection. */
+  readonly deadBufferMbMax?: number;
+};
+
+export type MemoryProfile = keyof typeof table;
+
+export const memorySettings: Readonly<Record<MemoryProfile, MemorySettings>> = table;
+
+/**
+ * Keelson's supervisor also limits the heap, because its processes share one machine. A program that is started alone keeps
+ * V8's limit, which follows the memory of its machine or container.
+ */
+export const supervisedHeapFlag = "--max-old-space-size=2048";
+
+/** Returns the settings of a service, by the name of its folder under services/. */
+export function memorySettingsOfService(service: string): MemorySettings {
+  return Object.hasOwn(table, service) ? table[service as MemoryProfile] : table.default;
+}

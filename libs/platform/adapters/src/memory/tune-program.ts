@@ -1,0 +1,40 @@
+// Applies a program's run-time settings of programs.json to this process.
+import { getHeapStatistics } from "node:v8";
+import { mappedFileBytes } from "../node/map-file.ts";
+import { DeadBuffers } from "./dead-buffers.ts";
+import type { MemorySettings } from "./programs.ts";
+import { collectYoung, isGcTuningOn, setV8Flags } from "./v8.ts";
+
+const state: { buffers: DeadBuffers | undefined; collections: number } = { buffers: undefined, collections: 0 };
+
+/** Call it when the program's code is loaded. It does nothing if GC tuning is off. */
+export function tuneProgram({ runtimeFlags = [], deadBufferMbMax }: MemorySettings): void {
+  if (!isGcTuningOn()) return;
+  setV8Flags(runtimeFlags);
+  if (deadBufferMbMax === undefined) return;
+  state.buffers = new DeadBuffers({
+    bytesMax: deadBufferMbMax * 1024 * 1024,
+    measure: bufferBytes,
+    collect: () => {
+      state.collections++;
+      collectYoung();
+    },
+  });
+}
+
+/** A transport calls this with the bytes that it has sent or received. It may run a young collection. */
+export function countTraffic(bytes: number): void {
+  state.buffers?.moved(bytes);
+}
+
+/** Returns the number of young collections that were forced since the last call. */
+export function takeYoungCollections(): number {
+  const { collections } = state;
+  state.collections = 0;
+  return collections;
+}
+
+/** Returns the memory of all buffers. V8 counts mapped files too, which the kernel can drop at any time. */
+export function bufferBytes(): number {
+  return Math.max(0, getHeapStatistics().external_memory - mappedFileBytes());
+}
