@@ -353,6 +353,7 @@ async function startMember(
     historyIndex: config.historyIndex,
     dataFormat: config.dataFormat,
     stepSize: world.simulation?.stepSize,
+    sha256: () => world.secrets.sha256(),
     quotaBytes: config.quotaBytes,
     disks: () => [config.dataDir, config.walDir].flatMap((directory) => world.diskSpace?.(directory) ?? []),
     progressNotifyMs: config.progressNotifyMs,

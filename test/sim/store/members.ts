@@ -1,5 +1,6 @@
 // The members of the simulated store: the real service over simulated ports, and the ways its process and machine
 // end and come back. What a machine keeps (disk, tables) outlives its processes.
+import { createHash } from "node:crypto";
 import { noCompression } from "@keelson/archive/testing";
 import { messageOf, text, utf8, type Prng } from "@keelson/base";
 import type { EventBus } from "@keelson/ports";
@@ -298,9 +299,9 @@ export class Member {
   }
 }
 
-/** Plain-text passwords. These runs do not cover backups. */
+/** Plain-text passwords. */
 const plainSecrets: StoreWorld["secrets"] = {
-  sha256: unused,
+  sha256: () => createHash("sha256"),
   hashPassword: (password) => Promise.resolve(utf8(`hash of ${password}`)),
   passwordMatches: (password, hash) => Promise.resolve(text(hash) === `hash of ${password}`),
   tokenSigner: unused,
@@ -309,7 +310,7 @@ const plainSecrets: StoreWorld["secrets"] = {
 };
 
 function unused(): never {
-  throw new Error("no backups, signed tokens and certificates here");
+  throw new Error("no signed tokens and certificates here");
 }
 
 /** Frames between members that hold only Raft messages: the protocol expects any of them to be lost or late. */
