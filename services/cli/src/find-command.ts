@@ -1,12 +1,25 @@
 // Finds the command that a command line names, and loads as little as possible for it. That shortens the start, and keeps
-// resident commands small. A command that is not listed here is found by loading the whole catalogue.
+// resident commands small.
 import { AppError } from "@keelson/base";
 import type { Command } from "./command.ts";
 
 /** By the first words of their names. A module must export every command that begins with them, unless a longer entry does. */
 export const commandModules: Readonly<Record<string, () => Promise<object>>> = {
   at: () => import("./commands/history/at.ts"),
+  backup: () => import("./commands/backup.ts"),
+  "backup continuous": () => import("./commands/backup-continuous.ts"),
+  "backup extract": () => import("./commands/backup-read.ts"),
+  "backup list": () => import("./commands/backup-read.ts"),
+  "backup schedule": () => import("./commands/backup-schedule.ts"),
+  "backup verify": () => import("./commands/backup-verify.ts"),
   blame: () => import("./commands/history/blame.ts"),
+  certs: () => import("./commands/certs.ts"),
+  "certs rotate-ca": () => import("./commands/certs-rotate.ts"),
+  chaos: () => import("./commands/chaos.ts"),
+  "chaos drill": () => import("./commands/chaos-drill.ts"),
+  "chaos operator": () => import("./commands/chaos-operator.ts"),
+  completion: () => import("./catalogue.ts"),
+  crictl: () => import("./commands/crictl.ts"),
   dashboard: () => import("./commands/dashboard.ts"),
   diff: () => import("./commands/history/diff.ts"),
   down: () => import("./commands/running.ts"),
@@ -16,26 +29,50 @@ export const commandModules: Readonly<Record<string, () => Promise<object>>> = {
   export: () => import("./commands/history/export.ts"),
   feed: () => import("./commands/feed.ts"),
   forget: () => import("./commands/history/forget.ts"),
+  fork: () => import("./commands/history/fork.ts"),
+  image: () => import("./commands/image.ts"),
+  init: () => import("./commands/machine/init.ts"),
+  join: () => import("./commands/machine/join.ts"),
+  kill: () => import("./commands/running.ts"),
+  kubeconfig: () => import("./commands/kubeconfig.ts"),
   kubectl: () => import("./commands/tools.ts"),
+  leave: () => import("./commands/machine/machine.ts"),
   log: () => import("./commands/history/log.ts"),
   logs: () => import("./commands/logs.ts"),
+  "machine apply": () => import("./commands/machine/apply.ts"),
   "machine run": () => import("./commands/machine/machine.ts"),
   mcp: () => import("./commands/mcp.ts"),
+  node: () => import("./commands/node.ts"),
+  pause: () => import("./commands/running.ts"),
   plan: () => import("./commands/plan.ts"),
+  reconfigure: () => import("./commands/machine/reconfigure.ts"),
   record: () => import("./commands/history/record.ts"),
   relay: () => import("./commands/relay.ts"),
   "relay down": () => import("./commands/relay-local.ts"),
   "relay up": () => import("./commands/relay-local.ts"),
   replay: () => import("./commands/history/replay.ts"),
+  reset: () => import("./commands/machine/machine.ts"),
+  restore: () => import("./commands/restore.ts"),
+  resume: () => import("./commands/running.ts"),
   show: () => import("./commands/history/show.ts"),
+  start: () => import("./commands/running.ts"),
   status: () => import("./commands/running.ts"),
+  stop: () => import("./commands/running.ts"),
+  "store backup": () => import("./commands/store-backup.ts"),
   "store import": () => import("./commands/store-import.ts"),
   "store import status": () => import("./commands/store-import-switch.ts"),
   "store import switch": () => import("./commands/store-import-switch.ts"),
+  "store member replace": () => import("./commands/member-replace.ts"),
+  "store replica": () => import("./commands/store-replica.ts"),
+  "store snapshot": () => import("./commands/snapshot.ts"),
+  "store up": () => import("./commands/up.ts"),
   tag: () => import("./commands/history/tag.ts"),
+  takeover: () => import("./commands/machine/takeover.ts"),
   "test-cluster": () => import("./commands/test-cluster.ts"),
+  token: () => import("./commands/machine/token.ts"),
   undo: () => import("./commands/history/undo.ts"),
   up: () => import("./commands/up.ts"),
+  upgrade: () => import("./commands/machine/upgrade.ts"),
   why: () => import("./commands/history/why.ts"),
 };
 
@@ -61,7 +98,7 @@ const linuxCommands = [
 
 export async function findCommand(argv: readonly string[]): Promise<Command | undefined> {
   const modules = Object.entries(commandModules).map(([name, load]) => ({ name, load }));
-  const loaded = await (longestMatch(modules, argv)?.load() ?? import("./catalogue.ts"));
+  const loaded = (await longestMatch(modules, argv)?.load()) ?? {};
   return longestMatch(Object.values(loaded).flat().filter(isCommand), argv);
 }
 
