@@ -1,6 +1,6 @@
 // Entry point of keelson-store: runs the store service with the Node.js adapters.
 import { existsSync } from "node:fs";
-import { exitAtOnce } from "@keelson/adapters/internal";
+import { ConnectionBudget, exitAtOnce } from "@keelson/adapters/internal";
 import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import {
   createGrpcClient,
@@ -58,6 +58,7 @@ await runMain({
     if (config.skipsSyncs)
       logger.log("warn", "with --unsafe-no-fsync, a crash of the machine may lose or damage the data");
     tuneProgram(memorySettings.store);
+    const budget = new ConnectionBudget(world.telemetry);
     return createStoreService(
       {
         ...world,
@@ -69,11 +70,11 @@ await runMain({
         diskSpace,
         compression: createZstd(),
         secrets: createNodeSecrets(config.bcryptCost),
-        rpcServer: createGrpcServer({ logger }),
+        rpcServer: createGrpcServer({ logger, budget }),
         rpcClient: createGrpcClient(),
         netProbe: createNodeNetProbe(),
         names: createNodeNames(),
-        httpServer: createNodeHttpServer(),
+        httpServer: createNodeHttpServer({ budget }),
         openStorage: async (directory) =>
           openLmdbStorage({ directory, onCommit: (seconds) => commits.record(seconds) }),
         openEventBus: async ({ nkeySeedFile: seedFile, ...access }) => {

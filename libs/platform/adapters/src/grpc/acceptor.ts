@@ -8,6 +8,7 @@ import { createServer as createTlsServer, type SecureContextOptions, type TLSSoc
 import { AppError, messageOf } from "@keelson/base";
 import type { RpcTraffic, ServerTls } from "@keelson/ports";
 import { plainSerial } from "../identity/revocation-list.ts";
+import type { ConnectionBudget } from "../node/connection-budget.ts";
 import { chainLengthMax, prefaceTimeoutMs } from "./limits.ts";
 
 export interface Acceptor {
@@ -25,6 +26,7 @@ export type AcceptorOptions = {
   readonly address: string;
   readonly tls: ServerTls | undefined;
   readonly alsoPlain: boolean;
+  readonly budget?: ConnectionBudget | undefined;
   readonly onHttp2: (socket: Socket) => void;
   readonly onHttp1: (socket: Socket) => void;
 };
@@ -44,6 +46,7 @@ export async function openAcceptor(options: AcceptorOptions): Promise<Acceptor> 
     });
   };
   const server = buildServer(options, track);
+  options.budget?.cover(server);
   await listen(server, options.address);
   return {
     address: boundAddress(server, options.address),

@@ -19,6 +19,7 @@ import {
   type StreamHandler,
   type UnaryHandler,
 } from "@keelson/ports";
+import type { ConnectionBudget } from "../node/connection-budget.ts";
 import { openAcceptor } from "./acceptor.ts";
 import { ConnectionPump, type PumpEvents } from "./connection-pump.ts";
 import { Intake } from "./intake.ts";
@@ -49,11 +50,11 @@ type Reception =
   | { readonly kind: "call"; readonly route: Route; readonly onStart: Serve["onStart"] };
 
 /** Serves gRPC on TCP (plain, TLS, mutual TLS) and unix sockets. */
-export function createGrpcServer(options: { readonly logger: Logger }): RpcServer {
+export function createGrpcServer(options: { readonly logger: Logger; readonly budget?: ConnectionBudget }): RpcServer {
   return {
     listen: async (listenOptions, registrations) => {
       const server = new GrpcServer(listenOptions, registrations, options.logger);
-      await server.open();
+      await server.open(options.budget);
       return server;
     },
   };
@@ -81,11 +82,12 @@ class GrpcServer implements RpcListener {
     });
   }
 
-  async open(): Promise<void> {
+  async open(budget: ConnectionBudget | undefined): Promise<void> {
     this.#acceptor = await openAcceptor({
       address: this.#options.address,
       tls: this.#options.tls,
       alsoPlain: this.#options.alsoPlain ?? false,
+      budget,
       onHttp2: (socket) => this.#connect(socket),
       onHttp1: (socket) => void this.#http1.emit("connection", socket),
     });

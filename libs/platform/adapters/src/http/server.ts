@@ -3,6 +3,7 @@
 import type { IncomingMessage, Server as Http1Server, ServerResponse } from "node:http";
 import { createServer as createTlsServer, type SecureContextOptions, type TLSSocket } from "node:tls";
 import type { HttpHandler, HttpListener, HttpListenOptions, HttpRequest, HttpServer } from "@keelson/ports";
+import type { ConnectionBudget } from "../node/connection-budget.ts";
 import { Http2Connections } from "./http2-connections.ts";
 import {
   apiHeaderBytesMax,
@@ -22,12 +23,14 @@ import { wrapRequest } from "./request.ts";
 import { wrapResponse } from "./response.ts";
 import { isUpgradeRequest, serveUpgrades } from "./upgrade.ts";
 
-export function createNodeHttpServer(): HttpServer {
+export function createNodeHttpServer({ budget }: { readonly budget?: ConnectionBudget } = {}): HttpServer {
   return {
-    listen: (options, handler) =>
-      options.tls === undefined
-        ? listenOn(http1Server(handler, options.uploadTimeoutMs), options.address)
-        : listenSecurely(options, options.tls, handler),
+    listen: (options, handler) => {
+      if (options.tls !== undefined) return listenSecurely(options, { tls: options.tls, budget }, handler);
+      const server = http1Server(handler, options.uploadTimeoutMs);
+      budget?.cover(server);
+      return listenOn(server, options.address);
+    },
   };
 }
 
@@ -90,7 +93,10 @@ function wrapPossibleUpload(request: IncomingMessage): HttpRequest {
  */
 async function listenSecurely(
   { address, hasHttp2 = true, uploadTimeoutMs }: HttpListenOptions,
-  tls: NonNullable<HttpListenOptions["tls"]>,
+  {
+    tls,
+    budget,
+  }: { readonly tls: NonNullable<HttpListenOptions["tls"]>; readonly budget: ConnectionBudget | undefined },
   handler: HttpHandler,
 ): Promise<HttpListener> {
   const http1 = http1Server(handler, uploadTimeoutMs);
@@ -118,6 +124,7 @@ async function listenSecurely(
     off?.();
     http1.close(); // stops its request timeout checks
   });
+  budget?.cover(server);
   const listener = await listenOn(server, address, () => {
     http2.drain();
     // Closing an idle connection loses a request that is just being sent. Active clients are first told with a response.

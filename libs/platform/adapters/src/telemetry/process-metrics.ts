@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { constants, monitorEventLoopDelay, PerformanceObserver } from "node:perf_hooks";
 import { kubernetesGitVersion, productVersion } from "@keelson/base";
 import type { Metrics } from "@keelson/ports";
+import { openFilesLimit } from "../node/connection-budget.ts";
 import { mappedFileBytes } from "../node/map-file.ts";
 import { eventLoopSampleMs } from "./limits.ts";
 
@@ -58,7 +59,7 @@ function registerUsage(metrics: Metrics): void {
 /** File descriptors and virtual memory, on systems that have /proc. */
 function registerKernelMetrics(metrics: Metrics): void {
   if (!existsSync("/proc/self/fd")) return;
-  const limit = Number(/^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1] ?? 0);
+  const limit = openFilesLimit();
   for (const name of ["process_max_fds", "os_fd_limit"])
     metrics.gauge(name, "Maximum number of open file descriptors.").set(limit);
   const used = ["process_open_fds", "os_fd_used"].map((name) =>
