@@ -4,6 +4,10 @@
 // 1. conntrack lists the connections, and a rule answers each one's next segment with a reset.
 // 2. A socket that only waits sends nothing. It gets a challenge, and its answer meets the rule.
 // 3. If the node comes back, its sockets would wait for peers that are gone. They are challenged and reset in turn.
+//
+// A node is probed at its pods' gateway, so its silence says nothing about the machine's own addresses. Connections to
+// host-network pods are spared while their address accepts new ones. They are still challenged, which harms none that is alive.
+import { joinHostPort } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import {
   challengeOf,
@@ -13,15 +17,26 @@ import {
   removeResetTable,
   resetTable,
 } from "@keelson/netrules/internal";
-import type { Clock, Counter, Programs, Scope, TcpChallenges, Telemetry } from "@keelson/ports";
+import type { Clock, Counter, NetProbe, Programs, Scope, TcpChallenges, Telemetry } from "@keelson/ports";
+import { connectTimeoutMs } from "@keelson/reachability";
 import { runNft } from "../nft-filter.ts";
-import { challengeBatchMax, challengePausesMs, resetConnectionsMax, resetRetryMs } from "./limits.ts";
+import {
+  challengeBatchMax,
+  challengePausesMs,
+  connectedEndpointsMax,
+  hostProbeEveryMs,
+  resetConnectionsMax,
+  resetRetryMs,
+} from "./limits.ts";
 
 export type ResetterWorld = {
   readonly clock: Clock;
   readonly telemetry: Telemetry;
   readonly programs: Programs;
   readonly tcpChallenges: TcpChallenges;
+  readonly netProbe: NetProbe;
+  /** The port at which every node's proxy listens. */
+  readonly healthPort: number | undefined;
   /** Undefined for a Node that has been deleted. */
   readonly placesOf: (node: string) => NodePlaces | undefined;
   readonly resetAfterMs: number;
@@ -33,6 +48,9 @@ type Loss = {
   readonly places: NodePlaces;
   phase: "silent" | "due" | "lost" | "returned";
   readonly connections: LostConnection[];
+  /** The machine's addresses whose connections are spared, and when each last accepted one. */
+  readonly liveHosts: Map<string, number>;
+  hostsProbedMs: number;
   /** How often the sockets have been challenged in this phase, and when the pause after that ends. */
   challenges: number;
   pauseEndsMs: number;
@@ -65,6 +83,7 @@ export class ConnectionResetter {
     for (const [node, silentMs] of silences) {
       if (silentMs === 0) continue;
       const loss = this.#current.get(node) ?? this.#begin(node);
+      if (loss !== undefined) this.#probeHosts(loss, scope);
       if (loss?.phase === "silent" && silentMs >= this.#world.resetAfterMs) loss.phase = "due";
     }
     const hasWork = this.#isTableStale || this.#current.size + this.#returned.size > 0;
@@ -79,10 +98,44 @@ export class ConnectionResetter {
   #begin(node: string): Loss | undefined {
     const places = this.#world.placesOf(node);
     if (places === undefined) return undefined;
-    const loss: Loss = { node, places, phase: "silent", connections: [], challenges: 0, pauseEndsMs: 0 };
+    const loss: Loss = {
+      node,
+      places,
+      phase: "silent",
+      connections: [],
+      liveHosts: new Map(),
+      hostsProbedMs: -Infinity,
+      challenges: 0,
+      pauseEndsMs: 0,
+    };
     this.#current.set(node, loss);
     this.#isTableStale = true;
     return loss;
+  }
+
+  #probeHosts(loss: Loss, scope: Scope): void {
+    const { clock, netProbe, healthPort, resetAfterMs } = this.#world;
+    const { liveHosts, places } = loss;
+    if (clock.monoMs() - loss.hostsProbedMs < hostProbeEveryMs) return;
+    loss.hostsProbedMs = clock.monoMs();
+    for (const [address, acceptedMs] of liveHosts) {
+      if (clock.monoMs() - acceptedMs < resetAfterMs) continue;
+      // Now the machine is lost too.
+      liveHosts.delete(address);
+      this.#counter.add(loss.connections.filter(({ lost }) => lost.own.address === address).length);
+      this.#isTableStale = true;
+      loss.challenges = 0;
+    }
+    // Once its connections have been reset, an address has none left to spare.
+    const maySpare = (address: string): boolean => loss.phase === "silent" || liveHosts.has(address);
+    for (const address of places.addresses.filter(maySpare)) {
+      const endpoints = places.endpoints.filter((one) => one.address === address).slice(0, connectedEndpointsMax);
+      for (const port of [...endpoints.map((one) => one.port), ...(healthPort === undefined ? [] : [healthPort])])
+        scope.run("connect", async () => {
+          const answer = await netProbe.probe(joinHostPort(address, port), connectTimeoutMs);
+          if (answer === "accepted" && maySpare(address)) liveHosts.set(address, clock.monoMs());
+        });
+    }
   }
 
   #end(loss: Loss): void {
@@ -92,7 +145,7 @@ export class ConnectionResetter {
     loss.challenges = 0;
     loss.pauseEndsMs = 0;
     const isDeleted = this.#world.placesOf(loss.node) === undefined;
-    if (loss.connections.length > 0 && !isDeleted) this.#returned.add(loss);
+    if (resetOf(loss).length > 0 && !isDeleted) this.#returned.add(loss);
   }
 
   async #work(scope: Scope): Promise<void> {
@@ -122,7 +175,7 @@ export class ConnectionResetter {
     for (const [{ connections }, connection] of lostConnectionsIn(listing, stillDue))
       if (connections.length < resetConnectionsMax) connections.push(connection);
     for (const loss of stillDue.keys()) {
-      const fields = { node: loss.node, connections: loss.connections.length };
+      const fields = { node: loss.node, connections: resetOf(loss).length };
       this.#world.telemetry.logger.log("warn", "a node stays unreachable; resetting the connections with it", fields);
       this.#counter.add(fields.connections);
       loss.phase = "lost";
@@ -145,8 +198,8 @@ export class ConnectionResetter {
     if (!this.#isTableStale) return;
     this.#isTableStale = false;
     const silent = [...this.#current.values()].map(({ places }) => places);
-    const lost = [...this.#current.values()].flatMap(({ connections }) => connections);
-    const returned = [...this.#returned].flatMap(({ connections }) => connections);
+    const lost = [...this.#current.values()].flatMap(resetOf);
+    const returned = [...this.#returned].flatMap(resetOf);
     const isNeeded = silent.length + returned.length > 0;
     await runNft(this.#world.programs, isNeeded ? resetTable({ silent, lost, returned }) : removeResetTable);
   }
@@ -168,4 +221,9 @@ export class ConnectionResetter {
       await scope.sleep(1);
     }
   }
+}
+
+/** The connections that are not spared. */
+function resetOf({ connections, liveHosts }: Loss): readonly LostConnection[] {
+  return connections.filter(({ lost }) => !liveHosts.has(lost.own.address));
 }

@@ -21,6 +21,8 @@ export const witnessTimeoutMs = 2_000;
 export const resetAfterMsDefault = 8_000;
 /** A node is unreachable after 2 s, and then needs a moment to show that its traffic still flows. */
 export const resetAfterMsMin = 3_000;
+/** How often the own addresses of a silent node get a TCP connection attempt. */
+export const hostProbeEveryMs = 1_000;
 /** Connections to one node that are reset; further ones are left to their own timeouts. */
 export const resetConnectionsMax = 65_536;
 /** The pause after each challenge of a socket. A challenge or its answer can be lost, and kernels limit their rate. */

@@ -1,0 +1,50 @@
+// Proves that a connection to a host-network pod outlives the silence of its node's pod range, and no more than that.
+import type { ProbeAnswer, Programs } from "@keelson/ports";
+import { createScope } from "@keelson/process";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { expect, test } from "vitest";
+import { ConnectionResetter } from "./connection-resetter.ts";
+
+const entry = (server: string): string =>
+  `tcp 6 9 ESTABLISHED src=10.9.1.5 dst=${server} sport=999 dport=80 src=${server} dst=10.9.1.5 sport=80 dport=999\n`;
+
+test("the machine's own address is spared until it stops accepting connections too", async () => {
+  const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
+  const scope = createScope("test", { clock, onFailure: (_where, error) => expect.fail(String(error)) });
+  let table = "";
+  let hostAnswer: ProbeAnswer = "accepted";
+  const run: Programs["run"] = async (program, _args, options) => {
+    if (program === "nft") table = String(options?.input);
+    return { code: 0, stderr: "", stdout: program === "nft" ? "" : entry("10.9.2.7") + entry("172.30.0.2") };
+  };
+  const resetter = new ConnectionResetter({
+    clock,
+    telemetry: silentTelemetry,
+    programs: { run } as Programs,
+    tcpChallenges: { send: () => undefined },
+    netProbe: { probe: async (address) => (address === "172.30.0.2:80" ? hostAnswer : "silent") },
+    healthPort: 10_256,
+    placesOf: () => ({
+      podCidrs: ["10.9.2.0/24"],
+      addresses: ["172.30.0.2"],
+      endpoints: [{ address: "172.30.0.2", port: 80 }],
+    }),
+    resetAfterMs: 8_000,
+  });
+  let silentMs = 0;
+  const resetServersAfter = async (seconds: number): Promise<string[]> => {
+    for (let round = 0; round < 2 * seconds; round++) {
+      resetter.update(new Map([["n2", (silentMs += 500)]]), scope);
+      await clock.advance(500);
+    }
+    return Array.from(table.matchAll(/999 \. (\S+) \. 80/g), (match) => match[1] ?? "");
+  };
+
+  expect(await resetServersAfter(30)).toEqual(["10.9.2.7"]);
+  hostAnswer = "silent";
+  expect(await resetServersAfter(5)).toEqual(["10.9.2.7"]);
+  expect(await resetServersAfter(5)).toEqual(["10.9.2.7", "172.30.0.2"]);
+  hostAnswer = "accepted";
+  expect(await resetServersAfter(5)).toEqual(["10.9.2.7", "172.30.0.2"]);
+  await scope.stop();
+});
