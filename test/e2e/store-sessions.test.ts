@@ -49,6 +49,15 @@ test("a failure stays the outcome, although the transaction would now succeed", 
   expect(await first.unary(Txn, request)).toMatchObject({ failure });
 });
 
+test("its transactions count as etcd's in the metrics, where dashboards look for the API server's writes", async () => {
+  const series = /^grpc_server_handled_total.*"etcdserverpb.KV",grpc_method="Txn",grpc_code="OK"} (\d+)$/m;
+  const count = async (): Promise<number> =>
+    Number(series.exec(await (await fetch(`http://${processes.endpoint(1)}/metrics`)).text())?.[1]);
+  const before = await count();
+  await first.unary(Txn, { ...(await first.unary(Open, {})), sequence: 1, lowestOpen: 1, txn: putOf("counted") });
+  expect(await count()).toBe(before + 1);
+});
+
 test("a session needs a user, has that user's permissions, and serves no other", async () => {
   for (const name of ["root", "ann"]) {
     await first.unary(Auth.UserAdd, { name, password: name });

@@ -1,6 +1,6 @@
 // Per-RPC metrics, under the names of Go's gRPC Prometheus interceptors.
 import { rpcStatus, type Counter, type Histogram, type Metrics, type RpcRegistration } from "@keelson/ports";
-import { etcdserverpb } from "@keelson/wire";
+import { etcdserverpb, storepb } from "@keelson/wire";
 
 const { KV } = etcdserverpb;
 
@@ -83,7 +83,8 @@ export class RpcMetrics {
 }
 
 function labelsOf({ path, requestStream, responseStream }: Method): Labels {
-  const [, service = "", method = ""] = path.split("/");
+  // The API server writes through this method, and dashboards for etcd look for its writes under KV's.
+  const [, service = "", method = ""] = (path === storepb.Sessions.Txn.path ? KV.Txn.path : path).split("/");
   const kind = requestStream
     ? responseStream
       ? "bidi_stream"
