@@ -39,6 +39,11 @@ export function databaseBytes(root: Root): number {
   return (lastPageNumber + 1) * pageSize;
 }
 
+/** That of the system where the database was created: 4 KiB on x86, and up to 64 KiB on arm64. */
+export function pageBytesOf(root: Root): number {
+  return (root.getStats() as { pageSize: number }).pageSize;
+}
+
 /** lmdb's error says only that a commit failed; the cause arrives a moment later in an attached promise. */
 export async function reasonOf(error: unknown): Promise<string> {
   const { commitError } = error as { readonly commitError?: Promise<never> };

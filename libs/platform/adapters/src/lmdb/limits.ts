@@ -64,8 +64,8 @@ export const reservePieceBytes = 256 * 1024;
 export const reserveWriteBytesMax = 128 * 1024 * 1024;
 /** The reserve is made larger than needed by this factor, for the changes that collect while it is written. */
 export const reserveFactor = 1.25;
-/** What a changed row may add to the file besides its own bytes: a copy of its page and of a branch page. */
-export const rowPagesBytes = 8 * 1024;
+/** The pages that a changed row may add to the file besides its own bytes: a copy of its page and of a branch page. */
+export const pagesPerRow = 2;
 /** A smaller value may take twice its bytes, in half-filled pages. A larger one wastes only a part of its last page. */
 export const denseValueBytesMin = 1024 * 1024;
 /**

@@ -16,7 +16,7 @@ import type {
 } from "@keelson/ports";
 import { diskSpace } from "../node/free-space.ts";
 import { abandonCompactCopy, installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
-import { databaseBytes, openRoot, openTree, reasonOf, type Root } from "./environment.ts";
+import { databaseBytes, openRoot, openTree, pageBytesOf, reasonOf, type Root } from "./environment.ts";
 import { FileReserve } from "./file-reserve.ts";
 import {
   backlogBytesMax,
@@ -37,9 +37,9 @@ import {
   diskFullRetryMs,
   highPressureBytes,
   highPressureRows,
+  pagesPerRow,
   reserveFactor,
   roomCacheMs,
-  rowPagesBytes,
 } from "./limits.ts";
 import { LmdbTable, type OpenChanges } from "./lmdb-table.ts";
 import { type FileChanges, LogDirectory } from "./log-directory.ts";
@@ -65,6 +65,7 @@ class LmdbStorage implements OrderedStorage {
   readonly #directory: string;
   #root: Root;
   #reserve: FileReserve;
+  #rowPagesBytes: number;
   #isDefragmenting = false;
   /** The defragmentation that follows the next commit. It resolves with its failure, if any. */
   #defragmentation: PromiseWithResolvers<AppError | undefined> | undefined;
@@ -101,6 +102,7 @@ class LmdbStorage implements OrderedStorage {
     removeCompactCopy(directory);
     this.#directory = directory;
     this.#root = openRoot(directory);
+    this.#rowPagesBytes = pagesPerRow * pageBytesOf(this.#root);
     this.#reserve = new FileReserve(directory);
     this.#roomBytes = this.#measureRoom();
   }
@@ -314,7 +316,7 @@ class LmdbStorage implements OrderedStorage {
     const deferred = this.#deferred;
     if (deferred !== undefined) this.#attempt(() => deferred.settle());
     // Pages are copied on write, and a commit copies each page of the file at most once.
-    const copiedBytes = Math.min(this.#open.rows * rowPagesBytes, this.#tableSizes.totalBytes);
+    const copiedBytes = Math.min(this.#open.rows * this.#rowPagesBytes, this.#tableSizes.totalBytes);
     return copiedBytes + 2 * this.#open.bytes - this.#open.denseBytes + commitSpareBytes;
   }
 
@@ -325,7 +327,8 @@ class LmdbStorage implements OrderedStorage {
   #needsRoom(share: number): boolean {
     if (!this.#written && !this.#open.writing) return false;
     return (
-      this.#open.rows * rowPagesBytes + 2 * this.#unsealedBytes + this.files.uncommittedBytes > share * this.#roomBytes
+      this.#open.rows * this.#rowPagesBytes + 2 * this.#unsealedBytes + this.files.uncommittedBytes >
+      share * this.#roomBytes
     );
   }
 
@@ -422,6 +425,7 @@ class LmdbStorage implements OrderedStorage {
     installCompactCopy(this.#directory);
     removeCompactCopy(this.#directory);
     this.#root = openRoot(this.#directory);
+    this.#rowPagesBytes = pagesPerRow * pageBytesOf(this.#root);
     this.#reserve = new FileReserve(this.#directory);
     for (const [name, table] of this.#tables) table.moveTo(openTree(this.#root, name));
     this.#committedSizes = undefined;
