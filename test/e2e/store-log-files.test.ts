@@ -1,13 +1,14 @@
 // Proves data format 4 on a real member and real files: conversions that are killed or meet a full disk, space that
-// comes back by itself, an erased value that is in no file, and damage that is never served.
+// comes back by itself, an erased value that is in no file, damage that is never served, and snapshots between members.
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { globSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { must, utf8 } from "@keelson/base";
+import { crc32c, must, utf8 } from "@keelson/base";
 import { erasuresPrefix, etcdserverpb } from "@keelson/wire";
 import { expect, onTestFinished, test } from "vitest";
+import { freePorts } from "../harness/free-ports.ts";
 import { retried, sleep, StoreProcesses } from "./store-processes.ts";
 
 const { KV, Maintenance } = etcdserverpb;
@@ -120,3 +121,115 @@ test("space comes back, erased values leave the files, and damage ends the membe
   expect(await store.ended(1)).toBe(1);
   expect(store.logOf(1)).toContain("because it is missing");
 });
+
+test(
+  "a store of one that follows the advice for a damaged past value keeps its keys",
+  { timeout: 120_000 },
+  async () => {
+    const { store, put, hashAs, filesWith } = await start({});
+    const past = { key: utf8("key"), revision: await put("key", utf8("the past value")) };
+    await put("key", utf8("the current value"));
+    await store.kill(1, "SIGTERM");
+    const path = must(filesWith("the past value")[0], "a file has the value");
+    writeFileSync(path, readFileSync(path, "latin1").replace("the past value", "The past value"), "latin1");
+    store.spawn(1);
+    await store.ready();
+    await expect(retried(() => store.channel(1).unary(KV.Range, { key: past.key }))).resolves.toBeDefined();
+    await expect(store.channel(1).unary(KV.Range, past)).rejects.toMatchObject({ status: 14 });
+    expect(await store.ended(1)).toBe(1);
+    expect(store.logOf(1)).toContain("a compaction keeps every current key");
+
+    store.spawn(1);
+    await store.ready();
+    await store.channel(1).unary(KV.Compact, { revision: await put("any", utf8("write")), physical: true });
+    await store.channel(1).unary(Maintenance.Defragment, {}); // this reads every entry of that file
+    await hashAs("keep");
+    expect(filesWith("The past value", "data/log/*")).toEqual([]);
+    expect((await store.channel(1).unary(KV.Range, { key: past.key })).kvs).toMatchObject([{ version: 2 }]);
+  },
+);
+
+const snapshotFlags = { "snapshot-count": "20", "snapshot-catchup-entries": "5" };
+
+/** Writes until the leader's log no longer reaches back to a member that is down. */
+async function outrun(store: StoreProcesses, member: number): Promise<void> {
+  for (let i = 0; i < 90; i++) {
+    const { header } = await retried(() => store.channel(member).unary(KV.Put, { key: utf8("filler") }));
+    // Only a flush lets the leader shorten its log at once.
+    if (i % 30 === 29) await store.channel(member).unary(KV.Compact, { revision: header?.revision, physical: true });
+  }
+}
+
+test("values that end in their own CRC are not confused by a copy", { timeout: 180_000 }, async () => {
+  const store = await StoreProcesses.start({ flags: snapshotFlags });
+  onTestFinished(() => store.stop());
+  const leader = await store.leader();
+  const follower = (leader % 3) + 1;
+  const values = new Map<string, Buffer>();
+  const put = async (): Promise<void> => {
+    const value = randomBytes(1_500_000);
+    value.writeUInt32LE(crc32c(value.subarray(0, -4)), value.length - 4);
+    const key = `key ${values.size}`;
+    values.set(key, value);
+    await retried(() => store.channel(leader).unary(KV.Put, { key: utf8(key), value }));
+  };
+  // Its restart makes the follower cut its files elsewhere than the leader.
+  await put();
+  await retried(() => store.channel(follower).unary(KV.Range, { key: utf8("none") }));
+  await store.kill(follower, "SIGTERM");
+  for (let i = 0; i < 5; i++) await put();
+  store.spawn(follower);
+  await retried(() => store.channel(follower).unary(KV.Range, { key: utf8("none") }));
+  await store.kill(follower, "SIGTERM");
+  await outrun(store, leader);
+  store.spawn(follower);
+  for (const [key, value] of values) {
+    const { kvs } = await retried(() => store.channel(follower).unary(KV.Range, { key: utf8(key) }));
+    expect(value.equals(kvs[0]?.value ?? Buffer.of()), key).toBe(true);
+  }
+  expect(await (await fetch(`http://${store.endpoint(follower)}/metrics`)).text()).toMatch(/receive_success\S* [1-9]/);
+});
+
+test.skipIf(!mayMount).each([
+  { format: "4", need: /needs 3\d MiB/ },
+  { format: "3", need: /needs about the leader's/ },
+])(
+  "a member of format $format without room for a snapshot says so, and catches up once it has room",
+  { timeout: 240_000 },
+  async ({ format, need }) => {
+    const disk = mkdtempSync(join(tmpdir(), "keelson-snapshot-room-"));
+    execFileSync("mount", ["-t", "tmpfs", "-o", "size=400m", "tmpfs", disk]);
+    onTestFinished(() => {
+      execFileSync("umount", ["--lazy", disk]);
+      rmSync(disk, { recursive: true });
+    });
+    const store = new StoreProcesses(await freePorts(9), { flags: snapshotFlags });
+    onTestFinished(() => store.stop());
+    const small = {
+      flags: { "data-dir": join(disk, "m3"), "wal-dir": join(store.directory, "wal3"), "data-format": format },
+    };
+    for (const member of [1, 2, 3]) store.spawn(member, member === 3 ? small : {});
+    await store.ready();
+    for (let i = 0; i < 29; i++)
+      await retried(() => store.channel(1).unary(KV.Put, { key: utf8(`key ${i}`), value: randomBytes(1_000_000) }));
+    const count = async () =>
+      (await retried(() => store.channel(3).unary(KV.Range, { key: utf8("a"), rangeEnd: utf8("z"), countOnly: true })))
+        .count;
+    expect(await count()).toBe(29);
+    await store.kill(3, "SIGTERM");
+    await outrun(store, await store.leader());
+    const { bavail, bsize } = statfsSync(disk);
+    writeFileSync(join(disk, "filler"), new Uint8Array(bavail * bsize - 19 * mebibyte));
+
+    store.spawn(3, small);
+    await expect.poll(() => store.logOf(3), patiently).toMatch(need);
+    expect((await retried(() => store.channel(3).unary(Maintenance.Status, {}))).errors.join()).toMatch(need);
+    expect((await store.channel(3).unary(Maintenance.Alarm, {})).alarms).toMatchObject([{ alarm: 1 }]);
+    expect(await (await fetch(`http://${store.endpoint(3)}/readyz`)).text()).toMatch(need);
+    expect(await (await fetch(`http://${store.endpoint(3)}/health`)).text()).toContain("ALARM NOSPACE");
+
+    rmSync(join(disk, "filler"));
+    expect(await count()).toBe(30);
+    await expect.poll(async () => (await store.channel(3).unary(Maintenance.Status, {})).errors, patiently).toEqual([]);
+  },
+);

@@ -9,6 +9,7 @@ test("a member is ready only when clients can connect to it, and lives before", 
     group: { status: () => ({ leader: 1n, isLearner: false }) },
     barrier: { wait: async () => undefined },
     options: { raft: { memberId: 1n } },
+    snapshotProblem: () => undefined,
     overQuota: () => false,
     state: { alarms: [], range: () => ({ ok: true, value: undefined }) },
   } as unknown as StoreNode;

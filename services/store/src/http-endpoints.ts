@@ -121,7 +121,11 @@ function readyChecks(node: StoreNode): Readonly<Record<string, Check>> {
       if (corrupt) throw new Error("alarm activated: CORRUPT");
     },
     serializable_read: () => read(node, true),
-    linearizable_read: () => read(node, false),
+    linearizable_read: async () => {
+      const problem = node.snapshotProblem();
+      if (problem !== undefined) throw new Error(problem);
+      await read(node, false);
+    },
     non_learner: async () => {
       if (node.group.status().isLearner && !node.isReplica()) throw new Error("not supported for learner");
     },

@@ -48,13 +48,15 @@ export type FlushTime = "now" | "soon";
  */
 export type StoragePressure = "low" | "high" | "critical";
 
-/** An immutable file. It can be read until it is removed. Reads throw AppError `file.unreadable`. */
+/** An immutable file. It can be read until it is removed. Its methods throw AppError `file.unreadable`, which is retryable unless the file is at fault. */
 export interface StoredFile {
   readonly size: number;
   /** The bytes are valid only until the next use of any file, and never beyond this turn of the event loop. Copy them. */
   read(offset: number, length: number): Uint8Array;
   /** Reads a little-endian number. */
   readU32(offset: number): number;
+  /** Throws if the disk no longer has the whole file. Reads from a mapping do not notice that another program removed it. */
+  checkPresence?(): void;
 }
 
 /**

@@ -205,7 +205,9 @@ export interface LoadOptions {
 
 /** Fills a new state beside the current one; only `finish` makes it the current one, atomically. */
 export interface StateLoader {
-  /** Throws AppError `state.bad-dump` for an invalid chunk. The current state is unaffected. */
+  /** The disk space that the whole state needs, once the chunks have told it. */
+  readonly neededBytes?: number | undefined;
+  /** Throws AppError `state.bad-dump` for an invalid chunk, or `disk.full`. The current state is unaffected. */
   push(chunk: Uint8Array): void;
   /** The work between the last chunk and `finish`, in steps. It throws as `finish` does. */
   prepare?(): Iterable<void>;

@@ -4,6 +4,7 @@ import { deferringTables } from "./deferring-tables.ts";
 import { EventLog } from "./event-log.ts";
 import { HistoryIndex } from "./history-index.ts";
 import { KeyCounts } from "./key-counts.ts";
+import { adviceFor, generalAdvice } from "./log/damage-advice.ts";
 import { EntryLog } from "./log/entry-log.ts";
 import { LoggedRows } from "./log/logged-rows.ts";
 import { LoggedValues } from "./log/logged-values.ts";
@@ -55,5 +56,7 @@ export function openParts(
   const segments = new LoggedRows(tables.events, entries);
   const log = new EventLog(segments, new LoggedValues(entries, tables), stepSize);
   const undo = new UndoLog(tables.meta, { saved: new LoggedRows(tables.meta, entries), segments });
+  // While a transaction is unfinished, the entry may also be a piece of its undo log.
+  entries.adviceFor = (id) => (undo.isEmpty ? adviceFor(id, tables, segments) : generalAdvice);
   return { ...common, log, undo, entries };
 }

@@ -7,11 +7,13 @@ import type { Turns } from "@keelson/process/internal";
 import { isDiskFull, type ReplicatedStateMachine, SpaceWaiter, type StateMachineSnapshot } from "@keelson/replication";
 import type { CopyExpiry } from "./copy-expiry.ts";
 import { pressurePollMs } from "./limits.ts";
+import type { SnapshotRoom } from "./snapshot-room.ts";
 
 export type ApplyLoopOptions = {
   readonly state: StoreState;
   readonly storage: Pick<OrderedStorage, "pressure" | "isFull">;
   readonly copyExpiry?: CopyExpiry;
+  readonly snapshotRoom?: SnapshotRoom;
   readonly turns: Pick<Turns, "next">;
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -63,7 +65,10 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
       return results.map(({ index }) => index);
     },
     flush: (when) => state.flush(when),
-    snapshotRequest: () => Promise.resolve(state.copies.request()),
+    snapshotRequest: async () => {
+      options.snapshotRoom?.admit();
+      return state.copies.request();
+    },
     readSnapshot: (request) => readSnapshot(options, request),
     installSnapshot: async (_position, chunks) => {
       if (options.beforeReplace !== undefined) await options.beforeReplace();
@@ -101,12 +106,13 @@ function readSnapshot({ state, turns }: ApplyLoopOptions, request?: Uint8Array):
 
 /** Loads a dump or a copy, and returns the loader that can make it the state. */
 async function load(
-  { state, storage, copyExpiry }: ApplyLoopOptions,
+  { state, storage, copyExpiry, snapshotRoom }: ApplyLoopOptions,
   chunks: AsyncIterable<Uint8Array>,
   pause: () => Promise<void>,
 ): Promise<StateLoader> {
   let loader: StateLoader | undefined;
   copyExpiry?.cancel();
+  snapshotRoom?.loadBegins();
   try {
     for await (const chunk of chunks) {
       loader ??= isCopy(chunk) ? state.copies.beginLoad() : state.beginLoad();
@@ -122,6 +128,6 @@ async function load(
     loader?.abort();
     if (isDiskFull(error)) state.copies.discardReceivedFiles();
     copyExpiry?.start();
-    throw error;
+    throw isDiskFull(error) ? (snapshotRoom?.loadDidNotFit(loader?.neededBytes) ?? error) : error;
   }
 }

@@ -97,6 +97,11 @@ export const rangeStreamFirstKeys = 10;
 /** How long the files of an unfinished copy wait for another transfer. */
 export const receivedFilesKeptMs = 600_000;
 
+/** The free disk space that a member asks for beyond a snapshot's size, for the commits that load it. */
+export const snapshotSpareBytes = 4 * 1024 * 1024;
+/** After a snapshot did not fit, the next one is declined for this long, unless the disk has more room. */
+export const snapshotRoomRetryMs = 30_000;
+
 /** The most of a snapshot stream that is made without a pause, apart from one large value. */
 export const snapshotTurnBytesMax = 1024 * 1024;
 

@@ -39,6 +39,7 @@ import { Quota } from "./quota.ts";
 import { ReadBarrier } from "./read-barrier.ts";
 import { purgeBeforeStop, runReclaimLoop } from "./reclaim-loop.ts";
 import { ResponseHeaders } from "./response-header.ts";
+import { SnapshotRoom } from "./snapshot-room.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
 import { registerStoreMetrics } from "./store-metrics.ts";
 import { EraseLoop } from "./history-keys.ts";
@@ -112,6 +113,8 @@ export interface StoreNode {
   corrupt(): boolean;
   /** True while this member's disk is full. */
   diskFull(): boolean;
+  /** Why the member cannot catch up; undefined unless its disk has no room for a snapshot. */
+  snapshotProblem(): string | undefined;
   /** True while the database exceeds the quota, the disk is full, or a NOSPACE alarm was raised manually. */
   overQuota(): boolean;
   /** Proposes an operation that adds data; refused with NOSPACE while over the quota. */
@@ -170,7 +173,9 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const appliedListeners: (() => void)[] = archive === undefined ? [] : [() => archive.applied()];
   const copyExpiry = new CopyExpiry(state, scope);
   copyExpiry.start();
+  const snapshotRoom = new SnapshotRoom({ clock, logger, storage: options.storage });
   const stateMachine = createStoreStateMachine({
+    snapshotRoom,
     copyExpiry,
     state,
     clock,
@@ -190,6 +195,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       sweep.poke();
       erasures.poke();
       copyExpiry.poke();
+      snapshotRoom.progressed();
       for (const listener of appliedListeners) listener();
     },
     // No other member may have the compacted revisions that wait for the archive.
@@ -197,6 +203,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     onReplaced: () => {
       sweep.poke(); // a copy has the compacted revisions that its sender had not swept
       erasures.restart();
+      snapshotRoom.progressed();
       time.applied();
       tokens.handle({ kind: "forget-all" }); // a snapshot does not say which tokens were revoked
       hub.reset();
@@ -261,7 +268,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     telemetry,
     disks: options.disks ?? (() => []),
     sizes: () => state.sizes(),
-    isWaiting: () => group.isWalFull || options.storage.isFull === true,
+    isWaiting: () => group.isWalFull || options.storage.isFull === true || snapshotRoom.problem !== undefined,
   });
   runWalPurgeLoop({ state, group, scope, isDiskFull: () => diskAlarm.isRaised });
   const overQuota = (): boolean => quota.exceeded || diskAlarm.isRaised || raised(NOSPACE);
@@ -287,6 +294,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     isReplica: () => group.isLearner && isReplicaId(raft.memberId),
     corrupt: () => raised(CORRUPT),
     diskFull: () => diskAlarm.isRaised,
+    snapshotProblem: () => snapshotRoom.problem,
     overQuota,
     renewals: new LeaseRenewals(proposer, clock),
     leaderWatch: new LeaderWatch({ group, clock, scope, electionMs: raft.electionMs }),

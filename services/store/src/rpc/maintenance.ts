@@ -97,6 +97,8 @@ function status(node: StoreNode): Parameters<typeof etcdserverpb.StatusResponse.
     return `memberID:${memberID} alarm:${name} `;
   });
   if (node.diskFull()) errors.push(`memberID:${raft.memberId} the disk is full`);
+  const snapshotProblem = node.snapshotProblem();
+  if (snapshotProblem !== undefined) errors.push(`memberID:${raft.memberId} ${snapshotProblem}`);
   errors.push(...node.events.problems().map((problem) => `event log: ${problem}`));
   if (raft.leader === undefined) errors.unshift(loopErrors.noLeader.text);
   return {

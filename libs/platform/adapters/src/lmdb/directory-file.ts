@@ -1,6 +1,6 @@
 // One immutable file of a LogDirectory. It is read from memory until it is written, and then through a mapping, which
 // makes a read a copy without a system call. Where it cannot be mapped, each read opens the file.
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 import { AppError, assert, messageOf } from "@keelson/base";
 import type { StoredFile } from "@keelson/ports";
 import type { FileMapping, mapFile } from "../node/map-file.ts";
@@ -11,6 +11,9 @@ export interface Mappings {
   readonly map: typeof mapFile;
   readonly files: Set<DirectoryFile>;
 }
+
+/** These errors are the process's or the system's, and say nothing about the file. */
+const passingErrors: ReadonlySet<string | undefined> = new Set(["EMFILE", "ENFILE", "ENOMEM", "EAGAIN", "EINTR"]);
 
 export class DirectoryFile implements StoredFile {
   readonly path: string;
@@ -37,6 +40,15 @@ export class DirectoryFile implements StoredFile {
     return bytes === undefined ? littleEndian(this.#readFromDisk(offset, 4), 0) : littleEndian(bytes, offset);
   }
 
+  checkPresence(): void {
+    if (this.unwritten !== undefined) return;
+    try {
+      if (statSync(this.path).size < this.size) throw new Error("it is truncated");
+    } catch (error) {
+      throw this.#unreadable(error);
+    }
+  }
+
   close(): void {
     this.#isClosed = true;
     this.unwritten = undefined;
@@ -54,10 +66,15 @@ export class DirectoryFile implements StoredFile {
       const bytes = new Uint8Array(length);
       return bytes.subarray(0, readSync(descriptor, bytes, 0, length, offset));
     } catch (error) {
-      throw new AppError("file.unreadable", `cannot read ${this.path}: ${messageOf(error)}`, { cause: error });
+      throw this.#unreadable(error);
     } finally {
       if (descriptor !== undefined) closeSync(descriptor);
     }
+  }
+
+  #unreadable(cause: unknown): AppError {
+    const retryable = passingErrors.has((cause as NodeJS.ErrnoException).code);
+    return new AppError("file.unreadable", `cannot read ${this.path}: ${messageOf(cause)}`, { cause, retryable });
   }
 
   #map(descriptor: number): boolean {

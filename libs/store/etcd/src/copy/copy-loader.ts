@@ -1,8 +1,8 @@
 // Fills the generation that is not current from a copy (copy-frames.ts). Nothing is visible until `finish` makes it current
 // in a single write.
 import { AppError, equalBytes, must, readVarint, text } from "@keelson/base";
-import type { Generation, Steps } from "@keelson/mvcc";
-import { FileCopy } from "@keelson/mvcc/internal";
+import { type Generation, openTables, type Steps } from "@keelson/mvcc";
+import { FileCopy, listedFileBytes } from "@keelson/mvcc/internal";
 import type { OrderedStorage, OrderedTable, Sha256, StorageFiles } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import type { StateLoader } from "../contract.ts";
@@ -22,6 +22,7 @@ export interface CopyLoaderOptions {
 }
 
 export class CopyLoader implements StateLoader {
+  neededBytes: number | undefined;
   readonly #options: CopyLoaderOptions;
   readonly #storage: OrderedStorage;
   readonly #generation: Generation;
@@ -36,6 +37,7 @@ export class CopyLoader implements StateLoader {
   /** The files of earlier transfers that this one has not asked for. */
   readonly #unclaimed: Set<string>;
   #unusableFiles = 0;
+  #rowBytes = 0;
 
   constructor(options: CopyLoaderOptions) {
     this.#options = options;
@@ -81,6 +83,7 @@ export class CopyLoader implements StateLoader {
 
   #load({ kind, payload }: Frame): void {
     if (this.#phase !== "frames") throw badDump("data follows its end");
+    if (kind === frameKinds.reusedFile || kind === frameKinds.endOfReuse) this.#requireRoom();
     switch (kind) {
       case frameKinds.begin:
         return;
@@ -106,7 +109,19 @@ export class CopyLoader implements StateLoader {
     }
   }
 
+  /** The rows come first, and list the files. So a copy that cannot fit fails before it has filled the disk. */
+  #requireRoom(): void {
+    if (this.neededBytes !== undefined) return;
+    const fileBytes = listedFileBytes(openTables(this.#storage, this.#generation).meta);
+    // Rows take up to twice their bytes, in half-filled pages.
+    this.neededBytes = fileBytes + 2 * this.#rowBytes;
+    let roomBytes = this.#storage.files?.roomBytes ?? Infinity;
+    for (const name of this.#unclaimed) roomBytes += this.#received.open(name)?.size ?? 0;
+    if (fileBytes > roomBytes) throw new AppError("disk.full", "the files of the snapshot do not fit on the disk");
+  }
+
   #putRows(payload: Uint8Array): void {
+    this.#rowBytes += payload.length;
     const table = this.#table;
     if (table === undefined) throw badDump("rows have no table");
     const length = { value: 0, next: 0 };

@@ -6,19 +6,29 @@ import { AppError, assert, concatBytes, must, prefixEnd } from "@keelson/base";
 import type { OrderedTable, StorageFiles } from "@keelson/ports";
 import { logFileBytes, logFileEntriesMax } from "../limits.ts";
 import { decodeU64, encodeU64 } from "../row-keys.ts";
+import { generalAdvice } from "./damage-advice.ts";
 import { FileBuilder } from "./file-builder.ts";
-import { fileName, type FileSource, LogFile, slotBytes } from "./log-file.ts";
+import { decodeRow, fileName, type FileSource, LogFile, slotBytes } from "./log-file.ts";
 
 /** The manifest shares the table of the metadata. A file's row has this prefix, then its first ID. */
 const filePrefix = Uint8Array.of(3);
 /** This row holds the next ID, the next sequence number, `purgedRevision` and `scrubbedId`. */
 const countersKey = Uint8Array.of(4);
 
+/** The size of all files that a manifest lists. They need not exist. */
+export function listedFileBytes(manifest: OrderedTable): number {
+  let bytes = 0;
+  for (const { value } of manifest.range(filePrefix, prefixEnd(filePrefix))) bytes += decodeRow(value).facts.size;
+  return bytes;
+}
+
 export class EntryLog {
   /** The files were marked to be purged for the erasures up to this revision. */
   purgedRevision = 0;
   /** The check for damage continues after this ID. */
   scrubbedId = 0;
+  /** What the operator can do about a damaged entry. Only the owner of the log knows what an entry holds. */
+  adviceFor: (id: number) => string = () => generalAdvice;
   readonly #manifest: OrderedTable;
   readonly #storage: StorageFiles;
   readonly #source: FileSource;
@@ -41,8 +51,9 @@ export class EntryLog {
     let isOpen = false;
     this.#source = {
       open: (name) => storage.open(name),
-      damaged: (name, problem) => {
-        const text = `the file ${name} of data/log is damaged, because ${problem}: replace the member, or restore a backup`;
+      damaged: (name, problem, id) => {
+        const advice = id === undefined ? generalAdvice : this.adviceFor(id);
+        const text = `the file ${name} of data/log is damaged, because ${problem}: ${advice}`;
         const error = new AppError("storage.damaged", text);
         if (isOpen) onDamage?.(error);
         return error;
@@ -172,6 +183,7 @@ export class EntryLog {
 
   #remove(file: LogFile): void {
     this.#files.splice(this.#files.indexOf(file), 1);
+    file.isRemoved = true;
     this.#changed.delete(file);
     this.#freedBytes -= file.freedBytes;
     this.#manifest.delete(rowKey(file));

@@ -1,13 +1,12 @@
 // Reads a file of the log for a copy on another member. Each live entry is checked, so that damage does not spread. Freed
 // entries become zeros, so that no erased or compacted value leaves with the file.
-import { AppError, must } from "@keelson/base";
-import type { StorageFiles, StoredFile } from "@keelson/ports";
-import { LogFile, slotBytes, slotFields } from "./log-file.ts";
+import { AppError } from "@keelson/base";
+import type { StorageFiles } from "@keelson/ports";
+import { LogFile } from "./log-file.ts";
 
 /** The constructor and `read` throw AppError `storage.damaged`. */
 export class FileCopy {
   readonly #file: LogFile;
-  readonly #stored: StoredFile;
   #offset = 0;
   /** The first entry that has not been read to its end. */
   #slot = 0;
@@ -19,11 +18,10 @@ export class FileCopy {
       damaged: (name, problem) =>
         new AppError("storage.damaged", `the file ${name} of data/log is damaged, because ${problem}`),
     });
-    this.#stored = must(files.open(this.#file.name), "the file was just opened");
   }
 
   get bytesLeft(): number {
-    return this.#stored.size - this.#offset;
+    return this.#file.facts.size - this.#offset;
   }
 
   /** Fills `out` with the next bytes, which must be at most `bytesLeft`. */
@@ -31,23 +29,15 @@ export class FileCopy {
     const file = this.#file;
     const from = this.#offset;
     if (from === 0) file.checkTable();
-    out.set(this.#stored.read(from, out.length));
+    out.set(file.readUnchecked(from, out.length));
     this.#offset += out.length;
-    for (
-      let start = this.#endOf(this.#slot - 1);
-      this.#slot < file.facts.entries && start < this.#offset;
-      this.#slot++
-    ) {
-      const end = this.#endOf(this.#slot);
+    for (; this.#slot < file.facts.entries; this.#slot++) {
+      const start = file.startOf(this.#slot);
+      if (start >= this.#offset) return;
+      const end = file.startOf(this.#slot + 1);
       if (file.isFreed(this.#slot)) out.fill(0, Math.max(start - from, 0), end - from);
       else if (start >= from) file.read(this.#slot);
       if (end > this.#offset) return;
-      start = end;
     }
-  }
-
-  #endOf(slot: number): number {
-    const { size, entries } = this.#file.facts;
-    return slot < 0 ? 0 : this.#stored.readU32(size - (entries - slot) * slotBytes + slotFields.end);
   }
 }

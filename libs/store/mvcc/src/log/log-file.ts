@@ -7,7 +7,7 @@
 //
 //   varints: sequence, first ID, last ID, entries, size, the table's CRC-32C, freed entries, their bytes, 1 if it must be
 //   purged │ if any entry is freed: one bit for each entry
-import { type AppError, crc32c, emptyBytes, readVarint } from "@keelson/base";
+import { AppError, crc32c, emptyBytes, readVarint } from "@keelson/base";
 import type { StoredFile } from "@keelson/ports";
 import { GrowingBytes } from "../growing-bytes.ts";
 
@@ -28,8 +28,8 @@ export interface FileFacts {
 
 export interface FileSource {
   open(name: string): StoredFile | undefined;
-  /** Reports damage, and returns the error to throw. */
-  damaged(name: string, problem: string): AppError;
+  /** Reports damage, and returns the error to throw. With `id`, only that entry's bytes are wrong. */
+  damaged(name: string, problem: string, id?: number): AppError;
 }
 
 export function checksumOfEntry(id: number, bytes: Uint8Array): number {
@@ -42,12 +42,40 @@ export function fileName({ sequence, tableChecksum }: FileFacts): string {
   return `${String(sequence).padStart(12, "0")}-${tableChecksum.toString(16).padStart(8, "0")}.dat`;
 }
 
+/** A file's row of the manifest. */
+interface FileRow {
+  readonly facts: FileFacts;
+  readonly freedEntries: number;
+  readonly freedBytes: number;
+  readonly mustPurge: boolean;
+  readonly freed: Uint8Array;
+}
+
+export function decodeRow(row: Uint8Array): FileRow {
+  const varint = { value: 0, next: 0 };
+  const next = (): number => {
+    readVarint(row, varint.next, varint);
+    return varint.value;
+  };
+  return {
+    facts: { sequence: next(), firstId: next(), lastId: next(), entries: next(), size: next(), tableChecksum: next() },
+    freedEntries: next(),
+    freedBytes: next(),
+    mustPurge: next() === 1,
+    freed: row.slice(varint.next),
+  };
+}
+
 /** Its methods throw AppError `storage.damaged`. A slot is an entry's position in the file. */
 export class LogFile {
   readonly facts: FileFacts;
   readonly name: string;
   /** Its freed entries must leave the disk, however few they are. */
   mustPurge = false;
+  /** A rewrite has found a damaged entry. The file is not rewritten until a check finds that the entry was freed. */
+  isSuspect = false;
+  /** It is no longer part of the log, and must not be read. */
+  isRemoved = false;
   readonly #source: FileSource;
   readonly #stored: StoredFile;
   readonly #tableAt: number;
@@ -57,24 +85,12 @@ export class LogFile {
   #freedBytes = 0;
 
   static fromRow(row: Uint8Array, source: FileSource): LogFile {
-    const varint = { value: 0, next: 0 };
-    const next = (): number => {
-      readVarint(row, varint.next, varint);
-      return varint.value;
-    };
-    const facts = {
-      sequence: next(),
-      firstId: next(),
-      lastId: next(),
-      entries: next(),
-      size: next(),
-      tableChecksum: next(),
-    };
+    const { facts, freedEntries, freedBytes, mustPurge, freed } = decodeRow(row);
     const file = new LogFile(facts, source);
-    file.#freedEntries = next();
-    file.#freedBytes = next();
-    file.mustPurge = next() === 1;
-    file.#freed = row.slice(varint.next);
+    file.#freedEntries = freedEntries;
+    file.#freedBytes = freedBytes;
+    file.mustPurge = mustPurge;
+    file.#freed = freed;
     return file;
   }
 
@@ -136,22 +152,41 @@ export class LogFile {
 
   /** The entry's checked bytes, which are valid until the next use of any file. */
   read(slot: number): Uint8Array {
+    const bytes = this.readIfIntact(slot);
+    if (bytes !== undefined) return bytes;
+    this.checkTable();
+    throw this.#source.damaged(
+      this.name,
+      `the entry at byte ${this.startOf(slot)} has a wrong checksum`,
+      this.idAt(slot),
+    );
+  }
+
+  /** As `read`, but it returns undefined if the entry has a wrong checksum. */
+  readIfIntact(slot: number): Uint8Array | undefined {
     const id = this.idAt(slot);
-    const start = this.#startOf(slot);
-    const end = this.#startOf(slot + 1);
+    const start = this.startOf(slot);
+    const end = this.startOf(slot + 1);
     const checksum = this.#field(slot, slotFields.checksum);
     if (start >= end || end > this.#tableAt) throw this.#source.damaged(this.name, `entry ${id} has wrong bounds`);
-    const bytes = this.#stored.read(start, end - start);
-    if (checksumOfEntry(id, bytes) !== checksum)
-      throw this.#source.damaged(this.name, `the entry at byte ${start} has a wrong checksum`);
-    return bytes;
+    const bytes = this.readUnchecked(start, end - start);
+    return checksumOfEntry(id, bytes) === checksum ? bytes : undefined;
+  }
+
+  /** Any bytes of the file, valid as long as those of `read`. */
+  readUnchecked(offset: number, length: number): Uint8Array {
+    try {
+      return this.#stored.read(offset, length);
+    } catch (error) {
+      throw this.#asDamage(error);
+    }
   }
 
   /** Marks a live entry as freed, and returns the bytes that it takes. */
   free(slot: number): number {
     if (this.#freedEntries++ === 0) this.#freed = new Uint8Array(Math.ceil(this.facts.entries / 8));
     this.#freed[slot >> 3] = (this.#freed[slot >> 3] as number) | (1 << (slot & 7));
-    const bytes = this.#startOf(slot + 1) - this.#startOf(slot) + slotBytes;
+    const bytes = this.startOf(slot + 1) - this.startOf(slot) + slotBytes;
     if (bytes <= slotBytes || bytes > this.liveBytes)
       throw this.#source.damaged(this.name, "an entry has wrong bounds");
     this.#freedBytes += bytes;
@@ -160,16 +195,35 @@ export class LogFile {
 
   checkTable(): void {
     const { size, tableChecksum } = this.facts;
-    if (crc32c(this.#stored.read(this.#tableAt, size - this.#tableAt)) !== tableChecksum)
+    if (crc32c(this.readUnchecked(this.#tableAt, size - this.#tableAt)) !== tableChecksum)
       throw this.#source.damaged(this.name, "its table has a wrong checksum");
     this.#isTableChecked = true;
   }
 
-  #startOf(slot: number): number {
+  checkPresence(): void {
+    try {
+      this.#stored.checkPresence?.();
+    } catch (error) {
+      throw this.#asDamage(error);
+    }
+  }
+
+  /** Where an entry begins, which is where the one before it ends. */
+  startOf(slot: number): number {
     return slot === 0 ? 0 : this.#field(slot - 1, slotFields.end);
   }
 
   #field(slot: number, field: number): number {
-    return this.#stored.readU32(this.#tableAt + slot * slotBytes + field);
+    try {
+      return this.#stored.readU32(this.#tableAt + slot * slotBytes + field);
+    } catch (error) {
+      throw this.#asDamage(error);
+    }
+  }
+
+  /** A file that is gone, or that the disk cannot read, is as lost as one with wrong bytes. */
+  #asDamage(error: unknown): unknown {
+    const isLost = error instanceof AppError && error.code === "file.unreadable" && !error.retryable;
+    return isLost ? this.#source.damaged(this.name, `the member ${error.message}`) : error;
   }
 }

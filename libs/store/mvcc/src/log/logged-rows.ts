@@ -67,6 +67,14 @@ export class LoggedRows implements Rows {
     for (const { id } of this.detach(key)) this.#log.free(id);
   }
 
+  /** Whether this entry is a piece of any value. It reads all rows. */
+  hasPiece(id: number): boolean {
+    if (this.#adopted.some(({ pieces }) => pieces.some((piece) => piece.id === id))) return true;
+    for (const { key } of this.#table.range(emptyBytes, undefined, { keysOnly: true }))
+      if (this.#piecesOf(key).some((piece) => piece.id === id)) return true;
+    return false;
+  }
+
   /** Deletes a row, and leaves its pieces to the caller. */
   detach(key: Uint8Array): readonly Piece[] {
     const pieces = this.#piecesOf(key);

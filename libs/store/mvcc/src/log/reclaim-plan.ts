@@ -23,7 +23,7 @@ export function nextRewrite(
   const freedShareMin = isShortOfRoom ? reclaiming.urgentFreedShare : reclaiming.freedShare;
   const waitsForSweep = isSweeping && !isShortOfRoom && !isMostlyFreed(files);
   const isDue = (file: LogFile): boolean =>
-    file.mustPurge || (!waitsForSweep && file.freedBytes >= freedShareMin * file.facts.size);
+    !file.isSuspect && (file.mustPurge || (!waitsForSweep && file.freedBytes >= freedShareMin * file.facts.size));
   const limit = Math.min(bytesMax, logFileBytes);
 
   const due = files.findIndex((file) => isDue(file) && file.liveBytes <= bytesMax);
@@ -40,7 +40,8 @@ function isMostlyFreed(files: readonly LogFile[]): boolean {
   return files.reduce((excess, { freedBytes, liveBytes }) => excess + freedBytes - liveBytes, 0) > 0;
 }
 
-function isSmall({ liveBytes, liveEntries }: LogFile): boolean {
+function isSmall({ liveBytes, liveEntries, isSuspect }: LogFile): boolean {
+  if (isSuspect) return false;
   const { joinedFilesMin } = reclaiming;
   return liveBytes * joinedFilesMin <= logFileBytes && liveEntries * joinedFilesMin <= logFileEntriesMax;
 }

@@ -37,7 +37,7 @@ export class Reclaimer {
     if (this.#rewriting?.next().done === true) this.#rewriting = undefined;
   }
 
-  /** Has every entry that is freed by now removed from the disk. Call it inside a write. */
+  /** Marks each file with freed entries for rewriting, so that erased values leave the disk. Call it inside a write. */
   purge(): void {
     this.#rewriting = undefined; // its copy may have such entries
     this.#log.seal();
@@ -45,19 +45,30 @@ export class Reclaimer {
   }
 
   /**
-   * Checks the next file, after the last one the first. It also has the file purged, so that no compacted value stays on
-   * the disk for good. Throws AppError `storage.damaged`.
+   * Checks that all files exist, and the entries of one. It also marks that one for a purge, so that no compacted value
+   * stays on the disk for good. Throws AppError `storage.damaged`.
    */
   *scrub(): Steps {
+    const meter = new StepMeter(this.#stepSize);
+    for (let at = 0; at < this.#log.files.length; at++) {
+      this.#log.files[at]?.checkPresence();
+      if (meter.add(1, 0)) yield;
+    }
+    const file = this.#log.files.find(({ isSuspect }) => isSuspect) ?? this.#nextInRound();
+    if (file === undefined) return;
+    for (const slot of this.#liveSlots(file)) if (this.#isStepFull(meter, file.read(slot))) yield;
+    file.isSuspect = false;
+    if (!file.isRemoved) this.#log.markForPurge(file);
+  }
+
+  /** A round ends at the file that was the last when it began, because a busy store adds files faster than they are checked. */
+  #nextInRound(): LogFile | undefined {
     const log = this.#log;
-    // A round ends at the file that was the last when it began, because a busy store adds files faster than they are checked.
     if (log.scrubbedId >= this.#roundEndId) log.scrubbedId = 0;
     if (log.scrubbedId === 0) this.#roundEndId = log.files.at(-1)?.facts.lastId ?? 0;
     const file = log.files.find(({ facts }) => facts.lastId > log.scrubbedId);
     log.scrubbedId = file?.facts.lastId ?? 0;
-    if (file === undefined) return;
-    yield* this.#visitLive(file, () => undefined);
-    if (this.#exists(file)) log.markForPurge(file);
+    return file;
   }
 
   *#rewrite(sources: readonly LogFile[]): Steps {
@@ -65,41 +76,35 @@ export class Reclaimer {
     const copied = sources.map((source) => ({ source, slots: [] as number[], ids: [] as number[] }));
     const meter = new StepMeter(this.#stepSize);
     for (const { source, slots, ids } of copied) {
-      const add = (slot: number, id: number, bytes: Uint8Array): void => {
+      for (const slot of this.#liveSlots(source)) {
+        const id = source.idAt(slot);
+        const bytes = source.readIfIntact(slot);
+        if (bytes === undefined) {
+          // The next scrub reports it. A member that ended here would do so at each start, too soon for any repair.
+          source.isSuspect = true;
+          return;
+        }
         copy.add(id, bytes);
         slots.push(slot);
         ids.push(id);
-      };
-      yield* this.#visitLive(source, add, meter);
+        if (this.#isStepFull(meter, bytes)) yield;
+      }
     }
     // A source is removed as soon as its last entry is freed.
-    const remaining = sources.filter((source) => this.#exists(source));
+    const remaining = sources.filter((source) => !source.isRemoved);
     if (remaining.length === 0) return;
     this.#log.replace(remaining, copy);
     for (const { source, slots, ids } of copied)
       for (const [i, slot] of slots.entries()) if (source.isFreed(slot)) this.#log.free(ids[i] as number);
   }
 
-  /** Reads and checks the file's live entries. It ends early if the file is removed during a pause. */
-  *#visitLive(
-    file: LogFile,
-    visit: (slot: number, id: number, bytes: Uint8Array) => void,
-    meter = new StepMeter(this.#stepSize),
-  ): Steps {
-    if (!this.#exists(file)) return;
-    file.checkTable();
-    for (let slot = 0; slot < file.facts.entries; slot++) {
-      if (file.isFreed(slot)) continue;
-      const id = file.idAt(slot);
-      const bytes = file.read(slot);
-      visit(slot, id, bytes);
-      if (!meter.add(1 / copiedEntriesPerRow, bytes.length)) continue;
-      yield;
-      if (!this.#exists(file)) return;
-    }
+  /** The slots of the file's live entries. They end early if the file is removed meanwhile. */
+  *#liveSlots(file: LogFile): Generator<number, void> {
+    if (!file.isRemoved) file.checkTable();
+    for (let slot = 0; slot < file.facts.entries && !file.isRemoved; slot++) if (!file.isFreed(slot)) yield slot;
   }
 
-  #exists(file: LogFile): boolean {
-    return this.#log.files.includes(file);
+  #isStepFull(meter: StepMeter, entry: Uint8Array): boolean {
+    return meter.add(1 / copiedEntriesPerRow, entry.length);
   }
 }
