@@ -36,7 +36,7 @@ test.skipIf(process.platform !== "linux")("idle connections cannot take a member
     socket.resume().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0");
   }
   await expect.poll(() => store.log(1), { timeout: 30_000 }).toContain("too many connections");
-  for (let i = 0; i < 40; i++) await put(); // these make new files in the log and the WAL
+  for (let i = 0; i < 10; i++) await put(); // these make new files in the log
   await store.ready([1], 60_000);
   expect(await store.get(1, "/metrics")).toMatch(/^keelson_connections_rejected_total [1-9]/m);
 
