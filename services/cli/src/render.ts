@@ -10,11 +10,10 @@ export function clusterWelcome(report: ClusterReport, tookMs: number, last: stri
   kubeconfig  ${report.kubeconfig}
   API server  ${report.server}${report.dashboard === undefined ? "" : `\n  dashboard   ${report.dashboard}`}
 
-Three things to try in another terminal:
+To try in another terminal:
   export KUBECONFIG=${report.kubeconfig}
 ${firstDeployment(report)}
-  ${commandFor("status", report)}
-  ${commandFor(`kill ${leaderName(report)}`, report)}     # the store's leader: kubectl keeps working
+  ${commandFor("status", report)}${firstFault(report)}
 
 ${last}
 `;
@@ -31,6 +30,12 @@ export function journalWelcome(report: ClusterReport, tookMs: number): string {
 export function commandFor(words: string, { dataDir }: Pick<ClusterReport, "dataDir">): string {
   const program = sourceEnding === ".ts" ? "npx keelson" : "keelson";
   return `${program} ${words}${dataDir === resolve(usualDataDir) ? "" : ` --data-dir ${dataDir}`}`;
+}
+
+/** A store of fewer than three members has no quorum without its leader. */
+function firstFault(report: ClusterReport): string {
+  if (report.store.endpoints.length < 3) return "";
+  return `\n  ${commandFor(`kill ${leaderName(report)}`, report)}     # the store's leader: kubectl keeps working`;
 }
 
 /** With real containers the example includes a request; nodePort 30080 is free in a new cluster. */

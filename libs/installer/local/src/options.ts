@@ -23,6 +23,11 @@ export const upFlags = {
     max: 65_336,
     help: "first port to use; all ports are in the range N … N+199",
   },
+  small: {
+    kind: "bool",
+    default: false,
+    help: "one node and one of each component, without redundancy; a number that is given takes precedence",
+  },
   "store-members": { kind: "int", default: 3, min: 1, max: 7, help: "number of store members" },
   "nats-servers": {
     kind: "int",
@@ -162,10 +167,22 @@ export const upHelp = `keelson up: start a cluster on this machine
 
 ${flagsHelp(upFlags)}`;
 
+/** The flags that `--small` sets to 1. */
+const countFlags = [
+  "store-members",
+  "nats-servers",
+  "apiservers",
+  "schedulers",
+  "controller-managers",
+  "nodes",
+] as const;
+
 export function parseUp(argv: readonly string[], env: Readonly<Record<string, string | undefined>>): UpParse {
   const parsed = parseFlags(upFlags, { argv, env });
   if (!parsed.ok) return parsed;
-  const { values } = parsed;
+  const implied = parsed.values.small ? countFlags.filter((flag) => !parsed.given.has(flag)) : [];
+  const values = { ...parsed.values };
+  for (const flag of implied) values[flag] = 1;
   const problems: string[] = parsed.positional.map((word) => `unexpected argument: ${word}`);
   const registryMirror = values["registry-mirror"];
   if (registryMirror && !/^https?:\/\/[^/\s"]+(\/[^\s"]*)?$/.test(registryMirror))
@@ -204,7 +221,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
       json: values.json,
       otlpEndpoint: values["otlp-endpoint"],
       runtime: values.runtime as UpRequest["runtime"],
-      given: parsed.given,
+      given: new Set([...parsed.given, ...implied]),
     },
   };
 }
