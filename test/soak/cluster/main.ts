@@ -39,6 +39,11 @@ const growthMax = 0.05;
 /** A process may always have this many descriptors more, since one connection is a large share of a few. */
 const descriptorsSlack = 2;
 const apiServerMbMax = 200;
+/**
+ * A NATS server loads and drops blocks of up to 8 MB, so its memory varies by more than `growthMax` without any leak. It has an
+ * absolute bound instead.
+ */
+const natsMbMax = 96;
 const settleMs = 120_000;
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -95,22 +100,32 @@ async function age(): Promise<readonly string[]> {
     const row = [done, (performance.now() - startedMs) / 1_000, figures.get("files") ?? 0, ...means.values()];
     say(row.map((figure) => figure.toFixed(0).padStart(5)).join(" "));
   }
-  const grown = compareHalves(footprints);
+  const natsServers = report.processes.filter(({ kind }) => kind === "nats" || kind === "log-store");
+  const natsFigures = natsServers.map(({ name }) => `${name} MB`);
+  const grown = compareHalves(footprints, new Set(natsFigures));
   let left: readonly string[] = [];
   await becomes(async () => (left = leftovers(before, await takeCensus(cluster))).length === 0, settleMs);
-  const peakMb = Math.round(memory.peakMb("apiserver-1"));
-  say(`     the API server's peak: ${peakMb} MB`);
+  const bounds = new Map([["apiserver-1", apiServerMbMax]]);
+  for (const { name } of natsServers) bounds.set(name, natsMbMax);
+  const tooLarge = [...bounds].flatMap(([name, mbMax]) => {
+    const line = `${name} reached ${Math.round(memory.peakMb(name))} MB; its bound is ${mbMax} MB`;
+    say(`     ${line}`);
+    return memory.peakMb(name) < mbMax ? [] : [line];
+  });
   const { series } = await measureFootprint(report);
   return [
     ...left,
     ...(rounds < judgedRoundsMin ? [] : grown),
-    ...(peakMb < apiServerMbMax ? [] : [`the API server reached ${peakMb} MB`]),
+    ...tooLarge,
     ...series.filter((line) => /round-\d/.test(line)).slice(0, 10),
   ];
 }
 
-/** Prints each figure at the middle and at the end, as means over a fifth of the run. Returns those that have grown. */
-function compareHalves(footprints: readonly Footprint[]): readonly string[] {
+/**
+ * Prints each figure at the middle and at the end, as means over a fifth of the run. Returns those that have grown, except the
+ * `bounded` ones.
+ */
+function compareHalves(footprints: readonly Footprint[], bounded: ReadonlySet<string>): readonly string[] {
   const width = Math.ceil(footprints.length / 5);
   const meanUpTo = (end: number, name: string): number =>
     footprints.slice(end - width, end).reduce((sum, { figures }) => sum + (figures.get(name) ?? 0), 0) / width;
@@ -119,6 +134,7 @@ function compareHalves(footprints: readonly Footprint[]): readonly string[] {
     const last = meanUpTo(footprints.length, name);
     const line = `${name}: ${middle.toFixed(1)} to ${last.toFixed(1)}`;
     say(`     ${line}`);
+    if (bounded.has(name)) return [];
     const slack = name.endsWith(" descriptors") ? descriptorsSlack : 0;
     return last - middle > Math.max(slack, middle * growthMax) ? [line] : [];
   });
