@@ -10,6 +10,7 @@ const {
   fail,
   install,
   onPath,
+  root,
   say,
   toolsFolder,
 } = require("./toolchain.cjs");
@@ -68,6 +69,8 @@ const condaForge = {
   weed: "seaweedfs=4.18",
 };
 
+const newestNodeVersion = "26.15.1";
+
 /** `isComplete`: for every test, not only those of a plain `npm test`. */
 function ensureTestPrograms(isComplete) {
   const missing = ensureTools(isComplete ? { ...quick, ...complete } : quick);
@@ -77,6 +80,7 @@ function ensureTestPrograms(isComplete) {
   ensureFromCondaForge("weed");
   ensureFromCondaForge("grpcurl");
   ensurePythonGrpc();
+  ensureNewestNode();
 }
 
 function ensureNightlyPrograms() {
@@ -100,6 +104,17 @@ function ensurePythonGrpc() {
   if (spawnSync("/usr/bin/python3", ["-c", "import grpc, grpc_tools.protoc"]).status === 0) return;
   if (!install(["python3-grpcio", "python3-grpc-tools", "python3-protobuf", "python3-pkg-resources"]))
     say("Python's gRPC tools are missing; their test will be skipped");
+}
+
+/** The manual accepts every Node.js from 24 on, so test/e2e/newest-node.test.ts starts a cluster on this one. */
+function ensureNewestNode() {
+  const name = `node-${process.platform}-${process.arch}`;
+  const prefix = `${root}/.cache/newest-node`;
+  const manifest = `${prefix}/node_modules/${name}/package.json`;
+  if (existsSync(manifest) && require(manifest).version === newestNodeVersion) return;
+  const flags = ["--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error", `--prefix=${prefix}`];
+  if (spawnSync("npm", ["install", ...flags, `${name}@${newestNodeVersion}`], { stdio: ["ignore", 2, 2] }).status !== 0)
+    say(`Node.js ${newestNodeVersion} could not be installed; its test will be skipped`);
 }
 
 /** Neither Debian 12 nor conda-forge packages it. */
