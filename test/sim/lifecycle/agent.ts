@@ -32,6 +32,7 @@ export class Agent implements ApiView {
   state: "waiting" | "maintenance" | "running" | "halted" = "waiting";
   hosts: readonly string[];
   isUnreachable = false;
+  silentNodes: readonly string[] = [];
   isFailing = false;
   hasLostStore = false;
   readonly #world: World;
@@ -134,6 +135,11 @@ export class Agent implements ApiView {
     this.hosts = others
       .filter(({ agent }) => agent?.settings.role !== "store" && agent?.settings.isStandby !== true)
       .map(({ address }) => address);
+    const isReady = (address: string): boolean => {
+      const agent = world.agentAt(address);
+      return agent?.state === "running" && world.liveAt(agent.machine, [address, ...agent.hosts]) === store;
+    };
+    this.silentNodes = [...store.nodes.values()].map(({ address }) => address).filter((one) => !isReady(one));
   }
 }
 

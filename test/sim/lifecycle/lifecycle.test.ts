@@ -1,10 +1,13 @@
 // Proves that every lifecycle command survives every fault at every one of its steps, and that random commands on
 // machines with wrong clocks and a faulty network keep the guarantees of the fence.
+import { createPrng } from "@keelson/base";
 import { expect, test } from "vitest";
+import { FenceChecks } from "./fence-checks.ts";
 import { networkFaults } from "./network.ts";
-import { faultKinds } from "./operator.ts";
-import { generateLifecycleOptions, runLifecycleModel } from "./run-model.ts";
+import { faultKinds, Operator } from "./operator.ts";
+import { generateLifecycleOptions, install, runLifecycleModel } from "./run-model.ts";
 import { scenarios, standbyScenarios } from "./scenarios.ts";
+import { World } from "./world.ts";
 
 test.each(Object.entries({ ...scenarios, ...standbyScenarios }))("%s", async (scenario, { expect: expected }) => {
   expect((await runLifecycleModel(1, { scenario, fault: undefined, events: 0 })).violation).toBeUndefined();
@@ -18,6 +21,30 @@ test.each(Object.entries({ ...scenarios, ...standbyScenarios }))("%s", async (sc
     // A command that is rejected performs no step at all.
     expect(at > 0).toBe(typeof expected !== "string");
   }
+});
+
+test("a worker that is off during a takeover follows later, without broadcasts", async () => {
+  const prng = createPrng(1);
+  const world = new World(prng.fork("world"), { "cp-1": 0, "cp-2": 0, "cp-3": 0, "worker-1": 0, standby: 0 });
+  const operator = new Operator(world, prng.fork("operator"));
+  world.observer = new FenceChecks(world, operator);
+  const standby = world.machine("standby");
+  const worker = world.machine("worker-1");
+  let isOver = false;
+  const story = (async (): Promise<void> => {
+    await install(operator, world);
+    await operator.type(standby, { kind: "join", role: "control-plane", isStandby: true });
+    world.network.disturb("routed", []);
+    for (const machine of world.machines) if (machine !== standby) operator.powerOff(machine);
+    await operator.type(standby, { kind: "takeover" });
+    await world.sleep(60_000);
+    world.boot(worker);
+    await world.sleep(15_000);
+  })().finally(() => (isOver = true));
+  await world.clock.until(() => isOver, 3_600_000);
+  await story;
+  expect(operator.violations).toEqual([]);
+  expect(worker.agent?.hosts).toEqual([standby.address]);
 });
 
 test("random commands, several at once", async () => {

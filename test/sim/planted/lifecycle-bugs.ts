@@ -41,7 +41,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     what: "after a partition an old control plane that the backup does not name runs on",
     finder: "lifecycle",
     file: `${lifecycle}/generation-exchange.ts`,
-    find: "isUnreachable || isBroadcastDue",
+    find: "isUnreachable || (isRestored && isRepetitionDue)",
     replace: "isUnreachable",
   },
   {
@@ -57,8 +57,8 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     what: "a restore is accepted while other control planes run",
     finder: "lifecycle",
     file: `${lifecycle}/plans/restore.ts`,
-    find: "runningControlPlanes.length > 0",
-    replace: "false",
+    find: "if (obstacle !== undefined) return obstacle;",
+    replace: "",
   },
   {
     name: "reset-stops-before-it-leaves",

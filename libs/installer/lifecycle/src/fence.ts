@@ -47,7 +47,7 @@ export async function awaitClearance(ports: FencePorts): Promise<Clearance> {
     const informed = clearanceOf(await ports.machine());
     if (informed.run === "nothing" || older.length === 0) return informed;
     ports.onWait(
-      `the cluster from before the restore still runs at ${older.join(", ")}: run keelson reset --force there`,
+      `the cluster from before the restore still runs at ${older.join(", ")}: stop it there (systemctl stop keelson)`,
     );
   }
   return { run: "nothing", reason: "the agent is stopping" };

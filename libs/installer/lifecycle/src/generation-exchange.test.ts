@@ -102,6 +102,17 @@ describe("ticks", () => {
     expect(sends).toEqual(sends.map(() => [tell]));
   });
 
+  test("any control plane keeps telling the Nodes that are not Ready, unless it is superseded", () => {
+    const view = { ...api, silentNodes: [stranger] };
+    expect(sendsOf(machine("control-plane"), view).flat()).toEqual([{ to: [stranger], asks: false }]);
+    expect(sendsOf(machine("control-plane", restored, record(6)), view).flat()).toEqual([]);
+  });
+
+  test("a worker without the API also asks the machines that it has heard from", () => {
+    const view = { hosts: [], isUnreachable: true, heardFrom: [stranger] };
+    expect(machine("worker").tick(view)).toEqual([{ to: [stranger], asks: true }]);
+  });
+
   test("without the API it tells the addresses that have joined again, too", () => {
     expect(machine("control-plane", restored).tick({ ...api, isUnreachable: true })).toEqual([
       { to: [rejoined], asks: true },

@@ -29,6 +29,10 @@ export type ApiView = {
   /** Addresses of the other control planes. */
   readonly hosts: readonly string[];
   readonly isUnreachable: boolean;
+  /** On a control plane: the addresses of the machines whose Node is not Ready. */
+  readonly silentNodes?: readonly string[];
+  /** On a worker: the addresses of all machines with a store member that it has heard from, standbys among them. */
+  readonly heardFrom?: readonly string[];
 };
 
 /** With `asks` it also goes to the local networks' broadcast addresses, and every receiver replies. */
@@ -83,10 +87,13 @@ export class GenerationExchange {
   }
 
   /** Called every `exchangeTickMs`. */
-  tick({ hosts, isUnreachable }: ApiView): readonly Send[] {
+  tick({ hosts, isUnreachable, silentNodes = [], heardFrom = [] }: ApiView): readonly Send[] {
     const isRestored = this.#servesApi() && this.#settings.cluster.generation !== undefined;
-    const isBroadcastDue = isRestored && ++this.#ticks % broadcastEveryTicks === 0;
-    const sends: Send[] = isUnreachable || isBroadcastDue ? [{ to: hosts, asks: true }] : [];
+    const isRepetitionDue = this.#servesApi() && ++this.#ticks % broadcastEveryTicks === 0;
+    const sends: Send[] = [];
+    if (isUnreachable || (isRestored && isRepetitionDue)) sends.push({ to: [...hosts, ...heardFrom], asks: true });
+    // A machine that was away may know none of today's control planes, and broadcasts do not reach other networks.
+    if (isRepetitionDue && silentNodes.length > 0) sends.push({ to: silentNodes, asks: false });
     // A former address that the API lists belongs to a machine that has joined since.
     const former = isRestored ? this.#former.filter((host) => isUnreachable || !hosts.includes(host)) : [];
     if (former.length > 0) sends.push({ to: former, asks: false });

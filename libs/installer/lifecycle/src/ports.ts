@@ -15,9 +15,19 @@ export type LockAttempt =
   | { readonly kind: "held"; readonly holder: string }
   | { readonly kind: "no-quorum" };
 
+/** A store member that has answered. */
+export type RunningStore = {
+  readonly address: string;
+  readonly kind: "control-plane" | "store-only" | "standby";
+  readonly revision: number;
+  readonly hasLeader: boolean;
+};
+
 export type Survey = {
   /** Addresses of other control planes whose store is running. */
   readonly runningControlPlanes: readonly string[];
+  /** The members that have told their revision, with standbys and this machine's own. */
+  readonly stores?: readonly RunningStore[];
   readonly generations: readonly Generation[];
 };
 

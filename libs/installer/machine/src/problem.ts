@@ -16,6 +16,8 @@ export const checkNames = [
   "NodeProbes",
   "StandbyLag",
   "Address",
+  "ApiServers",
+  "Standby",
 ] as const;
 
 export type Problem = {

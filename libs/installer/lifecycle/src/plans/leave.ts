@@ -86,7 +86,10 @@ export function planReset(facts: LeaveFacts, force: boolean): Plan | Rejection {
 }
 
 function withForceHint({ code, reason }: Rejection): Rejection {
-  return reject(code, `${reason}. Nothing was changed; --force resets this machine regardless`);
+  return reject(
+    code,
+    `${reason}. Nothing was changed; --force resets this machine regardless, and erases its copy of the store, which may be the newest`,
+  );
 }
 
 /** A running learner is promoted without the cluster lock, also after its `keelson join` has ended. */

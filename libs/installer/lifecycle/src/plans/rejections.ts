@@ -8,7 +8,7 @@ export const inNoCluster = reject("machine.none", "this machine is in no cluster
 
 export const superseded = reject(
   "machine.superseded",
-  "the cluster was restored on another machine, so this control plane has stopped: run keelson reset here, then join again",
+  "the cluster was restored on another machine, so this control plane has stopped. Its store may have writes that the restored cluster lacks. Once that cluster works and you do not need them, run keelson reset here, then join again",
 );
 
 export function unfinished({ kind, takesOver = false }: Operation): Rejection {

@@ -4,6 +4,7 @@
 import { isSuperseded, type MachineFacts } from "../facts.ts";
 import { type Generation, generationOf, nextGenerationNumber } from "../generation.ts";
 import { type Plan, reject, type Rejection, rollBack, save, type Step } from "../plan.ts";
+import type { RunningStore } from "../ports.ts";
 import {
   type ClusterSettings,
   clusterIdOf,
@@ -12,6 +13,7 @@ import {
   withoutOperation,
 } from "../settings.ts";
 import { unfinished } from "./rejections.ts";
+import { obstacleAmongSurvivors } from "./survivors.ts";
 
 export type RestoreSource = {
   /** Applies `--extra-args` and `--remove-extra-args`. It throws an AppError for a flag that cannot be removed. */
@@ -32,6 +34,8 @@ export type RestoreFacts = {
   readonly source: RestoreSource;
   /** Addresses of other control planes of this machine's cluster, or of the backup's, whose store is running. */
   readonly runningControlPlanes: readonly string[];
+  /** As in `Survey`. */
+  readonly stores?: readonly RunningStore[];
   /** What the machines within reach have heard of. */
   readonly generations: readonly Generation[];
   readonly nowMs: number;
@@ -43,7 +47,7 @@ export type RestoreFacts = {
 const formerControlPlanesMax = 32;
 
 export function planRestore(facts: RestoreFacts): Plan | Rejection {
-  const { machine, source, runningControlPlanes, newToken } = facts;
+  const { machine, source, newToken } = facts;
   const interrupted = machine.settings?.operation?.kind === "restore" ? machine.settings.operation : undefined;
   const previous = interrupted === undefined ? machine.settings : interrupted.previous;
   const takesOver = source.kind === "own-data" && source.isTakeover === true;
@@ -51,12 +55,9 @@ export function planRestore(facts: RestoreFacts): Plan | Rejection {
   if (rest !== undefined) return rest;
   const base = baseOf(previous, facts);
   if ("reason" in base) return base;
-  if (runningControlPlanes.length > 0)
-    return reject(
-      "machine.not-alone",
-      `the cluster is still running at ${runningControlPlanes.join(", ")}, and a ${takesOver ? "takeover" : "restore"} would make a second one: ` +
-        "run keelson reset there first (with --force if it has no quorum)",
-    );
+  const recovery = takesOver ? "takeover" : source.kind;
+  const obstacle = obstacleAmongSurvivors({ ...facts, recovery, address: base.address });
+  if (obstacle !== undefined) return obstacle;
   const settings = nextGeneration(source.change?.(base) ?? base, facts);
   const checkpoint = `before-${newToken}`;
   const operation: Operation = {

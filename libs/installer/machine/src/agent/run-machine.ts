@@ -41,6 +41,7 @@ import { describeMachine } from "./describe-machine.ts";
 import { followOwnAddress } from "./follow-address.ts";
 import { maintenanceProcesses } from "./maintenance.ts";
 import { awaitOwnAddress } from "./own-address.ts";
+import { findSilentNodes } from "./silent-nodes-task.ts";
 import { tasksOf } from "./tasks.ts";
 
 export type RunningMachine = {
@@ -214,7 +215,11 @@ class Agent {
       problems: () => this.#problems(),
       apiServers: () => this.#apiServers.servers.addresses,
     };
-    this.#tasks = [...tasksOf(settings).flatMap((start) => start(context) ?? []), followOwnAddress(this.#options)];
+    this.#tasks = [
+      ...tasksOf(settings).map((start) => start(context)),
+      followOwnAddress(this.#options),
+      findSilentNodes(context, (addresses) => this.#discovery.setSilentNodes(addresses)),
+    ].filter((task) => task !== undefined);
   }
 
   /** The agent itself stays, to say why and to tell other machines what it has heard. */

@@ -1,4 +1,5 @@
 // The current addresses of the other control-plane machines, for the local store member, whose peer URLs may be stale.
+// A worker asks these addresses, and those of standbys, when it has lost the API.
 // The file has the format of /etc/hosts; the store reloads it when it changes.
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";

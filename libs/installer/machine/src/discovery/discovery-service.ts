@@ -2,6 +2,7 @@
 // and files, and learns from it where the other control planes are.
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  type ApiView,
   type ExchangeEffect,
   exchangeTickMs,
   findOlderStores,
@@ -35,6 +36,7 @@ export class DiscoveryService {
   readonly #exchange: GenerationExchange;
   readonly #book: AddressBook;
   readonly #socket: PeerDiscovery;
+  #silentNodes: readonly string[] = [];
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: DiscoveryOptions) {
@@ -49,6 +51,8 @@ export class DiscoveryService {
       self: () => senderOf(this.#exchange.announcement(), settings),
       onMessage: (message) => {
         for (const effect of this.#exchange.receive(announcementOf(message))) this.#perform(effect, message.machine);
+        // It may be a standby, and the only machine left to ask after a takeover.
+        if (settings.role === "worker" && message.storeOnly === true) this.#note(message.machine);
       },
     });
   }
@@ -61,8 +65,13 @@ export class DiscoveryService {
   async listen(): Promise<void> {
     await this.#socket.open();
     this.#timer = setInterval(() => {
-      for (const send of this.#exchange.tick(this.#options.apiServers)) this.#send(send);
+      for (const send of this.#exchange.tick(this.#view())) this.#send(send);
     }, exchangeTickMs).unref();
+  }
+
+  /** This control plane keeps announcing itself to these addresses, until the next call names others. */
+  setSilentNodes(addresses: readonly string[]): void {
+    this.#silentNodes = addresses;
   }
 
   findOlderStores(): Promise<readonly string[]> {
@@ -78,6 +87,16 @@ export class DiscoveryService {
   close(): void {
     clearInterval(this.#timer);
     this.#socket.close();
+  }
+
+  #view(): ApiView {
+    const { settings, apiServers } = this.#options;
+    return {
+      hosts: apiServers.hosts,
+      isUnreachable: apiServers.isUnreachable,
+      silentNodes: this.#silentNodes,
+      heardFrom: settings.role === "worker" ? this.#book.addresses : [],
+    };
   }
 
   #send({ to, asks }: Send): void {
@@ -106,9 +125,14 @@ export class DiscoveryService {
     }
   }
 
-  #use({ name, address, apiServer }: Peer): void {
+  #use(peer: Peer): void {
     const { apiServers, onMove } = this.#options;
-    const hasMoved = this.#book.addresses.length < peersMax && this.#book.note(name, address);
-    if (apiServer !== undefined && apiServers.add(apiServer) && hasMoved) onMove();
+    const hasMoved = this.#note(peer);
+    if (peer.apiServer !== undefined && apiServers.add(peer.apiServer) && hasMoved) onMove();
+  }
+
+  /** Returns whether the address is new. */
+  #note({ name, address }: Peer): boolean {
+    return this.#book.addresses.length < peersMax && this.#book.note(name, address);
   }
 }

@@ -28,7 +28,10 @@ export async function resetMachine(
   } catch (error) {
     // Without them it is unknown whether the cluster needs this machine.
     if (!isForced)
-      throw new AppError("machine.bad-settings", `${messageOf(error)}; --force resets this machine regardless`);
+      throw new AppError(
+        "machine.bad-settings",
+        `${messageOf(error)}; --force resets this machine regardless, and erases any copy of the store on it`,
+      );
     rmSync(files.settings);
   }
   await reset(lifecyclePorts(files, { say, deletesData }), isForced);

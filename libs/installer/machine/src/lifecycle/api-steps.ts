@@ -1,10 +1,11 @@
 // The steps of a plan that go through the Kubernetes API, and what plans need to know of a Node.
-import { type Node, type NodeCondition, resources } from "@keelson/api";
+import { type Node, resources } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { type ApiStep, disabledPartsOf, type MachineSettings, type NodeFacts } from "@keelson/lifecycle";
 import { eventually, refused, retrying } from "../api/api-access.ts";
 import { publishSettings } from "../api/join-objects.ts";
+import { internalIps, isReady, machineAddressOf, readyCondition } from "../api/nodes.ts";
 import { controlPlaneLabel, standbyLabel } from "../api/role-labels.ts";
 import { grantAdmins } from "../credentials/grant-admins.ts";
 import type { MachineFiles } from "../files.ts";
@@ -96,8 +97,8 @@ export async function findNode(
   const found = await client.get(resources.nodes, name);
   if (found.ok)
     return {
-      address: addressOf(found.object),
-      isReady: readyCondition(found.object)?.status === "True",
+      address: machineAddressOf(found.object),
+      isReady: isReady(found.object),
       isControlPlane: [controlPlaneLabel, standbyLabel].some(
         (label) => found.object.metadata?.labels?.[label] !== undefined,
       ),
@@ -146,18 +147,5 @@ export async function nodeDeletionProblem(client: ApiClient, name: string): Prom
 async function nodeAddresses(client: ApiClient): Promise<readonly string[]> {
   const nodes = await client.list(resources.nodes, { withoutOwners: true });
   if (!nodes.ok) throw refused("the list of Nodes", nodes.status);
-  return nodes.object.items.flatMap((node) => addressOf(node) ?? []);
-}
-
-/** Machines know each other by their IPv4 addresses. */
-function addressOf(node: Node): string | undefined {
-  return internalIps(node).find((address) => !address.includes(":"));
-}
-
-function internalIps({ status }: Node): readonly string[] {
-  return (status?.addresses ?? []).flatMap(({ type, address }) => (type === "InternalIP" ? [address] : []));
-}
-
-function readyCondition({ status }: Node): NodeCondition | undefined {
-  return status?.conditions?.find(({ type }) => type === "Ready");
+  return nodes.object.items.flatMap((node) => machineAddressOf(node) ?? []);
 }

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Generation, Survey } from "@keelson/lifecycle";
+import type { RunningStore } from "@keelson/lifecycle/internal";
 import { certificatesIn } from "@keelson/pki";
 import type { TlsMaterial } from "@keelson/ports";
 import { isAuthentic, signGeneration } from "../discovery/generation-record.ts";
@@ -25,6 +26,7 @@ export async function survey(
 ): Promise<Survey> {
   const ca = clusters.map((cluster) => cluster.ca).join("\n");
   const hosts = new Set(known.filter((host) => host !== address));
+  const withoutApi = new Set<string>();
   const generations: Generation[] = [];
   const discovery = new PeerDiscovery({
     address,
@@ -33,24 +35,28 @@ export async function survey(
     self: () => ({ machine: { name: "keelson-restore", address } }),
     onMessage: ({ machine, storeOnly, generation }) => {
       if (machine.apiServer !== undefined || storeOnly === true) hosts.add(machine.address);
+      if (storeOnly === true) withoutApi.add(machine.address);
       if (generation !== undefined && isAuthentic(generation, certificatesIn(ca))) generations.push(generation);
     },
   });
   await repeat(discovery, () => discovery.ask(known));
-  const running = await Promise.all(clusters.map(({ store }) => hostsWithVoter([...hosts], store)));
-  return { runningControlPlanes: [...new Set(running.flat())], generations };
+  const asked = clusters.flatMap(({ store }) =>
+    [address, ...hosts].map(async (host) => ({ host, status: await statusAt(host, store) })),
+  );
+  const answers = await Promise.all(asked);
+  // A standby accepts no write by itself, and stops when it hears of the restore. A member that is joining counts.
+  const voters = answers.filter(({ host, status }) => host !== address && status !== "absent" && !isOfReplica(status));
+  const stores = new Map<string, RunningStore>();
+  for (const { host, status } of answers) {
+    if (typeof status === "string") continue;
+    const kind = isOfReplica(status) ? "standby" : withoutApi.has(host) ? "store-only" : "control-plane";
+    stores.set(host, { address: host, kind, revision: status.header?.revision ?? 0, hasLeader: status.leader !== 0n });
+  }
+  const runningControlPlanes = [...new Set(voters.map(({ host }) => host))];
+  return { runningControlPlanes, stores: [...stores.values()], generations };
 }
 
-/** A standby accepts no write by itself, and stops when it hears of the restore. A member that is joining counts. */
-async function hostsWithVoter(hosts: readonly string[], tls: TlsMaterial): Promise<readonly string[]> {
-  const found = hosts.map(async (host) => {
-    const status = await statusAt(host, tls);
-    return status === "absent" || isOfReplica(status) ? [] : [host];
-  });
-  return (await Promise.all(found)).flat();
-}
-
-/** Reaches nodes on other networks too, whose broadcasts this machine does not hear. */
+/** Reaches nodes on other networks too. The agent goes on telling those that miss it, once they are no longer Ready. */
 export async function notifyNodes(files: MachineFiles, nodes: readonly string[]): Promise<void> {
   const { name, address, apiPort, cluster } = loadSettings(files.settings);
   const machine = { name, address, apiServer: `${address}:${apiPort}` };

@@ -8,6 +8,7 @@ import { type MachineFiles, machineFiles } from "../files.ts";
 import { hasSystemd, type MachineReport } from "../host/service.ts";
 import type { Problem } from "../problem.ts";
 import { loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
+import { apiProblems } from "./api-problems.ts";
 import { checkCrashLoops, isAboutValidity } from "./checks.ts";
 import { diskProblems, firewallProblems, validityProblems, withoutIgnored } from "./host-problems.ts";
 import { reachabilityProblems } from "./reachability-problems.ts";
@@ -54,6 +55,8 @@ export async function readOwnStatus(dataDir: string): Promise<OwnStatus> {
     rolloutProblems({ files, settings }, { isUnderWayReported: true }),
     reachabilityProblems(settings),
   ]);
+  const asksApi = settings.role === "worker" && !(report instanceof AppError);
+  const ofApi = asksApi ? await apiProblems(files, report.apiservers) : [];
   const ofClock = validityProblems(files, settings);
   const ofAgent = report instanceof AppError ? [serviceProblem(files, report)] : (report.problems ?? []);
   const isOutdated = (problem: Problem): boolean =>
@@ -64,6 +67,7 @@ export async function readOwnStatus(dataDir: string): Promise<OwnStatus> {
     ...ofClock,
     ...ofFirewall,
     ...ofQuorum,
+    ...ofApi,
     ...ofRollout,
     ...ofNodes,
     ...ofAgent.filter((one) => !isOutdated(one)),
@@ -75,7 +79,8 @@ function settingsOrProblem(files: MachineFiles): MachineSettings | Problem {
   try {
     return loadSettings(files.settings);
   } catch (error) {
-    const remedy = "Correct the file, or run keelson reset --force and join again.";
+    const remedy =
+      "Correct the file. If the cluster works without this machine, you can instead run keelson reset --force and join again.";
     return { check: "Service", message: messageOf(error), remedy };
   }
 }

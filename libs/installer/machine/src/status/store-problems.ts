@@ -89,7 +89,7 @@ function quorumProblem({ role, isStandby = false }: MachineSettings, silent: rea
   const command = isStandby ? "keelson takeover" : "keelson restore --force-new-cluster";
   const forGood =
     role === "store"
-      ? "If a control plane is left, run keelson restore --force-new-cluster there. If all are lost for good, reset this machine and restore a backup on a new one:\n    keelson reset --force"
+      ? "If a control plane is left, run keelson restore --force-new-cluster there. If all are lost for good, this machine may have the newest data. Save them before you stop it and restore on another machine:\n    keelson backup FILE"
       : `If they are lost for good, go on with this machine's data:\n    ${command}`;
   return {
     check: "Quorum",
