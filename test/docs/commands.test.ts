@@ -40,7 +40,7 @@ test("a block's label is `run`, `run last` or `on MACHINE`, if it has one", () =
 test("every page with `sh on MACHINE` blocks is named by an end-to-end test that reads shell blocks", () => {
   const runners = globSync("test/e2e/**/*.ts", { cwd: repository })
     .map((path) => readFileSync(join(repository, path), "utf8"))
-    .filter((source) => source.includes("shellBlocks()"));
+    .filter((source) => source.includes("shellBlocks()") || source.includes("followPage("));
   const pages = new Set(blocks.filter(({ machines }) => machines.length > 0).map(({ place }) => place.split(":")[0]));
   expect(pages.size).toBeGreaterThan(1);
   expect([...pages].filter((page) => !runners.some((source) => source.includes(`"${page}"`)))).toEqual([]);

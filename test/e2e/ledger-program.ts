@@ -5,7 +5,12 @@ import { readFileSync } from "node:fs";
 import { createNodeClock, createNodeHttpClient } from "@keelson/adapters";
 import { must } from "@keelson/base";
 import { ApiTransport, parseKubeconfig } from "@keelson/control";
-import { Ledger, readChanges } from "@keelson/operator-chaos/internal";
+import { Ledger, type LedgerFinding, type LedgerVerdict, readChanges } from "@keelson/operator-chaos/internal";
+
+/** A finding about one request has that request's wall times. */
+export type TimedVerdict = Omit<LedgerVerdict, "findings"> & {
+  readonly findings: readonly (LedgerFinding & { readonly request?: { sentAtMs: number; endedAtMs: number } })[];
+};
 
 const [kubeconfig = "", namespace = "", ...servers] = process.argv.slice(2);
 const config = parseKubeconfig(readFileSync(kubeconfig, "utf8"), () => "");
@@ -21,5 +26,12 @@ const ledger = await Ledger.start({ transports, clock, namespace, seed: "1", thi
 await stopped;
 await ledger.stop();
 const changes = await readChanges(must(transports[0], "a server is given"), { since: ledger.startRevision, namespace });
-process.stdout.write(`${JSON.stringify(ledger.judge(changes))}\n`);
+const verdict = ledger.judge(changes);
+const originMs = clock.wallMs() - clock.monoMs();
+const findings = verdict.findings.map((finding) => {
+  const request = ledger.requests.find(({ id }) => finding.message.includes(`(${id})`));
+  if (request === undefined) return finding;
+  return { ...finding, request: { sentAtMs: originMs + request.sentMs, endedAtMs: originMs + request.endedMs } };
+});
+process.stdout.write(`${JSON.stringify({ ...verdict, findings } satisfies TimedVerdict)}\n`);
 for (const transport of transports) transport.close();

@@ -3,8 +3,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { shellBlocks } from "../docs/commands.ts";
 import { podsOf } from "../machines/application.ts";
+import { followPage } from "../machines/follow-page.ts";
 import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
@@ -16,7 +16,7 @@ test.skipIf(whyNoMachine() !== undefined)("a standby takes over from a lost site
   onTestFinished(() => lab.close());
   await lab.act("up", "3", "1");
   await lab.act("on", "standby", "21");
-  const next = followPage(lab);
+  const next = followPage(lab, "docs/cluster/standby.md");
   await next("keelson token create");
   await next("--standby");
   await lab.kubectl("standby", "create", "deployment", "web", "--image=keelson.local/web:1");
@@ -40,7 +40,7 @@ test.skipIf(whyNoMachine() !== undefined)("a standby takes over from a lost site
   await writer.stop();
 
   const sinceMs = performance.now();
-  expect(await next("keelson takeover")).toContain("this standby has every write from before");
+  expect(await next("keelson takeover\n")).toContain("this standby has every write from before");
   await lab.kubectl("standby", "create", "configmap", "after");
   const tookMs = performance.now() - sinceMs;
   const kept = await writtenNumbers(lab);
@@ -72,29 +72,6 @@ test.skipIf(whyNoMachine() !== undefined)("a standby takes over from a lost site
   expect(await writtenNumbers(lab)).toEqual(kept);
   expect(await podsOf(lab, "cp-1", "web")).toEqual(expect.arrayContaining([...pods]));
 });
-
-/** Returns a function that executes the page's next block, which must contain `expected`, and resolves with its output. */
-function followPage(lab: Lab): (expected: string) => Promise<string> {
-  const blocks = shellBlocks().filter(
-    ({ place, machines }) => place.startsWith("docs/cluster/standby.md") && machines.length > 0,
-  );
-  let joinLine = "";
-  return async (expected) => {
-    const { machines = [], text = "" } = blocks.shift() ?? {};
-    expect(text).toContain(expected);
-    let output = "";
-    for (const line of text.trim().split("\n")) {
-      const words = line
-        .replace(/^keelson join .*…/, joinLine)
-        .split(" ")
-        .slice(1);
-      output += outputOf(await lab.keelson(machines.join(), ...words), words);
-    }
-    process.stdout.write(`${machines.join()}$ ${text}${output}`);
-    joinLine = /keelson join .*--certificate-key.*/.exec(output)?.[0] ?? joinLine;
-    return output;
-  };
-}
 
 /** Creates the ConfigMaps w-0, w-1 and so on from the worker, until the first failure. */
 async function startWriter(lab: Lab): Promise<{ acknowledgedMs(): readonly number[]; stop(): Promise<unknown> }> {

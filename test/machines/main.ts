@@ -16,7 +16,7 @@ const help = `npm run machines -- ACTION:
   list                          list their names and addresses
   run NAME COMMAND …            run a command on a machine
   keelson NAME ARGS …           run keelson on a machine
-  on NAME [OCTET]               create a machine that is in no cluster; OCTET selects its address
+  on NAME [OCTET]               create a machine that is in no cluster; OCTET selects its address, above 1000 in a second subnet
   cut NAME                      cut its power
   boot NAME [SECONDS]           power it on again, with its clock off by SECONDS
   start NAME                    start its agent again

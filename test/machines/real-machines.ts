@@ -1,11 +1,11 @@
 // Machines made of kernel namespaces: each has its own network, host name, mounts and files, and runs real containers.
-// They share one bridge in an isolated network namespace. Their state is in a directory, so that each command finds
+// They share a bridge in an isolated network namespace. Their state is in a directory, so that each command finds
 // them again.
 import { spawnSync } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { machineNetwork } from "../../libs/installer/local/src/machines/machine-network.ts";
+import { type MachineNetwork, machineNetwork } from "../../libs/installer/local/src/machines/machine-network.ts";
 import { ensureBridge } from "../../libs/installer/local/src/machines/machine-bridge.ts";
 import {
   nodeAddresses,
@@ -15,9 +15,19 @@ import {
   powerOn,
 } from "../../libs/installer/local/src/machines/node-machine.ts";
 import { signalProcesses } from "../../libs/installer/local/src/machines/node-processes.ts";
-import { systemCommand } from "../../libs/installer/local/src/machines/system-command.ts";
+import { attempt, systemCommand } from "../../libs/installer/local/src/machines/system-command.ts";
 
-const network = machineNetwork(0, process.env["KEELSON_MACHINES_IPV6"] === "1" ? ["IPv4", "IPv6"] : ["IPv4"]);
+const firstNetwork = machineNetwork(0, process.env["KEELSON_MACHINES_IPV6"] === "1" ? ["IPv4", "IPv6"] : ["IPv4"]);
+const secondNetwork = machineNetwork(1);
+
+/** A machine with a higher place is in a second subnet, behind the router. Broadcasts of the first do not reach it. */
+export const secondSite = 1_000;
+
+function siteOf(place: number): { readonly network: MachineNetwork; readonly node: number } {
+  return place > secondSite
+    ? { network: secondNetwork, node: place - secondSite }
+    : { network: firstNetwork, node: place };
+}
 
 export type RealMachine = {
   readonly name: string;
@@ -62,7 +72,10 @@ export class RealMachines {
 
   /** Powers it on with its existing files. A different `place` gives it a different address. */
   async on(name: string, place = this.#placeOf(name)): Promise<RealMachine> {
-    ensureBridge(network);
+    ensureBridge(siteOf(place).network);
+    // Machines at different sites must see each other's own addresses, so the router translates none.
+    if ([place, ...this.#places().map(([, other]) => other)].some((one) => one > secondSite))
+      for (const { bridge } of [firstNetwork, secondNetwork]) attempt("nft", "delete", "table", "ip", bridge);
     const machine = this.#node(name, place);
     await powerOn(machine);
     const view = this.#view(name, place);
@@ -119,16 +132,17 @@ export class RealMachines {
   #view(name: string, place: number): RealMachine {
     const node = this.#node(name, place);
     const enter = [...(this.#hasCpuShares ? ["sh", "-c", ownProcessors, node.cgroupRoot] : []), ...onNode(node)];
-    return { name, place, enter, address: network.nodeAddress(place), link: node.network.link };
+    return { name, place, enter, address: node.network.address, link: node.network.link };
   }
 
   #node(name: string, place: number): NodeMachine {
+    const { network, node } = siteOf(place);
     return {
       name,
       runDirectory: join("/run/keelson-lab", this.#id(), name),
       dataDirectory: join(this.#folder, name),
       cgroupRoot: `/keelson-lab/${this.#id()}/${name}`,
-      network: { ...nodeAddresses(network, place), link: `${network.bridge}l${place}` },
+      network: { ...nodeAddresses(network, node), link: `${network.bridge}l${node}` },
     };
   }
 

@@ -12,7 +12,7 @@ const layers: FolderLayers = [
   ["floating-ip", "processes", "request", "status"],
   ["dns", "lifecycle", "rotation"],
   ["rollout"],
-  ["init", "join", "leave", "store-only", "upgrade"],
+  ["init", "join", "leave", "standby", "store-only", "upgrade"],
   ["agent", "restore"],
   ["internal.ts", "mod.ts"],
 ];

@@ -79,6 +79,9 @@ export async function restore(ports: LifecyclePorts, source: RestoreSource): Pro
   });
   const staging = "reason" in plan ? undefined : plan.prepare?.find((step) => step.kind === "stage-store");
   if (staging !== undefined && machine.settings === undefined) await ports.preflight(staging.settings, false);
+  // After an interrupted takeover the replica does not run, and the machine's settings are a control plane's.
+  if (!("reason" in plan) && source.kind === "own-data" && machine.settings?.isStandby === true)
+    await ports.preflight(source.change?.(machine.settings) ?? machine.settings, true);
   await runPlan(ports, plan);
 }
 

@@ -7,3 +7,6 @@ export {
 } from "./rollout/control-plane-processes.ts";
 export { type ElectedKind, electedKinds, holdMsMax } from "./rollout/process-orders.ts";
 export { takeOver } from "./restore/restore-machine.ts";
+export { checkStoredObjects, type ClusterCheck, flagFileProblems } from "./flag-files/check-contents.ts";
+export { type Rehearsal, rehearseTakeover } from "./restore/rehearse-takeover.ts";
+export { storedObjects } from "./store/stored-objects.ts";

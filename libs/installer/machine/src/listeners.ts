@@ -12,6 +12,7 @@ export const machinePorts = {
   storeClient: 2379,
   storePeer: 2380,
   storeMetrics: 2381,
+  standbyMetrics: 2382,
   /** Not 4222 and 8222: a distribution's own nats-server service holds those. */
   natsClient: 10_242,
   natsMonitor: 10_243,
@@ -214,6 +215,7 @@ export const listeners: readonly Listener[] = [
     flag: ["kube-proxy", "metrics-bind-address"],
   },
   { ...storeMembers, binds: ["loopback"], port: ports.storeMetrics, purpose: "store metrics" },
+  { ...scraped, port: ports.standbyMetrics, purpose: "a standby's metrics, until it takes over" },
   { ...localOnControlPlanes, port: ports.apiserverHealth, purpose: "API server health" },
   { ...scraped, port: ports.dnsHealth, purpose: "cluster DNS metrics; health on loopback" },
   { ...localOnControlPlanes, port: ports.metricsDatabase, purpose: "metrics database, if one is installed" },

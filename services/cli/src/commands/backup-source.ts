@@ -30,18 +30,27 @@ export type BackupSource = {
 
 /** Undefined unless `dataDir` is a machine's. Throws AppError `cli.usage` on one that is no control plane. */
 export function controlPlaneOf(dataDir: string): Machine | undefined {
+  return machineOf(dataDir, ["control-plane"]);
+}
+
+function machineOf(dataDir: string, roles: readonly MachineSettings["role"][]): Machine | undefined {
   const files = machineFiles(resolve(dataDir, "../../.."));
   if (files.layout.dataDir !== resolve(dataDir) || !existsSync(files.settings)) return undefined;
   const settings = loadSettings(files.settings);
-  if (settings.role === "control-plane") return { files, settings };
+  if (roles.includes(settings.role)) return { files, settings };
   throw new AppError(
     "cli.usage",
     `${settings.name} is a ${roleNames[settings.role]}; run this on a control-plane machine`,
   );
 }
 
-export async function withBackupSource<T>(dataDir: string, use: (source: BackupSource) => Promise<T>): Promise<T> {
-  const machine = controlPlaneOf(dataDir);
+/** With `isSnapshotOnly` no keys are needed, so a store-only machine will do. It may be the last one that has the data. */
+export async function withBackupSource<T>(
+  dataDir: string,
+  use: (source: BackupSource) => Promise<T>,
+  { isSnapshotOnly = false } = {},
+): Promise<T> {
+  const machine = isSnapshotOnly ? machineOf(dataDir, ["control-plane", "store"]) : controlPlaneOf(dataDir);
   const report = (await askControl(layoutOf(resolve(dataDir)).controlSocket, "GET", "/cluster")) as ClusterReport;
   const channel = createGrpcClient().connect(memberForBackup(report).replace(/^https?:\/\//, ""), tlsOf(report.store));
   const interruption = new AbortController();

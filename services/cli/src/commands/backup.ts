@@ -41,15 +41,16 @@ ${flagsHelp(flags)}`,
     const location = parseLocation(target, parsed.values, context.env);
     const passphrase = readPassphrase(parsed.values["passphrase-file"], context.env);
     const isFile = location.kind === "local" && !target.endsWith("/") && !isDirectory(location.path);
-    return withBackupSource(parsed.values["data-dir"], async (source) => {
-      const isPlainFile = isFile && passphrase === undefined;
+    const isPlainFile = isFile && passphrase === undefined;
+    const backUp = async (source: BackupSource): Promise<number> => {
       const line = await (isPlainFile
         ? saveSnapshot(source, location.path)
         : save(source, location, { isFile, passphrase }));
       context.out(`${line}\n`);
       for (const note of backupNotes(location, passphrase, source.machine !== undefined)) context.err(`${note}\n`);
       return 0;
-    });
+    };
+    return withBackupSource(parsed.values["data-dir"], backUp, { isSnapshotOnly: isPlainFile });
   },
 };
 

@@ -99,6 +99,14 @@ export function planRestore(facts: RestoreFacts): Plan | Rejection {
   };
 }
 
+/** Why this machine could not take over, even with all control planes lost. An interrupted takeover counts. */
+export function obstacleToTakingOver(machine: MachineFacts): Rejection | undefined {
+  const operation = machine.settings?.operation;
+  if (operation?.kind === "restore") return unfinished(operation);
+  const base = baseOf(machine.settings, { machine, source: { kind: "own-data", isTakeover: true } });
+  return "reason" in base ? base : undefined;
+}
+
 /** A takeover that was interrupted after its point of no return has left a control plane, which may not run yet. */
 function restOfTakeover(machine: MachineFacts): Plan | undefined {
   const { settings, otherControlPlanes } = machine;
@@ -116,7 +124,10 @@ function restOfTakeover(machine: MachineFacts): Plan | undefined {
 }
 
 /** The machine and the cluster that the new generation continues. */
-function baseOf(previous: MachineSettings | undefined, { machine, source }: RestoreFacts): MachineSettings | Rejection {
+function baseOf(
+  previous: MachineSettings | undefined,
+  { machine, source }: Pick<RestoreFacts, "machine" | "source">,
+): MachineSettings | Rejection {
   if (source.kind === "own-data" && source.isTakeover === true && previous?.isStandby !== true)
     return reject(
       "machine.not-standby",

@@ -15,6 +15,8 @@ import { keepCertificatesRenewed } from "../rotation/renewal-task.ts";
 import { deliverCertificates } from "../store-only/deliver-task.ts";
 import { installDeliveries } from "../store-only/install-task.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
+import { keepCheckingStandby } from "../standby/checks-task.ts";
+import { followFlagFiles } from "../standby/follow-files-task.ts";
 import { keepChecking } from "../status/checks-task.ts";
 import { compareFlagFiles } from "../status/flag-files-task.ts";
 import { publishMachineReport } from "../status/report-task.ts";
@@ -24,7 +26,7 @@ import { applyManifests } from "./manifests-task.ts";
 import { promoteWhenReady } from "./promotion-task.ts";
 
 export function tasksOf({ role, isStandby = false }: MachineSettings): readonly AgentTask[] {
-  if (isStandby) return nodeTasks.filter((task) => !activeControlPlaneTasks.includes(task));
+  if (isStandby) return [...nodeTasks.filter((task) => !activeControlPlaneTasks.includes(task)), ...standbyTasks];
   return role === "store" ? storeOnlyTasks : nodeTasks;
 }
 
@@ -38,6 +40,8 @@ const activeControlPlaneTasks: readonly AgentTask[] = [
   runContinuousBackup,
   keepDnsScaled,
 ];
+
+const standbyTasks: readonly AgentTask[] = [followFlagFiles, keepCheckingStandby];
 
 const storeOnlyTasks: readonly AgentTask[] = [
   promoteWhenReady,

@@ -57,6 +57,11 @@ export class PeerDiscovery {
     this.#send(true, machinePorts.front, [...addresses, ...networks]);
   }
 
+  /** Like `ask`, without the broadcast. */
+  askOnly(addresses: readonly string[]): void {
+    this.#send(true, machinePorts.front, addresses);
+  }
+
   tell(addresses: readonly string[]): void {
     this.#send(false, machinePorts.front, addresses);
   }

@@ -31,7 +31,7 @@ export function chooseCopies(
     const holders = others.filter(({ files }) =>
       files.some((file) => file.flag === flag && file.path === named?.path && file.digest !== ""),
     );
-    const variants = Map.groupBy(holders, (holder) => variantOf(holder, flag));
+    const variants = Map.groupBy(holders, (holder) => variantOf(holder.files, flag));
     if (variants.size > 1) {
       const groups = [...variants.values()].map(namesOf).join(" and on ");
       obstacles.push(`the files of ${flag} differ on ${groups}; keelson status --all says how to make them equal`);
@@ -59,7 +59,7 @@ export function checkCopies(
     if (!isFlagOfRole(flag, own.role)) continue;
     const unreadable = own.files.filter((file: FlagFile) => file.flag === flag).find(isUnreadable);
     const peers = others.filter(({ role }) => isFlagOfRole(flag, role));
-    const differing = peers.filter((peer) => variantOf(peer, flag) !== variantOf(own, flag));
+    const differing = peers.filter((peer) => variantOf(peer.files, flag) !== variantOf(own.files, flag));
     if (unreadable !== undefined) problems.push(unreadableProblem(unreadable));
     else if (differing.length > 0 && 2 * differing.length > peers.length)
       problems.push(differenceProblem(flag, own, differing));
@@ -72,7 +72,7 @@ function isUnreadable(file: FlagFile): file is FlagFile & { readonly reason: str
 }
 
 /** Two machines have equal variants if they have the same files for the flag, apart from those that may differ. */
-function variantOf({ files }: MachineCopies, flag: string): string {
+export function variantOf(files: readonly FileDigest[], flag: string): string {
   return JSON.stringify(sharedFilesOf(files, flag).map(({ path, digest }) => [path, digest]));
 }
 

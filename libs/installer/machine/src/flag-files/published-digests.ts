@@ -11,9 +11,12 @@ const { Cluster, KV } = etcdserverpb;
 const prefix = "/keelson/flag-files/";
 
 /** Returns what the store has, by member ID. It may include machines that have left. */
-export async function readPublished(channel: RpcChannel): Promise<ReadonlyMap<string, MachineCopies>> {
+export async function readPublished(
+  channel: RpcChannel,
+  { serializable = false } = {},
+): Promise<ReadonlyMap<string, MachineCopies>> {
   const key = utf8(prefix);
-  const { kvs } = await channel.unary(KV.Range, { key, rangeEnd: prefixEnd(key) }, storeCall);
+  const { kvs } = await channel.unary(KV.Range, { key, rangeEnd: prefixEnd(key), serializable }, storeCall);
   return new Map(kvs.map((kv) => [text(kv.key).slice(prefix.length), JSON.parse(text(kv.value)) as MachineCopies]));
 }
 

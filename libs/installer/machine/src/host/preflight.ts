@@ -15,9 +15,7 @@ export async function preflight(files: MachineFiles, settings: MachineSettings):
 
 /** The warnings to print. Throws AppError `machine.preflight` for an error that is not ignored; `all` ignores every one. */
 export function judge(findings: readonly Finding[], ignored: readonly string[]): readonly string[] {
-  const names = ignored.map((name) => name.toLowerCase());
-  const isIgnored = ({ name }: Finding): boolean => names.includes("all") || names.includes(name.toLowerCase());
-  const errors = findings.filter((finding) => finding.isFatal && !isIgnored(finding));
+  const errors = findings.filter((finding) => finding.isFatal && !isIgnored(finding.name, ignored));
   const warnings = findings
     .filter((finding) => !errors.includes(finding))
     .map(({ name, text }) => `[WARNING ${name}]: ${text}`);
@@ -28,4 +26,9 @@ export function judge(findings: readonly Finding[], ignored: readonly string[]):
     "machine.preflight",
     `this machine is not ready:\n  ${lines.join("\n  ")}\nTo continue anyway, add ${ignore}`,
   );
+}
+
+/** `ignored` are the items of `--ignore-preflight-errors`. */
+export function isIgnored(check: string, ignored: readonly string[]): boolean {
+  return ignored.some((name) => ["all", check.toLowerCase()].includes(name.toLowerCase()));
 }

@@ -39,7 +39,7 @@ export async function survey(
       if (generation !== undefined && isAuthentic(generation, certificatesIn(ca))) generations.push(generation);
     },
   });
-  await repeat(discovery, () => discovery.ask(known));
+  await sendInRounds(discovery, () => discovery.ask(known));
   const asked = clusters.flatMap(({ store }) =>
     [address, ...hosts].map(async (host) => ({ host, status: await statusAt(host, store) })),
   );
@@ -67,10 +67,11 @@ export async function notifyNodes(files: MachineFiles, nodes: readonly string[])
     self: () => ({ machine, generation: signGeneration(files, cluster) }),
     onMessage: () => undefined,
   });
-  await repeat(discovery, () => discovery.tell(nodes.filter((node) => isIPv4(node))));
+  await sendInRounds(discovery, () => discovery.tell(nodes.filter((node) => isIPv4(node))));
 }
 
-async function repeat(discovery: PeerDiscovery, send: () => void): Promise<void> {
+/** Opens the socket, sends a few times, listens for a moment after each, and closes it. */
+export async function sendInRounds(discovery: PeerDiscovery, send: () => void): Promise<void> {
   await discovery.open();
   try {
     for (let round = 0; round < rounds; round++) {

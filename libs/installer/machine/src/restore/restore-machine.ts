@@ -18,6 +18,7 @@ import { newCertificateKey } from "../api/shared-secrets.ts";
 import { restoredSettings } from "../backup/manifest.ts";
 import type { MachineFiles } from "../files.ts";
 import type { FileContents } from "../flag-files/find-files.ts";
+import { type Finding, judge } from "../host/preflight.ts";
 import { type JoinLines, joinLines, publishJoinObjects } from "../init/init-cluster.ts";
 import { checkExtraArgs } from "../lifecycle/check-extra-args.ts";
 import { checkpointFolder, installWithCheckpoint } from "../lifecycle/checkpoint.ts";
@@ -27,6 +28,8 @@ import type { ClusterTrust } from "../lifecycle/survey.ts";
 import { peerUrl } from "../listeners.ts";
 import { caIn } from "../rotation/trust.ts";
 import { findSettings, loadSettings } from "../settings/machine-settings.ts";
+import { checkEncryption, checkStandby } from "../standby/check-standby.ts";
+import type { StandbyCheck } from "../standby/checks.ts";
 import { readLeftToDo } from "./left-to-do.ts";
 import { decryptingFiles, missingFiles, type ReadObjects } from "./restored-files.ts";
 
@@ -89,12 +92,16 @@ export function goOnAlone(
   files: MachineFiles,
   say?: (text: string) => void,
   change?: RestoreOptions["change"],
+  ignored: readonly string[] = [],
 ): Promise<Restored> {
-  return run(files, "own-data", { ...(say && { say }), change });
+  return run(files, "own-data", { ...(say && { say }), change, ignored });
 }
 
 /** The control planes are lost: this standby becomes the only one. Throws AppError `machine.not-alone` while one runs. */
-export function takeOver(files: MachineFiles, options: Pick<RestoreOptions, "say" | "change">): Promise<Restored> {
+export function takeOver(
+  files: MachineFiles,
+  options: Pick<RestoreOptions, "say" | "change" | "ignored">,
+): Promise<Restored> {
   return run(files, "own-data", { ...options, isTakeover: true });
 }
 
@@ -153,23 +160,55 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
     },
     publishJoinObjects: async (settings) => {
       if (origin === undefined && !(await trustsThisCa(files))) warnings.push(otherCaWarning);
+      // The store now has all that it will start with, and a failure is still rolled back.
+      if (kind === "own-data" && loadSettings(files.settings).operation !== undefined)
+        warnings.push(...(await requireDecryption(files, settings, ignored)));
       await publishJoinObjects({ files, settings, ...invitation });
     },
   });
-  await restore(ports, { kind, origin: origin && { ...origin, ...ofBackup }, machine, change, isTakeover });
+  const checkBeforeTakeover = async (settings: MachineSettings): Promise<void> => {
+    const checks = await checkStandby({ files, settings, introducesItself: false });
+    warnings.push(...judge(findingsOf(checks), ignored));
+  };
+  await restore(isTakeover ? { ...ports, preflight: checkBeforeTakeover } : ports, {
+    kind,
+    origin: origin && { ...origin, ...ofBackup },
+    machine,
+    change,
+    isTakeover,
+  });
   const settings = loadSettings(files.settings);
   const before = checkpointFolder(files, `before-${settings.cluster.storeToken}`);
   if (previous === undefined) rmSync(before, { recursive: true, force: true });
   return {
     join: joinLines(files, settings, invitation.token, invitation.certificateKey),
     before: previous === undefined ? "" : before,
-    warnings,
+    warnings: [...new Set(warnings)],
     leftToDo: await findLeftToDo(files, {
       settings,
       isNewMachine: previous === undefined,
       wasStandby: previous?.isStandby === true,
     }),
   };
+}
+
+/** Returns warnings. Throws AppError `machine.preflight` unless the objects can be decrypted, or that is ignored. */
+async function requireDecryption(
+  files: MachineFiles,
+  settings: MachineSettings,
+  ignored: readonly string[],
+): Promise<readonly string[]> {
+  return judge(findingsOf([await checkEncryption({ files, settings })]), ignored);
+}
+
+function findingsOf(checks: readonly StandbyCheck[]): readonly Finding[] {
+  return checks
+    .filter(({ result }) => result !== "passed")
+    .map(({ name, result, message, remedy }) => ({
+      name,
+      isFatal: result === "failed",
+      text: remedy === undefined ? message : `${message}. ${remedy}`,
+    }));
 }
 
 function onlyMember({ name, address, cluster }: MachineSettings, dataDir: string): MemberToRestore {

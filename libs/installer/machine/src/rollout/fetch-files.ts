@@ -64,7 +64,7 @@ export async function fetchClusterFiles({
   const signer = caKey === undefined ? undefined : { cas: clusterCas, caKey, crossSigned, port: machinePorts.rollout };
   const others: MachineCopies[] = [];
   for (const member of sources) {
-    const answer = signer === undefined ? "this machine lacks the CA's key" : await askAgent(signer, member, flags);
+    const answer = signer === undefined ? "this machine lacks the CA's key" : await askForFiles(signer, member, flags);
     const copies = typeof answer === "string" ? published?.get(member.id) : answer;
     if (copies !== undefined) others.push(copies);
     if (typeof answer !== "string") continue;
@@ -78,7 +78,11 @@ export async function fetchClusterFiles({
 }
 
 /** Resolves with the reason if the agent does not answer, or is of a release that has no such request. */
-async function askAgent(signer: Signer, member: Member, flags: readonly string[]): Promise<MachineCopies | string> {
+export async function askForFiles(
+  signer: Signer,
+  member: Pick<Member, "name" | "address">,
+  flags: readonly string[],
+): Promise<MachineCopies | string> {
   const { name, address } = member;
   const ask = () => callAgent(signer, { name, address, hasNode: true }, paths.getFiles, messageOfOrder({ flags }));
   try {

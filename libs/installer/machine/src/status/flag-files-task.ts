@@ -6,15 +6,18 @@ import { compareEveryMs } from "../flag-files/limits.ts";
 import { exchangeDigests } from "../flag-files/published-digests.ts";
 import type { Problem } from "../problem.ts";
 import { repeat } from "../repeat.ts";
+import { loadSettings } from "../settings/machine-settings.ts";
 import { OwnMember } from "../store/own-member.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 
 export function compareFlagFiles({ files, settings }: AgentContext): RunningTask | undefined {
-  const { name, role, address, cluster } = settings;
+  const { name, role, address } = settings;
   if (role === "worker") return undefined;
   const member = new OwnMember(files, address);
   let problems: readonly Problem[] = [];
   const task = repeat("compare the files that flags name with those of other machines", async () => {
+    // A standby may have taken on the encryption flag since the agent started.
+    const { cluster } = settings.isStandby === true ? loadSettings(files.settings) : settings;
     const own = { name, role, files: findFlagFiles(cluster.extraArgs).filter(({ flag }) => isFlagOfRole(flag, role)) };
     try {
       problems = checkCopies(own, await member.call((channel) => exchangeDigests(channel, own)));

@@ -20,7 +20,7 @@ const quickCall = { timeoutMs: 3_000 } as const;
 /** A member without a leader is asked again for about as long as an election takes. */
 const election = { attempts: 6, everyMs: 500 } as const;
 /** A standby that is further behind than this has a problem. */
-const standbyLagSecondsMax = 30;
+export const standbyLagSecondsMax = 30;
 
 type Machine = { readonly files: MachineFiles; readonly settings: MachineSettings };
 

@@ -1,17 +1,12 @@
 // What `keelson reconfigure` checks of the files that flags name before it restarts anything: that their processes accept
 // them, and that the API server can still read every stored object. One that cannot becomes ready all the same, so the
 // health checks of a restart would not notice.
-import { AppError, concatBytes, messageOf, prefixEnd, utf8 } from "@keelson/base";
+import { AppError, messageOf } from "@keelson/base";
 import { encryptionFlag, type FlagFile, type MachineFiles } from "@keelson/machine";
-import { type RpcChannel, RpcError } from "@keelson/ports";
-import type { StoredValue } from "@keelson/service-apiserver/check-files";
+import { checkStoredObjects, flagFileProblems, storedObjects } from "@keelson/machine/internal";
+import { RpcError } from "@keelson/ports";
 import { askControl, type ClusterReport } from "@keelson/supervisor";
-import { etcdserverpb } from "@keelson/wire";
-import { checkStoredObjects, flagFileProblems } from "../../restored-cluster.ts";
 import { withStore } from "../../store-access.ts";
-
-const pageSize = 200;
-const pageTimeoutMs = 30_000;
 
 export type FileChange = {
   readonly machine: MachineFiles;
@@ -34,7 +29,7 @@ export async function checkFileChange(named: readonly FlagFile[], change: FileCh
   try {
     const { store } = (await askControl(machine.layout.controlSocket, "GET", "/cluster")) as ClusterReport;
     const access = { endpoints: store.endpoints, cacert: store.ca, cert: store.cert, key: store.key };
-    ({ problems } = await withStore(access, (_, channel) => checkStoredObjects(configuration, objectsIn(channel))));
+    ({ problems } = await withStore(access, (_, channel) => checkStoredObjects(configuration, storedObjects(channel))));
   } catch (error) {
     if (!(error instanceof AppError || error instanceof RpcError)) throw error;
     // The command may be what repairs this machine.
@@ -46,17 +41,4 @@ export async function checkFileChange(named: readonly FlagFile[], change: FileCh
       `the API server could not read all objects: ${problems.join("; ")}. Keep that provider until the objects have been ` +
         "rewritten, or add --ignore-preflight-errors=Encryption. Nothing was changed",
     );
-}
-
-/** The reads are serializable, so they need no quorum. */
-async function* objectsIn(channel: RpcChannel): AsyncIterable<StoredValue> {
-  const prefix = utf8("/registry/");
-  const range = { rangeEnd: prefixEnd(prefix), limit: pageSize, serializable: true };
-  for (let key = prefix; ;) {
-    const { kvs, more } = await channel.unary(etcdserverpb.KV.Range, { ...range, key }, { timeoutMs: pageTimeoutMs });
-    yield* kvs;
-    const last = kvs.at(-1);
-    if (!more || last === undefined) return;
-    key = concatBytes([last.key, Uint8Array.of(0)]);
-  }
 }

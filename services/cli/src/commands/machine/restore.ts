@@ -18,11 +18,12 @@ import {
   restoreMachine,
   withExtraArgs,
 } from "@keelson/machine";
+import { checkStoredObjects } from "@keelson/machine/internal";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { CommandContext } from "../../command.ts";
 import { printable } from "../../history/output.ts";
-import { checkStoredObjects, type ClusterCheck, entriesOf } from "../../restored-cluster.ts";
+import { type ClusterCheck, entriesOf } from "../../restored-cluster.ts";
 import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../../with-backup.ts";
 import { restoreMember, skipHashCheckFlag } from "../snapshot.ts";
 
@@ -100,7 +101,7 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
   };
   const restored =
     location === undefined
-      ? await goOnAlone(files, say, change)
+      ? await goOnAlone(files, say, change, values["ignore-preflight-errors"])
       : await withBackup({ location, values, env: context.env }, fromBackup);
   for (const warning of restored.warnings) context.err(`warning: ${warning}\n`);
   context.out(values.json ? `${JSON.stringify(restored, null, 2)}\n` : restoreSummary(restored));
