@@ -41,8 +41,13 @@ const commands = {
   unit: (args) =>
     handOver("vitest", [...(args.includes("--watch") ? [] : ["run"]), ...args], { env: environment(), cwd: root }),
   nightly: (args) => {
-    if (!asksForHelp(args) && !args.includes("--status") && !args.includes("--dry-run")) ensureNightlyPrograms();
+    if (args.includes("--release")) return commands.release(args.filter((word) => word !== "--release"));
+    if (!asksForHelp(args) && !args.includes("--status")) ensureNightlyPrograms();
     handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
+  },
+  release: (args) => {
+    if (!asksForHelp(args) && !args.includes("--dry-run")) ensureNightlyPrograms();
+    handOver(nodeBinary(), [join(root, "test/nightly/release/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   check: (flags) => {
     const unknown = flags.find((flag) => flag !== "--no-tidy");

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { cleanCommit, hasChanged, readPasses, recordOutcome } from "./passes.ts";
+import { cleanCommit, readPasses, recordOutcome } from "./passes.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "keelson-passes-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -18,7 +18,7 @@ test("a failure keeps the pass of an earlier commit, and takes back that of the 
   expect(readPasses(file)).toEqual({ chaos: { commit: "a", ...pass } });
 });
 
-test("a checkout with uncommitted changes has no commit, and a change is found by its path", () => {
+test("a checkout with uncommitted changes has no commit", () => {
   const checkout = mkdtempSync(join(folder, "checkout-"));
   const git = (...words: string[]) =>
     execFileSync("git", ["-c", "user.name=a", "-c", "user.email=a@example.com", ...words], { cwd: checkout });
@@ -27,9 +27,4 @@ test("a checkout with uncommitted changes has no commit, and a change is found b
   expect(cleanCommit(checkout)).toMatch(/^[0-9a-f]{40}$/);
   writeFileSync(join(checkout, "new.ts"), "");
   expect(cleanCommit(checkout)).toBeUndefined();
-  git("add", ".");
-  git("commit", "--quiet", "--no-gpg-sign", "--message=second");
-  expect(hasChanged(checkout, "HEAD~", ["new.ts"])).toBe(true);
-  expect(hasChanged(checkout, "HEAD~", [".", ":(exclude)*.ts"])).toBe(false);
-  expect(hasChanged(checkout, "1".repeat(40), ["other"])).toBe(true);
 });

@@ -28,11 +28,6 @@ test("an inconclusive command is no pass, and hides no failure", async () => {
   expect((await runTier({ ...run, commands: [ending("one", 1), ending("starved", 2)] })).verdict).toBe("fail");
 });
 
-test("what the budget cuts off is inconclusive", async () => {
-  const outcome = await runTier({ ...run, commands: [hanging, ending("two", 0)], budgetMs: 100 });
-  expect(outcome).toEqual({ verdict: "inconclusive", summary: "stopped: the budget is used up; not run" });
-});
-
 test("a command that hangs is stopped", async () => {
   const outcome = await runTier({ ...run, commands: [hanging], limitMs: 100 });
   expect(outcome).toEqual({ verdict: "fail", summary: expect.stringContaining("stopped at its limit") });

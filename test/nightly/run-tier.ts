@@ -5,15 +5,15 @@ import { stripVTControlCharacters } from "node:util";
 import { repository } from "../docs/documents.ts";
 
 export type TierRun = {
-  /** Arguments of `node`, one list for each command. All run, also after one has failed. */
+  /** Default: this Node.js. */
+  readonly program?: string | undefined;
+  /** Its arguments, one list for each command. All run, also after one has failed. */
   readonly commands: readonly (readonly string[])[];
   /** Undefined removes a variable. */
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly logFile: string;
   /** A command that takes longer is stopped and counts as failed. */
   readonly limitMs: number;
-  /** Of all commands together. What has not ended by then is inconclusive. */
-  readonly budgetMs?: number;
   /** Stops the running command; no further one starts. */
   readonly signal: AbortSignal;
 };
@@ -32,23 +32,18 @@ export type Outcome = {
 /** Time for a command to take its clusters down after SIGTERM. */
 const stopGraceMs = 60_000;
 const summaryCharactersMax = 120;
-const budgetUsedUp = "stopped: the budget is used up";
 
-export async function runTier({ budgetMs, ...given }: TierRun): Promise<Outcome> {
-  const budget = new AbortController();
-  const timer = budgetMs === undefined ? undefined : setTimeout(() => budget.abort(budgetUsedUp), budgetMs);
-  const run = { ...given, signal: AbortSignal.any([given.signal, budget.signal]) };
+export async function runTier(run: TierRun): Promise<Outcome> {
   const outcomes: Outcome[] = [];
   const log = openSync(run.logFile, "w");
   try {
     for (const args of run.commands) {
-      writeSync(log, `\n$ node ${args.join(" ")}\n`);
+      writeSync(log, `\n$ ${run.program ?? "node"} ${args.join(" ")}\n`);
       outcomes.push(
         run.signal.aborted ? { verdict: "inconclusive", summary: "not run" } : await runCommand(args, log, run),
       );
     }
   } finally {
-    clearTimeout(timer);
     closeSync(log);
   }
   return {
@@ -64,12 +59,16 @@ export function worstOf(verdicts: readonly Verdict[]): Verdict {
 
 export function outcomeLine(name: string, { verdict, summary }: Outcome, tookMs: number): string {
   const word = verdict === "pass" ? "ok  " : verdict.toUpperCase();
-  return `${word} ${name.padEnd(21)} ${String(Math.round(tookMs / 1_000)).padStart(5)} s  ${summary}`;
+  return `${word} ${name.padEnd(21)} ${minutesOf(tookMs).padStart(5)} min  ${summary}`;
+}
+
+export function minutesOf(ms: number): string {
+  return (ms / 60_000).toFixed(1);
 }
 
 async function runCommand(args: readonly string[], log: number, run: TierRun): Promise<Outcome> {
   // In a process group of its own, so that stopping it reaches what it started.
-  const child = spawn(process.execPath, args, {
+  const child = spawn(run.program ?? process.execPath, args, {
     cwd: repository,
     env: { ...process.env, ...run.env },
     stdio: ["ignore", log, log],
@@ -90,7 +89,7 @@ async function runCommand(args: readonly string[], log: number, run: TierRun): P
     signalGroup("SIGTERM");
     killer = setTimeout(() => signalGroup("SIGKILL"), stopGraceMs);
   };
-  const interrupt = (): void => stop("inconclusive", run.signal.reason === budgetUsedUp ? budgetUsedUp : "interrupted");
+  const interrupt = (): void => stop("inconclusive", "interrupted");
   const limit = setTimeout(
     () => stop("fail", `stopped at its limit of ${Math.round(run.limitMs / 1_000)} s`),
     run.limitMs,

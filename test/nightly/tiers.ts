@@ -8,15 +8,21 @@ export type Budget = {
   readonly minutes: number;
 };
 
-export type NightlyTier = {
-  readonly name: string;
-  readonly summary: string;
-  /** Arguments of `node`, one list for each command. */
-  readonly commands: (budget: Budget) => readonly (readonly string[])[];
+/** How the commands of a tier, or of a step of the release check, are run. */
+export type TierSettings = {
+  /** The program that gets the commands' arguments. Default: Node.js. */
+  readonly program?: string;
   /** KEELSON_TESTS, for a tier of test files. */
   readonly selection?: keyof typeof selections;
   /** The simulator plants its bugs into the sources. Everything else runs the bundles. */
   readonly runsSources?: boolean;
+};
+
+export type NightlyTier = TierSettings & {
+  readonly name: string;
+  readonly summary: string;
+  /** Arguments of `node`, one list for each command. */
+  readonly commands: (budget: Budget) => readonly (readonly string[])[];
   /** Nothing installs the tier's programs, so the nightly workflow leaves it out. */
   readonly needsManualSetup?: boolean;
 };

@@ -1,0 +1,50 @@
+// What the nightly run and the release check share: their common flags, and the environment in which their commands run.
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { messageOf } from "@keelson/base";
+import { bundledEnvironment } from "../suite/bundled-programs.ts";
+import { type Outcome, runTier, type TierRun } from "./run-tier.ts";
+import type { TierSettings } from "./tiers.ts";
+
+export const seedFlag = {
+  kind: "int",
+  default: 0,
+  min: 0,
+  max: 1_000_000_000,
+  help: "repeats an earlier run; 0: a fresh seed",
+} as const;
+
+export const logsFlag = {
+  kind: "string",
+  default: undefined,
+  help: "folder for the logs; default: a new one in .cache/nightly",
+} as const;
+
+export function newLogsFolder(): string {
+  return join(".cache/nightly", new Date().toISOString().replaceAll(":", "-"));
+}
+
+/** Returns a signal that aborts when this process is told to stop. */
+export function interruption(): AbortSignal {
+  const controller = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => controller.abort());
+  return controller.signal;
+}
+
+/** Runs the commands of a tier or a step as CI would, with their output in a log that has its name. */
+export async function runInCheckout(
+  tier: TierSettings & Pick<TierRun, "commands"> & { readonly name: string },
+  { logs, signal, limitMs }: Pick<TierRun, "signal" | "limitMs"> & { readonly logs: string },
+): Promise<Outcome> {
+  const { name, program, commands } = tier;
+  try {
+    mkdirSync(logs, { recursive: true });
+    const bundled = tier.runsSources === true ? {} : await bundledEnvironment();
+    // Every tier starts clusters of its own. With KUBECONFIG, conformance tests would run against the user's.
+    const env = { ...bundled, CI: "true", KEELSON_TESTS: tier.selection ?? "", KUBECONFIG: undefined };
+    return await runTier({ program, commands, logFile: join(logs, `${name}.log`), signal, env, limitMs });
+  } catch (error) {
+    process.stderr.write(`${messageOf(error)}\n`);
+    return { verdict: "fail", summary: "could not start" };
+  }
+}
