@@ -157,6 +157,7 @@ async function hostFacts({ files, settings }: Machine): Promise<HostFacts> {
   const { bavail, bsize } = statfsSync(files.layout.dataDir);
   return {
     takenPorts: (await Promise.all(probes)).flat(),
+    apiPort: settings.apiPort,
     storeBytes: bytesBelow(files.layout.data("store")),
     freeBytes: bavail * bsize,
   };

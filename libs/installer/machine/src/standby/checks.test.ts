@@ -65,7 +65,7 @@ describe("checks", () => {
   test("failures and warnings are problems, and each check has a series", () => {
     const checks = [
       judgeLag(60_000),
-      judgeHost({ takenPorts: [6443], storeBytes: 1, freeBytes: 3 }),
+      judgeHost({ takenPorts: [6443], apiPort: 6443, storeBytes: 1, freeBytes: 3 }),
       judgeWorkers([{ name: "far", agentAnswers: false, kubeletAccepts: true }]),
       judgeFiles({ count: 0, problems: [], outdated: [] }),
     ];

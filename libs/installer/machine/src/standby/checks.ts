@@ -133,16 +133,18 @@ function settingsByName({ extraArgs = {}, ...fields }: Partial<ClusterSettings>)
 export type HostFacts = {
   /** Ports of a control plane's processes on which another program listens. */
   readonly takenPorts: readonly number[];
+  readonly apiPort: number;
   readonly storeBytes: number;
   readonly freeBytes: number;
 };
 
-export function judgeHost({ takenPorts, storeBytes, freeBytes }: HostFacts): StandbyCheck {
+export function judgeHost({ takenPorts, apiPort, storeBytes, freeBytes }: HostFacts): StandbyCheck {
   const name = "Host";
   if (takenPorts.length > 0)
     return {
       name,
-      result: "failed",
+      // A takeover waits only for the API server.
+      result: [apiPort, machinePorts.apiserverHealth].some((port) => takenPorts.includes(port)) ? "failed" : "warning",
       message: `another program listens on a port of the control plane: ${takenPorts.join(", ")}`,
       remedy: "Stop that program.",
     };
