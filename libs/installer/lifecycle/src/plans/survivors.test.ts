@@ -49,6 +49,7 @@ test("a store with a leader needs no recovery", () => {
 test("no machine is chosen while a member has not told its revision", () => {
   const stores = [store("here", "standby", 7), store("cp", "control-plane", 3)];
   expect(advice("takeover", stores, ["slow"])).toContain("compare the store's revision");
+  expect(advice("takeover", stores.slice(1))).toContain("compare the store's revision");
 });
 
 test("whichever machines are left, the advice leads to the highest revision and to no reset", () => {

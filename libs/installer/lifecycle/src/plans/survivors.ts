@@ -48,12 +48,12 @@ function adviceFor(
     return "Its store has a leader, so nothing has to be recovered: keelson status shows what keeps this machine from it";
   const ifLost = "If the machines that are down can be started, do that. If they are lost for good";
   const newest = newestOf(others);
-  // A member that does not answer in time may have any revision.
+  // A member that does not answer, such as this machine's, may have any revision.
   const isAnyUnknown = runningControlPlanes.some((voter) => !others.some(({ address }) => address === voter));
-  if (newest === undefined || isAnyUnknown)
+  if (own === undefined || newest === undefined || isAnyUnknown)
     return `${ifLost}, compare the store's revision in keelson status on the machines that are left. Stop all but the one with the highest (${stopCommand}). On that one, run keelson restore --force-new-cluster, or keelson takeover if it is a standby`;
   const isOwnPreferred = recovery === "own-data" || newest.kind !== "control-plane";
-  if (own !== undefined && (own.revision > newest.revision || (own.revision === newest.revision && isOwnPreferred)))
+  if (own.revision > newest.revision || (own.revision === newest.revision && isOwnPreferred))
     return `${ifLost}, stop the others (${stopCommand}) and run this command again: none that answers has newer data than this machine (revision ${own.revision})`;
   return `${ifLost}, ${comparison(newest, own)}: ${goOnWith(newest)}`;
 }
@@ -64,9 +64,8 @@ function newestOf(stores: readonly RunningStore[]): RunningStore | undefined {
   return stores.toSorted((a, b) => b.revision - a.revision || rankOf(a) - rankOf(b))[0];
 }
 
-function comparison(newest: RunningStore, own: RunningStore | undefined): string {
-  const here = own === undefined ? "this machine's store does not answer" : `this machine has ${own.revision}`;
-  return `go on with ${newest.address}, which has revision ${newest.revision} (${here})`;
+function comparison(newest: RunningStore, own: RunningStore): string {
+  return `go on with ${newest.address}, which has revision ${newest.revision} (this machine has ${own.revision})`;
 }
 
 function goOnWith({ kind }: RunningStore): string {

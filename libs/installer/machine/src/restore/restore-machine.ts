@@ -168,7 +168,9 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
   });
   const checkBeforeTakeover = async (settings: MachineSettings): Promise<void> => {
     const checks = await checkStandby({ files, settings, introducesItself: false });
-    warnings.push(...judge(findingsOf(checks), ignored));
+    // The decryption is tried again once the new store runs.
+    const conclusive = checks.filter(({ name, result }) => name !== "Encryption" || result !== "unknown");
+    warnings.push(...judge(findingsOf(conclusive), ignored));
   };
   await restore(isTakeover ? { ...ports, preflight: checkBeforeTakeover } : ports, {
     kind,
@@ -198,7 +200,9 @@ async function requireDecryption(
   settings: MachineSettings,
   ignored: readonly string[],
 ): Promise<readonly string[]> {
-  return judge(findingsOf([await checkEncryption({ files, settings })]), ignored);
+  const check = await checkEncryption({ files, settings });
+  const text = "the new store does not answer, so it is not known whether its objects can be decrypted";
+  return judge(check === undefined ? [{ name: "Encryption", text, isFatal: true }] : findingsOf([check]), ignored);
 }
 
 function findingsOf(checks: readonly StandbyCheck[]): readonly Finding[] {

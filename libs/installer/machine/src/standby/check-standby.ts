@@ -36,11 +36,13 @@ import { readClusterSettings, readControlPlanes, readLagMs, readTrustedCas, read
 
 type Machine = { readonly files: MachineFiles; readonly settings: MachineSettings };
 
+const noAnswer = "this machine's store does not answer";
+
 export async function checkStandby(standby: Prober): Promise<readonly StandbyCheck[]> {
   return [
     await fromStore(standby, "Lag", async (channel) => judgeLag(await readLagMs(channel))),
     await checkCertificates(standby),
-    await checkEncryption(standby),
+    (await checkEncryption(standby)) ?? unknown("Encryption", noAnswer),
     await checkFiles(standby),
     await fromStore(standby, "Settings", async (channel) =>
       judgeSettings(standby.settings.cluster, await readClusterSettings(channel)),
@@ -53,10 +55,13 @@ export async function checkStandby(standby: Prober): Promise<readonly StandbyChe
   ];
 }
 
-/** Tries the machine's encryption configuration on every object of its own store member, which need not be a replica. */
-export function checkEncryption(machine: Machine): Promise<StandbyCheck> {
+/**
+ * Tries the machine's encryption configuration on every object of its own store member, which need not be a replica.
+ * Returns undefined if that does not answer.
+ */
+export function checkEncryption(machine: Machine): Promise<StandbyCheck | undefined> {
   const named = findFlagFiles(machine.settings.cluster.extraArgs).find(({ flag }) => flag === encryptionFlag);
-  return fromStore(machine, "Encryption", async (channel) =>
+  return askStore(machine, async (channel) =>
     judgeEncryption(await checkStoredObjects(named?.content, storedObjects(channel))),
   );
 }
@@ -66,7 +71,7 @@ async function fromStore(
   name: CheckName,
   check: (channel: RpcChannel) => Promise<StandbyCheck>,
 ): Promise<StandbyCheck> {
-  return (await askStore(machine, check)) ?? unknown(name, "this machine's store does not answer");
+  return (await askStore(machine, check)) ?? unknown(name, noAnswer);
 }
 
 /** Returns undefined if the store does not answer, or the certificates for it are missing. */
@@ -74,9 +79,11 @@ async function askStore<T>(
   { files, settings }: Machine,
   ask: (channel: RpcChannel) => Promise<T>,
 ): Promise<T | undefined> {
-  if (!(await accepts({ host: settings.address, port: machinePorts.storeClient }))) return undefined;
+  // During a takeover the store listens only there.
+  const host = ownAddress(settings.address);
+  if (!(await accepts({ host, port: machinePorts.storeClient }))) return undefined;
   try {
-    return await withChannel(settings.address, storeAccess(files, []).tls, ask);
+    return await withChannel(host, storeAccess(files, []).tls, ask);
   } catch (error) {
     if (isCallFailure(error) || (error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
