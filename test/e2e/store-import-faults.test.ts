@@ -12,15 +12,15 @@ import { etcdserverpb } from "@keelson/wire";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { importOnNode } from "../../services/cli/src/commands/store-import.ts";
 import { type ImportLab, startImportLab } from "../harness/store-import.ts";
-import { onPath } from "./local-cluster.ts";
+import { eventually, onPath, runCommand } from "./local-cluster.ts";
 
 const { KV, Lease, Watch } = etcdserverpb;
 
 let lab: ImportLab;
 let imports = 0;
 
-const put = async (key: string, lease = 0n): Promise<number> =>
-  (await lab.etcd.channel(0).unary(KV.Put, { key: utf8(key), lease })).header?.revision ?? 0;
+const put = async (key: string, lease = 0n, value = ""): Promise<number> =>
+  (await lab.etcd.channel(0).unary(KV.Put, { key: utf8(key), value: utf8(value), lease })).header?.revision ?? 0;
 
 /** `before` is awaited before each request to etcd, with its path and the number of such requests so far. */
 function startImport(before: (path: string, count: number) => Promise<unknown> | false) {
@@ -61,15 +61,22 @@ function startImport(before: (path: string, count: number) => Promise<unknown> |
     onPhase: ({ phase }) => phase === "ready" && ready.resolve(),
     onWarning: () => undefined,
   });
-  const channel = createGrpcClient().connect(url.address, undefined);
-  onTestFinished(() => channel.close());
+  const connect = () => {
+    const channel = createGrpcClient().connect(url.address, undefined);
+    onTestFinished(() => channel.close());
+    return { ...importClient(channel, { url: url.text, timeoutMs: 60_000 }), hangUp: () => channel.close() };
+  };
+  const client = connect();
   return {
     ended,
     paths,
     isComplete: () => existsSync(join(dataDir, identityFile)),
-    switch: async () => {
+    ready: () => Promise.race([ready.promise, ended]),
+    connect,
+    client,
+    switch: async (quietMs = 0) => {
       await Promise.race([ready.promise, ended]);
-      return importClient(channel, { url: url.text, timeoutMs: 60_000 }).switch({});
+      return client.switch({ quietMs });
     },
   };
 }
@@ -110,6 +117,66 @@ describe.skipIf(!onPath("etcd"))("an import", () => {
     );
     expect(await running.switch()).toMatchObject({ revision: revision + 1, leases: 0 });
     await running.ended;
+  });
+
+  test("waits for a quiet period, names a writer that was not stopped, and loses no progress", async () => {
+    const hourMs = 3_600_000;
+    const running = startImport(() => false);
+    await running.ready();
+    await put("leases/apiserver");
+    await put("masterleases/10.0.0.1");
+    const { keys, waitMs } = await running.client.quietness({ quietMs: hourMs });
+    expect(keys).toBe('"masterleases/10.0.0.1", "leases/apiserver"');
+    expect(waitMs).toBeGreaterThan(hourMs / 2);
+    let refusal: unknown;
+    running.switch(hourMs).catch((error: unknown) => (refusal = error));
+    await eventually("the refusal", () => put("leases/apiserver").then(() => refusal !== undefined));
+    expect(refusal).toMatchObject({
+      code: "import.written",
+      message: expect.stringContaining('in the last 1h0m0s: "leases/apiserver", "masterleases/10.0.0.1"'),
+    });
+    expect(running.isComplete()).toBe(false);
+    await running.switch(200);
+    await running.ended;
+    expect(running.paths.filter((path) => path.endsWith("/Snapshot"))).toHaveLength(1);
+  });
+
+  test("does not switch when its command is interrupted", async () => {
+    const hangUp = (): Promise<unknown> => {
+      command.hangUp();
+      // This call arrives after the cancellation.
+      return running.connect().status({});
+    };
+    const running = startImport((path, count) => path === listsLeases && count === 1 && hangUp());
+    const command = running.connect();
+    await running.ready();
+    await expect(command.switch({ quietMs: 0 })).rejects.toMatchObject({ code: "import.uncertain" });
+    // A member does not say this while it takes part in a switch.
+    await eventually("the end of the switch", () => running.client.quietness({}));
+    expect(running.isComplete()).toBe(false);
+    await eventually("another switch", () => running.switch());
+    await running.ended;
+  });
+
+  test.for([0, 2])("finds that etcd was restored during a pause, and written to %i revisions past it", async (more) => {
+    const snapshot = join(lab.directory, `before-${more}.db`);
+    await runCommand("etcdctl", [`--endpoints=${lab.etcd.endpoint(0)}`, "snapshot", "save", snapshot]);
+    // Both histories have the same keys, revisions and versions, and the same last event.
+    const write = async (value: string, others: number): Promise<void> => {
+      await eventually("etcd", () => lab.etcd.channel(0).unary(KV.Range, { key: utf8("owner") }));
+      await put("owner", 0n, value);
+      for (let i = 0; i < others; i++) await put("other");
+    };
+    await write("old", 1);
+    let pause: Promise<void> | false = false;
+    const running = startImport(() => pause);
+    await running.ready();
+    pause = lab.restoreEtcd(snapshot).then(() => write("new", 1 + more));
+    await pause;
+    const ended = expect(running.ended).rejects.toThrow('the key "owner" has another value');
+    await expect(running.client.switch({ quietMs: 0 })).rejects.toThrow();
+    await ended;
+    expect(running.isComplete()).toBe(false);
   });
 
   test("reports a compaction past it", async () => {

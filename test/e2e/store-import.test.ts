@@ -1,10 +1,11 @@
 // Proves `keelson store import` against a real etcd: three members that begin at different times end as one store that
 // equals it. store-import-faults.test.ts has the races.
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { utf8 } from "@keelson/base";
 import { createCa, issueCertificate } from "@keelson/pki";
-import { etcdserverpb } from "@keelson/wire";
+import type { RpcChannel } from "@keelson/ports";
+import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { allKeys, keyValuesAt, startImportLab } from "../harness/store-import.ts";
 import { eventually, keelson, onPath, runCommand } from "./local-cluster.ts";
@@ -47,7 +48,14 @@ test.skipIf(lacksEtcd)(
       }
     })();
     await Promise.all([lab.importMember(2, cluster, { both }), lab.importMember(3, cluster, { both })]);
-    const early = await lab.switch(...clientFlags);
+    const early = await eventually(
+      "a switch of imports that are ready",
+      async () => {
+        const ran = await lab.switch("--quiet-period=15s", ...clientFlags);
+        return !ran.err.includes("not ready") && ran;
+      },
+      60_000,
+    );
     writers.abort();
     await writing;
     expect(early.err).toMatch(/etcd was written during the switch: revision \d+ changed "\/registry\/pods\//);
@@ -112,6 +120,99 @@ test.skipIf(lacksEtcd)("users, roles and passwords that change during the import
   for (const words of ["--user=eve:old get a", "--user=bob:b get a", "--user=eve:new put a 2", "get a"])
     expect((await etcdctl(endpoint, words)).code, words).not.toBe(0);
 });
+
+test.skipIf(lacksEtcd)("all members switch just after a delete of 110 MB", { timeout: 600_000 }, async () => {
+  const lab = await startImportLab();
+  onTestFinished(lab.stop);
+  const old = lab.etcd.channel(0);
+  const cluster = [1, 2];
+  for (let i = 0; i < 110; i++)
+    await old.unary(KV.Put, { key: utf8(`big/${i}`), value: new Uint8Array(2 ** 20).fill(i) });
+  await Promise.all(cluster.map((member) => lab.importMember(member, cluster)));
+  const revision = (await old.unary(KV.DeleteRange, allKeys)).header?.revision ?? 0;
+  expect(await lab.switch()).toMatchObject({ err: "", out: expect.stringContaining("equal to etcd (keys: 0") });
+  await lab.store.ready(cluster, 60_000);
+  for (const member of cluster) expect(await eventsAt(lab.store.channel(member), revision)).toHaveLength(110);
+});
+
+test.skipIf(lacksEtcd)("a delete at the compacted revision is watched as on etcd, or the switch warns", async () => {
+  const lab = await startImportLab();
+  onTestFinished(lab.stop);
+  const old = lab.etcd.channel(0);
+  const cluster = [1, 2];
+  await old.unary(KV.Put, { key: utf8("a"), value: utf8("1") });
+  // One member sees the delete with its previous value, and the other only what the compaction has left.
+  await lab.importMember(1, cluster);
+  const revision = (await old.unary(KV.DeleteRange, allKeys)).header?.revision ?? 0;
+  await eventually("the delete", async () =>
+    (await keelson("store", "import", "status", lab.store.peerUrl(1))).out.includes(`revision ${revision}`),
+  );
+  await old.unary(KV.Compact, { revision, physical: true });
+  await lab.importMember(2, cluster);
+  const { err, code } = await lab.switch();
+  expect(code).toBe(0);
+  await lab.store.ready(cluster, 60_000);
+  const firstChange = async (channel: RpcChannel, writer: RpcChannel) => {
+    await writer.unary(KV.Put, { key: utf8("b") });
+    return (await eventsAt(channel, revision))[0]?.kv;
+  };
+  // etcd keeps such a delete since 3.4.34 and 3.5.16.
+  const expected = await firstChange(old, old);
+  expect(err.includes(`no longer has the events of revision ${revision}`)).toBe(expected?.modRevision !== revision);
+  for (const member of cluster)
+    expect(await firstChange(lab.store.channel(member), lab.store.channel(1))).toEqual(expected);
+});
+
+test.skipIf(lacksEtcd)("an import fills empty mount points, with --wal-dir, and empties them if it fails", async () => {
+  const lab = await startImportLab();
+  onTestFinished(lab.stop);
+  await lab.etcd.channel(0).unary(KV.Put, { key: utf8("a") });
+  const [dataDir, walDir] = [lab.store.dataDir(1), join(lab.directory, "wal")];
+  for (const directory of [dataDir, walDir]) mkdirSync(join(directory, "lost+found"), { recursive: true });
+  const both = { "wal-dir": walDir };
+  await lab.importMember(1, [1], { both });
+  await lab.store.end(1, "SIGTERM");
+  await eventually("the cleanup", async () => readdirSync(dataDir).join() === "lost+found");
+
+  await lab.importMember(1, [1], { both });
+  expect((await lab.switch("--quiet-period=2s")).code).toBe(0);
+  await lab.store.ready([1], 60_000);
+  expect((await lab.store.channel(1).unary(KV.Range, allKeys)).count).toBe(1);
+  expect(existsSync(join(dataDir, "wal"))).toBe(false);
+
+  const flags = [`--endpoints=${lab.etcd.endpoint(0)}`, "--name=m2", `--initial-cluster=m2=${lab.store.peerUrl(2)}`];
+  const second = await keelson(
+    "store",
+    "import",
+    ...flags,
+    `--data-dir=${lab.store.dataDir(2)}`,
+    `--wal-dir=${walDir}`,
+  );
+  expect(second.err).toContain(`${walDir} exists, and is not empty`);
+  expect(existsSync(lab.store.dataDir(2))).toBe(false);
+});
+
+test.skipIf(lacksEtcd)("keys of the v2 API get a warning", async ({ skip }) => {
+  if (!(await runCommand("etcd", ["--help"]).then(({ out, err }) => out + err)).includes("--enable-v2"))
+    skip("etcd 3.6 has no v2 API");
+  const lab = await startImportLab({ "enable-v2": "true" });
+  onTestFinished(lab.stop);
+  await lab.importMember(1, [1]);
+  expect(lab.store.log(1)).not.toContain("v2");
+  await fetch(`http://${lab.etcd.endpoint(0)}/v2/keys/coreos.com/network/config?value=1`, { method: "PUT" });
+  await lab.importMember(2, [2]);
+  const warning = 'etcd has keys of its v2 API, such as "/coreos.com"';
+  expect(lab.store.log(2)).toContain(warning);
+  expect(await lab.switch()).toMatchObject({ code: 0, err: expect.stringContaining(warning) });
+});
+
+/** The events of the first response of a watch from `revision`. */
+async function eventsAt(channel: RpcChannel, revision: number): Promise<readonly mvccpb.Event[]> {
+  const watch = channel.stream(Watch.Watch);
+  watch.send({ createRequest: { ...allKeys, startRevision: revision } });
+  for await (const { events, created } of watch.responses) if (!created) return events;
+  return [];
+}
 
 async function writePeerCertificate(directory: string) {
   const ca = await createCa("peers");

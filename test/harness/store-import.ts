@@ -1,10 +1,11 @@
 // A real etcd, and the members of a store that import it with `keelson store import`, for tests and benchmarks.
+import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { keyAfter, shellWord } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import { ownModulesFlag } from "@keelson/supervisor";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
-import { cliMain, keelson, type Ran, temporaryDirectory } from "../e2e/local-cluster.ts";
+import { cliMain, keelson, onPath, type Ran, temporaryDirectory } from "../e2e/local-cluster.ts";
 import { freePorts } from "./free-ports.ts";
 import { type Flags, loopbackUrls, storeMain, StoreMembers } from "./store-members.ts";
 
@@ -54,7 +55,29 @@ export async function startImportLab(etcdFlags: Flags = {}, scheme = "http") {
       store.spawn(member, { cluster, command, flags: more.both ?? {} });
       return store.ready([member], startLimitMs, async () => store.log(member).includes("ready for the switch"));
     },
-    switch: (...flags: string[]): Promise<Ran> => keelson("store", "import", "switch", store.peerUrl(1), ...flags),
+    /** It has no quiet period, unless `flags` give one. */
+    switch: (...flags: string[]): Promise<Ran> =>
+      keelson("store", "import", "switch", store.peerUrl(1), "--quiet-period=0s", ...flags),
+    /** Replaces etcd's data with a snapshot. The cluster ID stays the same, as does that of the member. */
+    restoreEtcd: async (snapshot: string): Promise<void> => {
+      await etcd.end(0, "SIGKILL");
+      rmSync(etcd.dataDir(0), { recursive: true });
+      execFileSync(
+        onPath("etcdutl") ? "etcdutl" : "etcdctl",
+        [
+          "snapshot",
+          "restore",
+          snapshot,
+          "--name=etcd",
+          `--data-dir=${etcd.dataDir(0)}`,
+          `--initial-cluster=etcd=${etcd.peerUrl(0)}`,
+          `--initial-advertise-peer-urls=${etcd.peerUrl(0)}`,
+          "--initial-cluster-token=old",
+        ],
+        { stdio: "pipe" },
+      );
+      await startEtcd();
+    },
     stop: async (): Promise<void> => {
       await Promise.all([store.stop(), etcd.stop()]);
       rmSync(directory, { recursive: true, force: true, maxRetries: 5 });

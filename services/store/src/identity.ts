@@ -32,6 +32,7 @@ export async function claimIdentity(
   await disk.makeDirectory(config.dataDir);
   if (await disk.exists(path)) {
     const stored = await readIdentity(disk, path);
+    await requireLogInWalDir(disk, config);
     if (config.forceNewCluster) {
       const identity = { ...wanted, ...stored, isForced: true };
       await requireAlone(config, identity, describe);
@@ -71,6 +72,15 @@ export async function claimIdentity(
 
 async function holds(disk: Disk, directory: string, ending: string): Promise<boolean> {
   return (await disk.exists(directory)) && (await disk.list(directory)).some((name) => name.endsWith(ending));
+}
+
+/** A restore or an import that was not given the store's `--wal-dir` has written the log to its default place. */
+async function requireLogInWalDir(disk: Disk, { dataDir, walDir }: StoreConfig): Promise<void> {
+  const usual = `${dataDir}/wal`;
+  if ((await holds(disk, walDir, ".wal")) || !(await holds(disk, usual, ".wal"))) return;
+  throw foreign(
+    `--wal-dir ${walDir} has no write-ahead log, but ${usual} has one: move its files there, or leave --wal-dir out`,
+  );
 }
 
 /** A start writes the identity first and a restore writes it last, so data without one is incomplete. */

@@ -75,6 +75,21 @@ test.for([1, 2, 3, 4, 5, 6, 7, 8])("seed %i", (seed) => {
   expect(new Set(dumps).size).toBe(1);
 });
 
+test("a delete whose previous value was compacted is still the last revision's event", () => {
+  const source = new Harness();
+  source.put("kept", "1");
+  source.put("gone", "2");
+  source.apply({ deleteRange: { key: key("gone") } });
+  const { revision } = source.state;
+  const events = lastEvents(source).map((event) => ({ ...event, prevKv: undefined }));
+  source.apply({ compaction: { revision } });
+  const { storage, imported } = importSnapshot(source);
+  imported.finish({ revision, lastEvents: events, leases: [], auth, resources: imported.resources });
+  const member = new Harness(storage);
+  expect(lastEvents(member).map(({ kv }) => kv)).toEqual(events.map(({ kv }) => kv));
+  expect(keyValues(member)).toEqual(keyValues(source));
+});
+
 test("the files do not grow with the values that are replaced", () => {
   const { storage, imported } = importSnapshot(new Harness());
   const value = new Uint8Array(100_000);

@@ -1,5 +1,5 @@
 // `keelson store import`: makes a member's data directory from a running etcd, and keeps it current until the switch.
-import { existsSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { createNodeClock, createNodeDisk, createNodeEntropy } from "@keelson/adapters/node";
 import {
@@ -12,12 +12,13 @@ import {
   useNativeCrc32c,
 } from "@keelson/adapters/store";
 import { createNodeTelemetry } from "@keelson/adapters/telemetry";
-import { AppError } from "@keelson/base";
 import { type FlagSpec, flagsHelp, type FlagValues, LiveTls, parseFlags, usualTls } from "@keelson/process";
 import { parseInitialCluster } from "@keelson/service-store";
 import { type ImportOptions, parseUrls, runImport } from "@keelson/service-store/internal";
 import { firstIdentity, identityFile } from "@keelson/service-store/member";
 import type { Command } from "../command.ts";
+import { checkV2Keys } from "../etcd-v2-keys.ts";
+import { claimNewDirectories } from "../new-member-directories.ts";
 import { connectToStore, parseCredentials, storeTlsFlags } from "../store-access.ts";
 import { exitOnSignal } from "../with-backup.ts";
 import { usage } from "./snapshot.ts";
@@ -33,7 +34,12 @@ const flags = {
     help: "name:password of a user of etcd with the role root, if authentication is enabled; or set ETCDCTL_USER",
   },
   name: { kind: "string", default: "default", help: "name of this member" },
-  "data-dir": { kind: "string", default: undefined, help: "data directory to create (default <name>.etcd)" },
+  "data-dir": { kind: "string", default: undefined, help: "data directory, new or empty (default <name>.etcd)" },
+  "wal-dir": {
+    kind: "string",
+    default: undefined,
+    help: "the store's --wal-dir, new or empty (default <data-dir>/wal)",
+  },
   "initial-cluster": { kind: "list", default: [], help: "all members of the new cluster as name=peerURL,..." },
   "initial-cluster-token": {
     kind: "string",
@@ -62,7 +68,7 @@ export const storeImportCommand: Command = {
   summary: "copy a running etcd into a member's data directory",
   help: `keelson store import --endpoints URLS --name NAME --initial-cluster MEMBERS: load a snapshot of a running etcd, follow its
 changes with the same revisions, and compare both sides. It only reads from etcd. Run it for each member of the new cluster.
-It ends after keelson store import switch; then start keelson-store with the same name, directory, members and token.
+It ends after keelson store import switch; then start keelson-store with the same name, directories, members and token.
 
 ${flagsHelp(flags)}`,
   flags,
@@ -76,11 +82,14 @@ ${flagsHelp(flags)}`,
     const user = values.user ?? context.env["ETCDCTL_USER"];
     const etcd = connectToStore({ ...values, credentials: user === undefined ? undefined : parseCredentials(user) });
     const dataDir = resolve(values["data-dir"] ?? `${values.name}.etcd`);
-    await createDataDirectory(dataDir);
+    const walDir = values["wal-dir"] ? resolve(values["wal-dir"]) : undefined;
+    await createDirectories({ dataDir, walDir });
     await importOnNode({
       ...member,
       etcd,
       dataDir,
+      walDir,
+      checkV2Keys: () => checkV2Keys(values),
       onPhase: (status) => context.out(`${describeImport(status)}\n`),
       onWarning: (text) => context.problem(`warning: ${text}`),
     });
@@ -111,13 +120,13 @@ function memberOf(values: Values): Omit<ImportOptions, "etcd" | "dataDir" | "onP
   return { name, identity, initialCluster, listenUrls, peerTls };
 }
 
-/** The directory is removed again if the process ends before the switch. */
-async function createDataDirectory(dataDir: string): Promise<void> {
-  if (existsSync(dataDir)) throw new AppError("backup.directory-in-use", `the data directory ${dataDir} exists`);
-  await lockDirectory(dataDir);
+/** What the import has written is removed again if the process ends before the switch. */
+async function createDirectories(directories: Pick<ImportOptions, "dataDir" | "walDir">): Promise<void> {
+  const discard = claimNewDirectories(directories);
+  await lockDirectory(directories.dataDir);
   exitOnSignal();
   process.once("exit", () => {
-    if (!existsSync(join(dataDir, identityFile))) rmSync(dataDir, { recursive: true, force: true });
+    if (!existsSync(join(directories.dataDir, identityFile))) discard();
   });
 }
 

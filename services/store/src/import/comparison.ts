@@ -30,7 +30,11 @@ export class Comparison {
 
   changed(key: Uint8Array): void {
     this.#changed.set(byteString(key), new Uint8Array(key));
-    if (this.#changed.size <= changedKeysMax) return;
+    if (this.#changed.size > changedKeysMax) this.restart();
+  }
+
+  /** Discards what was compared, so that every key is compared again. */
+  restart(): void {
     this.#changed.clear();
     this.#pass = { from: zeroKey };
   }
@@ -108,7 +112,8 @@ function requireEqual(revision: number, { ours, theirs }: Record<"ours" | "their
 const fields = ["createRevision", "modRevision", "version", "lease"] as const;
 
 export function differs(revision: number, difference: string): AppError {
-  const remedy = "Check etcd's members with etcdctl endpoint hashkv, and start the import again";
+  const remedy =
+    "Unless etcd was restored, check its members with etcdctl endpoint hashkv. Then start the import again";
   return new AppError(
     "import.differs",
     `the import differs from etcd at revision ${revision}: ${difference}. ${remedy}`,

@@ -2,7 +2,17 @@
 // of it is stored, so the messages are JSON and no part of the store's gRPC API.
 import { AppError, decodeBase64Loose, encodeBase64, type Init, messageOf, must, text, utf8 } from "@keelson/base";
 import type { ImportEnd } from "@keelson/etcd/internal";
-import { type RpcChannel, RpcError, type RpcMethod, type RpcRegistration, rpcStatus, unary } from "@keelson/ports";
+import {
+  type RpcCallContext,
+  type RpcChannel,
+  RpcError,
+  type RpcMethod,
+  type RpcRegistration,
+  rpcStatus,
+  unary,
+} from "@keelson/ports";
+import type { EventDetail } from "./last-events.ts";
+import { commitMs } from "./limits.ts";
 
 export type ImportPhase = "loading" | "comparing" | "ready" | "switched";
 
@@ -17,7 +27,25 @@ export type ImportStatus = {
   readonly sourceId: string;
 };
 
-export type SwitchResult = Readonly<Record<"revision" | "keys" | "leases" | "users" | "roles" | "members", number>>;
+/** etcd must have taken no write for `quietMs` before the members switch. */
+export type SwitchRequest = { readonly quietMs?: number };
+
+export type Quietness = {
+  /** A list of the keys that were written in the quiet period, for a message. It is empty if there are none. */
+  readonly keys: string;
+  /** How long a switch would have to wait if nothing more is written. */
+  readonly waitMs: number;
+};
+
+export type SwitchResult = Readonly<Record<"revision" | "keys" | "leases" | "users" | "roles" | "members", number>> & {
+  /** What etcd has or had, and the new members lack. */
+  readonly warnings: readonly string[];
+};
+
+export type Prepared = { readonly resources: readonly string[]; readonly lastEvents: EventDetail };
+
+/** What the members agree on. Each takes the events of the last revision from its own watch. */
+export type Agreement = Omit<ImportEnd, "lastEvents"> & { readonly lastEvents: EventDetail };
 
 /** `attempt` is random, so that no call of one attempt is taken for another's. */
 type Attempt = { readonly attempt: string };
@@ -26,25 +54,28 @@ type Attempt = { readonly attempt: string };
 export interface Participant {
   status(request: object): Promise<ImportStatus>;
   /** Stops following etcd at `revision`, and completes the comparison. The result is null if it is past that revision. */
-  prepare(request: Attempt & { readonly revision: number }): Promise<{ readonly resources: readonly string[] } | null>;
+  prepare(request: Attempt & { readonly revision: number }): Promise<Prepared | null>;
+  /** Hands over all that a commit needs, and checks that the comparison still holds. The switch can still be aborted. */
+  stage(request: Attempt & { readonly agreement: Agreement }): Promise<null>;
   /** Completes the data directory. */
-  commit(request: Attempt & { readonly end: ImportEnd }): Promise<null>;
+  commit(request: Attempt): Promise<null>;
   /** Follows etcd again. */
   abort(request: Attempt): Promise<null>;
 }
 
 export interface ImportService extends Participant {
-  /** Coordinates the switch of all members. */
-  switch(request: object): Promise<SwitchResult>;
+  quietness(request: SwitchRequest): Promise<Quietness>;
+  /** Coordinates the switch of all members. If the caller goes away before the commit, none switches. */
+  switch(request: SwitchRequest, caller?: Pick<RpcCallContext, "cancelled">): Promise<SwitchResult>;
 }
 
 type Reply = { readonly result?: unknown; readonly error?: { readonly code: string; readonly message: string } };
 
 export function serveImport(service: ImportService): readonly RpcRegistration[] {
-  return (["status", "prepare", "commit", "abort", "switch"] as const).map((name) =>
-    unary(methodOf(name), async (request) => {
+  return (["status", "prepare", "stage", "commit", "abort", "quietness", "switch"] as const).map((name) =>
+    unary(methodOf(name), async (request, caller) => {
       try {
-        return { result: await service[name](request as never) } as Init<Reply>;
+        return { result: await service[name](request as never, caller) } as Init<Reply>;
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         return { error: { code: error.code, message: error.message } };
@@ -59,7 +90,8 @@ export function importClient(
   { url, timeoutMs }: { readonly url: string; readonly timeoutMs: number },
 ): ImportService {
   const call = async <Result>(name: keyof ImportService, request: object): Promise<Result> => {
-    const { result, error } = await channel.unary(methodOf(name), request, { timeoutMs }).catch((cause: unknown) => {
+    const options = { timeoutMs: name === "commit" ? commitMs : timeoutMs };
+    const { result, error } = await channel.unary(methodOf(name), request, options).catch((cause: unknown) => {
       if (!(cause instanceof RpcError)) throw cause;
       if (cause.status === rpcStatus.unimplemented)
         throw new AppError("import.unreachable", `the server at ${url} is not an import`, { cause });
@@ -74,8 +106,10 @@ export function importClient(
   return {
     status: (request) => call("status", request),
     prepare: (request) => call("prepare", request),
+    stage: (request) => call("stage", request),
     commit: (request) => call("commit", request),
     abort: (request) => call("abort", request),
+    quietness: (request) => call("quietness", request),
     switch: (request) => call("switch", request),
   };
 }

@@ -6,8 +6,9 @@ import { parseStoreUrl, type StoreUrl } from "@keelson/replication";
 import type { RestoreWorld } from "../member/backup-file.ts";
 import type { ClusterEntry } from "../urls.ts";
 import { ImportingMember, type MemberOptions } from "./importing-member.ts";
-import { peerCallMs, peerMessageBytesMax } from "./limits.ts";
+import { peerCallMs, peerMessageBytesMax, quietMsDefault } from "./limits.ts";
 import { importClient, type Participant, serveImport, type SwitchResult } from "./protocol.ts";
+import { QuietPeriod } from "./quiet-period.ts";
 import { ImportSource } from "./source.ts";
 import { coordinateSwitch } from "./switch.ts";
 
@@ -24,6 +25,8 @@ export type ImportOptions = MemberOptions & {
   readonly listenUrls: readonly StoreUrl[];
   /** For the peer URLs with https, as server and as client. */
   readonly peerTls: ServerTls | undefined;
+  /** Returns a warning if etcd has, or may have, keys of its v2 API. Neither a snapshot nor a watch shows those. */
+  readonly checkV2Keys?: () => Promise<string | undefined>;
 };
 
 /** The time that a response gets to leave before the listeners close. */
@@ -44,17 +47,24 @@ export async function runImport(world: ImportWorld, options: ImportOptions): Pro
     scope.onStop(() => channel.close());
     return importClient(channel, { url, timeoutMs: peerCallMs });
   };
+  const { checkV2Keys = () => Promise.resolve(undefined) } = options;
   const members = new Map(
     options.initialCluster.map((entry) => [entry.name, entry.name === options.name ? own : connect(entry)]),
   );
-  const coordinator = { scope, entropy: world.entropy, source, own, members };
+  const coordinator = { scope, clock: world.clock, entropy: world.entropy, source, own, members, checkV2Keys };
   let switching: Promise<SwitchResult> | undefined;
   const service = serveImport({
     status: () => own.status(),
     prepare: (request) => own.prepare(request),
+    stage: (request) => own.stage(request),
     commit: (request) => own.commit(request),
     abort: (request) => own.abort(request),
-    switch: () => (switching ??= coordinateSwitch(coordinator).finally(() => (switching = undefined))),
+    quietness: ({ quietMs = quietMsDefault }) => new QuietPeriod(coordinator, quietMs).measure(),
+    switch: ({ quietMs = quietMsDefault }, caller) => {
+      const request = { quietMs, isCancelled: () => caller?.cancelled === true };
+      switching ??= coordinateSwitch(coordinator, request).finally(() => (switching = undefined));
+      return switching;
+    },
   });
   const listeners = [];
   try {
@@ -63,6 +73,8 @@ export async function runImport(world: ImportWorld, options: ImportOptions): Pro
       listeners.push(await world.rpcServer.listen({ address, tls, maxRequestBytes: peerMessageBytesMax }, service));
     }
     await source.revision();
+    const warning = await checkV2Keys();
+    if (warning !== undefined) options.onWarning(warning);
     await own.run();
   } finally {
     await Promise.allSettled([switching ?? Promise.resolve()]);

@@ -17,6 +17,9 @@ export class SourceSnapshots {
   /** The users and roles of the last snapshot. */
   #auth = noAuth;
   #downloads = 0;
+  /** How often etcd may have been restored: until now, and until the download of `#auth` began. */
+  #restarts = 0;
+  #restartsBeforeAuth = 0;
 
   /** A snapshot is kept in `directory` while it is read. */
   constructor(world: BackupWorld, source: ImportSource, directory: string) {
@@ -26,7 +29,7 @@ export class SourceSnapshots {
   }
 
   /** Fills the empty state. `keepPace` is awaited after each page. */
-  loadInto(state: StateImport, keepPace: () => Promise<void> | undefined): Promise<void> {
+  loadInto(state: StateImport, keepPace: () => Promise<void> | undefined): Promise<{ readonly isCompacted: boolean }> {
     return this.#withSnapshot(async (snapshot) => {
       const bytes = databaseBytes(snapshot);
       const { revision } = await readStatusOfDatabase(snapshot, this.#world.secrets);
@@ -34,7 +37,13 @@ export class SourceSnapshots {
       this.#auth = auth;
       // A compaction removes the rows of the last revision if that only deleted.
       await runOnFile(snapshot, state.load(bytes, Math.max(revision, compactedRevision, 1)), keepPace);
+      return { isCompacted: compactedRevision >= revision };
     });
+  }
+
+  /** Call it when etcd may have been restored: the same revision of users and roles may then have other contents. */
+  noteRestart(): void {
+    this.#restarts++;
   }
 
   /** Fetches changed users and roles ahead of the switch. */
@@ -50,22 +59,25 @@ export class SourceSnapshots {
 
   /** Undefined if etcd cannot say it: 3.4 does not show that a password has changed. */
   async hasAuthChanged(known: storepb.AuthDump): Promise<boolean | undefined> {
+    const hadAny = known.users.length + known.roles.length > 0;
+    if (this.#restarts > this.#restartsBeforeAuth && (hadAny || (await this.#source.hasUsersOrRoles()))) return true;
     const status = await this.#source.authStatus();
     if (status !== undefined)
       return status.enabled !== known.enabled || Math.max(Number(status.authRevision), 1) !== known.revision;
-    const hadAny = known.users.length + known.roles.length > 0;
     const hasAny = await this.#source.hasUsersOrRoles();
     return hadAny && hasAny ? undefined : hadAny !== hasAny;
   }
 
   #downloadAuth(): Promise<void> {
+    const restarts = this.#restarts;
     return this.#withSnapshot(async (snapshot) => {
       await checkDigest(snapshot, this.#world.secrets);
       this.#auth = (await runOnFile(snapshot, readDatabaseSettings(databaseBytes(snapshot)))).auth;
+      this.#restartsBeforeAuth = restarts;
     });
   }
 
-  async #withSnapshot(read: (snapshot: BackupFile) => Promise<void>): Promise<void> {
+  async #withSnapshot<T>(read: (snapshot: BackupFile) => Promise<T>): Promise<T> {
     const { disk } = this.#world;
     const path = `${this.#path}-${++this.#downloads}.db`;
     const file = await disk.open(path, { create: true });
@@ -73,7 +85,7 @@ export class SourceSnapshots {
       const snapshot = { file, path, size: await this.#source.download(file) };
       if (!hasDigest(snapshot))
         throw new AppError("import.no-snapshot", "etcd's snapshot ended before its SHA-256", { retryable: true });
-      await read(snapshot);
+      return await read(snapshot);
     } finally {
       await file.close();
       await disk.remove(path);

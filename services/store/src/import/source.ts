@@ -1,4 +1,4 @@
-// The etcd that is imported. Every request to it is in this file, and each one only reads.
+// The etcd that is imported. Every request to it is in this file or in source-session.ts, and each one only reads.
 import { AppError, type Init, messageOf, must, text } from "@keelson/base";
 import type { LeaseInfo } from "@keelson/etcd";
 import { type ConnectedEtcdClient, createEtcdClient } from "@keelson/feeds";
@@ -14,6 +14,7 @@ import {
 } from "@keelson/ports";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { leaseReadersMax, quotedKeyBytesMax, snapshotSilenceMs } from "./limits.ts";
+import { SourceSession } from "./source-session.ts";
 
 const { Auth, KV, Lease, Maintenance } = etcdserverpb;
 
@@ -46,6 +47,11 @@ export class ImportSource {
   async revision(): Promise<number> {
     const { header } = await this.range({ key: zeroKey, countOnly: true });
     return must(header, "a response has a header").revision;
+  }
+
+  async openSession(scope: Scope): Promise<SourceSession> {
+    await this.revision(); // only a unary call finds the members and logs in
+    return SourceSession.open(this.#channel, { scope, clock: this.#clock });
   }
 
   range(request: Init<etcdserverpb.RangeRequest>): Promise<etcdserverpb.RangeResponse> {

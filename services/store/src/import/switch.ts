@@ -1,40 +1,57 @@
 // The switch: a two-phase commit over all members of the new cluster, which any one of them coordinates.
-//   1. It reads etcd's revision. Every member stops there and completes its comparison.
-//   2. It reads the leases, users and roles, and checks that etcd has not changed meanwhile. If it has, or anything has
-//      failed, the members follow etcd again, and nothing is lost.
-//   3. Every member completes its data directory. Then it checks etcd once more, since it cannot lock writers out.
+//   1. It waits until etcd has taken no write for the quiet period.
+//   2. It reads etcd's revision. Every member stops there and completes its comparison.
+//   3. It sends the leases, users and roles to the members, and checks that etcd has not changed meanwhile. If it has, or
+//      anything has failed, the members follow etcd again, and nothing is lost.
+//   4. Every member completes its data directory. Then it checks etcd once more, since it cannot lock writers out.
 import { AppError, messageOf, toHex } from "@keelson/base";
-import type { ImportEnd } from "@keelson/etcd/internal";
-import type { Entropy, Scope } from "@keelson/ports";
+import type { Clock, Entropy, Scope } from "@keelson/ports";
 import type { ImportingMember } from "./importing-member.ts";
-import { catchUpMs, quietMs, switchAttemptsMax } from "./limits.ts";
-import type { Participant, SwitchResult } from "./protocol.ts";
+import { leastDetail } from "./last-events.ts";
+import { catchUpMs, switchAttemptsMax } from "./limits.ts";
+import type { Agreement, Participant, SwitchResult } from "./protocol.ts";
+import { QuietPeriod } from "./quiet-period.ts";
+import { emptiedLeaseOf } from "./recent-writes.ts";
 import { type ImportSource, quoteKey, type SourceRevision } from "./source.ts";
 
 export type Coordinator = {
   readonly scope: Scope;
+  readonly clock: Clock;
   readonly entropy: Entropy;
   readonly source: ImportSource;
   readonly own: ImportingMember;
   /** All members by name, including `own`. */
   readonly members: ReadonlyMap<string, Participant>;
+  readonly checkV2Keys: () => Promise<string | undefined>;
 };
 
 /** Throws an AppError. After `import.late-write` and `import.uncertain` members have switched, and after any other none has. */
-export async function coordinateSwitch(coordinator: Coordinator): Promise<SwitchResult> {
+export async function coordinateSwitch(
+  coordinator: Coordinator,
+  { quietMs, isCancelled }: { readonly quietMs: number; readonly isCancelled: () => boolean },
+): Promise<SwitchResult> {
   const members = [...coordinator.members.values()];
+  const requireCaller = (): void => {
+    if (isCancelled()) throw new AppError("import.not-ready", "the switch was interrupted, and the imports go on");
+  };
   await requireReady(coordinator);
+  const v2Warning = await coordinator.checkV2Keys();
+  const quiet = new QuietPeriod(coordinator, quietMs);
+  await quiet.wait(isCancelled);
   for (let attempts = 0; attempts < switchAttemptsMax; attempts++) {
+    requireCaller();
     const attempt = toHex(coordinator.entropy.bytes(8));
-    let end: ImportEnd | undefined;
+    let end: Agreement | undefined;
     try {
-      end = await prepareAll(coordinator, attempt);
+      const staged = await prepareAll(coordinator, { attempt, quiet });
+      requireCaller();
+      end = staged;
     } finally {
       // A member that misses this call goes on after its timeout.
       if (end === undefined) await Promise.allSettled(members.map((member) => member.abort({ attempt })));
     }
     if (end === undefined) continue;
-    await commitAll(coordinator, { attempt, end });
+    await commitAll(coordinator, { attempt });
     await requireNoLateWrite(coordinator, end);
     return {
       revision: end.revision,
@@ -43,9 +60,16 @@ export async function coordinateSwitch(coordinator: Coordinator): Promise<Switch
       users: end.auth.users.length,
       roles: end.auth.roles.length,
       members: members.length,
+      warnings: [v2Warning, lastEventsWarning(end)].filter((warning) => warning !== undefined),
     };
   }
-  throw stillWritten(`a lease ended during each of ${switchAttemptsMax} attempts`);
+  throw await quiet.brokenBy(`a lease ended during each of ${switchAttemptsMax} attempts`);
+}
+
+/** Revision 1 is that of an empty store, and has no events. */
+function lastEventsWarning({ revision, lastEvents }: Agreement): string | undefined {
+  if (lastEvents !== "none" || revision === 1) return undefined;
+  return `etcd no longer has the events of revision ${revision}, so a watch from that revision gets none, there or in the store. Restart clients that may have missed it`;
 }
 
 async function requireReady({ own, members }: Coordinator): Promise<void> {
@@ -64,25 +88,36 @@ async function requireReady({ own, members }: Coordinator): Promise<void> {
 }
 
 /** Returns undefined if only the ends of leases have changed etcd meanwhile. Nobody can stop those. */
-async function prepareAll(coordinator: Coordinator, attempt: string): Promise<ImportEnd | undefined> {
-  const { scope, source, own, members } = coordinator;
+async function prepareAll(
+  coordinator: Coordinator,
+  { attempt, quiet }: { readonly attempt: string; readonly quiet: QuietPeriod },
+): Promise<Agreement | undefined> {
+  const { source, own } = coordinator;
   const auth = await own.snapshots.currentAuth();
   const revision = await source.revision();
-  const quiet = scope.sleep(quietMs);
-  const preparing = [...members.values()].map((member) => member.prepare({ attempt, revision }));
-  await Promise.allSettled(preparing); // an abort must not overtake one of them
-  const prepared = await Promise.all(preparing);
+  const results = await callAll(coordinator, (member) => member.prepare({ attempt, revision }));
+  await quiet.requireUnbroken();
+  const prepared = results.filter((result) => result !== null);
   // A member of etcd lists leases without asking its leader, so its list may lack one that a key has.
   const leases = await source.leases([...(await source.leaseIds()), ...own.state.leaseIds]);
   const negative = leases.find(({ id }) => id < 0n);
   if (negative !== undefined)
     throw new AppError("import.not-ready", `the lease ID ${negative.id} is not positive: revoke that lease`);
-  const resources = [...new Set(prepared.flatMap((result) => result?.resources ?? []))];
-  const end = { revision, lastEvents: own.lastEvents, leases, auth, resources };
-  await quiet;
-  const since = await changesSince(coordinator, end);
-  if (since.write !== undefined) throw stillWritten(since.write);
-  return since.revision === revision && !prepared.includes(null) ? end : undefined;
+  const resources = [...new Set(prepared.flatMap((result) => result.resources))];
+  const lastEvents = leastDetail(prepared.map((result) => result.lastEvents));
+  const agreement = { revision, lastEvents, leases, auth, resources };
+  const areAllPrepared = prepared.length === results.length;
+  if (areAllPrepared) await callAll(coordinator, (member) => member.stage({ attempt, agreement }));
+  const since = await changesSince(coordinator, agreement);
+  if (since.write !== undefined) throw await quiet.brokenBy(since.write);
+  return since.revision === revision && areAllPrepared ? agreement : undefined;
+}
+
+/** Fails only when all calls have ended, so that an abort cannot overtake one of them. */
+async function callAll<T>({ members }: Coordinator, call: (member: Participant) => Promise<T>): Promise<T[]> {
+  const calls = [...members.values()].map(call);
+  await Promise.allSettled(calls);
+  return Promise.all(calls);
 }
 
 async function commitAll({ members }: Coordinator, request: Parameters<Participant["commit"]>[0]): Promise<void> {
@@ -97,7 +132,7 @@ async function commitAll({ members }: Coordinator, request: Parameters<Participa
   throw new AppError("import.uncertain", `${outcome} (${problems.join("; ")}). ${startOver}`);
 }
 
-async function requireNoLateWrite(coordinator: Coordinator, end: ImportEnd): Promise<void> {
+async function requireNoLateWrite(coordinator: Coordinator, end: Agreement): Promise<void> {
   const switched = `the members switched at revision ${end.revision}`;
   const { write } = await changesSince(coordinator, end).catch((cause: unknown) => {
     const problem = `${switched}, but it is unknown whether etcd took a later write: ${messageOf(cause)}`;
@@ -110,7 +145,7 @@ async function requireNoLateWrite(coordinator: Coordinator, end: ImportEnd): Pro
 /** Returns etcd's revision, and describes a write that `end` lacks. The end of a lease does not count as one. */
 async function changesSince(
   coordinator: Coordinator,
-  end: ImportEnd,
+  end: Agreement,
 ): Promise<{ readonly revision: number; readonly write: string | undefined }> {
   const { source, own } = coordinator;
   const known = new Set(end.leases.map(({ id }) => id));
@@ -142,15 +177,9 @@ async function findWrite(
   return found;
 }
 
-async function isEndOfLease(source: ImportSource, { events }: SourceRevision): Promise<boolean> {
-  const lease = events[0]?.prevKv?.lease ?? 0n;
-  const deletesItsKeys = lease !== 0n && events.every(({ kv, prevKv }) => kv?.version === 0 && prevKv?.lease === lease);
-  return deletesItsKeys && (await source.leases([lease])).length === 0;
+async function isEndOfLease(source: ImportSource, change: SourceRevision): Promise<boolean> {
+  const lease = emptiedLeaseOf(change);
+  return lease !== 0n && (await source.leases([lease])).length === 0;
 }
 
 const startOver = "Keep the clients on etcd, stop the new members, remove their data directories, and import again";
-
-function stillWritten(write: string): AppError {
-  const remedy = "Nothing was switched, and the imports go on. Stop all writers, and switch again";
-  return new AppError("import.written", `etcd was written during the switch: ${write}. ${remedy}`);
-}

@@ -13,6 +13,7 @@ import { encodeLease } from "../lease-store.ts";
 import { answerRange } from "../range-request.ts";
 import { openState, otherGeneration, type StateInstance } from "../state-instance.ts";
 import { EtcdDatabaseLoader } from "./database-loader.ts";
+import { standInForCompacted } from "./compacted-delete.ts";
 import { bucketNames, nameOf } from "./names.ts";
 import { compactionOf, decodeAuth } from "./small-buckets.ts";
 
@@ -20,7 +21,7 @@ import { compactionOf, decodeAuth } from "./small-buckets.ts";
 export interface ImportEnd {
   readonly revision: number;
   /**
-   * The events of `revision`, with their previous values. It becomes the compacted revision, at which a watch may start:
+   * The events of `revision`, with their previous values if etcd had them. It becomes the compacted revision, at which a watch may start:
    * without them, a watcher that had seen only the revision before would miss them unnoticed.
    */
   readonly lastEvents: readonly mvccpb.Event[];
@@ -133,6 +134,7 @@ export class StateImport {
     const { store, leases } = this.#state;
     for (const { kv, prevKv } of events.toReversed()) {
       if (prevKv !== undefined) leases.reattach([store.replaceCurrent(mvccpb.KeyValue.encode(prevKv))]);
+      else if (kv?.version === 0) store.replaceCurrent(standInForCompacted(kv.key, kv.modRevision));
       else if (kv !== undefined) leases.reattach([store.dropCurrent(kv.key)]);
     }
   }

@@ -1,0 +1,60 @@
+// The directories in which a command creates a store member. As with etcdutl, one may exist if it is empty, because it is
+// often a mount point.
+import { accessSync, constants, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { AppError, messageOf } from "@keelson/base";
+
+/** What a new file system has, and the file that a command locks. */
+const ignoredNames: ReadonlySet<string> = new Set(["lost+found", "lock"]);
+
+/**
+ * Creates the directories that do not exist. Returns a function that removes all that was made since, and leaves a directory
+ * that existed empty. Throws AppError `backup.directory-in-use` or `dir.unusable`, and has then changed nothing.
+ */
+export function claimNewDirectories({
+  dataDir,
+  walDir,
+}: {
+  readonly dataDir: string;
+  readonly walDir?: string | undefined;
+}): () => void {
+  const directories = walDir === undefined ? [dataDir] : [dataDir, walDir];
+  const existing = directories.filter((directory) => existsSync(directory));
+  for (const directory of existing) requireEmpty(directory);
+  const created: string[] = [];
+  const discard = (): void => {
+    const contents = existing.flatMap((directory) =>
+      readdirSync(directory).flatMap((name) => (name === "lost+found" ? [] : join(directory, name))),
+    );
+    for (const path of [...created, ...contents]) rmSync(path, { recursive: true, force: true });
+  };
+  for (const directory of directories) {
+    try {
+      if (mkdirSync(directory, { recursive: true, mode: 0o700 }) !== undefined) created.push(directory);
+      accessSync(directory, constants.W_OK);
+    } catch (cause) {
+      for (const path of created) rmSync(path, { recursive: true, force: true });
+      throw unusable(directory, cause);
+    }
+  }
+  return discard;
+}
+
+function requireEmpty(directory: string): void {
+  let names: readonly string[];
+  try {
+    names = readdirSync(directory);
+  } catch (cause) {
+    throw unusable(directory, cause);
+  }
+  const found = names.find((name) => !ignoredNames.has(name));
+  if (found !== undefined)
+    throw new AppError(
+      "backup.directory-in-use",
+      `the directory ${directory} exists, and is not empty: it has ${found}`,
+    );
+}
+
+function unusable(directory: string, cause: unknown): AppError {
+  return new AppError("dir.unusable", `cannot use the directory ${directory}: ${messageOf(cause)}`, { cause });
+}
