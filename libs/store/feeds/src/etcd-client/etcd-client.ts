@@ -35,6 +35,8 @@ export type StoreRangeOptions = {
   readonly revision?: number;
   readonly countOnly?: boolean;
   readonly keysOnly?: boolean;
+  /** A read of the history may end before `limit`, after about a megabyte. `count` then says that more keys follow. */
+  readonly mayEndEarly?: boolean;
   /** Answered by any member without a quorum; may be stale. */
   readonly serializable?: boolean;
 };

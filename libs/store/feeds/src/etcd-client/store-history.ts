@@ -83,7 +83,7 @@ export function createStoreHistory(endpoints: Endpoints, createPlain: StoreHisto
 async function readArchived(
   endpoints: Endpoints,
   { from, end }: { readonly from: Uint8Array; readonly end: Uint8Array },
-  { revision = 0, limit = 0, keysOnly = false }: StoreRangeOptions,
+  { revision = 0, limit = 0, keysOnly = false, mayEndEarly = false }: StoreRangeOptions,
 ): Promise<StoreRange> {
   const entries: StoreEntry[] = [];
   // The store chooses the size of a response.
@@ -96,7 +96,7 @@ async function readArchived(
     );
     for (const kv of kvs) entries.push(kv);
     const last = kvs.at(-1);
-    if (!more || last === undefined || entries.length === limit)
+    if (!more || last === undefined || entries.length === limit || mayEndEarly)
       return { entries, count: entries.length + (more ? 1 : 0), isUncounted: true, revision };
     key = concatBytes([last.key, Uint8Array.of(0)]);
   }
