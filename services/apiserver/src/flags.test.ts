@@ -95,3 +95,21 @@ it("--request-timeout ends a request that waits", async () => {
   await clock.advance(10_000);
   expect((await waiting).text()).toContain("did not complete within the allotted timeout");
 });
+
+it("the parameter timeout ends a request earlier, but not later", async () => {
+  const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
+  const test = await createTestServer(clock, ["--request-timeout=2s"]);
+  const answered: string[] = [];
+  const path = "/api/v1/pods?resourceVersion=99999&resourceVersionMatch=NotOlderThan";
+  const send = async (timeout: string) => {
+    const response = await test.send({ path: `${path}&timeout=${timeout}` });
+    answered.push(timeout);
+    return response.json();
+  };
+  const responses = Promise.all(["soon", "500ms", "0s", "1h"].map(send));
+  await clock.advance(1_000);
+  expect(answered).toEqual(["soon", "500ms"]);
+  await clock.advance(1_500);
+  const late = { code: 504, message: expect.stringContaining("did not complete within the allotted timeout") };
+  expect(await responses).toMatchObject([{ code: 400 }, late, late, late]);
+});

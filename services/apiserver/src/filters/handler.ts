@@ -1,8 +1,9 @@
 // The request chain: opens the context, runs the filters and the request's handler, sends the response, and turns a
 // thrown error into a Status.
-import { AppError, AssertionFailure } from "@keelson/base";
-import { type FailureStatus, timeout } from "@keelson/api";
+import { AppError, AssertionFailure, parseDuration } from "@keelson/base";
+import { badRequest, type FailureStatus, timeout } from "@keelson/api";
 import type { HttpHandler } from "@keelson/ports";
+import { first } from "@keelson/rest";
 import type { Auditor } from "../audit/auditor.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
@@ -33,13 +34,21 @@ export function createHandler(parts: HandlerParts, metrics: RequestMetrics): Htt
     let code = 500;
     let answer: Answer | undefined;
     let isBroken = false;
-    try {
+    let isAnswered = false;
+    const decide = async (): Promise<Answer> => {
       let refusal: FailureStatus | undefined;
       for (const filter of filters) {
         ({ context, refusal } = await filter(parts, context));
-        if (refusal !== undefined) break;
+        if (isAnswered) refusal = timedOut();
+        if (refusal !== undefined) return answerFailure(refusal);
       }
-      answer = refusal === undefined ? await serve(parts, context) : answerFailure(refusal);
+      return serve(parts, context);
+    };
+    const timeoutMs = requestedTimeoutMs(context);
+    const decided = typeof timeoutMs === "object" ? Promise.resolve(answerFailure(timeoutMs)) : decide();
+    try {
+      answer = await (typeof timeoutMs === "number" ? withDeadline(parts, decided, timeoutMs) : decided);
+      isAnswered = true;
       code = await respond(context, answer, parts.world);
       endRequestSpan(parts.world.telemetry, context, { code });
     } catch (error) {
@@ -52,12 +61,30 @@ export function createHandler(parts: HandlerParts, metrics: RequestMetrics): Htt
       endRequestSpan(parts.world.telemetry, context, { code, error });
       isBroken = !(error instanceof AppError);
     }
-    context.leaveSeat?.();
+    // The work goes on after the client's timeout. It keeps its seat, or short timeouts would evade Priority and Fairness.
+    const leaveSeat = (): void => context.leaveSeat?.();
+    if (typeof timeoutMs === "number") decided.then(leaveSeat, leaveSeat);
+    else leaveSeat();
     await parts.auditor?.end(context, answer, isBroken);
     const certificateEndsMs = request.clientCertificate?.endsMs;
     if (certificateEndsMs !== undefined) metrics.certificate?.(certificateEndsMs - context.startedMs);
     metrics.record(info, code, parts.world.clock.monoMs() - started);
   };
+}
+
+/** The parameter `timeout`, if it is shorter than the server's own, or the rejection of a malformed one. As upstream, 0 is none. */
+function requestedTimeoutMs({ info, query, settings }: RequestContext): number | FailureStatus | undefined {
+  const text = first(query, "timeout");
+  if (text === "" || isLongRunning(info)) return undefined;
+  const timeoutMs = parseDuration(text);
+  if (timeoutMs === undefined)
+    return badRequest(`invalid timeout specified in the request URL - time: invalid duration ${JSON.stringify(text)}`);
+  return timeoutMs > 0 && timeoutMs < settings.timeoutMs ? timeoutMs : undefined;
+}
+
+/** It has no Retry-After, because a write may still take effect. */
+function timedOut(): FailureStatus {
+  return timeout("request did not complete within the allotted timeout");
 }
 
 function serve(parts: HandlerParts, context: RequestContext): Promise<Answer> {
@@ -72,9 +99,7 @@ function serve(parts: HandlerParts, context: RequestContext): Promise<Answer> {
 async function withDeadline(parts: HandlerParts, work: Promise<Answer>, timeoutMs: number): Promise<Answer> {
   let cancel = (): void => undefined;
   const late = new Promise<Answer>((resolve) => {
-    const timer = parts.world.clock.after(timeoutMs, () =>
-      resolve(answerFailure(timeout("request did not complete within the allotted timeout"))),
-    );
+    const timer = parts.world.clock.after(timeoutMs, () => resolve(answerFailure(timedOut())));
     cancel = () => timer.cancel();
   });
   try {
