@@ -43,12 +43,18 @@ export class RpcError extends Error {
   readonly status: RpcStatusCode;
   /** True when the client knows that the request never left this process, so that it had no effect. */
   readonly unsent: boolean;
+  /**
+   * True when the call broke off without a status from the server, as when a proxy loses its backend. gRPC reports most such
+   * cases as UNKNOWN or INTERNAL, which a server may also send.
+   */
+  readonly interrupted: boolean;
 
-  constructor(status: RpcStatusCode, message: string, { unsent = false } = {}) {
+  constructor(status: RpcStatusCode, message: string, { unsent = false, interrupted = false } = {}) {
     super(message);
     this.name = "RpcError";
     this.status = status;
     this.unsent = unsent;
+    this.interrupted = interrupted;
   }
 }
 

@@ -133,7 +133,8 @@ export class ClientCall implements LinkCall {
     this.#answered = true;
     const status = Number(head.pseudo[":status"]);
     if (head.headers["content-type"]?.startsWith("application/grpc") !== true && status !== 200) {
-      this.#break(httpStatus(status), `Received HTTP status code ${status}`);
+      const interrupted = status >= 500;
+      this.#break(new RpcError(httpStatus(status), `Received HTTP status code ${status}`, { interrupted }));
     } else if (ended) this.onTrailers(head);
     else {
       const options = { maxBytes: receiveBytesMax, encoding: head.headers["grpc-encoding"], shared: false };
@@ -148,11 +149,11 @@ export class ClientCall implements LinkCall {
     try {
       this.#reader?.push(bytes, start, end);
     } catch (error) {
-      if (error instanceof RpcError) this.#break(error.status, error.message);
-      else this.#break(rpcStatus.internal, `the response cannot be read: ${String(error)}`);
+      if (error instanceof RpcError) this.#break(error);
+      else this.#break(new RpcError(rpcStatus.internal, `the response cannot be read: ${String(error)}`));
       return;
     }
-    if (ended) this.#finish(new RpcError(rpcStatus.unknown, "the call ended without a status"));
+    if (ended) this.#finish(endedWithoutStatus());
   }
 
   onTrailers({ headers }: MessageHead): void {
@@ -160,7 +161,7 @@ export class ClientCall implements LinkCall {
     if (code === rpcStatus.ok) this.#finish(undefined);
     else if (Number.isInteger(code)) {
       this.#finish(new RpcError(code as RpcStatusCode, decodeStatusText(headers["grpc-message"] ?? "")));
-    } else this.#finish(new RpcError(rpcStatus.unknown, "the call ended without a status"));
+    } else this.#finish(endedWithoutStatus());
   }
 
   onReset(code: number): void {
@@ -169,7 +170,11 @@ export class ClientCall implements LinkCall {
       this.#stream = undefined;
       this.#owner.submit(this);
     } else if (this.#link?.lost === true) this.#finish(new RpcError(rpcStatus.unavailable, "connection lost"));
-    else this.#finish(new RpcError(resetStatus(code), `stream reset with code ${code}`));
+    else {
+      const status = resetStatus(code);
+      const interrupted = status === rpcStatus.internal;
+      this.#finish(new RpcError(status, `stream reset with code ${code}`, { interrupted }));
+    }
   }
 
   onDrain(): void {
@@ -190,9 +195,9 @@ export class ClientCall implements LinkCall {
   }
 
   /** Ends the call because of what the server sent. */
-  #break(status: RpcStatusCode, text: string): void {
+  #break(error: RpcError): void {
     this.#stream?.reset(errorCode.cancel);
-    this.#finish(new RpcError(status, text));
+    this.#finish(error);
   }
 
   #finish(error: RpcError | undefined): void {
@@ -235,6 +240,10 @@ export function openStream<Request, Response>(
       call.cancel(rpcStatus.canceled, "Cancelled on client");
     },
   };
+}
+
+function endedWithoutStatus(): RpcError {
+  return new RpcError(rpcStatus.unknown, "the call ended without a status", { interrupted: true });
 }
 
 /** gRPC's mapping of HTTP/2 error codes to status codes. */

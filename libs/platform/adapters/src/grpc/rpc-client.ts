@@ -1,6 +1,6 @@
 // The RpcClient port over @keelson/http2: one connection per channel, opened by the first call and again after each
 // loss. Calls fail with RpcError; while the server cannot be reached they fail at once with UNAVAILABLE.
-import { InFlightMap, nextBackoffMs } from "@keelson/base";
+import { InFlightMap, ipFamily, nextBackoffMs } from "@keelson/base";
 import type { Init } from "@keelson/base";
 import { HeaderList } from "@keelson/http2";
 import {
@@ -94,12 +94,11 @@ class GrpcChannel implements RpcChannel, CallOwner {
   #head(path: string, { metadata, timeoutMs }: RpcCallOptions): HeaderList {
     let head = this.#heads.get(path);
     if (head === undefined) {
-      const unix = this.#address.startsWith("unix:");
       head = new HeaderList([
         [":method", "POST"],
         [":scheme", this.#tls === undefined ? "http" : "https"],
         [":path", path],
-        [":authority", unix ? "localhost" : this.#address],
+        [":authority", this.#authority()],
         ["te", "trailers"],
         ["content-type", "application/grpc"],
         ["user-agent", "keelson-grpc"],
@@ -113,6 +112,15 @@ class GrpcChannel implements RpcChannel, CallOwner {
     ]);
     if (timeoutMs !== undefined) passing.push(["grpc-timeout", writeTimeout(timeoutMs)]);
     return new HeaderList(head.lasting, passing);
+  }
+
+  /** A proxy routes by this name, so it is the endpoint's even if the channel dials one of its addresses. */
+  #authority(): string {
+    const address = this.#address;
+    if (address.startsWith("unix:")) return "localhost";
+    const name = this.#serverName;
+    if (name === undefined || ipFamily(name) !== undefined) return address;
+    return name + address.slice(address.lastIndexOf(":"));
   }
 
   // CallOwner

@@ -8,6 +8,17 @@ export const futureRevisionText = "etcdserver: mvcc: required revision is a futu
 const noSpaceText = "etcdserver: mvcc: database space exceeded";
 const learnerText = "etcdserver: rpc not supported for learner";
 
+/** The codes of invalid requests. etcd gives all of them the same status. */
+const invalidRequestCodes: ReadonlyMap<string, string> = new Map([
+  ["etcdserver: key is not provided", "store.empty-key"],
+  ["etcdserver: duplicate key given in txn request", "store.duplicate-key"],
+  ["etcdserver: request is too large", "store.too-large"],
+  ["etcdserver: too many operations in txn request", "store.too-large"],
+]);
+
+/** A proxy's rejection of a request body beyond its own limit. */
+const proxyLimitText = "Received HTTP status code 413";
+
 const refusedTexts: ReadonlySet<string> = new Set([
   "etcdserver: no leader",
   "etcdserver: too many requests",
@@ -31,10 +42,11 @@ export function isUnimplemented(error: unknown): boolean {
 
 /** gRPC reports a request beyond the server's message limit with the status that otherwise means overload. */
 function isTooLarge({ status, message }: RpcError): boolean {
+  if (message === proxyLimitText) return true;
   return status === rpcStatus.resourceExhausted && message.includes("message larger than max");
 }
 
-/** Maps a failed call to `store.unavailable`, `store.timeout`, `store.compacted`, `store.future`, `store.no-space`, `store.too-large` or `store.failed`. */
+/** Maps a failed call to an AppError `store.*`. It is retryable if another member or a later attempt may succeed. */
 export function storeError(error: unknown): AppError {
   if (error instanceof AppError) return error;
   const message = messageOf(error);
@@ -42,7 +54,8 @@ export function storeError(error: unknown): AppError {
   if (message === compactedText) return new AppError("store.compacted", message, { cause: error });
   if (message === futureRevisionText) return new AppError("store.future", message, { cause: error });
   if (message === noSpaceText) return new AppError("store.no-space", message, { cause: error });
-  if (message === learnerText) return new AppError("store.unavailable", message, { retryable: true, cause: error });
+  if (message === learnerText || error.interrupted)
+    return new AppError("store.unavailable", message, { retryable: true, cause: error });
   if (isTooLarge(error)) return new AppError("store.too-large", message, { cause: error });
   switch (error.status) {
     case rpcStatus.unavailable:
@@ -54,7 +67,7 @@ export function storeError(error: unknown): AppError {
     case rpcStatus.resourceExhausted:
       return new AppError("store.overloaded", message, { retryable: true, cause: error });
     case rpcStatus.invalidArgument:
-      return new AppError("store.too-large", message, { cause: error });
+      return new AppError(invalidRequestCodes.get(message) ?? "store.failed", message, { cause: error });
     default:
       return new AppError("store.failed", message, { cause: error });
   }

@@ -42,6 +42,6 @@ export function commits(channel: RpcChannel, extraMs: number): Promise<boolean> 
 /** False when the member is unreachable, is a learner, has no leader or timed out. */
 export function canServe(error: unknown): boolean {
   if (!(error instanceof RpcError)) return true;
-  if (error.message === learnerText) return false;
+  if (error.interrupted || error.message === learnerText) return false;
   return error.status !== rpcStatus.unavailable && error.status !== rpcStatus.deadlineExceeded;
 }
