@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { AppError } from "@keelson/base";
 import type { ClusterOptions } from "./contract.ts";
+import { checkOptions } from "./options.ts";
 
 export type Host = {
   readonly kubeconfig: string;
@@ -53,9 +54,11 @@ export async function runKeelson(args: readonly string[]): Promise<void> {
   if (child.exitCode !== 0) throw new AppError("test-cluster.failed", `keelson ${args[0]} failed: ${problem}`);
 }
 
-function flagsOf({ controllers, nodes, apiserverArgs = [], ...rest }: ClusterOptions): string[] {
+function flagsOf(options: ClusterOptions): string[] {
+  const { controllers, nodes, apiserverArgs = [], ...rest } = options;
   const [unknown] = Object.keys(rest);
   if (unknown !== undefined) throw new AppError("test-cluster.start", `a test cluster has no option ${unknown}`);
+  checkOptions("startCluster", options, { known: ["controllers", "nodes", "apiserverArgs"] });
   const values = { controllers, nodes };
   return [
     ...Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`])),

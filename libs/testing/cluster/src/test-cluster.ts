@@ -5,6 +5,7 @@ import { AppError, messageOf } from "@keelson/base";
 import { accessFile, type ClusterAccess, type ClusterOptions, type ResetResult, startTag } from "./contract.ts";
 import { callControl } from "./control-client.ts";
 import { type Host, launchHost, runKeelson } from "./launch.ts";
+import { checkOptions } from "./options.ts";
 
 export type SavedHistoryOptions = {
   /** A tag or a revision. Default: the end of the last reset, or the start. */
@@ -68,7 +69,8 @@ export class TestCluster {
   }
 
   /** Names the present state. A name can be given only once. */
-  tag(name: string): Promise<{ readonly revision: number }> {
+  async tag(name: string): Promise<{ readonly revision: number }> {
+    if (name === undefined || typeof name === "object") throw new TypeError("tag needs a name, as a string");
     return callControl(this.#access, `tag?name=${encodeURIComponent(name)}`);
   }
 
@@ -79,8 +81,10 @@ export class TestCluster {
 
   /** Writes a file that `keelson dashboard --file` and the history commands open. Returns its absolute path. */
   async saveHistory(file: string, options: SavedHistoryOptions = {}): Promise<string> {
+    checkOptions("saveHistory", options, { known: ["since"], whenEmpty: { since: "it begins at the last reset" } });
     const path = resolve(file);
-    const since = options.since ?? (await callControl<ResetResult>(this.#access, "last-reset")).revision;
+    const given = options.since === "" ? undefined : options.since;
+    const since = given ?? (await callControl<ResetResult>(this.#access, "last-reset")).revision;
     mkdirSync(dirname(path), { recursive: true });
     await runKeelson(["export", `--kubeconfig=${this.kubeconfig}`, `--since=${since}`, `--output=${path}`]);
     return path;
