@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { text, utf8 } from "@keelson/base";
+import { must, text, utf8 } from "@keelson/base";
 import { api, connect, type StoreClient, type StoreOptions, type Transaction } from "@keelson/client";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
@@ -14,13 +14,20 @@ import { LossyRelay } from "./lossy-relay.ts";
 let endpoint: string;
 let store: StoreClient;
 
-const until = (check: () => unknown) => vi.waitFor(check, { timeout: 30_000, interval: 20 });
+const until = <T>(check: () => T | Promise<T>) => vi.waitFor(check, { timeout: 30_000, interval: 20 });
 const untilKeys = (prefix: string, count: number) =>
   until(async () => expect(await store.list(prefix)).toHaveLength(count));
 const untilAborted = (signal: AbortSignal) =>
   until(() => expect(signal.reason).toMatchObject({ code: "store.lease-lost" }));
 /** Returns a call's result, or the code of its error. */
 const outcomeOf = <T>(call: Promise<T>) => call.catch((error: { code: string }) => error.code);
+
+/** Returns the library's warnings until the end of the test. Each is given only once in a process. */
+function recordWarnings(): () => readonly string[] {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+  onTestFinished(() => warn.mockRestore());
+  return () => warn.mock.calls.map(([message]) => String(message));
+}
 
 async function first<T>(items: AsyncIterable<T>): Promise<T | undefined> {
   for await (const item of items) return item;
@@ -132,7 +139,153 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
       expect(await store.list("mistake")).toEqual([]);
     });
 
+    test("an empty key and a key that is written twice have codes of their own", async () => {
+      const put = { put: "twice", value: "" };
+      expect(await outcomeOf(store.put("", ""))).toBe("store.empty-key");
+      expect(await outcomeOf(store.transaction({ success: [put, put] }))).toBe("store.duplicate-key");
+    });
+
+    test("a guard fences both branches of a transaction, and no call ignores one", async () => {
+      const lock = await store.lock("fence");
+      const { guard } = lock;
+      const create: Transaction = {
+        compare: [{ key: "fenced", revision: 0 }],
+        success: [{ put: "fenced", value: "created" }],
+        failure: [{ get: "fenced" }, { delete: "fenced" }],
+      };
+      const { succeeded, revision } = await store.transaction(create, { guard });
+      expect(succeeded).toBe(true);
+      expect(await store.transaction(create, { guard })).toMatchObject({
+        succeeded: false,
+        results: [{ entries: [{ revision }] }, { deleted: 1 }],
+      });
+      await lock.release();
+      expect(await outcomeOf(store.transaction(create, { guard }))).toBe("store.fenced");
+      const request = { key: utf8("fenced") };
+      const misplaced = [
+        () => store.transaction({ ...create, guard } as never),
+        () => store.transaction({ success: [{ put: "fenced", value: "", guard } as never] }),
+        () => store.put("fenced", "", guard as never),
+        () => store.put("fenced", "", { guard: lock as never }),
+        () => store.call(api.KV.Put, request, { guard } as never),
+        () => store.call(api.KV.Put, { ...request, guard } as never),
+        () => store.get("fenced", { guard } as never),
+      ];
+      for (const call of misplaced) await expect(call()).rejects.toThrow(TypeError);
+      expect(await store.get("fenced")).toBeUndefined();
+    });
+
+    // A warning is given only once.
+    if (server === "Keelson")
+      test("an unknown or empty option gets a warning that names it", async () => {
+        const warnings = recordWarnings();
+        const calls: Record<string, () => unknown> = {
+          'Did you mean "guard"': () => store.put("warned", "", { gaurd: {} } as never),
+          "the write is not fenced": () => store.delete("warned", { guard: undefined as never }),
+          "the key does not expire": () => store.swap("warned", "", 0, { lease: undefined as never }),
+          "the transaction is unconditional": () => store.transaction({ compare: [] }),
+          "every key of the store": () => store.transaction({ failure: [{ deletePrefix: "" }] }),
+          "the watch begins now": () => store.watch("warned", { fromRevision: undefined as never }).ready,
+          'unknown option "revision"': () => store.watch("warned", { revision: 2 } as never).ready,
+          'Did you mean "rangeEnd"': () =>
+            store.call(api.KV.Txn, { success: [{ requestRange: { key: utf8("a"), range_end: utf8("b") } as never }] }),
+          "only https endpoints are encrypted": () => another({ tls: {} }),
+          'unknown option "cert"': () => another({ tls: { cert: "client.crt" } as never }),
+          '"password" without "user"': () => another({ password: "secret" }),
+        };
+        for (const call of Object.values(calls)) await call();
+        expect(warnings()).toEqual(Object.keys(calls).map((text) => expect.stringContaining(text)));
+        await expect(store.list("warned", { limit: -1 })).rejects.toThrow("limit must be a whole number");
+      });
+
+    test("a watch of revisions gives a transaction's changes together, with the previous values", async () => {
+      const created = await store.put("together/a", "1");
+      const revisions = store.watchRevisions("together/", { previous: true, fromRevision: created });
+      const { revision } = await store.transaction({
+        success: [
+          { put: "together/a", value: "2" },
+          { put: "together/b", value: "3" },
+        ],
+      });
+      await store.transaction({ success: [{ deletePrefix: "together/" }] });
+      const seen: string[][] = [];
+      for await (const { changes } of revisions)
+        if (seen.push(changes.map(({ kind, key, previous }) => `${kind} ${key} ${previous?.value}`)) === 3) break;
+      expect(seen).toEqual([
+        ["put together/a undefined"],
+        ["put together/a 1", "put together/b undefined"],
+        ["delete together/a 2", "delete together/b 3"],
+      ]);
+      // etcd has then lost the previous value, and the store has not.
+      await store.call(api.KV.Compact, { revision, physical: true });
+      const change = await outcomeOf(first(store.watch("together/", { previous: true, fromRevision: revision })));
+      if (change !== "store.compacted") expect(change).toMatchObject({ previous: { value: "1", revision: created } });
+    });
+
+    test("tryLock takes a free lock, also after a lost response, and leaves nothing behind otherwise", async () => {
+      const { relay, client } = await behindRelay();
+      const lease = await client.lease({ ttlSeconds: 600 });
+      void relay.lose("responses");
+      const trying = client.tryLock("try", { lease });
+      await untilKeys("try/", 1);
+      relay.reset();
+      const held = await trying;
+      expect([await store.tryLock("try"), await client.tryLock("try", { lease })]).toEqual([undefined, undefined]);
+      expect(await store.list("try/")).toMatchObject([{ key: held?.guard.key }]);
+      await lease.revoke();
+      const winners = (await Promise.all([1, 2, 3, 4].map(() => store.tryLock("try")))).flatMap((lock) => lock ?? []);
+      expect(winners).toHaveLength(1);
+      await winners[0]?.release();
+    });
+
+    test("locks that share a lease exclude each other, are released one by one, and end with it", async () => {
+      const lease = await store.lease();
+      const [a, b] = await Promise.all([store.lock("shared/a", { lease }), store.campaign("shared/b", "", { lease })]);
+      const waiting = store.lock("shared/a", { lease });
+      await untilKeys("shared/a/", 2);
+      expect(await Promise.race([waiting, sleep(100, "waiting")])).toBe("waiting");
+      await a.release();
+      const next = await waiting;
+      expect(next.token).toBeGreaterThan(a.token);
+      expect([a, b, next, lease].map(({ signal }) => signal.aborted)).toEqual([true, false, false, false]);
+      await expect(another().lock("shared/c", { lease })).rejects.toThrow("the same client");
+      await expect(store.lock("shared/c", { lease, ttlSeconds: 5 })).rejects.toThrow("leave ttlSeconds out");
+      await lease.revoke();
+      await Promise.all([untilAborted(b.signal), untilAborted(next.signal), next.release()]);
+      expect(await store.list("shared/")).toEqual([]);
+    });
+
+    test("a shared lease keeps no key of a failed release, or of a request that arrives late", async () => {
+      const { relay, client } = await behindRelay();
+      const lease = await client.lease({ ttlSeconds: 600 });
+      const lock = await client.lock("late", { lease });
+      const lost = relay.lose("requests");
+      const impatient = new AbortController();
+      const released = outcomeOf(lock.release({ signal: impatient.signal }));
+      await lost;
+      impatient.abort();
+      expect(await released).toBe("store.uncertain");
+      relay.reset();
+      await untilKeys("late/", 0);
+
+      await client.put("relay/connected", "");
+      void relay.lose("responses");
+      const giveUp = new AbortController();
+      const gaveUp = outcomeOf(client.lock("late", { lease, signal: giveUp.signal }));
+      const key = await until(async () => must((await store.list("late/"))[0], "it has arrived").key);
+      giveUp.abort({ code: "mine" });
+      relay.reset();
+      expect(await gaveUp).toBe("mine");
+      await untilKeys("late/", 0);
+      // The client has had no response, so for all that it knows, its request takes effect only now.
+      await store.put(key, "", { lease: lease.id });
+      await untilKeys("late/", 0);
+      await lease.revoke();
+    });
+
     test("raw calls and streams have etcd's messages", async () => {
+      const warnings = recordWarnings();
+      await store.call(api.KV.Txn, { compare: [{ key: utf8("raw"), target: api.CompareTarget.MOD, modRevision: 0 }] });
       const key = utf8("raw");
       const startRevision = await store.put(key, "old");
       const { prevKv, header } = await store.call(api.KV.Put, { key, value: utf8("new"), prevKv: true });
@@ -144,6 +297,7 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
         if (types.push(...events.map(({ type }) => type)) === 3) break;
       expect(types).toEqual([0, 0, 1]);
       await expect(store.call(api.Watch.Watch, {})).rejects.toThrow("use stream(");
+      expect(warnings()).toEqual([]);
     });
 
     test.for(["existing", "new"])("two swaps of one %s key to the same value have one winner", async (state) => {
@@ -279,7 +433,10 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
       const lock = await client.lock("closed");
       client.close();
       expect([lock.signal.aborted, await change]).toEqual([true, undefined]);
-      expect(await outcomeOf(client.put("nothing", ""))).toBe("store.closed");
+      const closed = { code: "store.unavailable", retryable: false, cause: { code: "store.closed" } };
+      await expect(client.put("nothing", "")).rejects.toMatchObject(closed);
+      await expect(client.get("nothing")).rejects.toMatchObject(closed);
+      expect(await outcomeOf(client.lock("nothing"))).toBe("store.closed");
     });
 
     test("a user of one prefix locks and watches there, with a new token if needed, and is denied elsewhere", async () => {

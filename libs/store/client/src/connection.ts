@@ -16,6 +16,7 @@ import {
 } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { etcdserverpb } from "@keelson/wire";
+import { checkOptions, rules, warn } from "./options.ts";
 
 export type StoreOptions = {
   /**
@@ -60,10 +61,9 @@ export class Connection {
   readonly #client: ConnectedEtcdClient;
   readonly #beforeWrites = new Set<Promise<unknown>>();
 
-  constructor(
-    { clock, entropy, names, rpcClient }: ClientPorts,
-    { endpoints, tls, user, password = "" }: StoreOptions,
-  ) {
+  constructor({ clock, entropy, names, rpcClient }: ClientPorts, options: StoreOptions) {
+    checkStoreOptions(options);
+    const { endpoints, tls, user, password = "" } = options;
     this.clock = clock;
     this.entropy = entropy;
     // The tasks report their own errors, so one that escapes is a bug.
@@ -100,10 +100,10 @@ export class Connection {
     request: Init<Request>,
     { signal, firstAttemptMs = Number.POSITIVE_INFINITY, onRepeat }: RepeatOptions = {},
   ): Promise<Response> {
-    this.#requireOpen(signal);
+    this.requireOpen(signal);
     const calledMs = this.clock.monoMs();
     const response = this.#client.call((channel, { timeoutMs, ambiguous }) => {
-      this.#requireOpen(signal);
+      this.requireOpen(signal);
       if (ambiguous) onRepeat?.();
       // An attempt gets as long as all earlier ones took, so that a slow store still responds.
       const patienceMs = Math.max(firstAttemptMs, this.clock.monoMs() - calledMs);
@@ -144,7 +144,7 @@ export class Connection {
   /** Runs `send`, which changes the store. `what` names the change in the error for an abort. */
   async write<T>(what: string, signal: AbortSignal | undefined, send: () => Promise<T>): Promise<T> {
     if (this.#beforeWrites.size > 0) await unlessAborted(Promise.allSettled(this.#beforeWrites), signal);
-    this.#requireOpen(signal);
+    this.requireOpen(signal);
     try {
       return await unlessAborted(send(), signal);
     } catch (error) {
@@ -173,7 +173,8 @@ export class Connection {
     this.#client.close();
   }
 
-  #requireOpen(signal: AbortSignal | undefined): void {
+  /** Throws the signal's reason, or `store.closed`. */
+  requireOpen(signal: AbortSignal | undefined): void {
     signal?.throwIfAborted();
     if (this.isClosed) throw new AppError("store.closed", "the client is closed");
   }
@@ -201,6 +202,18 @@ function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Pr
     const unsubscribe = onAbort(signal, () => reject(signal.reason));
     work.finally(unsubscribe).then(resolve, reject);
   });
+}
+
+function checkStoreOptions(options: StoreOptions): void {
+  checkOptions("connect", options, rules.connect);
+  const { endpoints, tls, user, password } = options;
+  if (!Array.isArray(endpoints) || endpoints.length === 0)
+    throw new TypeError('endpoints must be an array with at least one, such as ["127.0.0.1:2379"]');
+  // `tls: false` and `tls: production && files` mean no TLS.
+  if (tls) checkOptions("tls", tls, rules.tls);
+  const plain = endpoints.find((endpoint) => /^http:/.test(endpoint));
+  if (tls && plain !== undefined) warn(`the option "tls" does not apply to ${plain}, which is not encrypted`);
+  if (password !== undefined && user === undefined) warn('connect ignores "password" without "user"');
 }
 
 function readPemFiles({ ca, certificate, key }: StoreOptions["tls"] = {}): Record<string, string> | undefined {

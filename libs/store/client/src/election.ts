@@ -4,8 +4,8 @@ import { etcdserverpb } from "@keelson/wire";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Data, type Decoded, type Encoding, type Entry, entryDecoder, type ReadOptions } from "./entries.ts";
 import { writeKey } from "./key-values.ts";
-import type { LeaseOptions } from "./lease.ts";
-import { acquire, type Lock, queueOf } from "./lock.ts";
+import { acquire, type Lock, type LockOptions, queueOf } from "./lock.ts";
+import { checkOptions, rules } from "./options.ts";
 import { readThroughOutage, untilChanged } from "./read-on-change.ts";
 import { headerRevision } from "./transaction.ts";
 
@@ -22,15 +22,16 @@ export type Leader<T extends Data = string> = Entry<T> & { readonly token: numbe
 export async function campaign(
   connection: Connection,
   candidate: { readonly name: string; readonly value: Data },
-  options?: LeaseOptions,
+  options?: LockOptions,
 ): Promise<Leadership> {
   const { release, ...held } = await acquire(connection, candidate, options);
   const { guard, lease } = held;
   return {
     ...held,
     resign: release,
-    proclaim: async (value, { signal } = {}) => {
-      await writeKey(connection, { put: guard.key, value, lease }, { guard, signal });
+    proclaim: async (value, how) => {
+      checkOptions("proclaim", how, rules.signalOnly);
+      await writeKey(connection, { put: guard.key, value, lease }, { guard, signal: how?.signal });
     },
   };
 }

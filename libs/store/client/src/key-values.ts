@@ -1,5 +1,5 @@
 // Reads of a key or prefix, and writes of one key. Each write is a transaction, so that it takes effect at most once.
-import { AppError, compareBytes, keyAfter } from "@keelson/base";
+import { compareBytes, keyAfter } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { CallOptions, Connection } from "./connection.ts";
 import {
@@ -12,7 +12,16 @@ import {
   type ReadOptions,
   toBytes,
 } from "./entries.ts";
-import { type Comparison, headerRevision, type Operation, toCompare, toRequestOp } from "./transaction.ts";
+import { countOption } from "./options.ts";
+import {
+  type Comparison,
+  fenced,
+  headerRevision,
+  type Operation,
+  toCompare,
+  toGuardCompare,
+  toRequestOp,
+} from "./transaction.ts";
 
 export type GetOptions<E extends Encoding = "utf8"> = ReadOptions<E> & {
   /** Reads the store as it was at this revision. 0 is the current one. */
@@ -51,15 +60,19 @@ export async function readKey<E extends Encoding>(
   { revision, encoding, signal }: GetOptions<E> = {},
 ): Promise<Entry<Decoded<E>> | undefined> {
   const decode = entryDecoder(encoding);
-  const { kvs } = await connection.repeat(KV.Range, { key: toBytes(key), revision }, { signal });
+  const request = { key: toBytes(key), revision: countOption("revision", revision) };
+  const { kvs } = await connection.repeat(KV.Range, request, { signal });
   return kvs.map(decode)[0];
 }
 
 export async function readPrefix<E extends Encoding>(
   connection: Connection,
   prefix: Data,
-  { revision = 0, limit, after = "", encoding, signal }: ListOptions<E> = {},
+  options: ListOptions<E> = {},
 ): Promise<Range<Decoded<E>>> {
+  const { after = "", encoding, signal } = options;
+  const revision = countOption("revision", options.revision);
+  const limit = countOption("limit", options.limit);
   const decode = entryDecoder(encoding);
   const { key: first, rangeEnd } = keysWithPrefix(prefix);
   const next = keyAfter(toBytes(after));
@@ -77,10 +90,13 @@ export async function readPrefix<E extends Encoding>(
 export async function writeKey(
   connection: Connection,
   operation: Operation,
-  { condition, guard, signal }: WriteOptions & { readonly condition?: Comparison } = {},
+  { condition, guard, signal }: WriteOptions & { readonly condition?: Comparison | undefined } = {},
 ): Promise<etcdserverpb.TxnResponse> {
   const request = {
-    compare: [condition, guard].filter((comparison) => comparison !== undefined).map(toCompare),
+    compare: [
+      ...(condition === undefined ? [] : [toCompare(condition)]),
+      ...(guard === undefined ? [] : [toGuardCompare(guard)]),
+    ],
     success: [toRequestOp(operation)],
     // The guard's key shows which of the two comparisons failed.
     failure: guard === undefined ? [] : [toRequestOp({ get: guard.key })],
@@ -89,5 +105,5 @@ export async function writeKey(
   if (response.succeeded || guard === undefined) return response;
   const guardKey = response.responses[0]?.responseRange?.kvs[0];
   if (guardKey?.createRevision === guard.createRevision) return response;
-  throw new AppError("store.fenced", `${guard.key} is no longer held`);
+  throw fenced(guard);
 }

@@ -14,7 +14,7 @@ import {
   trustedShareOfTtl,
   ttlSecondsDefault,
 } from "./limits.ts";
-import { allowOnly } from "./transaction.ts";
+import { allowOnly, checkOptions, rules } from "./options.ts";
 
 /** The signal ends only the wait for a lease, lock or leadership. It does not end one that is held. */
 export type LeaseOptions = CallOptions & {
@@ -42,8 +42,8 @@ export class RenewedLease implements Lease {
   #renewalError: unknown;
 
   static async grant(connection: Connection, options: LeaseOptions = {}): Promise<RenewedLease> {
-    if (typeof options !== "object") throw new TypeError("the options must be an object, such as { ttlSeconds: 10 }");
-    allowOnly(options, ["ttlSeconds", "signal"]);
+    allowOnly(options, rules.lease.known);
+    checkOptions("lease", options, rules.lease);
     const { ttlSeconds = ttlSecondsDefault } = options;
     if (!Number.isSafeInteger(ttlSeconds) || ttlSeconds < 1)
       throw new TypeError(`ttlSeconds must be a positive integer, not ${ttlSeconds}`);
@@ -55,6 +55,11 @@ export class RenewedLease implements Lease {
       if (isFresh) return new RenewedLease(connection, granted, sentMs);
     }
     throw new AppError("store.timeout", `the store is too slow for a TTL of ${ttlSeconds} s`, { retryable: true });
+  }
+
+  /** Whether `lease` is the result of this client's `lease()`. */
+  static isOf(connection: Connection, lease: unknown): boolean {
+    return lease instanceof RenewedLease && lease.#connection === connection;
   }
 
   private constructor(connection: Connection, granted: etcdserverpb.LeaseGrantResponse, sentMs: number) {
@@ -72,6 +77,7 @@ export class RenewedLease implements Lease {
   }
 
   async revoke(options: CallOptions = {}): Promise<void> {
+    checkOptions("revoke", options, rules.signalOnly);
     options.signal?.throwIfAborted();
     this.abandon("it was released");
     try {

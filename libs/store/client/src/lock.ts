@@ -1,33 +1,50 @@
 // Locks, by the protocol of Go's go.etcd.io/etcd/client/v3/concurrency: each contender creates the key NAME/LEASE-ID under its
 // lease, and the key with the lowest create revision holds the lock. That revision is the fencing token.
-// Each attempt has a lease of its own, and ends by revoking it. So two attempts of one client exclude each other, and a
-// delayed request cannot bring a key back.
+// By default each attempt has a lease of its own, and ends by revoking it. So two attempts of one client exclude each other, and
+// a delayed request cannot bring a key back. shared-lease.ts gives the same for a lease of the caller.
 import { AppError, emptyBytes, type Init, messageOf, must, utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import { type CallOptions, type Connection, isTransient, onAbort } from "./connection.ts";
 import { type Data, type KeyRange, keysWithPrefix, toBytes } from "./entries.ts";
 import type { Guard } from "./key-values.ts";
 import { isLeaseNotFound } from "./lease-requests.ts";
-import { type LeaseOptions, RenewedLease } from "./lease.ts";
+import { type Lease, type LeaseOptions, RenewedLease } from "./lease.ts";
 import { retryPauseMs, withdrawalMs } from "./limits.ts";
+import { allowOnly, checkOptions, rules } from "./options.ts";
 import { readThroughOutage, untilChanged } from "./read-on-change.ts";
+import { SharedLease } from "./shared-lease.ts";
 import { headerRevision, toCompare, toRequestOp } from "./transaction.ts";
+
+export type LockOptions = LeaseOptions & {
+  /** Uses this lease instead of a new one. The lock ends with it, but a release leaves it alone. It excludes `ttlSeconds`. */
+  readonly lease?: Lease;
+};
 
 export interface Lock extends AsyncDisposable {
   /** The fencing token. Every later holder has a higher one. */
   readonly token: number;
   /** Makes a write or a transaction conditional on this lock. */
   readonly guard: Guard;
-  /** The ID of the lock's lease, for keys that are to be deleted with it. */
+  /** The ID of the lock's lease, for keys that are to be deleted with that lease. */
   readonly lease: bigint;
   /** Aborts with `store.lease-lost` when the lock is lost or released. */
   readonly signal: AbortSignal;
-  /** Passes the lock on. It also succeeds if the lock was lost. If it fails, the lock ends with its TTL. */
+  /** Passes the lock on. It also succeeds if the lock was lost. If it fails, the lock still ends: with its TTL, or under a shared lease when the store responds again. */
   release(options?: CallOptions): Promise<void>;
 }
 
+/** One attempt's use of a lease. `abandon` and `revoke` end the attempt, and remove its key. */
+type AttemptLease = Pick<RenewedLease, "id" | "signal" | "abandon" | "revoke"> & Partial<Pick<SharedLease, "settled">>;
+
 /** A contender's place in the queue. */
-type Claim = { readonly guard: Guard; readonly lease: RenewedLease };
+type Claim = { readonly guard: Guard; readonly lease: AttemptLease };
+
+type Contender = {
+  readonly name: string;
+  readonly value: Data;
+  /** Gives up at once unless the queue is empty. */
+  readonly onlyIfFree?: boolean;
+};
 
 const { SortOrder, SortTarget } = etcdserverpb;
 
@@ -39,17 +56,27 @@ export function queueOf(name: string): KeyRange {
 }
 
 /** Joins the queue with this value, and resolves at its head. */
-export async function acquire(
+export async function acquire(connection: Connection, contender: Contender, options?: LockOptions): Promise<Lock> {
+  return must(await contend(connection, contender, options), "a contender that waits gets its turn");
+}
+
+/** Returns undefined only for a contender with `onlyIfFree`. */
+export async function contend(
   connection: Connection,
-  { name, value }: { readonly name: string; readonly value: Data },
-  options: LeaseOptions = {},
-): Promise<Lock> {
+  { name, value, onlyIfFree = false }: Contender,
+  options: LockOptions = {},
+): Promise<Lock | undefined> {
   const queue = queueOf(name);
   const bytes = toBytes(value);
-  const lease = await RenewedLease.grant(connection, options);
+  const { lease, key } = await beginAttempt(connection, name, options);
   const unsubscribe = onAbort(options.signal, () => lease.abandon("the wait was aborted"));
   try {
-    const guard = await enqueue(connection, lease, { key: `${name}/${lease.id.toString(16)}`, value: bytes });
+    const absent = onlyIfFree ? queue : { key: utf8(key), rangeEnd: emptyBytes };
+    const guard = await enqueue(connection, lease, { key, value: bytes, absent });
+    if (guard === undefined) {
+      await withdraw(connection, lease);
+      return undefined;
+    }
     const revision = await waitForTurn(connection, { guard, lease }, queue);
     lease.signal.throwIfAborted();
     watchForLoss(connection, { guard, lease }, revision).catch((error: unknown) => lease.abandon(messageOf(error)));
@@ -58,7 +85,10 @@ export async function acquire(
       guard,
       lease: lease.id,
       signal: lease.signal,
-      release: (how) => lease.revoke(how),
+      release: async (how) => {
+        checkOptions("release", how, rules.signalOnly);
+        await lease.revoke({ signal: how?.signal });
+      },
       [Symbol.asyncDispose]: () => lease.revoke(),
     };
   } catch (error) {
@@ -70,27 +100,51 @@ export async function acquire(
   }
 }
 
-/** Creates the contender's key. Nobody else writes that key, so the request is repeated for as long as the lease is held. */
+async function beginAttempt(
+  connection: Connection,
+  name: string,
+  options: LockOptions,
+): Promise<{ readonly lease: AttemptLease; readonly key: string }> {
+  allowOnly(options, rules.lock.known);
+  checkOptions("a lock or election", options, rules.lock);
+  const { lease: shared, ...own } = options;
+  if (shared === undefined || shared === null) {
+    const lease = await RenewedLease.grant(connection, own);
+    return { lease, key: `${name}/${lease.id.toString(16)}` };
+  }
+  if (own.ttlSeconds !== undefined)
+    throw new TypeError("a lock with a lease has that lease's TTL: leave ttlSeconds out");
+  connection.requireOpen(own.signal);
+  const lease = new SharedLease(connection, { name, lease: shared });
+  return { lease, key: lease.key };
+}
+
+/**
+ * Creates the contender's key if no key of `absent` exists. Returns undefined if that leaves it without one. Nobody else
+ * writes that key, so the request is repeated for as long as the lease is held.
+ */
 async function enqueue(
   connection: Connection,
-  lease: RenewedLease,
-  { key, value }: { readonly key: string; readonly value: Data },
-): Promise<Guard> {
+  lease: AttemptLease,
+  { key, value, absent }: { readonly key: string; readonly value: Data; readonly absent: KeyRange },
+): Promise<Guard | undefined> {
   const read = toRequestOp({ get: key });
   const request = {
-    compare: [toCompare({ key, createRevision: 0 })],
+    compare: [{ ...toCompare({ key, createRevision: 0 }), ...absent }],
     success: [toRequestOp({ put: key, value, lease: lease.id }), read],
     failure: [read],
   };
-  for (;;) {
+  for (let attempts = 1; ; attempts++) {
     try {
       const { responses } = await connection.transact(request, { signal: lease.signal });
-      const { createRevision } = must(responses.at(-1)?.responseRange?.kvs[0], "both branches read an existing key");
-      return { key, createRevision };
+      if (attempts === 1) lease.settled?.();
+      const created = responses.at(-1)?.responseRange?.kvs[0];
+      return created && { key, createRevision: created.createRevision };
     } catch (error) {
-      if (isLeaseNotFound(error)) lease.abandon("it has expired or was revoked");
-      lease.signal.throwIfAborted();
       const isUncertain = error instanceof AppError && error.code === "store.uncertain";
+      if (attempts === 1 && !isUncertain && !isTransient(error)) lease.settled?.();
+      if (isLeaseNotFound(error)) lease.abandon("its lease has expired or was revoked");
+      lease.signal.throwIfAborted();
       if (!isUncertain && !isTransient(error)) throw error;
       await new Promise<void>((resolve) => void connection.clock.after(retryPauseMs, resolve));
     }
@@ -145,8 +199,8 @@ async function readWhileClaimed(
   return response;
 }
 
-/** Leaves the queue. If the store cannot be reached, the key expires with its lease. */
-function withdraw(connection: Connection, lease: RenewedLease): Promise<void> {
+/** Leaves the queue. If the store cannot be reached, the key is removed later. */
+function withdraw(connection: Connection, lease: AttemptLease): Promise<void> {
   return new Promise((resolve) => {
     const timer = connection.clock.after(withdrawalMs, resolve);
     const stopWaiting = (): void => {

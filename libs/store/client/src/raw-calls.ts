@@ -4,6 +4,7 @@ import { RpcError, type RpcMethod, rpcStatus } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import type { CallOptions, Connection } from "./connection.ts";
 import { grantLease, revokeLease } from "./lease-requests.ts";
+import { checkFields } from "./options.ts";
 
 export type Requests<Request> = Iterable<Init<Request>> | AsyncIterable<Init<Request>>;
 
@@ -51,12 +52,17 @@ export async function callMethod<Request, Response>(
   method: RpcMethod<Request, Response>,
   { request, signal }: CallOptions & { readonly request: Init<Request> },
 ): Promise<Response> {
+  checkRequest(method, request);
   const send = senders.get(method.path);
   if (send !== undefined) return (await send(connection, request as never, { signal })) as Response;
   if (repeatable.has(method.path)) return connection.repeat(method, request, { signal });
   if (method.responseStream)
     throw new TypeError(`${method.path} responds with a stream: use stream(method, [request])`);
   return connection.sendOnce(method, request, { signal });
+}
+
+function checkRequest<Request, Response>(method: RpcMethod<Request, Response>, request: Init<Request>): void {
+  checkFields(method.path, request, method.decodeRequest(method.encodeRequest(request)));
 }
 
 /** One stream to one member. It is not resumed, because only the caller knows what to send again. */
@@ -72,6 +78,7 @@ export async function* streamMethod<Request, Response>(
   const send = async (): Promise<void> => {
     for await (const request of requests) {
       if (scope.stopped) return;
+      checkRequest(method, request);
       if (!stream.send(request)) await stream.drained();
     }
     stream.end();
@@ -88,7 +95,8 @@ export async function* streamMethod<Request, Response>(
     signal?.throwIfAborted();
     if (sendFailure !== undefined) throw sendFailure.error;
     const retryable =
-      cause instanceof RpcError && (cause.status === rpcStatus.unavailable || cause.status === rpcStatus.canceled);
+      cause instanceof RpcError &&
+      (cause.interrupted || cause.status === rpcStatus.unavailable || cause.status === rpcStatus.canceled);
     const code = connection.isClosed ? "store.closed" : retryable ? "store.unavailable" : "store.failed";
     throw new AppError(code, messageOf(cause), { cause, retryable: code === "store.unavailable" });
   } finally {

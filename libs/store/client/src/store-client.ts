@@ -1,9 +1,10 @@
 // The interface of the store's client library, and its assembly.
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock, createNodeEntropy, createNodeNames } from "@keelson/adapters/node";
-import type { Init } from "@keelson/base";
+import { AppError, type Init } from "@keelson/base";
+import type { OptionRules } from "@keelson/base/internal";
 import type { RpcMethod } from "@keelson/ports";
-import { type Watch, type WatchOptions, watchPrefix } from "./changes.ts";
+import { type RevisionWatch, type Watch, type WatchOptions, watchPrefix, watchRevisions } from "./changes.ts";
 import { type CallOptions, type ClientPorts, Connection, type StoreOptions } from "./connection.ts";
 import { campaign, type Leader, type Leadership, observeLeader, readLeader } from "./election.ts";
 import type { Data, Decoded, Encoding, Entry, ReadOptions } from "./entries.ts";
@@ -18,9 +19,17 @@ import {
   type WriteOptions,
 } from "./key-values.ts";
 import { type Lease, type LeaseOptions, RenewedLease } from "./lease.ts";
-import { acquire, type Lock } from "./lock.ts";
+import { acquire, contend, type Lock, type LockOptions } from "./lock.ts";
+import { checkOptions, rules } from "./options.ts";
 import { callMethod, type Requests, streamMethod } from "./raw-calls.ts";
-import { headerRevision, runTransaction, type Transaction, type TransactionResult } from "./transaction.ts";
+import {
+  type Comparison,
+  headerRevision,
+  runTransaction,
+  type Transaction,
+  type TransactionOptions,
+  type TransactionResult,
+} from "./transaction.ts";
 
 /** A write returns its true outcome, or throws `store.uncertain`. After any other error it has had no effect. */
 export interface StoreClient {
@@ -39,16 +48,20 @@ export interface StoreClient {
   /** Compares, reads and writes several keys atomically. */
   transaction<E extends Encoding = "utf8">(
     transaction: Transaction,
-    options?: ReadOptions<E>,
+    options?: TransactionOptions<E>,
   ): Promise<TransactionResult<Decoded<E>>>;
   /** Every change under `prefix`, once and in order, until the loop ends. By default it starts now. */
   watch<E extends Encoding = "utf8">(prefix: Data, options?: WatchOptions<E>): Watch<Decoded<E>>;
+  /** Like `watch`, but yields the changes of each revision together, so that no transaction is seen in part. */
+  watchRevisions<E extends Encoding = "utf8">(prefix: Data, options?: WatchOptions<E>): RevisionWatch<Decoded<E>>;
   /** Grants a lease, and renews it until it is revoked or lost. */
   lease(options?: LeaseOptions): Promise<Lease>;
   /** Waits for a lock. Contenders get it in the order in which they asked. It is not reentrant. */
-  lock(name: string, options?: LeaseOptions): Promise<Lock>;
+  lock(name: string, options?: LockOptions): Promise<Lock>;
+  /** Takes a lock without waiting. Returns undefined if it has a holder or a waiting contender. */
+  tryLock(name: string, options?: LockOptions): Promise<Lock | undefined>;
   /** Waits until this candidate leads the election. Others then see `value`. */
-  campaign(name: string, value: Data, options?: LeaseOptions): Promise<Leadership>;
+  campaign(name: string, value: Data, options?: LockOptions): Promise<Leadership>;
   /** Reads an election's current leader. */
   leader<E extends Encoding = "utf8">(name: string, options?: ReadOptions<E>): Promise<Leader<Decoded<E>> | undefined>;
   /** Yields the current leader, and again after it or its value has changed. Short-lived states may be skipped. */
@@ -85,29 +98,67 @@ export function connect(options: StoreOptions): StoreClient {
 
 export function connectThrough(ports: ClientPorts, storeOptions: StoreOptions): StoreClient {
   const connection = new Connection(ports, storeOptions);
+  const list = async <E extends Encoding>(call: string, prefix: Data, options?: ListOptions<E>) =>
+    readPrefix(connection, prefix, checked(call, options, rules.list));
+  const put = async (call: "put" | "swap", write: KeyWrite, options: PutOptions | undefined) => {
+    const { lease = 0n, ...how } = checked(call, options, rules.put) ?? {};
+    const { key, value, condition } = write;
+    return writeKey(connection, { put: key, value, lease }, { ...how, condition });
+  };
   return {
-    get: (key, options) => readKey(connection, key, options),
-    list: async (prefix, options) => (await readPrefix(connection, prefix, options)).entries,
-    range: (prefix, options) => readPrefix(connection, prefix, options),
-    put: async (key, value, { lease = 0n, ...options } = {}) =>
-      headerRevision(await writeKey(connection, { put: key, value, lease }, options)),
-    swap: async (key, value, revision, { lease = 0n, ...options } = {}) => {
-      const condition = { key, revision };
-      return (await writeKey(connection, { put: key, value, lease }, { ...options, condition })).succeeded;
-    },
-    delete: async (key, options) => {
-      const { responses } = await writeKey(connection, { delete: key }, options);
-      return responses[0]?.responseDeleteRange?.deleted === 1;
-    },
-    transaction: (transaction, options) => runTransaction(connection, transaction, options),
-    watch: (prefix, options) => watchPrefix(connection, prefix, options),
+    get: (key, options) =>
+      closedAsUnavailable(async () => readKey(connection, key, checked("get", options, rules.get))),
+    list: (prefix, options) => closedAsUnavailable(async () => (await list("list", prefix, options)).entries),
+    range: (prefix, options) => list("range", prefix, options),
+    put: (key, value, options) =>
+      closedAsUnavailable(async () => headerRevision(await put("put", { key, value }, options))),
+    swap: (key, value, revision, options) =>
+      closedAsUnavailable(
+        async () => (await put("swap", { key, value, condition: { key, revision } }, options)).succeeded,
+      ),
+    delete: (key, options) =>
+      closedAsUnavailable(async () => {
+        const how = { ...checked("delete", options, rules.delete), condition: undefined };
+        const { responses } = await writeKey(connection, { delete: key }, how);
+        return responses[0]?.responseDeleteRange?.deleted === 1;
+      }),
+    transaction: async (transaction, options) =>
+      runTransaction(connection, transaction, checked("transaction", options, rules.transaction)),
+    watch: (prefix, options) => watchPrefix(connection, prefix, checked("watch", options, rules.watch)),
+    watchRevisions: (prefix, options) =>
+      watchRevisions(connection, prefix, checked("watchRevisions", options, rules.watch)),
     lease: (options) => RenewedLease.grant(connection, options),
     lock: (name, options) => acquire(connection, { name, value: "" }, options),
+    tryLock: (name, options) => contend(connection, { name, value: "", onlyIfFree: true }, options),
     campaign: (name, value, options) => campaign(connection, { name, value }, options),
-    leader: (name, options) => readLeader(connection, name, options),
-    observe: (name, options) => observeLeader(connection, name, options),
-    call: (method, request, options) => callMethod(connection, method, { ...options, request }),
-    stream: (method, requests, options) => streamMethod(connection, method, { ...options, requests }),
+    leader: async (name, options) => readLeader(connection, name, checked("leader", options, rules.read)),
+    observe: (name, options) => observeLeader(connection, name, checked("observe", options, rules.read)),
+    call: (method, request, options) =>
+      closedAsUnavailable(async () =>
+        callMethod(connection, method, { ...checked("call", options, rules.signalOnly), request }),
+      ),
+    stream: (method, requests, options) =>
+      streamMethod(connection, method, { ...checked("stream", options, rules.signalOnly), requests }),
     close: () => connection.close(),
   };
+}
+
+type KeyWrite = { readonly key: Data; readonly value: Data; readonly condition?: Comparison };
+
+function checked<Options>(call: string, options: Options, optionRules: OptionRules): Options {
+  checkOptions(call, options, optionRules);
+  return options;
+}
+
+/**
+ * For the calls that the client has had from its first release. On a closed client they throw `store.unavailable`, which programs
+ * test for, with `store.closed` as its cause.
+ */
+async function closedAsUnavailable<T>(call: () => Promise<T>): Promise<T> {
+  try {
+    return await call();
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== "store.closed") throw error;
+    throw new AppError("store.unavailable", error.message, { cause: error });
+  }
 }

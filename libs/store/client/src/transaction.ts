@@ -1,6 +1,6 @@
 // Transactions as callers write them, and their translation to etcd's Txn. A field that is misspelt or undefined is
 // rejected, because leaving it out could make a conditional write unconditional.
-import { type Init, must } from "@keelson/base";
+import { AppError, type Init, must } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { Connection } from "./connection.ts";
 import {
@@ -13,6 +13,8 @@ import {
   type ReadOptions,
   toBytes,
 } from "./entries.ts";
+import type { Guard, WriteOptions } from "./key-values.ts";
+import { allowOnly, checkOptions, rules } from "./options.ts";
 
 /** Compares one property of a key. For a missing key the numbers are 0, and every comparison of `value` is false. */
 export type Comparison = { readonly key: Data; readonly operator?: "=" | "!=" | "<" | ">" } & (
@@ -36,6 +38,9 @@ export type Transaction = {
   readonly success?: readonly Operation[];
   readonly failure?: readonly Operation[];
 };
+
+/** If a `guard` no longer holds, neither branch runs, and the call throws `store.fenced`. */
+export type TransactionOptions<E extends Encoding = "utf8"> = ReadOptions<E> & WriteOptions;
 
 export type OperationResult<T extends Data = string> = {
   /** What a `get` or `list` found. */
@@ -63,20 +68,47 @@ const operators = new Map([
 export async function runTransaction<E extends Encoding>(
   connection: Connection,
   transaction: Transaction,
-  options: ReadOptions<E> = {},
+  { encoding, guard, signal }: TransactionOptions<E> = {},
 ): Promise<TransactionResult<Decoded<E>>> {
-  allowOnly(transaction, ["compare", "success", "failure"]);
+  allowOnly(transaction, rules.branches.known);
   const { compare = [], success = [], failure = [] } = transaction;
-  const decode = entryDecoder(options.encoding);
-  const response = await connection.transact(
-    { compare: compare.map(toCompare), success: success.map(toRequestOp), failure: failure.map(toRequestOp) },
-    options,
-  );
+  const decode = entryDecoder(encoding);
+  const request = {
+    compare: compare.map(toCompare),
+    success: success.map(toRequestOp),
+    failure: failure.map(toRequestOp),
+  };
+  checkOptions("transaction", transaction, rules.branches);
+  for (const operation of [...success, ...failure]) checkOptions("an operation", operation, rules.operation);
+  const response = await (guard === undefined
+    ? connection.transact(request, { signal })
+    : transactGuarded(connection, request, { guard, signal }));
   const results = response.responses.map(({ responseRange, responseDeleteRange }) => ({
     entries: responseRange?.kvs.map(decode) ?? [],
     deleted: responseDeleteRange?.deleted ?? 0,
   }));
   return { succeeded: response.succeeded, revision: headerRevision(response), results };
+}
+
+/** The transaction is nested, because a guard among its own comparisons would only choose the `failure` branch. */
+async function transactGuarded(
+  connection: Connection,
+  requestTxn: Init<etcdserverpb.TxnRequest>,
+  { guard, signal }: WriteOptions & { readonly guard: Guard },
+): Promise<etcdserverpb.TxnResponse> {
+  const request = { compare: [toGuardCompare(guard)], success: [{ requestTxn }] };
+  const { header, succeeded, responses } = await connection.transact(request, { signal });
+  if (!succeeded) throw fenced(guard);
+  return { ...must(responses[0]?.responseTxn, "a nested transaction has a response"), header };
+}
+
+export function toGuardCompare(guard: Guard): Init<etcdserverpb.Compare> {
+  if (guard?.key === undefined) throw new TypeError("guard must be the property guard of a lock or leadership");
+  return toCompare(guard);
+}
+
+export function fenced({ key }: Guard): AppError {
+  return new AppError("store.fenced", `${key} is no longer held`);
 }
 
 export function headerRevision({ header }: { readonly header: etcdserverpb.ResponseHeader | undefined }): number {
@@ -122,11 +154,6 @@ export function toRequestOp(operation: Operation): Init<etcdserverpb.RequestOp> 
     if ("deletePrefix" in operation) return { requestDeleteRange: keysWithPrefix(operation.deletePrefix) };
   }
   throw new TypeError(`an operation needs one of get, list, put, delete and deletePrefix, not [${names.join(", ")}]`);
-}
-
-export function allowOnly(object: object, fields: readonly string[]): void {
-  const unknown = Object.keys(object).find((name) => !fields.includes(name));
-  if (unknown !== undefined) throw new TypeError(`unknown field "${unknown}": expected ${fields.join(", ")}`);
 }
 
 function integer(value: number): number {
