@@ -175,28 +175,28 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
       expect(await store.get("fenced")).toBeUndefined();
     });
 
-    // A warning is given only once.
-    if (server === "Keelson")
-      test("an unknown or empty option gets a warning that names it", async () => {
-        const warnings = recordWarnings();
-        const calls: Record<string, () => unknown> = {
-          'Did you mean "guard"': () => store.put("warned", "", { gaurd: {} } as never),
-          "the write is not fenced": () => store.delete("warned", { guard: undefined as never }),
-          "the key does not expire": () => store.swap("warned", "", 0, { lease: undefined as never }),
-          "the transaction is unconditional": () => store.transaction({ compare: [] }),
-          "every key of the store": () => store.transaction({ failure: [{ deletePrefix: "" }] }),
-          "the watch begins now": () => store.watch("warned", { fromRevision: undefined as never }).ready,
-          'unknown option "revision"': () => store.watch("warned", { revision: 2 } as never).ready,
-          'Did you mean "rangeEnd"': () =>
-            store.call(api.KV.Txn, { success: [{ requestRange: { key: utf8("a"), range_end: utf8("b") } as never }] }),
-          "only https endpoints are encrypted": () => another({ tls: {} }),
-          'unknown option "cert"': () => another({ tls: { cert: "client.crt" } as never }),
-          '"password" without "user"': () => another({ password: "secret" }),
-        };
-        for (const call of Object.values(calls)) await call();
-        expect(warnings()).toEqual(Object.keys(calls).map((text) => expect.stringContaining(text)));
-        await expect(store.list("warned", { limit: -1 })).rejects.toThrow("limit must be a whole number");
-      });
+    test("an unknown or empty option gets a warning that names it", async () => {
+      const warnings = recordWarnings();
+      const calls: Record<string, () => unknown> = {
+        'Did you mean "guard"': () => store.put("warned", "", { gaurd: {} } as never),
+        "the write is not fenced": () => store.delete("warned", { guard: undefined as never }),
+        "the key does not expire": () => store.swap("warned", "", 0, { lease: undefined as never }),
+        "the transaction is unconditional": () => store.transaction({ compare: [] }),
+        "every key of the store": () => store.transaction({ failure: [{ deletePrefix: "" }] }),
+        "the watch begins now": () => store.watch("warned", { fromRevision: undefined as never }).ready,
+        'unknown option "revision"': () => store.watch("warned", { revision: 2 } as never).ready,
+        'Did you mean "rangeEnd"': () =>
+          store.call(api.KV.Txn, { success: [{ requestRange: { key: utf8("a"), range_end: utf8("b") } as never }] }),
+        "only https endpoints are encrypted": () => another({ tls: {} }),
+        'unknown option "cert"': () => another({ tls: { cert: "client.crt" } as never }),
+        '"password" without "user"': () => another({ password: "secret" }),
+      };
+      for (const call of Object.values(calls)) await call();
+      // A process gets each warning about a single option only once.
+      const expected = Object.keys(calls).filter((text) => server === "Keelson" || text.includes("password"));
+      expect(warnings()).toEqual(expected.map((text) => expect.stringContaining(text)));
+      await expect(store.list("warned", { limit: -1 })).rejects.toThrow("limit must be a whole number");
+    });
 
     test("a watch of revisions gives a transaction's changes together, with the previous values", async () => {
       const created = await store.put("together/a", "1");

@@ -173,9 +173,9 @@ describe.skipIf(!onPath("etcd"))("an import", () => {
     await running.ready();
     pause = lab.restoreEtcd(snapshot).then(() => write("new", 1 + more));
     await pause;
-    const ended = expect(running.ended).rejects.toThrow('the key "owner" has another value');
-    await expect(running.client.switch({ quietMs: 0 })).rejects.toThrow();
-    await ended;
+    const [switched, ended] = await Promise.allSettled([running.client.switch({ quietMs: 0 }), running.ended]);
+    expect(switched.status).toBe("rejected");
+    expect(ended).toMatchObject({ reason: { message: expect.stringContaining('the key "owner" has another value') } });
     expect(running.isComplete()).toBe(false);
   });
 

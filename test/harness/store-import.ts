@@ -1,6 +1,6 @@
 // A real etcd, and the members of a store that import it with `keelson store import`, for tests and benchmarks.
 import { execFileSync } from "node:child_process";
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { keyAfter, shellWord } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import { ownModulesFlag } from "@keelson/supervisor";
@@ -52,8 +52,11 @@ export async function startImportLab(etcdFlags: Flags = {}, scheme = "http") {
       const importing = ["setpriv", "--pdeathsig=TERM", process.execPath, ownModulesFlag, cliMain, "store", "import"];
       const script = `${[...importing, ...words].map(shellWord).join(" ")} && exec "$@"`;
       const command = ["sh", "-c", script, "sh", process.execPath, ownModulesFlag, storeMain];
+      const earlierRuns = existsSync(store.logFile(member)) ? store.log(member).length : 0;
       store.spawn(member, { cluster, command, flags: more.both ?? {} });
-      return store.ready([member], startLimitMs, async () => store.log(member).includes("ready for the switch"));
+      return store.ready([member], startLimitMs, async () =>
+        store.log(member).includes("ready for the switch", earlierRuns),
+      );
     },
     /** It has no quiet period, unless `flags` give one. */
     switch: (...flags: string[]): Promise<Ran> =>

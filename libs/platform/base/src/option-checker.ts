@@ -19,20 +19,21 @@ const rememberedWarningsMax = 1_000;
 
 /** The checker passes each distinct warning to `warn` once, so that a call in a loop does not flood the log. */
 export function createOptionChecker(warn: (message: string) => void): OptionChecker {
-  const given = new Set<string>();
+  const warned = new Set<string>();
   const warnOnce = (message: string): void => {
-    if (given.has(message)) return;
-    if (given.size === rememberedWarningsMax) given.clear();
-    given.add(message);
+    if (warned.has(message)) return;
+    if (warned.size === rememberedWarningsMax) warned.clear();
+    warned.add(message);
     warn(message);
   };
   return (call, options, { known, rejected = {}, whenEmpty = {} }) => {
     if (options === undefined) return;
     if (!isOptionsObject(options))
       throw new TypeError(`the options of ${call} must be an object with any of: ${known.join(", ")}`);
-    for (const [name, value] of Object.entries(options)) {
-      if (Object.hasOwn(rejected, name) && value !== undefined)
-        throw new TypeError(`${call} has no option "${name}": ${rejected[name]}`);
+    const given = Object.entries(options);
+    const [misplaced] = given.find(([name, value]) => Object.hasOwn(rejected, name) && value !== undefined) ?? [];
+    if (misplaced !== undefined) throw new TypeError(`${call} has no option "${misplaced}": ${rejected[misplaced]}`);
+    for (const [name, value] of given) {
       if (!known.includes(name)) {
         const meant = closest(name, known);
         const advice = meant === undefined ? `Its options are: ${known.join(", ")}` : `Did you mean "${meant}"?`;

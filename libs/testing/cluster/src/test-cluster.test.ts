@@ -21,7 +21,7 @@ test("saveHistory warns of an unknown or empty option", async () => {
   onTestFinished(() => warn.mockRestore());
   const file = join(tmpdir(), "unwritten.jsonl.gz");
   for (const options of [{ from: "deployed" }, { since: "" }])
-    await expect(cluster.saveHistory(file, options)).rejects.toThrow();
+    await expect(cluster.saveHistory(file, options)).rejects.toBeInstanceOf(Error);
   expect(warn.mock.calls.map(([message]) => message)).toEqual([
     expect.stringContaining('unknown option "from"'),
     expect.stringContaining('"since" of saveHistory is empty'),
