@@ -88,6 +88,7 @@ function ensureNightlyPrograms() {
   if (ensureTools({ pg_lsclusters: "postgresql" }).length > 0)
     say("PostgreSQL is missing; the power cut test will be skipped");
   ensureTools({ patroni: "patroni", tcpdump: "tcpdump", wg: "wireguard-tools", "wireguard-go": "wireguard-go" });
+  ensureTools({ haproxy: "haproxy", nginx: "nginx" });
   ensureFromCondaForge("go");
   ensureCrictl();
   ensureFromCondaForge("helm");

@@ -20,7 +20,9 @@ const serviceUnits = {
   containerd: "containerd.service",
   "docker-registry": "docker-registry.service",
   "etcd-server": "etcd.service",
+  haproxy: "haproxy.service",
   "nats-server": "nats-server.service",
+  nginx: "nginx.service",
   patroni: "patroni.service",
   postgresql: "postgresql.service",
 };
