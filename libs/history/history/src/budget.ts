@@ -19,6 +19,10 @@ export class Budget {
     return this.#work;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** Call before the work. Throws AppError `history.cancelled` or `history.too-large`. */
   spend(work: number): void {
     if (this.#isCancelled()) throw new AppError("history.cancelled", "the request was cancelled or timed out");

@@ -24,6 +24,9 @@ export const pageBytesMax = 16 * 1024 * 1024;
 /** Changes that are read from the store at once. */
 export const readBatch = 64;
 
+/** A Secret's earlier versions whose values are looked for in its labels and annotations. */
+export const secretVersionsMax = 8;
+
 /** Links followed from a change towards its first cause, and how many of them an answer shows. */
 export const causeLinksMax = 10_000;
 export const causesShownMax = 12;

@@ -3,7 +3,7 @@ import { fieldAt, type JsonObject, lastAppliedAnnotation, objectAt } from "@keel
 import { withField, withoutFields } from "./json.ts";
 import { isResource, type ResourceRef } from "./object-ref.ts";
 import { unrecordedValuesAnnotation } from "./recording/unrecorded-values.ts";
-import { copiesOfValues } from "./secret-copies.ts";
+import { copiesOfValues, type MetadataField, noPast, type SecretPast } from "./secret-copies.ts";
 
 /** An object before and after a change; undefined where it did not exist. */
 export type Versions = { readonly before: JsonObject | undefined; readonly after: JsonObject | undefined };
@@ -30,17 +30,24 @@ export function isSecret(ref: ResourceRef): boolean {
   return isResource(ref, "secrets");
 }
 
-/** Replaces each value with a placeholder. The two placeholders of a key differ if its values do. */
-export function hideSecretValues({ before, after }: Versions): Versions {
-  const hide = (secret: JsonObject | undefined, placeholder: (key: string) => string): JsonObject | undefined =>
-    secret && mapSecretValues(secret, placeholder, [before, after]);
-  const isChanged = (key: string): boolean => {
-    const old = fieldAt(before, "data", key);
-    return old !== undefined && old !== fieldAt(after, "data", key);
+/**
+ * Replaces each value with a placeholder, and likewise each label and annotation that may repeat one. The two
+ * placeholders of a field differ if its values do.
+ */
+export function hideSecretValues({ before, after }: Versions, past: SecretPast = noPast): Versions {
+  const others = { ...past, versions: [before, after, ...past.versions] };
+  const hide = (secret: JsonObject, placeholder: (path: readonly string[]) => string): JsonObject =>
+    copiesIn(secret, others).reduce(
+      (hidden, path) => withField(hidden, path, placeholder(path)),
+      withValues(secret, (key) => placeholder(["data", key])),
+    );
+  const isChanged = (path: readonly string[]): boolean => {
+    const old = fieldAt(before, ...path);
+    return old !== undefined && old !== fieldAt(after, ...path);
   };
   return {
-    before: hide(before, () => "(hidden)"),
-    after: hide(after, (key) => (isChanged(key) ? "(hidden, changed)" : "(hidden)")),
+    before: before && hide(before, () => "(hidden)"),
+    after: after && hide(after, (path) => (isChanged(path) ? "(hidden, changed)" : "(hidden)")),
   };
 }
 
@@ -50,11 +57,22 @@ export function mapSecretValues(
   replacement: (key: string) => string,
   others: readonly (JsonObject | undefined)[] = [],
 ): JsonObject {
-  const copies = copiesOfValues(secret, others).filter(([, , name]) => name !== unrecordedValuesAnnotation);
-  const rest = withoutFields(secret, [["stringData"], ...copies]);
+  return withValues(withoutCopies(secret, { versions: others, isComplete: true }), replacement);
+}
+
+/** A Secret without the annotations and labels that may repeat a value. */
+export function withoutCopies(secret: JsonObject, others: SecretPast): JsonObject {
+  return withoutFields(secret, copiesIn(secret, others));
+}
+
+function copiesIn(secret: JsonObject, others: SecretPast): readonly MetadataField[] {
+  return copiesOfValues(secret, others).filter(([, , name]) => name !== unrecordedValuesAnnotation);
+}
+
+function withValues(secret: JsonObject, replacement: (key: string) => string): JsonObject {
   const keys = Object.keys(objectAt(secret, "data"));
   return withField(
-    rest,
+    withoutFields(secret, [["stringData"]]),
     ["data"],
     keys.length === 0 ? undefined : Object.fromEntries(keys.map((key) => [key, replacement(key)])),
   );

@@ -9,11 +9,13 @@ import { Budget } from "./budget.ts";
 import { causeOfKey, isUnordered, parseCause } from "./cause.ts";
 import type { HistorySource } from "./history.ts";
 import { withField } from "./json.ts";
-import { namespacesMax, readBatch } from "./limits.ts";
+import { namespacesMax, readBatch, secretVersionsMax } from "./limits.ts";
+import { whyLost } from "./lost-version.ts";
 import { builtinRef, displayName, keyOfRef, type ObjectRef, refOfKey } from "./object-ref.ts";
 import { hideSecretValues, isSecret, type Versions } from "./presentation.ts";
 import { lacksValues } from "./recording/unrecorded-values.ts";
 import type { IndexView, Row } from "./revision-index.ts";
+import { hasFreeMetadata, noPast, type SecretPast } from "./secret-copies.ts";
 
 export type ReaderOptions = {
   readonly source: HistorySource;
@@ -36,6 +38,14 @@ export type ReaderOptions = {
 export type LoadedChange = Versions & { readonly row: Row; readonly cause: WriteCause; readonly bytes: number };
 
 export type Found = { readonly ref: ObjectRef; readonly object: JsonObject };
+
+type PageOptions = {
+  readonly after: string;
+  readonly limit: number;
+  readonly revision: number;
+  /** The page may have fewer keys, so that it has only about a megabyte of values. */
+  readonly mayEndEarly?: boolean;
+};
 
 const everything: ObjectRef = { group: "*", resource: "*", namespace: "", name: "" };
 
@@ -98,6 +108,11 @@ export class Reader {
     return this.#unordered.last;
   }
 
+  /** The size of the values that were read, so far. */
+  get bytes(): number {
+    return this.#budget.bytes;
+  }
+
   /** Whether the caller may read this change. Without the verb `list`, the object must have been named first. */
   async maySee(row: Row): Promise<boolean> {
     if (await this.#access.allows(row.ref, row.revision)) return true;
@@ -157,7 +172,23 @@ export class Reader {
     const revisions = [versions.before, versions.after].map((one) => textAt(one, "metadata", "resourceVersion"));
     const oldest = Math.min(this.revision, ...revisions.filter((one) => one !== "").map(Number));
     const hasValues = !isSecret(ref) || ![versions.before, versions.after].some(lacksValues);
-    return hasValues && (await this.maySeeValues(ref, oldest)) ? versions : hideSecretValues(versions);
+    if (hasValues && (await this.maySeeValues(ref, oldest))) return versions;
+    return hideSecretValues(versions, await this.secretPast(ref, versions));
+  }
+
+  /** What is known of a Secret before these versions. It is read only if their metadata could hold an earlier value. */
+  async secretPast(ref: ObjectRef, { before, after }: Versions): Promise<SecretPast> {
+    const first = before ?? after;
+    if (lacksValues(first) || ![before, after].some(hasFreeMetadata)) return noPast;
+    const until = Number(textAt(first, "metadata", "resourceVersion"));
+    const earlier = this.changesOf(keyOfRef(ref)).filter(({ revision }) => revision <= until);
+    const rows = await this.visible(earlier.take(secretVersionsMax + 1));
+    // A change has the version before it, so a creation adds nothing.
+    const changes = rows.slice(0, secretVersionsMax).filter(({ type }) => type !== "create");
+    const versions = (await this.load(changes)).map((change) => change.before);
+    const isRead = versions.length === changes.length && versions.every((one) => whyLost(one) === undefined);
+    const isFromCreation = rows.slice(0, secretVersionsMax + 1).some(({ type }) => type === "create");
+    return { versions, isComplete: isRead && isFromCreation };
   }
 
   /** In the given order. Changes that the caller may not read, or that were compacted meanwhile, are left out. */
@@ -195,14 +226,14 @@ export class Reader {
   /** Reads `limit` keys below `prefix`, if the caller may list all of them. `last` is the last one, if more follow. */
   async page(
     prefix: string,
-    { after, limit, revision }: { readonly after: string; readonly limit: number; readonly revision: number },
+    { after, limit, revision, mayEndEarly = false }: PageOptions,
   ): Promise<{ readonly found: Found[]; readonly last: string | undefined }> {
     const below = refOfKey(`${prefix}any`) ?? everything;
     if (!(await this.#access.allows({ ...below, name: "" }, revision))) return { found: [], last: undefined };
     const { from, end } = prefixRange(prefix);
     const start = after.startsWith(prefix) ? utf8(`${after}\0`) : from;
     this.#budget.spend(1);
-    const { entries, count } = await this.#options.source.range(start, end, { limit, revision });
+    const { entries, count } = await this.#options.source.range(start, end, { limit, revision, mayEndEarly });
     const found: Found[] = [];
     for (const entry of entries) {
       this.#budget.received(1, entry.value.length);

@@ -42,3 +42,10 @@ test("a change hides the earlier value in an annotation that still has it", () =
   });
   expect(JSON.stringify(hidden)).not.toContain("swordfish");
 });
+
+test.each(["old-password", "example.com/previousToken", "db_password_old"])(
+  "the annotation %j counts by its name",
+  (name) => {
+    expect(copiesOfValues(secret("marlin", { [name]: "swordfish" }))).toEqual([["metadata", "annotations", name]]);
+  },
+);

@@ -5,6 +5,18 @@ import { decodeBase64Loose, encodeBase64, strictText, toHex, utf8 } from "@keels
 
 export type MetadataField = readonly ["metadata", "annotations" | "labels", string];
 
+/** Earlier versions of a Secret. Unless they are all of them, any annotation could hold a value that is not known. */
+export type SecretPast = { readonly versions: readonly (JsonObject | undefined)[]; readonly isComplete: boolean };
+
+export const noPast: SecretPast = { versions: [], isComplete: true };
+
+/** The names that Kubernetes and common tools define. They say what manages a Secret, and hold no earlier values. */
+const toolName =
+  /^(?:[\w-]+\.)*(?:kubernetes\.io|k8s\.io|helm\.sh|cert-manager\.io|argoproj\.io|fluxcd\.io|keelson\.(?:io|dev))\//;
+/** A name that announces a credential, such as `old-password`. */
+const credentialName =
+  /(?:pass(?:word|wd|phrase)?|pwd|token|secret|credentials?|api-?key)(?:[-_.]?(?:old|prev(?:ious)?|backup|\d+))?$/i;
+
 /** A shorter value counts only as a whole word, because `a` or `1` is a part of nearly every text. */
 const substringLengthMin = 6;
 /** A longer annotation may be a compressed or encoded copy of the whole Secret. */
@@ -13,25 +25,34 @@ const manifest = /"(?:data|stringData)"/;
 /** MD5 and longer, in hexadecimal. */
 const checksum = /(?:^|[^\da-f])[\da-f]{32,}/i;
 
+type MetadataEntry = { readonly part: MetadataField[1]; readonly name: string; readonly text: string };
+
 /** `others` are further versions of the Secret, whose values its metadata may hold as well. */
-export function copiesOfValues(
-  secret: JsonObject,
-  others: readonly (JsonObject | undefined)[] = [],
-): readonly MetadataField[] {
-  const entries = (["annotations", "labels"] as const).flatMap((part) =>
-    Object.entries(objectAt(secret, "metadata", part)).map(([name, value]) => ({ part, name, text: textAt(value) })),
-  );
+export function copiesOfValues(secret: JsonObject, others: SecretPast = noPast): readonly MetadataField[] {
+  const entries = metadataEntries(secret);
   if (entries.length === 0) return [];
   // The token controller copies the namespace's name into the data, and no name can be hidden.
   const names = [textAt(secret, "metadata", "namespace"), textAt(secret, "metadata", "name")];
-  const forms = [secret, ...others].flatMap(valuesOf).flatMap((value) => writtenFormsOf(value, names));
-  const isCopy = (name: string, text: string): boolean =>
+  const forms = [secret, ...others.versions].flatMap(valuesOf).flatMap((value) => writtenFormsOf(value, names));
+  const isCopy = ({ part, name, text }: MetadataEntry): boolean =>
     name === lastAppliedAnnotation ||
+    (part === "annotations" && !toolName.test(name) && (!others.isComplete || credentialName.test(name))) ||
     text.length > annotationLengthMax ||
     manifest.test(text) ||
     checksum.test(text) ||
     forms.some((form) => mentions(text, form));
-  return entries.filter(({ name, text }) => isCopy(name, text)).map(({ part, name }) => ["metadata", part, name]);
+  return entries.filter(isCopy).map(({ part, name }) => ["metadata", part, name]);
+}
+
+/** Whether it has a label or an annotation whose meaning is not known. */
+export function hasFreeMetadata(secret: JsonObject | undefined): boolean {
+  return metadataEntries(secret).some(({ name }) => !toolName.test(name));
+}
+
+function metadataEntries(secret: JsonObject | undefined): readonly MetadataEntry[] {
+  return (["annotations", "labels"] as const).flatMap((part) =>
+    Object.entries(objectAt(secret, "metadata", part)).map(([name, value]) => ({ part, name, text: textAt(value) })),
+  );
 }
 
 /** The values that are short enough to be in an annotation that stays. */

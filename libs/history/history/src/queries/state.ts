@@ -3,7 +3,7 @@
 import { isStored, type JsonObject } from "@keelson/api";
 import { pageReadsMax } from "../limits.ts";
 import { keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
-import { isSecret, mapSecretValues } from "../presentation.ts";
+import { isSecret, mapSecretValues, withoutCopies } from "../presentation.ts";
 import type { Found, Reader } from "../reader.ts";
 import { lacksValues } from "../recording/unrecorded-values.ts";
 
@@ -33,7 +33,9 @@ export async function state(
 /** The whole object of the reader's revision, in a form that an API server can serve. */
 export async function storedObject(reader: Reader, { ref, object }: StoredObject): Promise<StoredObject> {
   const hasValues = !(isSecret(ref) && lacksValues(object)) && (await reader.maySeeValues(ref));
-  return { ref, object: hasValues ? object : mapSecretValues(object, () => "") };
+  if (hasValues) return { ref, object };
+  const past = await reader.secretPast(ref, { before: undefined, after: object });
+  return { ref, object: mapSecretValues(withoutCopies(object, past), () => "") };
 }
 
 async function readPage(
