@@ -1,8 +1,11 @@
 // What only Keelson's own packages use: the change feed, its relay, and the examination of a dump.
 export { type Dump, examineDump } from "./examine/dump.ts";
-export { ClusterScope, clusterView } from "./feed/cluster-view.ts";
+export { ClusterScope } from "./feed/cluster-scope.ts";
+export { clusterView } from "./feed/cluster-view.ts";
 export { resumePosition } from "./feed/cursor.ts";
 export { type FeedLog, readFeed } from "./feed/feed.ts";
-export { apiSource, type FeedSource, followLines, parseEventHead } from "./feed/follow.ts";
+export { apiSource, type FeedSource, firstEvent, followLines, parseEventHead } from "./feed/follow.ts";
 export { storeSource } from "./feed/store-source.ts";
+export { isSuccessor, parseMessage, type StoredMessage } from "./relay/cloud-event.ts";
 export { Relay } from "./relay/relay.ts";
+export { streamSource } from "./relay/stream-source.ts";

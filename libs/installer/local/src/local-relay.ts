@@ -16,6 +16,7 @@ export type RelaySelection = {
   /** Each is `PLURAL`, `PLURAL.GROUP` or `*`. */
   readonly kinds: readonly string[];
   readonly namespaces: readonly string[];
+  readonly labelSelector?: string | undefined;
   readonly showSecrets: boolean;
 };
 
@@ -51,7 +52,7 @@ export async function requireRelayHost(layout: Layout): Promise<void> {
 /** Resolves with the consumers' URL when the relay works. Throws AppError `local.not-ready`. */
 export async function startLocalRelay(
   layout: Layout,
-  { kinds, namespaces, showSecrets }: RelaySelection,
+  { kinds, namespaces, labelSelector, showSecrets }: RelaySelection,
 ): Promise<string> {
   const address = `${loopback}:${ports.relayNats(loadIdentity(layout.clusterFile).options)}`;
   await askControl(layout.controlSocket, "POST", "/stop/relay");
@@ -65,6 +66,7 @@ export async function startLocalRelay(
     as: `system:serviceaccount:${account.namespace}:${account.name}`,
     kinds,
     ...(namespaces.length > 0 && { namespaces }),
+    selector: labelSelector,
     "show-secrets": showSecrets,
   };
   writeWhole(files.relayConfig, `${JSON.stringify(flags, null, 2)}\n`);

@@ -1,8 +1,11 @@
 // Tests the change feed of a cluster: its events, resuming, resets and rights. Also tests the history watch in a restore.
+import { textAt } from "@keelson/api";
 import { must } from "@keelson/base";
+import type { StoreRange } from "@keelson/feeds";
 import type { FeedEvent } from "@keelson/history/feed-events";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it, vi } from "vitest";
+import { define } from "../testing/definitions.ts";
 import { historyRoot } from "../testing/history-client.ts";
 import { createTestServer, type TestAnswer, type TestRequest, type TestServer } from "../testing/test-server.ts";
 
@@ -196,7 +199,130 @@ it("a right within a namespace does not resume from before its creation", async 
     expect(summary(await read(`${query}&cursor=${cursor}`, bob))).toEqual(["reset gap", "synced"]);
 });
 
+it("with a label selector, an object that enters the selection is created, and one that leaves it is deleted", async () => {
+  const relabel = (name: string, app: string | null) =>
+    write("PATCH", `${maps}/${name}`, { metadata: { labels: { app } } });
+  for (const name of ["a", "b"]) await create(maps, name);
+  await relabel("a", "web");
+  const query = `${ownMaps}&labelSelector=app=web,tier!=test`;
+  const feed = await open(query);
+  await relabel("b", "db");
+  await relabel("b", "web");
+  await write("PATCH", `${maps}/b`, { data: { size: "2" } });
+  await relabel("a", null);
+  for (const name of ["a", "b"]) await write("DELETE", `${maps}/${name}`);
+  await clock.advance(100);
+  const events = eventsIn(feed);
+  expect(summary(events)).toEqual([
+    "reset start",
+    "snapshot a",
+    "synced",
+    "create b",
+    "update b",
+    "delete a",
+    "delete b",
+  ]);
+  const marks = events.slice(3).map((one) => ("selection" in one ? one.selection : ""));
+  expect(marks).toEqual(["entered", "", "left", ""]);
+  expect(events[5]).toMatchObject({ before: { metadata: { labels: { app: "web" } } } });
+  const cursor = `cursor=${events[2]?.cursor}`;
+  expect(await read(`${ownMaps}&labelSelector=tier!=test,app=web&${cursor}`)).toEqual(events.slice(3));
+  for (const other of [ownMaps, `${ownMaps}&labelSelector=app=db`])
+    expect(summary(await read(`${other}&${cursor}`))[0]).toBe("reset scope");
+});
+
+it("warns of a kind or a namespace that is not there, and has the kind's objects if it turns out cluster-scoped", async () => {
+  const feed = await open("kinds=widgets.example.com&namespaces=default,shpo");
+  expect(feed.headers["warning"]).toMatch(/kind widgets.example.com is not installed.*namespace shpo does not exist/);
+  const schema = { openAPIV3Schema: { type: "object" } };
+  const spec = {
+    group: "example.com",
+    scope: "Cluster",
+    names: { plural: "widgets", kind: "Widget" },
+    versions: [{ name: "v1", served: true, storage: true, schema }],
+  };
+  await define(test, { metadata: { name: "widgets.example.com" }, spec });
+  await clock.advance(3_000);
+  await create("/apis/example.com/v1/widgets", "blue", { apiVersion: "example.com/v1", kind: "Widget" });
+  await clock.advance(100);
+  expect(summary(eventsIn(feed))).toEqual(["reset start", "synced", "reset scope", "synced", "create blue"]);
+  expect((await open("kinds=widgets,cm&namespaces=default")).headers["warning"]).toBeUndefined();
+});
+
+it("reads large objects a few at a time, in a snapshot and among changes", async () => {
+  const query = await resumed(ownMaps);
+  for (let i = 0; i < 30; i++) await create(maps, `large-${i}`, { data: { text: "x".repeat(400_000) } });
+  const history = must(test.store.history, "the memory store has a history");
+  const ranges = vi.spyOn(history as Required<typeof history>, "range");
+  const revisions = vi.spyOn(history, "revisions");
+  for (const one of [ownMaps, query])
+    expect(summary(await read(one)).filter((line) => /large/.test(line))).toHaveLength(30);
+  const pages = await Promise.all(ranges.mock.results.map(({ value }) => value as Promise<StoreRange>));
+  expect(Math.max(...pages.map(({ entries }) => entries.length))).toBe(3);
+  expect(Math.max(...revisions.mock.calls.map(([wanted]) => wanted.length))).toBe(8);
+});
+
+it("hides and marks a Secret's annotations and labels that hold a value, also an earlier one", async () => {
+  const secrets = "/api/v1/namespaces/default/secrets";
+  const labels = { app: "postgresql", team: "blue" };
+  const annotations = { was: "swordfish", owner: "ann", "meta.helm.sh/release-name": "db" };
+  const metadata = { name: "db", labels, annotations };
+  await write("POST", secrets, { metadata, stringData: { username: "postgres", password: "swordfish" } });
+  let revision = 0;
+  for (const password of ["marlin-1", "marlin-2"])
+    revision = await write("PATCH", `${secrets}/db`, { stringData: { password } });
+  const query = "kinds=secrets&namespaces=default";
+  const feed = await open(query);
+  await write("PATCH", `${secrets}/db`, { stringData: { password: "marlin-3" } });
+  await clock.advance(100);
+  const hidden = { labels: { app: "(hidden)", team: "blue" }, annotations: { ...annotations, was: "(hidden)" } };
+  expect(eventsIn(feed).filter((one) => "ref" in one)).toMatchObject([
+    { after: { metadata: hidden } },
+    { before: { metadata: hidden }, after: { metadata: hidden } },
+  ]);
+  for (const route of ["states?", "changes?patch=true&", "blames?"]) {
+    const answer = await test.send({
+      path: `${historyRoot}/${route}namespace=default&object=secrets${route === "states?" ? "" : "/db"}`,
+    });
+    expect([answer.code, answer.text().includes("swordfish")], route).toEqual([200, false]);
+  }
+  // Without the earlier values, any annotation of an unknown meaning could hold one.
+  await test.store.compact(revision);
+  const unknown = { ...hidden.annotations, owner: "(hidden)" };
+  expect((await read(query))[1]).toMatchObject({ after: { metadata: { ...hidden, annotations: unknown } } });
+});
+
+it("a feed and a history watch end when the ServiceAccount of their token is deleted", async () => {
+  const accounts = "/api/v1/namespaces/default/serviceaccounts";
+  await create(accounts, "reader");
+  await create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", "reader", {
+    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "cluster-admin" },
+    subjects: [{ kind: "ServiceAccount", name: "reader", namespace: "default" }],
+  });
+  const issued = await test.send({ method: "POST", path: `${accounts}/reader/token`, body: { spec: {} } });
+  const reader = { user: null, headers: { authorization: `Bearer ${textAt(issued.json(), "status", "token")}` } };
+  const feed = await open(ownMaps, reader);
+  const watch = await test.send({ path: `${historyRoot}/changes?watch=true`, ...reader });
+  await create(maps, "earlier");
+  await clock.advance(2_000);
+  await write("DELETE", `${accounts}/reader`);
+  await create(maps, "later");
+  await clock.advance(2_000);
+  for (const one of [feed, watch])
+    expect([one.text().includes("earlier"), one.text().includes("later"), one.ended]).toEqual([true, false, true]);
+  expect((await open(ownMaps, reader)).code).toBe(401);
+});
+
 it("rejects what it does not understand", async () => {
-  for (const query of ["cursor=17", "kinds=nothing", "kinds=cm/a", "kinds=", "namespaces=", "namespace=default"])
+  for (const query of [
+    "cursor=17",
+    "kinds=nothing",
+    "kinds=cm/a",
+    "kinds=",
+    "namespaces=",
+    "namespace=default",
+    "labelSelector=",
+    "labelSelector=a%20in",
+  ])
     expect((await open(query)).code, query).toBe(400);
 });

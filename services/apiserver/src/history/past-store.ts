@@ -53,7 +53,9 @@ export class PastStore implements HistorySource {
     const { revision = 0 } = options;
     const [history, transformer] = [this.#store.history, this.#transformer];
     if (history?.range === undefined || revision === 0) return this.#store.range(from, end, options);
-    if (revision > this.#archived) {
+    // Only the History service limits the size of a response.
+    const isSized = options.mayEndEarly === true;
+    if (revision > this.#archived && !isSized) {
       try {
         return await this.#store.range(from, end, options);
       } catch (error) {
@@ -61,7 +63,7 @@ export class PastStore implements HistorySource {
       }
     }
     const read = await history.range(from, end, options);
-    this.#archived = Math.max(this.#archived, revision);
+    if (!isSized) this.#archived = Math.max(this.#archived, revision);
     if (transformer === undefined) return read;
     return { ...read, entries: await Promise.all(read.entries.map((entry) => decryptEntry(transformer, entry))) };
   }

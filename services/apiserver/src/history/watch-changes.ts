@@ -2,6 +2,7 @@
 // at once.
 import { AppError, utf8 } from "@keelson/base";
 import { log } from "@keelson/history";
+import { authenticate, type AuthenticatorOptions } from "../auth/authenticate.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { historyWatchMs, historyWatchPauseMs, historyWatchPollMs } from "../limits.ts";
 import type { RequestContext } from "../request/request-context.ts";
@@ -9,6 +10,7 @@ import { HistoryRequest, type HistoryRequestParts } from "./history-request.ts";
 import { logQueryOf } from "./queries.ts";
 
 export type WatchChangesParts = HistoryRequestParts & {
+  readonly authenticator: AuthenticatorOptions;
   readonly cache: WatchCache;
   readonly draining: () => boolean;
 };
@@ -50,6 +52,7 @@ export async function watchChanges(parts: WatchChangesParts, context: RequestCon
       }
       if (!isOpen()) break;
       request = await HistoryRequest.open(parts, context);
+      await requireCredentials(parts, context);
       resetAt = isOtherLineage(request, lineage) ? await restoredAt(request, { lineage, revision: after }) : undefined;
       after = resetAt ?? after;
     }
@@ -58,6 +61,16 @@ export async function watchChanges(parts: WatchChangesParts, context: RequestCon
     if (!(error instanceof AppError)) throw error;
   }
   response.end();
+}
+
+/** Throws AppError `history.forbidden` if the request's token has expired, or its ServiceAccount or pod is gone. */
+export async function requireCredentials(
+  { authenticator }: WatchChangesParts,
+  { request }: RequestContext,
+): Promise<void> {
+  if (request.headers["authorization"] === undefined) return;
+  const identity = await authenticate(request, authenticator);
+  if (!identity.ok) throw new AppError("history.forbidden", identity.reason);
 }
 
 function isOtherLineage(request: HistoryRequest, lineage: string): boolean {

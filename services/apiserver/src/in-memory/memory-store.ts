@@ -105,7 +105,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     if (at > revision) throw new AppError("store.future", "future");
     const inside = end.length === 0 ? [from] : keysBetween(from, end);
     const entries = inside.flatMap((key) => keptAt(key, at) ?? []);
-    const limit = options.limit ?? 0;
+    const limit = options.mayEndEarly === true ? countOfResponse(entries, options.limit) : (options.limit ?? 0);
     return {
       entries: options.countOnly === true ? [] : limit > 0 ? entries.slice(0, limit) : entries,
       count: entries.length,
@@ -274,4 +274,11 @@ function firstFrom(keys: readonly Uint8Array[], key: Uint8Array): number {
     else high = middle;
   }
   return low;
+}
+
+/** Like the store's History service, a response ends with the value that reaches a megabyte. */
+function countOfResponse(entries: readonly StoreEntry[], limit = 0): number {
+  let bytes = 0;
+  const last = entries.findIndex(({ value }, i) => (bytes += value.length) >= 1024 * 1024 || i + 1 === limit);
+  return last + 1;
 }

@@ -55,11 +55,12 @@ async function openLines(world: FeedWorld, parsed: Parsed<typeof flags>): Promis
     if (error.message !== lastProblem) context.err(`retrying: ${printable(error.message)}\n`);
     lastProblem = error.message;
   };
+  const onWarning = (message: string): void => context.err(`Warning: ${printable(message)}\n`);
   if (given.has("nats-servers")) {
     rejectFlags(given, ["cursor", "follow", ...Object.keys(sourceFlags)], "cannot be combined with --nats-servers");
     const { openStream } = await import("../feed/open-stream.ts");
-    return streamLines(openStream(world, values, "feed"), { scope, onRetry });
+    return streamLines(openStream(world, values, "feed"), { scope, onRetry, onWarning });
   }
   rejectFlags(given, Object.keys(streamFlags), "needs --nats-servers");
-  return followLines(await openSource(world, parsed), { cursor: values.cursor ?? "", scope, onRetry });
+  return followLines(await openSource(world, parsed, onWarning), { cursor: values.cursor ?? "", scope, onRetry });
 }

@@ -1,13 +1,16 @@
 // `keelson relay up` and `relay down`: a relay and a NATS server for the user's services, in a local cluster.
 import { resolve } from "node:path";
+import { createNodeClock } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import type { FeedSelection } from "@keelson/history/feed-events";
+import { firstEvent } from "@keelson/history/internal";
 import { localRelayStream, requireRelayHost, startLocalRelay, stopLocalRelay } from "@keelson/local/internal";
-import { type FlagSpec, flagsHelp } from "@keelson/process";
+import { createScope, type FlagSpec, flagsHelp } from "@keelson/process";
 import { layoutOf } from "@keelson/supervisor";
-import type { Command } from "../command.ts";
-import { parseOnlyFlags, selectionFlags } from "../feed/flags.ts";
-import { follow } from "../feed/mod.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { clusterSource } from "../feed/cluster-source.ts";
+import { configLoader } from "../feed/config-loader.ts";
+import { parseOnlyFlags, selectionFlags, selectionOf } from "../feed/flags.ts";
 import { dataDirFlag } from "./running.ts";
 
 const upFlags = {
@@ -30,10 +33,10 @@ ${flagsHelp(upFlags)}`,
     const { values } = parseOnlyFlags(upFlags, { argv });
     const layout = layoutOf(resolve(values["data-dir"]));
     await requireRelayHost(layout);
-    const selection = { kinds: values.kinds, namespaces: values.namespaces, showSecrets: values["show-secrets"] };
+    const selection = { ...selectionOf(values), namespaces: values.namespaces, showSecrets: values["show-secrets"] };
     const url = await startLocalRelay(layout, {
       ...selection,
-      kinds: await resolveKinds(layout.adminKubeconfig, selection),
+      kinds: await resolveKinds(layout.adminKubeconfig, selection, context),
     });
     const { stream, subjects } = localRelayStream;
     context.err(`The JetStream stream ${stream} has the change feed, on the subjects ${subjects}\n`);
@@ -54,13 +57,17 @@ export const relayDownCommand: Command = {
 };
 
 /** Returns the kinds' full names, from the feed's first event. A wrong selection fails here, before anything has changed. */
-async function resolveKinds(kubeconfig: string, selection: FeedSelection): Promise<readonly string[]> {
-  const onRetry = (error: Error): never => {
-    throw error;
-  };
-  const events = follow({ ...selection, kubeconfig, onRetry });
-  const { value: first } = await events.next();
-  await events.return();
-  if (first?.type === "reset" && first.kinds !== undefined) return first.kinds;
+async function resolveKinds(
+  kubeconfig: string,
+  selection: FeedSelection,
+  context: CommandContext,
+): Promise<readonly string[]> {
+  const onWarning = (message: string): void => context.err(`Warning: ${message}\n`);
+  const source = clusterSource(configLoader({ kubeconfig }), { selection, onWarning });
+  const first = await firstEvent(
+    source,
+    createScope("relay-up", { clock: createNodeClock(), onFailure: () => undefined }),
+  );
+  if (first?.kinds !== undefined) return first.kinds;
   throw new AppError("api.malformed", "the change feed did not begin with a reset");
 }

@@ -4,6 +4,7 @@ import { readTextFile, serveHealth } from "@keelson/adapters/node";
 import { isJsonObject, parseJson } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { Relay } from "@keelson/history/internal";
+import type { Telemetry } from "@keelson/ports";
 import { type FlagSpec, flagsHelp } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { parseOnlyFlags, sourceFlags, streamFlags, textFlag } from "../feed/flags.ts";
@@ -14,6 +15,7 @@ const flags = {
   ...sourceFlags,
   ...streamFlags,
   "subject-prefix": { kind: "string", default: "keelson", help: "the first tokens of every subject" },
+  replicas: { kind: "int", default: 1, min: 1, max: 5, help: "the replicas of the stream, if the relay creates it" },
   "health-address": textFlag("host:port that serves /livez, /readyz and /metrics over plain HTTP"),
   config: textFlag("a JSON file of flags and their values, which keeps passwords off the command line"),
 } as const satisfies FlagSpec;
@@ -41,8 +43,9 @@ ${flagsHelp(flags)}`,
     tuneProgram(memorySettings.relay);
     await using world = await createFeedWorld(context, "keelson-relay", "info");
     const { clock, telemetry } = world;
-    const source = await openSource(world, parsed);
-    const stream = (await import("../feed/open-stream.ts")).openStream(world, parsed.values, "relay");
+    const source = await openSource(world, parsed, (message) => telemetry.logger.log("warn", message));
+    const replicas = parsed.given.has("replicas") ? parsed.values.replicas : undefined;
+    const stream = (await import("../feed/open-stream.ts")).openStream(world, { ...parsed.values, replicas }, "relay");
     const events = telemetry.metrics.counter("keelson_relay_events_total", "Events that the stream has acknowledged.");
     const latest = telemetry.metrics.gauge("keelson_relay_revision", "The revision of the last acknowledged event.");
     const onStored = ({ type, revision }: { readonly type: string; readonly revision: number }): void => {
@@ -50,12 +53,27 @@ ${flagsHelp(flags)}`,
       latest.set(revision);
     };
     const relay = new Relay({ source, stream, subjectPrefix, clock, logger: telemetry.logger, onStored });
-    if (healthAddress !== undefined)
+    if (healthAddress !== undefined) {
+      exposeLag(relay, telemetry.metrics);
+      world.scope.run("lag", (scope) => relay.lag.sample(source, scope));
       await serveHealth(healthAddress, telemetry, () => (relay.problem === undefined ? [] : [relay.problem]));
+    }
     await relay.run(world.scope);
     return 0;
   },
 };
+
+function exposeLag({ lag }: Relay, metrics: Telemetry["metrics"]): void {
+  const revisions = metrics.gauge(
+    "keelson_relay_lag_revisions",
+    "Revisions of the source that the stream has not reached.",
+  );
+  const seconds = metrics.gauge("keelson_relay_lag_seconds", "For how long the stream has been behind its source.");
+  metrics.onCollect(() => {
+    revisions.set(lag.revisions);
+    seconds.set(lag.seconds);
+  });
+}
 
 /** The error does not quote the file, which may hold a password. */
 function readConfig(path: string): Readonly<Record<string, string>> {
@@ -63,8 +81,8 @@ function readConfig(path: string): Readonly<Record<string, string>> {
   if (!parsed.ok || !isJsonObject(parsed.value)) throw new AppError("cli.usage", `${path} is not a JSON object`);
   const settings = Object.entries(parsed.value).map(([name, value]) => {
     const items = [value].flat();
-    if (!items.every((item) => typeof item === "string" || typeof item === "boolean"))
-      throw new AppError("cli.usage", `${path}: ${name} must be a string, a boolean or a list of strings`);
+    if (!items.every((item) => typeof item === "string" || typeof item === "number" || typeof item === "boolean"))
+      throw new AppError("cli.usage", `${path}: ${name} must be a string, a number, a boolean or a list of strings`);
     return [name, items.join(",")] as const;
   });
   return Object.fromEntries(settings);

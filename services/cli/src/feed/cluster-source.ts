@@ -8,8 +8,18 @@ import { apiSource, type FeedSource } from "@keelson/history/internal";
 /** A server that is indexing its history answers within this time. */
 const timeoutMs = 30_000;
 
-/** `loadConfig` is called for each connection, which takes up renewed tokens and certificates. `as` is a user to impersonate. */
-export function clusterSource(loadConfig: () => ClientConfig, selection: FeedSelection, as?: string): FeedSource {
+export type ClusterSourceOptions = {
+  readonly selection: FeedSelection;
+  readonly onWarning: (message: string) => void;
+  /** A user to impersonate. */
+  readonly as?: string | undefined;
+};
+
+/** `loadConfig` is called for each connection, which takes up renewed tokens and certificates. */
+export function clusterSource(
+  loadConfig: () => ClientConfig,
+  { selection, onWarning, as }: ClusterSourceOptions,
+): FeedSource {
   const clock = createNodeClock();
   const headers = { "user-agent": `keelson/${productVersion}`, ...(as !== undefined && { "impersonate-user": as }) };
   const options = { http: createNodeHttpClient(), clock, headers, timeoutMs };
@@ -29,5 +39,5 @@ export function clusterSource(loadConfig: () => ClientConfig, selection: FeedSel
     };
     return new ApiTransport(turned, options);
   };
-  return apiSource(connect, selection, clock);
+  return apiSource(connect, { selection, clock, onWarning });
 }

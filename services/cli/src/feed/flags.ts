@@ -1,5 +1,6 @@
 // The flags that `keelson feed` and `keelson relay` share: which feed to read, and which stream holds it.
 import { AppError } from "@keelson/base";
+import type { FeedSelection } from "@keelson/history/feed-events";
 import { type FlagSources, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import { natsAccessFlags } from "@keelson/process/internal";
 
@@ -9,6 +10,7 @@ const listFlag = (help: string) => ({ kind: "list", default: [], help }) as cons
 export const selectionFlags = {
   kinds: listFlag("the kinds to follow; by default *, which is all except Leases and Events"),
   namespaces: listFlag("the namespaces to follow; by default all"),
+  selector: textFlag("follow only objects with these labels (-l); one that loses them is reported as deleted"),
   "show-secrets": { kind: "bool", default: false, help: "include the values of Secrets" },
 } as const satisfies FlagSpec;
 
@@ -34,6 +36,8 @@ export const storeSourceFlags = {
 
 export const sourceFlags = { ...selectionFlags, ...apiSourceFlags, ...storeSourceFlags } as const;
 
+export const streamNamePattern = /^[\w-]{1,255}$/;
+
 export const streamFlags = {
   "nats-servers": listFlag("the NATS servers with the stream, as nats://[USER:PASSWORD@]HOST:PORT or tls://…"),
   ...natsAccessFlags("nats"),
@@ -42,6 +46,11 @@ export const streamFlags = {
 
 export type Parsed<Spec extends FlagSpec> = { readonly values: FlagValues<Spec>; readonly given: ReadonlySet<string> };
 
+export function selectionOf(values: FlagValues<typeof selectionFlags>): FeedSelection {
+  const { kinds, namespaces, selector } = values;
+  return { kinds, namespaces, labelSelector: selector, showSecrets: values["show-secrets"] };
+}
+
 /** Parses a command line that has no arguments. Throws AppError `cli.usage`. */
 export function parseOnlyFlags<const Spec extends FlagSpec>(flags: Spec, sources: FlagSources): Parsed<Spec> {
   const parsed = parseFlags(flags, sources);
@@ -49,7 +58,7 @@ export function parseOnlyFlags<const Spec extends FlagSpec>(flags: Spec, sources
   if (parsed.positional.length > 0) throw new AppError("cli.usage", `unexpected argument: ${parsed.positional[0]}`);
   // An empty list would mean everything, which an unset shell variable must not select.
   const empty = Object.entries(parsed.values).find(
-    ([name, value]) => parsed.given.has(name) && Array.isArray(value) && value.length === 0,
+    ([name, value]) => parsed.given.has(name) && (name === "selector" || Array.isArray(value)) && String(value) === "",
   );
   if (empty !== undefined) throw new AppError("cli.usage", `--${empty[0]} is empty`);
   return parsed;

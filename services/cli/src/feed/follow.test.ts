@@ -5,8 +5,8 @@ import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { follow } from "./mod.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { follow, followNats, type FollowOptions } from "./mod.ts";
 
 const line = (cursor: string): string => `${JSON.stringify({ type: "bookmark", cursor })}\n`;
 
@@ -64,3 +64,38 @@ test.for([true, false])(
     await closed;
   },
 );
+
+test("an unknown or empty option gets a warning, and so does what the server warns of", async () => {
+  const warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => warnings.mockRestore());
+  const warning = '299 - "the kind \\"a\\" is not installed", 299 - "b, c"';
+  const answer = (response: ServerResponse) => response.writeHead(200, { warning }).end(line("a"));
+  const { kubeconfig } = await serve(answer, answer);
+  const events = follow({ kubeconfig, namespace: "shop", kinds: [], labelSelector: "" } as FollowOptions);
+  for (let connections = 0; connections < 2; connections++) await events.next();
+  await events.return();
+  expect(warnings.mock.calls.map(([message]) => message)).toEqual([
+    expect.stringContaining('Did you mean "namespaces"?'),
+    expect.stringContaining("all kinds are followed"),
+    expect.stringContaining("objects with any labels are followed"),
+    'the kind "a" is not installed',
+    "b, c",
+  ]);
+});
+
+test.for<[object, RegExp]>([
+  [{ kinds: [""] }, /none of which is empty/],
+  [{ namespaces: [undefined] }, /none of which is empty/],
+  [{ namespaces: "shop" }, /must be an array/],
+  [{ labelSelector: { app: "web" } }, /must be a string/],
+  [{ showSecrets: "no" }, /true or false/],
+])("%j is rejected, also for repairs", async ([options, message]) => {
+  await expect(follow(options).next()).rejects.toThrow(message);
+  await expect(followNats({ servers: "127.0.0.1:1", repair: options }).next()).rejects.toThrow(message);
+});
+
+test("an option of the other function is rejected", async () => {
+  await expect(follow({ servers: "127.0.0.1:1" } as object).next()).rejects.toThrow(/followNats/);
+  await expect(followNats({ servers: "127.0.0.1:1", ...{ kinds: ["pods"] } }).next()).rejects.toThrow(/`repair`/);
+  await expect(followNats({ servers: [] }).next()).rejects.toThrow(/at least one NATS server/);
+});

@@ -1,30 +1,17 @@
-// `keelson/feed`: follows a cluster's change feed from a program.
-import { existsSync } from "node:fs";
-import { homedir } from "node:os";
-import { delimiter, join } from "node:path";
+// `keelson/feed`: follows a cluster's change feed from a program, through the API or through a relay's stream in NATS.
 import { createNodeClock, readTextFile } from "@keelson/adapters/node";
 import { parseExactJson } from "@keelson/api";
-import { type ClientConfig, currentContextOf, loadUserKubeconfig } from "@keelson/control";
-import type { FeedEvent, FeedObject, FeedSelection } from "@keelson/history/feed-events";
-import { followLines } from "@keelson/history/internal";
+import type { FeedEvent, FeedObject } from "@keelson/history/feed-events";
+import { type FeedSource, followLines, streamSource } from "@keelson/history/internal";
+import type { Logger } from "@keelson/ports";
 import { createScope } from "@keelson/process";
+import { checkFollowNatsOptions, checkFollowOptions, warn } from "./check-options.ts";
 import { clusterSource } from "./cluster-source.ts";
-import { kubeconfigOptions } from "./kubeconfig-options.ts";
-import { loadPodConfig } from "./pod-config.ts";
+import { configLoader } from "./config-loader.ts";
+import type { ClusterOptions, FollowNatsOptions, FollowOptions, ReadOptions } from "./options.ts";
 
 export type * from "@keelson/history/feed-events";
-
-export type FollowOptions = FeedSelection & {
-  /** The cursor of the last event that was handled. Without one, the feed starts with a reset and a snapshot. */
-  readonly cursor?: string | undefined;
-  /** The path of a kubeconfig. The default is $KUBECONFIG, then the pod's ServiceAccount, then ~/.kube/config. */
-  readonly kubeconfig?: string | undefined;
-  readonly context?: string | undefined;
-  /** Ends the feed, which then throws the signal's reason. */
-  readonly signal?: AbortSignal | undefined;
-  /** Gets each error after which the feed reconnects. It can throw to end the feed. */
-  readonly onRetry?: ((error: Error) => void) | undefined;
-};
+export type { FollowNatsOptions, FollowOptions } from "./options.ts";
 
 /**
  * Yields each event once and in order, and reads no faster than the caller. It reconnects for as long as the cluster is
@@ -33,31 +20,59 @@ export type FollowOptions = FeedSelection & {
  * `T` is the type of the objects, which is not checked. An integer that a number cannot hold is a bigint.
  */
 export async function* follow<T = FeedObject>(options: FollowOptions = {}): AsyncGenerator<FeedEvent<T>, void> {
-  const { cursor = "", signal, onRetry = () => undefined } = options;
+  checkFollowOptions(options);
+  options.signal?.throwIfAborted();
+  yield* readEvents<T>(apiSourceOf(options), options);
+}
+
+/**
+ * Like `follow`, with the same events and cursors, from the stream of `keelson relay`. It checks that each message follows
+ * the one before it. After a gap, `onRetry` gets an error with the code `feed.gap`, and the missing events come from the
+ * API if `repair` is given. Otherwise the next event is a reset, as soon as the stream has a later snapshot.
+ */
+export async function* followNats<T = FeedObject>(options: FollowNatsOptions): AsyncGenerator<FeedEvent<T>, void> {
+  checkFollowNatsOptions(options);
+  const { servers, stream: name = "KEELSON", onRetry = () => undefined } = options;
+  options.signal?.throwIfAborted();
+  const repair = options.repair && apiSourceOf(options.repair);
+  const { openMessageStream } = await import("@keelson/adapters/nats");
+  // A problem of the connection reaches `onRetry` as the reason why a request failed.
+  const logger: Logger = { log: () => undefined, with: () => logger };
+  const access = {
+    servers: typeof servers === "string" ? servers.split(",") : servers,
+    caFile: options.caFile,
+    seedFile: options.nkeySeedFile,
+    credentialsFile: options.credentialsFile,
+    certFile: options.certFile,
+    keyFile: options.keyFile,
+  };
+  const stream = openMessageStream({ telemetry: { logger }, readFile: readTextFile }, access, {
+    service: "feed",
+    name,
+  });
+  try {
+    yield* readEvents<T>(streamSource({ stream, repair, onProblem: onRetry }), options);
+  } finally {
+    await stream.close();
+  }
+}
+
+function apiSourceOf(options: ClusterOptions): FeedSource {
+  return clusterSource(configLoader(options), { selection: options, onWarning: warn });
+}
+
+async function* readEvents<T>(source: FeedSource, options: ReadOptions): AsyncGenerator<FeedEvent<T>, void> {
+  const { cursor, signal, onRetry = () => undefined } = options;
   signal?.throwIfAborted();
-  const source = clusterSource(configLoader(options), options);
   // No task runs in this scope, so none can fail.
   const scope = createScope("follow", { clock: createNodeClock(), onFailure: () => undefined });
   const stop = (): void => void scope.stop();
   signal?.addEventListener("abort", stop);
   try {
-    for await (const line of followLines(source, { cursor, scope, onRetry }))
+    for await (const line of followLines(source, { cursor: cursor ?? "", scope, onRetry }))
       yield parseExactJson(line) as FeedEvent<T>;
     signal?.throwIfAborted();
   } finally {
     signal?.removeEventListener("abort", stop);
   }
-}
-
-/** The loader stays with its context when the kubeconfig's current one changes. */
-function configLoader({ kubeconfig, context }: FollowOptions): () => ClientConfig {
-  const { env } = process;
-  const inPod = kubeconfig === undefined && context === undefined ? loadPodConfig(env) : undefined;
-  if (inPod !== undefined) return () => loadPodConfig(env) ?? inPod;
-  const listed = (env["KUBECONFIG"] || join(homedir(), ".kube/config")).split(delimiter);
-  const present = listed.filter((path) => existsSync(path));
-  // As in kubectl, missing files are skipped. If all are missing, reading the first one names the cause.
-  const paths = kubeconfig !== undefined ? [kubeconfig] : present.length > 0 ? present : listed;
-  const pinned = context ?? currentContextOf(paths, readTextFile);
-  return () => loadUserKubeconfig(paths, kubeconfigOptions(pinned, env));
 }

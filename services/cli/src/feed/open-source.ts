@@ -6,26 +6,34 @@ import { createEtcdClient } from "@keelson/feeds";
 import { type FeedSource, storeSource } from "@keelson/history/internal";
 import { contextOf, type KubeconfigChoice, loadKubeconfig } from "../history/kubeconfig.ts";
 import { clusterSource } from "./cluster-source.ts";
-import { apiSourceFlags, type Parsed, rejectFlags, type sourceFlags, storeSourceFlags } from "./flags.ts";
+import { apiSourceFlags, type Parsed, rejectFlags, selectionOf, type sourceFlags, storeSourceFlags } from "./flags.ts";
 import { loadPodConfig } from "./pod-config.ts";
 import type { FeedWorld } from "./world.ts";
 
 type SourceChoice = Parsed<typeof sourceFlags>;
 
 /** Throws AppError `cli.usage` if flags of different sources are mixed. */
-export async function openSource(world: FeedWorld, choice: SourceChoice): Promise<FeedSource> {
+export async function openSource(
+  world: FeedWorld,
+  choice: SourceChoice,
+  onWarning: (message: string) => void,
+): Promise<FeedSource> {
   const { values, given } = choice;
   if (values.endpoints.length > 0) {
-    rejectFlags(given, ["kinds", "namespaces", ...Object.keys(apiSourceFlags)], "cannot be combined with --endpoints");
+    rejectFlags(
+      given,
+      ["kinds", "namespaces", "selector", ...Object.keys(apiSourceFlags)],
+      "cannot be combined with --endpoints",
+    );
     return openStore(world, choice);
   }
   rejectFlags(given, Object.keys(storeSourceFlags), "needs --endpoints");
-  const selection = { kinds: values.kinds, namespaces: values.namespaces, showSecrets: values["show-secrets"] };
+  const options = { selection: selectionOf(values), onWarning };
   const cluster = { dataDir: values["data-dir"], kubeconfig: values.kubeconfig, context: values.context };
   const location = values.recording;
   if (location === undefined) {
     rejectFlags(given, ["recording-ca-file"], "needs --recording");
-    return clusterSource(clusterLoader(cluster, world.context.env), selection, values.as);
+    return clusterSource(clusterLoader(cluster, world.context.env), { ...options, as: values.as });
   }
   const { isShared } = await import("../recording/open.ts");
   const unused = isShared(location) ? ["as"] : ["as", "data-dir", "kubeconfig", "context"];
@@ -34,7 +42,7 @@ export async function openSource(world: FeedWorld, choice: SourceChoice): Promis
     throw new AppError("cli.usage", "a recording may lack some kinds, so name those to follow with --kinds");
   const { reachRecording } = await import("../recording/connect.ts");
   const recording = await reachRecording({ ...cluster, location, caFile: values["recording-ca-file"] }, world.context);
-  return clusterSource(world.cleanup.use(recording).load, selection);
+  return clusterSource(world.cleanup.use(recording).load, options);
 }
 
 /** The loader stays with its context when the kubeconfig's current one changes. */

@@ -5,15 +5,23 @@ import { AppError } from "@keelson/base";
 import type { MessageStream } from "@keelson/ports";
 import type { FlagValues } from "@keelson/process";
 import { natsAccessOf } from "@keelson/process/internal";
-import type { streamFlags } from "./flags.ts";
+import { type streamFlags, streamNamePattern } from "./flags.ts";
 import type { FeedWorld } from "./world.ts";
 
 /** `service` names the connection and its inbox. Throws AppError `cli.usage`, `bus.bad-settings` or `file.unreadable`. */
-export function openStream(world: FeedWorld, values: FlagValues<typeof streamFlags>, service: string): MessageStream {
-  if (!/^[\w-]{1,255}$/.test(values.stream))
+export function openStream(
+  world: FeedWorld,
+  values: FlagValues<typeof streamFlags> & { readonly replicas?: number | undefined },
+  service: string,
+): MessageStream {
+  if (!streamNamePattern.test(values.stream))
     throw new AppError("cli.usage", "--stream may have only letters, digits, _ and -");
   const access = natsAccessOf("nats", values);
-  const stream = openMessageStream({ ...world, readFile: readTextFile }, access, { service, name: values.stream });
+  const stream = openMessageStream({ ...world, readFile: readTextFile }, access, {
+    service,
+    name: values.stream,
+    replicas: values.replicas,
+  });
   world.cleanup.defer(() => stream.close());
   return stream;
 }

@@ -1,14 +1,23 @@
 // Reads a relay's stream for display. It fetches messages by sequence, so it leaves no consumer on the server.
 import { AppError, text } from "@keelson/base";
+import { isSuccessor, parseMessage, type StoredMessage } from "@keelson/history/internal";
 import type { MessageStream, Scope } from "@keelson/ports";
 
 const pollMs = 250;
 
+type StreamLinesOptions = {
+  readonly scope: Scope;
+  readonly onRetry: (error: AppError) => void;
+  /** It is called before a message that does not follow the one before it. */
+  readonly onWarning: (message: string) => void;
+};
+
 /** Yields every message that the stream has and gets, until the scope stops. It waits for a stream that is missing. */
 export async function* streamLines(
   stream: MessageStream,
-  { scope, onRetry }: { readonly scope: Scope; readonly onRetry: (error: AppError) => void },
+  { scope, onRetry, onWarning }: StreamLinesOptions,
 ): AsyncGenerator<string, void> {
+  let before: StoredMessage | undefined;
   for (let next = 1; !scope.stopped; await scope.sleep(pollMs)) {
     try {
       const extent = await stream.extent();
@@ -18,7 +27,12 @@ export async function* streamLines(
       next = Math.max(isReplaced ? 1 : next, extent.firstSequence);
       for (; next <= extent.lastSequence && !scope.stopped; next++) {
         const payload = await stream.get(next);
-        if (payload !== undefined) yield text(payload);
+        if (payload === undefined) continue;
+        const message = parseMessage(payload);
+        if (before !== undefined && !isSuccessor(message, before))
+          onWarning(`there is a gap between the messages ${before.id} and ${message.id}`);
+        before = message;
+        yield text(payload);
       }
     } catch (error) {
       if (!(error instanceof AppError) || !error.retryable) throw error;

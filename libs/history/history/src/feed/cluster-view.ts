@@ -4,57 +4,19 @@ import { AppError, text, utf8 } from "@keelson/base";
 import { plainRef } from "../change.ts";
 import { isLease } from "../heartbeats.ts";
 import { readBatch } from "../limits.ts";
-import { keyOfRef, type ObjectRef, parseObject, resourceName } from "../object-ref.ts";
+import { keyOfRef, type ObjectRef, resourceName } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
-import { isRoutine } from "../queries/scope.ts";
-import type { Reader } from "../reader.ts";
+import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
-import { scopeFingerprint } from "./cursor.ts";
-import type { FeedSelection } from "./events.ts";
+import type { ClusterScope } from "./cluster-scope.ts";
 import type { ChangePage, Entry, EntryChange, FeedView, SnapshotPage } from "./feed.ts";
-import { collectionsMax, pageChangesMax, pageRevisionsMax, pageValueBytesMax, snapshotPageObjects } from "./limits.ts";
-
-const allKinds = "*";
-const namespacePattern = /^[a-z\d](?:[-a-z\d]{0,61}[a-z\d])?$/;
-
-/** A selection, with its kinds resolved. */
-export class ClusterScope {
-  readonly hasAllKinds: boolean;
-  /** The named kinds, each in one namespace or in all. */
-  readonly collections: readonly ObjectRef[];
-  /** The key prefixes that a snapshot reads, in order. */
-  readonly prefixes: readonly string[];
-  readonly kinds: readonly string[];
-  readonly fingerprint: string;
-  readonly #namespaces: ReadonlySet<string>;
-  readonly #named: ReadonlySet<string>;
-
-  /** Throws AppError `history.bad-request`. */
-  constructor(table: Reader["kinds"], { kinds = [], namespaces = [], showSecrets = false }: FeedSelection) {
-    const badName = namespaces.find((name) => !namespacePattern.test(name)) ?? kinds.find((kind) => kind.includes("/"));
-    if (badName !== undefined)
-      throw new AppError("history.bad-request", `${JSON.stringify(badName)} is not the name of a kind or a namespace`);
-    const places = namespaces.length === 0 ? [""] : namespaces;
-    if (kinds.length * places.length > collectionsMax)
-      throw new AppError("history.bad-request", `a feed has at most ${collectionsMax} pairs of a kind and a namespace`);
-    this.hasAllKinds = kinds.length === 0 || kinds.includes(allKinds);
-    this.collections = kinds
-      .filter((kind) => kind !== allKinds)
-      .flatMap((kind) => places.map((namespace) => parseObject(table, kind, namespace)));
-    this.#namespaces = new Set(namespaces);
-    this.#named = new Set(this.collections.map(keyOfRef));
-    this.prefixes = this.hasAllKinds ? ["/registry/"] : [...this.#named].toSorted();
-    this.kinds = [...(this.hasAllKinds ? [allKinds] : []), ...new Set(this.collections.map(resourceName))];
-    const wildcards = this.hasAllKinds ? places.map((namespace) => `${allKinds}/${namespace}`) : [];
-    this.fingerprint = scopeFingerprint([...this.#named, ...wildcards, `secrets=${showSecrets}`]);
-  }
-
-  includes({ group, resource, namespace }: ObjectRef): boolean {
-    const isInNamespaces = this.#namespaces.size === 0 || this.#namespaces.has(namespace);
-    if (this.hasAllKinds && isInNamespaces && !isRoutine({ group, resource })) return true;
-    return [namespace, ""].some((place) => this.#named.has(keyOfRef({ group, resource, namespace: place, name: "" })));
-  }
-}
+import {
+  firstBatchChanges,
+  pageChangesMax,
+  pageRevisionsMax,
+  pageValueBytesMax,
+  snapshotPageObjects,
+} from "./limits.ts";
 
 /** Throws AppError `history.forbidden` unless the caller may list everything in the scope. */
 export async function clusterView(reader: Reader, scope: ClusterScope, lineage: string): Promise<FeedView> {
@@ -92,13 +54,16 @@ async function readSnapshot(reader: Reader, scope: ClusterScope, after: string):
   if ((await firstUnreadable(reader, scope)) !== undefined || !isKeptFrom(reader, scope, revision)) return undefined;
   const entries: Entry[] = [];
   for (const prefix of scope.prefixes.filter((one) => one > after || after.startsWith(one))) {
-    const { found, last } = await reader.page(prefix, { after, revision, limit: snapshotPageObjects - entries.length });
-    for (const { ref, object } of found.filter((one) => scope.includes(one.ref))) {
+    const limit = snapshotPageObjects - entries.length;
+    const { found, last } = await reader.page(prefix, { after, revision, limit, mayEndEarly: true });
+    for (const { ref, object } of found.filter((one) => scope.includes(one.ref) && scope.selects(one.object))) {
       const shown = await reader.present(ref, { before: undefined, after: object });
       entries.push({ key: utf8(keyOfRef(ref)), names: { ref }, after: shown.after });
     }
+    const isFull = entries.length >= snapshotPageObjects || reader.bytes >= pageValueBytesMax;
+    const lastRead = found.at(-1)?.ref;
     if (last !== undefined) return { entries, last: utf8(last) };
-    if (entries.length >= snapshotPageObjects) return { entries, last: entries.at(-1)?.key };
+    if (isFull && lastRead !== undefined) return { entries, last: utf8(keyOfRef(lastRead)) };
   }
   return { entries, last: undefined };
 }
@@ -111,45 +76,62 @@ async function readChanges(
   if ((await firstUnreadable(reader.at(after), scope)) !== undefined) return undefined;
   // No `await` may separate this check from the scan, since the index drops old rows in the background.
   if (!isKeptFrom(reader, scope, after)) return undefined;
-  const { batches, isComplete } = firstBatches(reader.index.forward(after, until, (ref) => scope.includes(ref)));
+  const { rows, isComplete } = firstRows(reader.index.forward(after, until, (ref) => scope.includes(ref)));
   const changes: EntryChange[] = [];
   let bytes = 0;
   let through = after;
-  for (const rows of batches) {
+  for (let at = 0; at < rows.length;) {
     if (bytes >= pageValueBytesMax) return { changes, through };
-    const loaded = await reader.load(rows);
+    // The index does not know the sizes. So the first batch is small, and the next ones grow while the values are.
+    const fitting = at === 0 ? firstBatchChanges : Math.ceil(((pageValueBytesMax - bytes) * at) / Math.max(1, bytes));
+    const batch = rows.slice(at, endOfRevision(rows, at + Math.min(readBatch, fitting)));
+    const loaded = await reader.load(batch);
     // The store has dropped a revision since the index was last updated.
-    if (loaded.length < rows.length) return undefined;
+    if (loaded.length < batch.length) return undefined;
     for (const change of loaded) {
-      const { type, revision, key, ref } = change.row;
-      const shown = isSecret(ref) ? await reader.present(ref, change) : change;
-      const names = { ref: plainRef(ref) };
-      changes.push({
-        type,
-        revision,
-        key: utf8(key),
-        names,
-        cause: change.cause,
-        before: shown.before,
-        after: shown.after,
-      });
+      const selected = selectedChange(scope, change);
+      if (selected !== undefined)
+        changes.push(isSecret(change.row.ref) ? await withHiddenValues(reader, change, selected) : selected);
       bytes += change.bytes;
-      through = revision;
+      through = change.row.revision;
     }
+    at += batch.length;
   }
   return { changes, through: isComplete ? until : through };
 }
 
-/** Takes the rows for one page, in batches that never end inside a revision. */
-function firstBatches(rows: Iterable<Row>): { readonly batches: readonly Row[][]; readonly isComplete: boolean } {
-  const batches: Row[][] = [];
-  let count = 0;
-  for (const row of rows) {
-    const batch = batches.at(-1);
-    if (batch !== undefined && (batch.length < readBatch || batch.at(-1)?.revision === row.revision)) batch.push(row);
-    else if (count >= pageChangesMax) return { batches, isComplete: false };
-    else batches.push([row]);
-    count++;
+/** As in a watch, an object that enters the selection is created, and one that leaves it is deleted. */
+function selectedChange(scope: ClusterScope, { row, cause, before, after }: LoadedChange): EntryChange | undefined {
+  const wasSelected = scope.selects(before);
+  const isSelected = scope.selects(after);
+  const ref = plainRef(row.ref);
+  const change = { type: row.type, revision: row.revision, key: utf8(row.key), names: { ref }, cause, before, after };
+  // A change can lack the version before it, which then may have been selected.
+  const mayHaveBeenSelected = wasSelected || (before === undefined && row.type !== "create");
+  if (!mayHaveBeenSelected && !isSelected) return undefined;
+  if (row.type !== "update" || mayHaveBeenSelected === isSelected) return change;
+  if (isSelected) return { ...change, type: "create", names: { ref, selection: "entered" }, before: undefined };
+  return { ...change, type: "delete", names: { ref, selection: "left" }, after: undefined };
+}
+
+async function withHiddenValues(reader: Reader, loaded: LoadedChange, change: EntryChange): Promise<EntryChange> {
+  const shown = await reader.present(loaded.row.ref, loaded);
+  return { ...change, before: change.before && shown.before, after: change.after && shown.after };
+}
+
+/** Takes the rows for one page, which never ends inside a revision. */
+function firstRows(all: Iterable<Row>): { readonly rows: readonly Row[]; readonly isComplete: boolean } {
+  const rows: Row[] = [];
+  for (const row of all) {
+    if (rows.length >= pageChangesMax && rows.at(-1)?.revision !== row.revision) return { rows, isComplete: false };
+    rows.push(row);
   }
-  return { batches, isComplete: true };
+  return { rows, isComplete: true };
+}
+
+/** The first index from `end` on at which a revision begins, or the rows end. */
+function endOfRevision(rows: readonly Row[], end: number): number {
+  let at = end;
+  while (at < rows.length && rows[at]?.revision === rows[at - 1]?.revision) at++;
+  return at;
 }

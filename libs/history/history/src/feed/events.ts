@@ -29,8 +29,8 @@ export type FeedObject = {
  * - `start`: no cursor was given.
  * - `restore`: the cursor is from another store, such as the one before a restore.
  * - `gap`: changes after the cursor are no longer kept, or are from a namespace that has been replaced.
- * - `scope`: the cursor is from a feed of other kinds, namespaces or prefixes, or with another choice about Secrets.
- * - `refresh`: only in a relay's stream, whose limits have removed the last snapshot. No change is skipped.
+ * - `scope`: the cursor is from a feed of other kinds, namespaces, labels or prefixes, or with another choice about Secrets.
+ * - `refresh`: only in a relay's stream, which has lost a message since its last snapshot began. No change is skipped.
  */
 export type ResetReason = "start" | "restore" | "gap" | "scope" | "refresh";
 
@@ -82,6 +82,8 @@ export type ChangeEvent<T> = Positioned &
     readonly ref: FeedRef;
     /** True if the next change belongs to the same transaction. */
     readonly hasMore?: true;
+    /** The object was updated, and its labels made it enter the selection (a `create`) or leave it (a `delete`). */
+    readonly selection?: "entered" | "left";
   } & (
     | { readonly type: "create"; readonly before?: undefined; readonly after: T }
     | { readonly type: "update"; readonly before: T; readonly after: T }
@@ -96,6 +98,8 @@ export type FeedSelection = {
   readonly kinds?: readonly string[] | undefined;
   /** The default is all namespaces. A cluster-scoped kind is included whole if `kinds` names it. */
   readonly namespaces?: readonly string[] | undefined;
+  /** Only objects with these labels, in kubectl's syntax: `app=web,tier!=test`. */
+  readonly labelSelector?: string | undefined;
   /** Sends the values of Secrets instead of placeholders. */
   readonly showSecrets?: boolean | undefined;
 };

@@ -9,7 +9,7 @@ import { formatCursor, type Position } from "./cursor.ts";
 import type { Origin, ResetReason } from "./events.ts";
 import { bookmarkIntervalMs, readIntervalMs } from "./limits.ts";
 
-/** An object or a key. `names` has the fields that identify it in an event. */
+/** An object or a key. `names` has the fields that identify it in an event, and any that only its kind of log has. */
 export type Entry = { readonly key: Uint8Array; readonly names: object; readonly after: object | undefined };
 
 export type EntryChange = Entry & {

@@ -12,21 +12,41 @@ import { retryMaxMs, retryMinMs, silenceMsMax } from "./limits.ts";
  */
 export type FeedSource = (cursor: string, scope: Scope) => AsyncIterable<readonly string[]>;
 
-/** An event without its `before` and `after`. */
-export type EventHead = Pick<FeedEvent, "type" | "cursor" | "revision"> & {
+/** An event without its `before` and `after`. Only a relay's stream has parts, and events with `omitted`. */
+export type EventHead = Pick<FeedEvent, "cursor" | "revision"> & {
+  readonly type: FeedEvent["type"] | "part";
+  readonly hasMore?: boolean;
   readonly isCurrent?: boolean;
   readonly reason?: string;
+  readonly kinds?: readonly string[];
   readonly ref?: FeedRef;
   readonly key?: string;
   readonly keyBase64?: string;
   readonly time?: string;
   readonly traceparent?: string;
+  readonly omitted?: readonly string[];
+  /** The number of parts that have the whole event. */
+  readonly parts?: number;
+  /** Of a part: a checksum that all parts of its event share, its place among them, and its content. */
+  readonly of?: string;
+  readonly index?: number;
+  readonly base64?: string;
 };
 
+export type ApiSourceOptions = {
+  readonly selection: FeedSelection;
+  readonly clock: Clock;
+  /** Gets each of the server's warnings once, such as that about a kind which is not installed. */
+  readonly onWarning: (message: string) => void;
+};
+
+const warningPattern = /299 - "((?:[^"\\]|\\.)*)"/g;
+
 /** `connect` is called for each connection, so that each uses the current address and credentials. */
-export function apiSource(connect: () => ApiTransport, selection: FeedSelection, clock: Clock): FeedSource {
-  const { kinds, namespaces, showSecrets } = selection;
-  const query = { watch: true, kinds: kinds?.join(","), namespaces: namespaces?.join(","), showSecrets };
+export function apiSource(connect: () => ApiTransport, { selection, clock, onWarning }: ApiSourceOptions): FeedSource {
+  const { kinds, namespaces, labelSelector, showSecrets } = selection;
+  const query = { watch: true, kinds: kinds?.join(","), namespaces: namespaces?.join(","), labelSelector, showSecrets };
+  const warned = new Set<string>();
   return async function* (cursor, scope) {
     const api = connect();
     scope.onStop(() => api.close());
@@ -36,6 +56,10 @@ export function apiSource(connect: () => ApiTransport, selection: FeedSelection,
       throw new AppError("history.not-found", `this cluster has no change feed: ${advice}`, { cause: error });
     });
     scope.onStop(() => response.cancel());
+    for (const [, quoted = ""] of (response.headers["warning"] ?? "").matchAll(warningPattern)) {
+      if (!warned.has(quoted)) onWarning(quoted.replaceAll(/\\(.)/g, "$1"));
+      warned.add(quoted);
+    }
     yield* lineBatches(liveChunks(response, clock));
   };
 }
@@ -87,6 +111,17 @@ export async function* followLines(source: FeedSource, options: FollowLinesOptio
     } finally {
       await connection.stop();
     }
+  }
+}
+
+/** The reset with which a feed starts. It names the source's revision and kinds. Throws like the source. */
+export async function firstEvent(source: FeedSource, scope: Scope): Promise<EventHead | undefined> {
+  const connection = scope.child("connection");
+  try {
+    for await (const [line] of source("", connection)) if (line !== undefined) return parseEventHead(line);
+    return undefined;
+  } finally {
+    await connection.stop();
   }
 }
 

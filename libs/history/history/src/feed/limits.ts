@@ -1,10 +1,12 @@
 // Limits of the change feed and its clients.
 
-/** A page of a snapshot has at most this many objects. */
+/** A page of a snapshot has at most this many objects. It also ends once they have about `pageValueBytesMax`. */
 export const snapshotPageObjects = 250;
 /** A page of changes ends with the revision that reaches one of these limits. */
 export const pageChangesMax = 512;
 export const pageValueBytesMax = 1024 * 1024;
+/** A page reads this many changes before it knows how large they are. */
+export const firstBatchChanges = 8;
 /** A page covers at most this many revisions, however few of them are in the feed. */
 export const pageRevisionsMax = 100_000;
 /** The most pairs of a kind and a namespace in one feed. Each is authorized for each page. */

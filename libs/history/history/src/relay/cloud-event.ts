@@ -1,88 +1,100 @@
 // A feed event as a NATS message: a CloudEvent 1.0 in structured JSON, whose `data` is the event. Two relays make the same
-// message of the same event at the same sequence.
-import { isJsonObject, parseExactJson, parseJson, textAt } from "@keelson/api";
-import { AppError, decodeBase64Loose, emptyBytes, fnv32Text, text, utf8 } from "@keelson/base";
+// message of the same event at the same place in a stream. `data` comes last, so that a reader need not parse the objects.
+import { isJsonObject, parseJson, textAt } from "@keelson/api";
+import { AppError, text } from "@keelson/base";
 import type { StreamMessage } from "@keelson/ports";
 import { parseCursor, type Position } from "../feed/cursor.ts";
-import type { EventHead } from "../feed/follow.ts";
-import { headerBytesMax, subjectDirectoriesMax, subjectDirectoryBytesMax } from "./limits.ts";
+import { type EventHead, parseEventHead } from "../feed/follow.ts";
+import { envelopeBytesMax } from "./limits.ts";
 
-export type Placement = {
-  readonly subjectPrefix: string;
+/** A message's place in the chain. */
+export type Links = {
   readonly sequence: number;
-  /** The sequence of the latest reset, which may be this message. */
+  readonly id: string;
+  /** The ID of the message before it. It is empty for a stream's first message. */
+  readonly previous: string;
+  /** The same among the messages since the latest reset that share its subject's first token, its first two, and so on. */
+  readonly previousByFilter: readonly string[];
+  /** The latest reset, which may be this message. */
   readonly resetSequence: number;
-  readonly payloadBytesMax: number;
+  readonly resetId: string;
+};
+
+/** What one message carries. */
+export type Content = {
+  readonly line: string;
+  readonly head: EventHead;
+  /** Without the stream's prefix. */
+  readonly subject: string;
 };
 
 const typePrefix = "io.keelson.feed.";
+const dataField = ',"data":';
 
-/** An event that exceeds the payload limit goes without `before`, or else without both objects, and says so in `omitted`. */
-export function toStreamMessage(line: string, head: EventHead, placement: Placement): StreamMessage {
-  const { subjectPrefix, sequence, resetSequence, payloadBytesMax } = placement;
-  const { type, cursor, time, traceparent, ref } = head;
-  // With the sequence in the ID, a snapshot that is repeated on purpose is not taken for a duplicate.
-  const id = `${sequence}-${head.revision}-${fnv32Text(cursor, fnv32Text(type, resetSequence))}`;
+export function toStreamMessage({ line, head, subject }: Content, links: Links, prefix: string): StreamMessage {
+  const { sequence, id, previous, previousByFilter, resetSequence, resetId } = links;
+  const { type, time, traceparent, ref } = head;
   const attributes = JSON.stringify({
     specversion: "1.0",
     id,
-    source: `/keelson/${subjectPrefix}`,
+    source: `/keelson/${prefix}`,
     type: typePrefix + type,
     subject: ref && [ref.group || "core", ref.resource, ref.namespace, ref.name].filter(Boolean).join("/"),
     time,
     traceparent,
     // CloudEvents' integers have only 32 bits.
     resetsequence: String(resetSequence),
+    resetid: resetId,
     datacontenttype: "application/json",
+    previous,
   });
-  const subject = [subjectPrefix, ...subjectTokens(head), type].join(".");
+  // An ID has nothing that JSON escapes.
+  const byFilter = previousByFilter.map((one, i) => `,"previous${i + 1}":"${one}"`).join("");
+  const data = `${attributes.slice(0, -1)}${byFilter}${dataField}${line}}`;
   const headers = { "Content-Type": "application/cloudevents+json", ...(traceparent !== undefined && { traceparent }) };
-  for (const event of shorterForms(line, head)) {
-    const data = `${attributes.slice(0, -1)},"data":${event}}`;
-    if (fitsBytes(data, payloadBytesMax - headerBytesMax)) return { sequence, id, subject, headers, data };
-  }
-  const message = `an event of revision ${head.revision} exceeds NATS' max_payload even without its values: raise that limit`;
-  throw new AppError("feed.rejected", message);
+  return { sequence, id, subject: `${prefix}.${subject}`, headers, data };
 }
 
-/** No UTF-16 unit takes more than three bytes, so most messages need not be encoded to be measured. */
-function fitsBytes(json: string, bytesMax: number): boolean {
-  return json.length * 3 <= bytesMax || utf8(json).length <= bytesMax;
+/** The most bytes that the line of this event may have in a message of at most `payloadBytesMax`. */
+export function lineBytesMax({ head, subject }: Content, prefix: string, payloadBytesMax: number): number {
+  const namesBytes = prefix.length + (head.ref === undefined ? 0 : subject.length + 3 * head.ref.name.length);
+  return payloadBytesMax - envelopeBytesMax - namesBytes;
 }
 
-function* shorterForms(line: string, head: EventHead): Generator<string> {
-  yield line;
-  const { before, after } = parseExactJson(line) as { readonly before?: object; readonly after?: object };
-  if (before !== undefined && after !== undefined) yield JSON.stringify({ ...head, omitted: ["before"], after });
-  yield JSON.stringify({ ...head, omitted: [before && "before", after && "after"].filter(Boolean) });
+/** A message that a relay has stored. Those of releases up to 0.7.0 have no `previous` and no `resetId`. */
+export type StoredMessage = Pick<Links, "sequence" | "id" | "resetSequence"> & {
+  readonly previous: string | undefined;
+  readonly resetId: string | undefined;
+  readonly line: string;
+  readonly head: EventHead;
+  /** Where it leaves the feed. */
+  readonly position: Position;
+};
+
+/** Throws AppError `feed.other-stream` if no relay wrote it. */
+export function parseMessage(payload: Uint8Array): StoredMessage {
+  const json = text(payload);
+  const dataAt = json.indexOf(dataField);
+  const parsed = parseJson(`${json.slice(0, Math.max(0, dataAt))}}`);
+  const attributes = parsed.ok && isJsonObject(parsed.value) ? parsed.value : {};
+  if (!textAt(attributes, "type").startsWith(typePrefix)) throw foreignMessage();
+  const line = json.slice(dataAt + dataField.length, -1);
+  const head = parseEventHead(line);
+  const position = parseCursor(head.cursor);
+  const id = textAt(attributes, "id");
+  const sequence = Number.parseInt(id, 10);
+  const resetSequence = Number(textAt(attributes, "resetsequence"));
+  if (position === undefined || !(sequence > 0 && resetSequence > 0)) throw foreignMessage();
+  const previous = "previous" in attributes ? textAt(attributes, "previous") : undefined;
+  const resetId = textAt(attributes, "resetid") || undefined;
+  return { sequence, id, previous, resetSequence, resetId, line, head, position };
 }
 
-function subjectTokens({ ref, key, keyBase64 }: EventHead): readonly string[] {
-  if (ref !== undefined) {
-    const names = [ref.group.replaceAll(".", "_") || "core", ref.resource, ref.namespace || "_"];
-    return ["objects", ...names.map(subjectToken)];
-  }
-  const path = keyBase64 === undefined ? key : text(decodeBase64Loose(keyBase64) ?? emptyBytes);
-  if (path === undefined) return ["control"];
-  const directories = path.split("/").slice(0, -1).filter(Boolean).slice(0, subjectDirectoriesMax);
-  const tooLongAt = directories.findIndex((name) => utf8(name).length > subjectDirectoryBytesMax);
-  return ["keys", ...(tooLongAt < 0 ? directories : directories.slice(0, tooLongAt)).map(subjectToken)];
+/** Whether nothing is missing between two messages. Of an earlier release's message, only the sequence tells. */
+export function isSuccessor(message: StoredMessage, before: StoredMessage): boolean {
+  return message.previous === undefined ? message.sequence === before.sequence + 1 : message.previous === before.id;
 }
 
-/** Percent-encodes a name, including the dot and the wildcards, which have a meaning in a subject. */
-function subjectToken(name: string): string {
-  if (/^[\w-]+$/.test(name)) return name;
-  return encodeURIComponent(name).replaceAll(".", "%2E").replaceAll("*", "%2A");
-}
-
-export type Checkpoint = { readonly position: Position; readonly resetSequence: number };
-
-/** Reads where a stored message leaves the feed. Returns undefined if no relay wrote it. */
-export function readCheckpoint(payload: Uint8Array): Checkpoint | undefined {
-  const parsed = parseJson(text(payload));
-  if (!parsed.ok || !isJsonObject(parsed.value) || !textAt(parsed.value, "type").startsWith(typePrefix))
-    return undefined;
-  const position = parseCursor(textAt(parsed.value, "data", "cursor"));
-  const resetSequence = Number(textAt(parsed.value, "resetsequence"));
-  return position !== undefined && resetSequence > 0 ? { position, resetSequence } : undefined;
+function foreignMessage(): AppError {
+  return new AppError("feed.other-stream", "the stream has a message that is not from a relay");
 }

@@ -5,7 +5,8 @@
 //   2. Another relay has just stored X at 11, so A is rejected.
 //   3. B finds the sequence that it expects, and is stored without A.
 // So a message whose predecessor is unacknowledged also names that predecessor's ID. Other messages do not, because a
-// NATS server that has restarted may have forgotten the ID.
+// NATS server that has restarted may have forgotten the ID. A replicated stream cannot check the ID at all: see `isAnchor`
+// in relay.ts.
 import type { MessageStream, StreamMessage } from "@keelson/ports";
 import { unackedCharactersMax, unackedMessagesMax } from "./limits.ts";
 
@@ -21,6 +22,10 @@ export class PublishWindow {
   constructor(stream: MessageStream, onFailure: () => void) {
     this.#stream = stream;
     this.#onFailure = onFailure;
+  }
+
+  get isEmpty(): boolean {
+    return this.#messages === 0;
   }
 
   get isFull(): boolean {

@@ -8,9 +8,14 @@ import { formatCursor, parseCursor, type Position } from "../feed/cursor.ts";
 import { eventLine } from "../feed/feed.ts";
 import { type EventHead, type FeedSource, parseEventHead } from "../feed/follow.ts";
 import { retryMaxMs, retryMinMs } from "../feed/limits.ts";
-import { readCheckpoint, toStreamMessage } from "./cloud-event.ts";
-import { refreshIntervalMs, storedBookmarkIntervalMs, streamCheckIntervalMs } from "./limits.ts";
+import { Chain } from "./chain.ts";
+import { type Content, lineBytesMax, parseMessage, toStreamMessage } from "./cloud-event.ts";
+import { RelayLag } from "./lag.ts";
+import { storedBookmarkIntervalMs, streamCheckIntervalMs } from "./limits.ts";
+import { fitsBytes, splitEvent } from "./parts.ts";
 import { PublishWindow } from "./publish-window.ts";
+import { RefreshPace } from "./refresh-pace.ts";
+import { subjectOf } from "./subjects.ts";
 
 export type RelayOptions = {
   readonly source: FeedSource;
@@ -27,13 +32,16 @@ type Session = {
   readonly window: PublishWindow;
   /** The position that the stream had when the session began. */
   readonly start: Position | undefined;
-  sequence: number;
-  resetSequence: number;
+  readonly chain: Chain;
+  /** The event of the chain's last message. */
+  last: EventHead | undefined;
   publishedAtMs: number;
 };
 
 export class Relay {
+  readonly lag: RelayLag;
   readonly #options: RelayOptions;
+  readonly #refreshes: RefreshPace;
   #problem: string | undefined = "starting";
   #failures = 0;
   /** The lineage and the scope of the feed that this relay last wrote or continued. Undefined until it has done so. */
@@ -41,15 +49,16 @@ export class Relay {
   /** The last failure came from the stream, so only an acknowledgement shows that it is over. */
   #isRejected = false;
   #checkedAtMs = -Infinity;
-  #refreshedAtMs = -Infinity;
 
   constructor(options: RelayOptions) {
     this.#options = options;
+    this.lag = new RelayLag(options.clock);
+    this.#refreshes = new RefreshPace(options.clock, options.logger);
   }
 
   /** Why the relay is not working, if it is not. */
   get problem(): string | undefined {
-    return this.#problem;
+    return this.#problem ?? this.#refreshes.problem;
   }
 
   /**
@@ -88,16 +97,15 @@ export class Relay {
 
   async #runSession(scope: OwnedScope): Promise<void> {
     const { stream, clock, subjectPrefix } = this.#options;
-    const { lastSequence } = await stream.ensure(`${subjectPrefix}.>`);
-    const last = lastSequence === 0 ? undefined : await stream.get(lastSequence);
-    const checkpoint = last && readCheckpoint(last);
-    if (last !== undefined && checkpoint === undefined)
-      throw new AppError("feed.other-stream", `message ${lastSequence} of the stream is not from a relay`);
+    const extent = await stream.ensure(`${subjectPrefix}.>`);
+    const payload = extent.lastSequence === 0 ? undefined : await stream.get(extent.lastSequence);
+    const last = payload && parseMessage(payload);
+    this.lag.noteReached(last === undefined ? 0 : completeRevision(last.position));
     const session: Session = {
       window: new PublishWindow(stream, () => void scope.stop()),
-      start: checkpoint?.position,
-      sequence: lastSequence,
-      resetSequence: checkpoint?.resetSequence ?? 0,
+      chain: await Chain.open({ stream, subjectPrefix, extent, last }),
+      start: last?.position,
+      last: last?.head,
       publishedAtMs: clock.monoMs(),
     };
     try {
@@ -110,18 +118,24 @@ export class Relay {
 
   async #copy(session: Session, scope: Scope): Promise<void> {
     const { source, clock } = this.#options;
-    let head: EventHead | undefined;
+    let isFirst = true;
     for await (const lines of source(session.start === undefined ? "" : formatCursor(session.start), scope)) {
-      for (const line of lines) {
-        const isFirst = head === undefined;
-        head = parseEventHead(line);
-        if (isFirst && session.start !== undefined) this.#checkOwnership(session.start, head);
-        if (head.type === "bookmark" && clock.monoMs() - session.publishedAtMs < storedBookmarkIntervalMs) continue;
-        this.#publish(session, line, head);
-        if (session.window.isFull) await session.window.room();
-      }
-      if (head === undefined || clock.monoMs() - this.#checkedAtMs < streamCheckIntervalMs) continue;
-      if (!(await this.#checkStream(session, positionAfter(head)))) return;
+      const events = lines.map(contentOf);
+      const first = events[0]?.head;
+      const last = events.at(-1)?.head;
+      if (first === undefined || last === undefined) continue;
+      if (isFirst && session.start !== undefined) this.#checkOwnership(session.start, first);
+      isFirst = false;
+      if (last.isCurrent === true) this.lag.noteSource(last.revision);
+      const isBookmarkDue = clock.monoMs() - session.publishedAtMs >= storedBookmarkIntervalMs;
+      const isStored = ({ head }: Content): boolean =>
+        head.type !== "bookmark" || (isBookmarkDue && events.length === 1 && head.isCurrent === true);
+      await this.#publishAll(session, events.filter(isStored));
+      if (last.type === "bookmark" && session.window.isEmpty)
+        this.lag.noteReached(completeRevision(positionAfter(last)));
+      // The first check after a snapshot tells whether the stream can hold one.
+      if (last.type !== "synced" && clock.monoMs() - this.#checkedAtMs < streamCheckIntervalMs) continue;
+      if (!(await this.#checkStream(session, positionAfter(last)))) return;
     }
   }
 
@@ -135,41 +149,103 @@ export class Relay {
       throw new AppError("feed.other-stream", "a relay of another cluster or selection has taken over the stream");
   }
 
-  #publish(session: Session, line: string, head: EventHead): void {
-    const { stream, subjectPrefix, clock, logger, onStored } = this.#options;
-    const sequence = ++session.sequence;
-    if (head.type === "reset") session.resetSequence = sequence;
+  /** Publishes events that the source has already sent. It returns before the last ones are acknowledged. */
+  async #publishAll(session: Session, events: readonly Content[]): Promise<void> {
+    const { stream, subjectPrefix } = this.#options;
+    const { chain, window } = session;
+    const subjects = events.map(({ subject }) => subject);
+    if (!chain.knows(subjects)) {
+      await window.drained();
+      await chain.learn(subjects);
+    }
+    let isFirst = true;
+    for (const event of events) {
+      const { last } = session;
+      const bytesMax = lineBytesMax(event, subjectPrefix, stream.payloadBytesMax);
+      const isWhole = last === undefined || !hasObjects(event.head) || fitsBytes(event.line, bytesMax);
+      for (const content of isWhole ? [event] : splitEvent(event, last, bytesMax)) {
+        this.#publish(session, content);
+        if (!stream.checksPreviousId && isAnchor(content.head, isFirst)) await window.drained();
+        else if (window.isFull) await window.room();
+        isFirst = false;
+      }
+    }
+  }
+
+  #publish(session: Session, content: Content): void {
+    const { subjectPrefix, clock, logger, onStored } = this.#options;
+    const { head, subject } = content;
+    const { type, revision, cursor } = head;
+    const links =
+      type === "part"
+        ? session.chain.link({ type, revision, content: `${head.of}/${head.index}` })
+        : session.chain.link({ type, revision, content: cursor }, subject);
+    session.last = head;
     session.publishedAtMs = clock.monoMs();
-    const { resetSequence } = session;
-    const placement = { subjectPrefix, sequence, resetSequence, payloadBytesMax: stream.payloadBytesMax };
-    session.window.publish(toStreamMessage(line, head, placement), () => {
+    session.window.publish(toStreamMessage(content, links, subjectPrefix), () => {
       this.#failures = 0;
       this.#isRejected = false;
       this.#noteWorking();
+      if (type === "part") return;
       onStored(head);
-      if (head.type !== "reset") return;
+      const isIncomplete = type === "reset" || type === "snapshot" || head.hasMore === true;
+      this.lag.noteReached(isIncomplete ? revision - 1 : revision);
+      if (type !== "reset") return;
       this.#ownFeed = feedIdOf(positionAfter(head));
-      logger.log("info", "published a reset", { reason: head.reason, revision: head.revision, sequence });
+      logger.log("info", "published a reset", { reason: head.reason, revision, sequence: links.sequence });
     });
   }
 
   /** Returns false if the session must end, because the stream now ends at another position than the feed's. */
   async #checkStream(session: Session, position: Position): Promise<boolean> {
     const { stream, clock } = this.#options;
+    const { chain } = session;
     if (position.isInSnapshot || position.key.length > 0) return true;
     await session.window.drained();
-    const { firstSequence = 0, lastSequence = 0 } = (await stream.extent()) ?? {};
+    const storedReset = await chain.storedReset();
+    const extent = await stream.extent();
     this.#checkedAtMs = clock.monoMs();
     // NATS acknowledges before it syncs, so a power cut can take messages back.
-    if (lastSequence < session.sequence) return false;
-    if (firstSequence <= session.resetSequence || clock.monoMs() - this.#refreshedAtMs < refreshIntervalMs) return true;
-    // A new consumer needs a snapshot. This one is of the revision that the stream has reached, so no change is skipped.
-    const reset = eventLine("reset", { ...position, isInSnapshot: true }, { reason: "refresh" });
-    this.#publish(session, reset, parseEventHead(reset));
+    if (extent?.lastSequence !== chain.sequence) return false;
+    const isWhole = extent.lastMissing < chain.resetSequence;
+    this.#refreshes.noteCheck({ hasLostReset: extent.firstSequence > chain.resetSequence });
+    // Messages that were on their way have been stored behind another relay's reset, or in a stream of the same length.
+    const isForked = storedReset !== undefined && storedReset.id !== chain.resetId;
+    if ((isWhole && !isForked) || !this.#refreshes.isAllowed) return true;
+    // A consumer needs a snapshot. This one is of the revision that the stream has reached, so no change is skipped.
+    const reset = eventLine("reset", { ...position, isInSnapshot: true }, { reason: isForked ? "gap" : "refresh" });
+    this.#publish(session, contentOf(reset));
     await session.window.drained();
-    this.#refreshedAtMs = clock.monoMs();
+    this.#refreshes.noteStart();
     return false;
   }
+}
+
+/**
+ * Whether a message must be acknowledged before the next is sent, on a stream that checks only the sequence. It is safe to
+ * send a message behind an unacknowledged one if no relay could store anything else in that one's place:
+ *
+ * - Relays disagree only about bookmarks and resets.
+ * - A relay stores a bookmark only if its source has no later change. The changes that this relay held when it sent the
+ *   anchor are older than the anchor, so every relay that has seen the anchor finds them.
+ * - A reset can take such a place. The chain then shows a gap, and the next check of the stream publishes another reset.
+ */
+function isAnchor({ type }: EventHead, isFirstOfBatch: boolean): boolean {
+  return isFirstOfBatch || type === "reset";
+}
+
+function contentOf(line: string): Content {
+  const head = parseEventHead(line);
+  return { line, head, subject: subjectOf(head) };
+}
+
+function hasObjects({ ref, key, keyBase64 }: EventHead): boolean {
+  return (ref ?? key ?? keyBase64) !== undefined;
+}
+
+/** The latest revision of which a stream at this position has everything. */
+function completeRevision({ revision, isInSnapshot, key }: Position): number {
+  return isInSnapshot || key.length > 0 ? revision - 1 : revision;
 }
 
 function positionAfter({ cursor }: EventHead): Position {

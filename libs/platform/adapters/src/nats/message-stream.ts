@@ -1,181 +1,161 @@
 // The MessageStream port on one JetStream stream in the user's NATS. It creates the stream if that is missing, and never
 // changes or deletes one.
-import { randomUUID } from "node:crypto";
-import { AppError, emptyBytes, messageOf, utf8 } from "@keelson/base";
-import type { MessageStream, StreamExtent, StreamMessage } from "@keelson/ports";
+import { AppError } from "@keelson/base";
+import type { Logger, MessageStream, Scope, StreamExtent, StreamMessage } from "@keelson/ports";
 import type { NatsAccess } from "@keelson/process/internal";
-import { headers as createHeaders, type Msg, type MsgHdrs, type NatsConnection } from "nats";
-import { countTraffic } from "../memory/tune-program.ts";
+import { headers as createHeaders } from "nats";
 import { type AccessWorld, natsOptionsOf } from "./access.ts";
 import { NatsLink, type NatsOptions } from "./connection.ts";
-import { objectOf, parseJson, textOf } from "./message.ts";
+import { type Answer, errorCodeIn, errorCodes, JetStreamRequests, succeeded } from "./jetstream-requests.ts";
+import { objectOf, textOf } from "./message.ts";
+import { pullMessages } from "./pull-messages.ts";
+import { unsuitableSettings } from "./stream-settings.ts";
 
-type Answer = Readonly<Record<string, unknown>>;
-type Pending = { readonly sentAtMs: number; resolve(answer: Answer): void; reject(error: AppError): void };
+export type StreamChoice = {
+  /** The name that the servers see. */
+  readonly service: string;
+  readonly name: string;
+  /** The replicas of a stream that `ensure` creates. The default is one. */
+  readonly replicas?: number | undefined;
+};
 
-const connectWaitMs = 2_000;
-const answerTimeoutMs = 5_000;
-const timeoutCheckMs = 1_000;
 /** The size of a new stream. It fits an account with 1 GB of storage. */
 const newStreamBytesMax = 512 * 1024 * 1024;
 /** The server keeps each ID in memory for this long. The expected sequence rejects a later duplicate. */
 const duplicateWindowNs = 10e9;
+/** More than a relay has in flight, whose IDs may all be blocked together. */
+const blockedIdsMax = 512;
 
-/** JetStream's `err_code`s. */
-const errorCodes = { noMessage: 10037, noStream: 10059, wrongLastId: 10070, wrongLastSequence: 10071 } as const;
-const unavailableStatus = 503;
+const conflicts: ReadonlySet<unknown> = new Set([
+  errorCodes.wrongLastId,
+  errorCodes.wrongLastSequence,
+  errorCodes.wrongLastSequenceInFlight,
+  errorCodes.idInProcess,
+]);
 
-/** `service` is the name that the servers see, and `name` is the stream's. Throws like `natsOptionsOf`. */
-export function openMessageStream(
-  world: AccessWorld,
-  access: NatsAccess,
-  { service, name }: { readonly service: string; readonly name: string },
-): MessageStream {
-  return new NatsMessageStream(natsOptionsOf(world, access, service), name);
+/** Throws like `natsOptionsOf`. */
+export function openMessageStream(world: AccessWorld, access: NatsAccess, choice: StreamChoice): MessageStream {
+  return new NatsMessageStream(natsOptionsOf(world, access, choice.service), choice);
 }
 
 class NatsMessageStream implements MessageStream {
   payloadBytesMax = 0;
-  readonly #link: NatsLink;
-  readonly #name: string;
-  readonly #inbox: string;
-  /** The unanswered requests by their reply subjects, oldest first. */
-  readonly #pending = new Map<string, Pending>();
-  readonly #timeouts = setInterval(() => this.#expire(), timeoutCheckMs);
-  #requests = 0;
-  #onConnected: (() => void) | undefined;
+  readonly #requests: JetStreamRequests;
+  readonly #choice: StreamChoice;
+  readonly #logger: Logger;
+  /** What `ensure` was last called with. */
+  #subjects: string | undefined;
+  #replicas = 0;
   /** A server that has restarted may have lost messages, so appends fail from a disconnection until the next `ensure`. */
   #isEnsured = false;
+  /**
+   * The leader of a replicated stream notes an ID before the message is stored. If the message is then rejected or lost,
+   * NATS 2.10 takes it for a duplicate until the duplicate window has passed. So up to this sequence, no ID is sent.
+   */
+  #lastBlocked = 0;
 
-  constructor(options: NatsOptions, name: string) {
-    this.#link = new NatsLink(options);
-    this.#name = name;
-    this.#inbox = `${this.#link.inboxPrefix}.${randomUUID()}`;
-    this.#link.subscribe(`${this.#inbox}.*`, (message) => this.#settle(message));
-    this.#link.onStatus((isConnected) => {
-      if (isConnected) return this.#onConnected?.();
-      this.#isEnsured = false;
-      this.#failPending("the connection was lost");
-    });
+  constructor(options: NatsOptions, choice: StreamChoice) {
+    this.#requests = new JetStreamRequests(new NatsLink(options));
+    this.#choice = choice;
+    this.#logger = options.logger;
+    this.#requests.link.onStatus((isConnected) => (this.#isEnsured &&= isConnected));
+  }
+
+  /**
+   * Each replica compares the ID by itself, and one that has restarted has forgotten it. That replica would reject
+   * messages which the others store, and still count as current.
+   */
+  get checksPreviousId(): boolean {
+    return this.#replicas === 1;
   }
 
   async ensure(subjects: string): Promise<StreamExtent> {
-    const name = this.#name;
-    const created = { name, subjects: [subjects], max_bytes: newStreamBytesMax, duplicate_window: duplicateWindowNs };
-    const info = (await this.#info()) ?? succeeded(await this.#callApi("CREATE", created), `create the stream ${name}`);
-    const config = objectOf(info["config"]) ?? {};
-    if (JSON.stringify(config["subjects"]) !== JSON.stringify([subjects]) || config["retention"] !== "limits") {
-      const needed = `the relay needs one with only the subject ${subjects} and the retention policy "limits"`;
-      throw new AppError("feed.other-stream", `the stream ${name} exists for another purpose: ${needed}`);
-    }
-    const ownLimit = Number(config["max_msg_size"]);
-    this.payloadBytesMax = Math.min(this.#link.maxPayloadBytes, ownLimit > 0 ? ownLimit : Infinity);
+    this.#subjects = subjects;
+    const extent = (await this.extent()) ?? this.#extentIn(await this.#create(subjects));
     this.#isEnsured = true;
-    return extentIn(info);
+    return extent;
   }
 
   async extent(): Promise<StreamExtent | undefined> {
-    const info = await this.#info();
-    return info && extentIn(info);
+    const answer = await this.#callApi("INFO", { deleted_details: true });
+    if (errorCodeIn(answer) === errorCodes.noStream) return undefined;
+    return this.#extentIn(succeeded(answer, "describe the stream"));
   }
 
-  async get(sequence: number): Promise<Uint8Array | undefined> {
-    const answer = await this.#callApi("MSG.GET", { seq: sequence });
-    if (errorCodeIn(answer) === errorCodes.noMessage) return undefined;
-    const message = objectOf(succeeded(answer, `read message ${sequence}`)["message"]);
-    return Buffer.from(textOf(message?.["data"]), "base64");
+  get(sequence: number): Promise<Uint8Array | undefined> {
+    return this.#getMessage({ seq: sequence });
+  }
+
+  getLast(filter: string): Promise<Uint8Array | undefined> {
+    return this.#getMessage({ last_by_subj: filter });
+  }
+
+  read(sequence: number, scope: Scope): AsyncIterable<readonly Uint8Array[]> {
+    return pullMessages(this.#requests, { stream: this.#choice.name, sequence }, scope);
   }
 
   async append({ sequence, id, subject, headers, data }: StreamMessage, previousId: string | undefined): Promise<void> {
-    const { client } = this.#link;
-    if (client === undefined || !this.#isEnsured) throw this.#unavailable("the connection was lost");
+    if (!this.#isEnsured) throw this.#requests.unavailable("the connection was lost");
+    const { checksPreviousId } = this;
     const all = createHeaders();
     for (const [name, value] of Object.entries(headers)) all.append(name, value);
-    all.append("Nats-Msg-Id", id);
+    if (checksPreviousId || sequence > this.#lastBlocked) all.append("Nats-Msg-Id", id);
     all.append("Nats-Expected-Last-Sequence", String(sequence - 1));
-    if (previousId !== undefined) all.append("Nats-Expected-Last-Msg-Id", previousId);
-    const answer = await this.#request(client, subject, Buffer.from(data), all);
+    if (checksPreviousId && previousId !== undefined) all.append("Nats-Expected-Last-Msg-Id", previousId);
+    const answer = await this.#requests.send(subject, Buffer.from(data), all);
     const code = errorCodeIn(answer);
-    const isFenced = code === errorCodes.wrongLastId || code === errorCodes.wrongLastSequence;
-    if (isFenced || succeeded(answer, "store a message")["seq"] !== sequence)
+    const isDuplicate = answer["duplicate"] === true;
+    if (code === errorCodes.idInProcess || (isDuplicate && answer["seq"] === 0))
+      this.#lastBlocked = Math.max(this.#lastBlocked, sequence + blockedIdsMax);
+    if (conflicts.has(code) || isDuplicate || succeeded(answer, "store a message")["seq"] !== sequence)
       throw new AppError("feed.conflict", `the stream did not end before message ${sequence}`, { retryable: true });
   }
 
-  async close(): Promise<void> {
-    clearInterval(this.#timeouts);
-    await this.#link.close();
-    this.#failPending("the connection was closed");
+  close(): Promise<void> {
+    return this.#requests.close();
   }
 
-  async #info(): Promise<Answer | undefined> {
-    const answer = await this.#callApi("INFO");
-    return errorCodeIn(answer) === errorCodes.noStream ? undefined : succeeded(answer, "describe the stream");
+  async #create(subjects: string): Promise<Answer> {
+    const { name, replicas = 1 } = this.#choice;
+    const limits = { max_bytes: newStreamBytesMax, duplicate_window: duplicateWindowNs };
+    const answer = await this.#callApi("CREATE", { name, subjects: [subjects], num_replicas: replicas, ...limits });
+    // The servers for the replicas may be starting.
+    return succeeded(answer, `create the stream ${name}`, { mayRetry: errorCodeIn(answer) === errorCodes.noPeers });
   }
 
-  async #callApi(verb: string, body?: object): Promise<Answer> {
-    if (this.#link.client === undefined)
-      await new Promise<void>((resolve) => {
-        this.#onConnected = resolve;
-        setTimeout(resolve, connectWaitMs).unref();
-      });
-    const { client } = this.#link;
-    if (client === undefined) throw this.#unavailable("there is no connection");
-    const data = body === undefined ? emptyBytes : utf8(JSON.stringify(body));
-    return this.#request(client, `$JS.API.STREAM.${verb}.${this.#name}`, data);
+  /** Also takes up the stream's settings, which its owner can change at any time. */
+  #extentIn(info: Answer): StreamExtent {
+    if (this.#subjects !== undefined) this.#acceptSettings(objectOf(info["config"]) ?? {}, this.#subjects);
+    const state = objectOf(info["state"]) ?? {};
+    const firstSequence = Number(state["first_seq"]);
+    const lastSequence = Number(state["last_seq"]);
+    const deleted: unknown[] = Array.isArray(state["deleted"]) ? state["deleted"] : [];
+    const beforeFirst = Math.max(0, firstSequence - 1);
+    const lastDeleted = deleted.reduce<number>((highest, one) => Math.max(highest, Number(one)), beforeFirst);
+    return { firstSequence, lastSequence, lastMissing: state["messages"] === 0 ? lastSequence : lastDeleted };
   }
 
-  /** The library's own requests have a timer and an Error each, which cost more than the publishing. */
-  #request(client: NatsConnection, subject: string, data: Uint8Array, headers?: MsgHdrs): Promise<Answer> {
-    return new Promise((resolve, reject) => {
-      const reply = `${this.#inbox}.${++this.#requests}`;
-      try {
-        client.publish(subject, data, headers === undefined ? { reply } : { reply, headers });
-        countTraffic(data.length);
-        this.#pending.set(reply, { sentAtMs: performance.now(), resolve, reject });
-      } catch (error) {
-        reject(this.#unavailable(messageOf(error)));
-      }
-    });
+  #acceptSettings(config: Answer, subjects: string): void {
+    const { name, replicas: wanted } = this.#choice;
+    const problems = unsuitableSettings(config, subjects);
+    if (problems.length > 0)
+      throw new AppError("feed.other-stream", `the stream ${name} does not suit a relay: ${problems.join("; ")}`);
+    const ownLimit = Number(config["max_msg_size"]);
+    this.payloadBytesMax = Math.min(this.#requests.link.maxPayloadBytes, ownLimit > 0 ? ownLimit : Infinity);
+    const replicas = Number(config["num_replicas"]);
+    if (replicas !== this.#replicas && wanted !== undefined && replicas !== wanted)
+      this.#logger.log("warn", "the stream exists with another number of replicas, and keeps it", { replicas, wanted });
+    this.#replicas = replicas;
   }
 
-  #settle({ subject, headers, data }: Msg): void {
-    const pending = this.#pending.get(subject);
-    this.#pending.delete(subject);
-    if (headers?.code !== unavailableStatus) pending?.resolve(parseJson(data));
-    else pending?.reject(this.#unavailable("JetStream is starting, or is not enabled (nats-server -js)"));
+  async #getMessage(which: object): Promise<Uint8Array | undefined> {
+    const answer = await this.#callApi("MSG.GET", which);
+    if (errorCodeIn(answer) === errorCodes.noMessage) return undefined;
+    const message = objectOf(succeeded(answer, "read a message")["message"]);
+    return Buffer.from(textOf(message?.["data"]), "base64");
   }
 
-  #expire(): void {
-    const [oldest] = this.#pending.values();
-    if (oldest !== undefined && performance.now() - oldest.sentAtMs > answerTimeoutMs)
-      this.#failPending("JetStream did not answer in time");
+  #callApi(verb: string, body: object): Promise<Answer> {
+    return this.#requests.callApi(`STREAM.${verb}.${this.#choice.name}`, body);
   }
-
-  #failPending(reason: string): void {
-    const error = this.#unavailable(reason);
-    for (const pending of this.#pending.values()) pending.reject(error);
-    this.#pending.clear();
-  }
-
-  /** The link may know a better reason, such as a rejected password or a missing permission. */
-  #unavailable(reason: string): AppError {
-    return new AppError("feed.unavailable", `NATS: ${this.#link.problem ?? reason}`, { retryable: true });
-  }
-}
-
-function errorCodeIn(answer: Answer): unknown {
-  return objectOf(answer["error"])?.["err_code"];
-}
-
-/** Returns the answer, or throws the error in it. */
-function succeeded(answer: Answer, action: string): Answer {
-  const error = objectOf(answer["error"]);
-  if (error === undefined) return answer;
-  const retryable = error["code"] === unavailableStatus || error["err_code"] === errorCodes.noStream;
-  throw new AppError("feed.rejected", `JetStream could not ${action}: ${textOf(error["description"])}`, { retryable });
-}
-
-function extentIn(info: Answer): StreamExtent {
-  const state = objectOf(info["state"]);
-  return { firstSequence: Number(state?.["first_seq"]), lastSequence: Number(state?.["last_seq"]) };
 }
