@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import { findProgram } from "@keelson/supervisor";
 import type { Scenario } from "./contract.ts";
-import { htmlReport } from "./html/run-page.ts";
+import { htmlReport } from "./run-page.ts";
 import { jsonReport, type RunContext, textReport } from "./report.ts";
 import type { RunOptions, RunResult } from "./result.ts";
 import { measureStarvation, describeStarvation, type Starvation } from "./starvation.ts";
@@ -161,7 +161,14 @@ function reportPathOf(scenario: Scenario, round: number): string {
 }
 
 /** The overhead of startup and checking on an idle machine. */
-const aroundMs = { store: 6_000, cluster: 16_000, nodes: 40_000, machines: 60_000, application: 60_000 } as const;
+const aroundMs = {
+  store: 6_000,
+  cluster: 16_000,
+  feed: 20_000,
+  nodes: 40_000,
+  machines: 60_000,
+  application: 60_000,
+} as const;
 
 /** Before a scenario has run once. */
 function guessMs({ scenario, seconds, faults }: Job): number {

@@ -71,6 +71,7 @@ const flags = {
 const help = `keelson chaos list             every scenario with its invariant and recovery objective
 keelson chaos SCENARIO…|all    injects each fault into a cluster of its own and checks the invariants; try leader-kill
 keelson chaos store|cluster    all scenarios of the store alone, or of whole clusters
+keelson chaos feed             breaks the change feed's relays and their NATS, and compares mirrors with the cluster
 keelson chaos objectives       measures every promised recovery time and prints the table
 keelson chaos planted [NAME…]  tests the checkers: no finding without a fault, and every planted violation is found
 keelson chaos drill            kills the leaders of a running cluster; it has its own help

@@ -1,26 +1,23 @@
 // What a scenario is and what it may do: data for the list, and one function that injects the faults while traffic
 // runs. The runner starts the cluster, the traffic, the checkers and the report around it.
 import type { Prng } from "@keelson/base";
+import type { ChartMark } from "@keelson/operator-chaos/internal";
+import type { Mirror } from "./checkers/mirrors.ts";
 import type { ApplicationCluster } from "./cluster/application-cluster.ts";
+import type { FeedPipeline } from "./cluster/feed-pipeline.ts";
 import type { MachinesCluster } from "./cluster/machines-cluster.ts";
 import type { NodesCluster } from "./cluster/nodes-cluster.ts";
 import type { StoreCluster, StoreClusterOptions } from "./cluster/store-cluster.ts";
 import type { WholeCluster } from "./cluster/whole-cluster.ts";
 import type { ApiCaller } from "./traffic/api-caller.ts";
 import type { Separation } from "./traffic/application-clients.ts";
+import type { FeedWriter } from "./traffic/feed-writer.ts";
 import type { StoreAccess } from "./traffic/history.ts";
 import type { ObjectLoad, ObjectTraffic } from "./traffic/objects.ts";
 import type { PodProbe } from "./traffic/pod-probe.ts";
 import type { StoreTraffic, StoreTrafficOptions } from "./traffic/store-clients.ts";
 
-export type Mark = {
-  readonly kind: "fault" | "heal" | "leader" | "note";
-  readonly label: string;
-  /** CLOCK_MONOTONIC, milliseconds (`performance.now`). */
-  readonly atMs: number;
-  /** Of the kind "leader". */
-  readonly leader?: { readonly name: string; readonly term: number };
-};
+export type Mark = ChartMark;
 
 export type Violation = { readonly checker: string; readonly text: string };
 
@@ -56,6 +53,16 @@ export type ClusterStage = Stage & {
   readonly api: ApiCaller;
   readonly objects: ObjectTraffic;
   readonly pods: PodProbe;
+};
+
+export type FeedStage = Stage & {
+  readonly pipeline: FeedPipeline;
+  readonly writer: FeedWriter;
+  readonly mirrors: readonly Mirror[];
+  /** Pauses the writer until every mirror equals the cluster, and counts the wait as a recovery. A timeout ends the run. */
+  settle(after: string): Promise<void>;
+  /** Waits for the condition, and resolves with false after a long time. */
+  becomes(condition: () => Promise<boolean>): Promise<boolean>;
 };
 
 export type NodesStage = Stage & {
@@ -134,6 +141,9 @@ export type ClusterScenario = Described & {
   readonly run: (stage: ClusterStage) => Promise<void>;
 };
 
+/** A small cluster whose change feed is relayed to a NATS cluster, and mirrored from there. */
+export type FeedScenario = Described & { readonly starts: "feed"; readonly run: (stage: FeedStage) => Promise<void> };
+
 /** A small cluster with real containers. What runs on its nodes before the fault must run on, and nothing may be left. */
 export type NodesScenario = Described & {
   readonly starts: "nodes";
@@ -159,4 +169,10 @@ export type ApplicationScenario = Described & {
   readonly run: (stage: ApplicationStage) => Promise<void>;
 };
 
-export type Scenario = StoreScenario | ClusterScenario | NodesScenario | MachinesScenario | ApplicationScenario;
+export type Scenario =
+  | StoreScenario
+  | ClusterScenario
+  | FeedScenario
+  | NodesScenario
+  | MachinesScenario
+  | ApplicationScenario;

@@ -2,6 +2,7 @@
 import { assert } from "@keelson/base";
 import { runClusterScenario } from "./cluster-run.ts";
 import { runChaosCommand } from "./command.ts";
+import { runFeedScenario } from "./feed-run.ts";
 import { oneMachineScenarios } from "./scenarios/catalogue.ts";
 import { runStoreScenario } from "./store-run.ts";
 
@@ -9,6 +10,7 @@ await runChaosCommand({
   scenarios: oneMachineScenarios.filter(({ needs }) => needs !== "root" && needs !== "checkout"),
   run: (scenario, options) => {
     if (scenario.starts === "store") return runStoreScenario(scenario, options);
+    if (scenario.starts === "feed") return runFeedScenario(scenario, options);
     assert(scenario.starts === "cluster", "an installed scenario starts a store or a local cluster");
     return runClusterScenario(scenario, options);
   },

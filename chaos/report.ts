@@ -1,4 +1,4 @@
-// The report of a run as text for the terminal and as one JSON object. html/ has the page.
+// The report of a run as text for the terminal and as one JSON object. run-page.ts has the page.
 import { missedObjectives, timesOf, type RunResult } from "./result.ts";
 import { inconclusiveReasons, outcomes, type Verdict } from "./verdict.ts";
 

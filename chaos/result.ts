@@ -1,4 +1,5 @@
 // The options and the result of one scenario run.
+import type { ChartCall } from "@keelson/operator-chaos/internal";
 import type { ApplicationClusterOptions } from "./cluster/application-cluster.ts";
 import type { Mark, Recovery, Scenario, Violation } from "./contract.ts";
 
@@ -27,7 +28,7 @@ export type RunResult = {
   /** The checkers that ran, whether or not they found a violation. */
   readonly checkers: readonly string[];
   readonly violations: readonly Violation[];
-  readonly calls: readonly { readonly callMs: number; readonly returnMs: number; readonly ok: boolean }[];
+  readonly calls: readonly ChartCall[];
   readonly counts: Readonly<Record<string, number>>;
 };
 

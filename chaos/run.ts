@@ -4,6 +4,7 @@ import { runApplicationScenario } from "./application-run.ts";
 import { ApplicationCluster } from "./cluster/application-cluster.ts";
 import { runClusterScenario } from "./cluster-run.ts";
 import { runChaosCommand } from "./command.ts";
+import { runFeedScenario } from "./feed-run.ts";
 import { runMachinesScenario } from "./machines-run.ts";
 import { runNodesScenario } from "./nodes-run.ts";
 import { applicationScenarios } from "./scenarios/application.ts";
@@ -24,6 +25,8 @@ await runChaosCommand({
         return runStoreScenario(scenario, options);
       case "cluster":
         return runClusterScenario(scenario, options);
+      case "feed":
+        return runFeedScenario(scenario, options);
       case "nodes":
         return runNodesScenario(scenario, options);
       case "machines":

@@ -16,26 +16,34 @@ import { SyncFaults } from "../faults/syscalls.ts";
 import { renewKubeconfig } from "./client-credentials.ts";
 
 const readyLimitMs = 60_000;
-const storeMembers = 3;
+const usualShape = { storeMembers: 3, natsServers: 3, apiservers: 2, schedulers: 2, controllerManagers: 2, nodes: 3 };
+
+/** How many processes of each kind there are. */
+type Shape = Readonly<typeof usualShape>;
 
 export class WholeCluster implements StoreAccess {
   readonly directory: string;
-  readonly names: readonly string[] = Array.from({ length: storeMembers }, (_, i) => `store-${i + 1}`);
+  readonly names: readonly string[];
   readonly syncs = new SyncFaults();
   readonly #channels = new Map<string, RpcChannel>();
   #running: RunningCluster | undefined;
   #report: ClusterReport | undefined;
 
-  private constructor() {
+  private constructor({ storeMembers }: Shape) {
+    this.names = Array.from({ length: storeMembers }, (_, i) => `store-${i + 1}`);
     this.directory = mkdtempSync(join(tmpdir(), "keelson-chaos-"));
   }
 
   /** `onStart` receives the cleanup function before anything runs, since an interrupt can come at any time. */
-  static async start(portBase: number, onStart: (stop: () => Promise<void>) => void): Promise<WholeCluster> {
-    const cluster = new WholeCluster();
+  static async start(
+    portBase: number,
+    onStart: (stop: () => Promise<void>) => void,
+    shape: Shape = usualShape,
+  ): Promise<WholeCluster> {
+    const cluster = new WholeCluster(shape);
     onStart(() => cluster.stop());
     try {
-      await cluster.#start(portBase);
+      await cluster.#start(portBase, shape);
       return cluster;
     } catch (error) {
       await cluster.stop();
@@ -229,16 +237,11 @@ export class WholeCluster implements StoreAccess {
     if (process.env["KEELSON_CHAOS_KEEP"] !== "1") rmSync(this.directory, { recursive: true, force: true });
   }
 
-  async #start(portBase: number): Promise<void> {
+  async #start(portBase: number, shape: Shape): Promise<void> {
     const request = {
       cluster: {
         portBase,
-        storeMembers,
-        natsServers: 3,
-        apiservers: 2,
-        schedulers: 2,
-        controllerManagers: 2,
-        nodes: 3,
+        ...shape,
         runtime: "hollow" as const,
         insecureStore: false,
         storeOnly: false,

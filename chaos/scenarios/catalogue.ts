@@ -5,6 +5,7 @@ import { controlPlaneScenarios } from "./control-plane.ts";
 import { diskScenarios } from "./disks.ts";
 import { environmentScenarios } from "./environment.ts";
 import { eventLogScenarios } from "./event-log.ts";
+import { feedScenario } from "./feed.ts";
 import { networkScenarios } from "./network.ts";
 import { operationScenarios } from "./operations.ts";
 import { packetScenarios } from "./packets.ts";
@@ -21,4 +22,5 @@ export const oneMachineScenarios: readonly Scenario[] = [
   ...operationScenarios,
   ...controlPlaneScenarios,
   ...eventLogScenarios,
+  feedScenario,
 ];

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Scenario } from "../../chaos/contract.ts";
 import type { RunResult } from "../../chaos/result.ts";
-import { htmlReport } from "../../chaos/html/run-page.ts";
+import { htmlReport } from "../../chaos/run-page.ts";
 
 function resultWith(text: string, calls: number): RunResult {
   return {

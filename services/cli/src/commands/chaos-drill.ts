@@ -1,13 +1,15 @@
 // `keelson chaos drill`: kills the leaders of a running cluster. The work is done in drill/.
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
-import { holdMsMax } from "@keelson/machine/internal";
+import { electedKinds, holdMsMax } from "@keelson/machine/internal";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { UrlCaller } from "../drill/url-caller.ts";
 import { dataDirFlag } from "./running.ts";
 
 const flags = {
+  component: { kind: "string", default: undefined, oneOf: electedKinds, help: "kill only this component's leader" },
+  "report-dir": { kind: "string", default: undefined, help: "directory for the report as an HTML page, drill.html" },
   url: {
     kind: "string",
     default: undefined,
@@ -45,6 +47,8 @@ ${flagsHelp(flags)}`,
       caller: values.url === undefined ? undefined : new UrlCaller(values.url, values["url-failures"]),
       isConfirmed: values.yes,
       isJson: values.json,
+      components: electedKinds.filter((kind) => values.component === undefined || kind === values.component),
+      reportDir: values["report-dir"] === undefined ? undefined : resolve(values["report-dir"]),
     };
     const { runDrill } = await import("../drill/run-drill.ts");
     return runDrill(request, context);

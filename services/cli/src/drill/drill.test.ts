@@ -4,6 +4,7 @@ import { type ClusterProcess, electedKinds } from "@keelson/machine/internal";
 import type { LedgerFinding } from "@keelson/operator-chaos/internal";
 import { expect, test } from "vitest";
 import { Drill, type DrillOptions } from "./drill.ts";
+import { drillPage } from "./drill-page.ts";
 
 /** Three processes of each kind. When the first is killed, it restarts at once and the second takes over. */
 class World {
@@ -69,6 +70,7 @@ class World {
         judge: () => (this.hasHistory ? Promise.resolve({ ...counts, findings: this.findings }) : lose()),
         cleanUp: act(() => (this.hasNamespace = false)),
       },
+      components: electedKinds,
       // A healthy world answers before any timer can fire, so these limits hold under any load.
       recoveryMs: 1,
       housekeepingMs: 1,
@@ -117,4 +119,17 @@ test.for<readonly [verdict: string, kills: number, problem: string, fault: Fault
   const report = await new Drill(world.options()).run();
   expect(report).toMatchObject({ verdict, problems: problem === "" ? [] : [expect.stringContaining(problem)] });
   expect(world).toMatchObject({ kills, isHeld: false, isLocked: false, hasNamespace: false });
+});
+
+test("a drill of one component leaves the others alone, needs no spare store member, and has a page", async () => {
+  const world = new World();
+  world.processes.delete("store-3");
+  world.hanging = "controller-manager";
+  const drill = new Drill({ ...world.options(), components: ["scheduler"] });
+  const report = await drill.run();
+  expect(report).toMatchObject({ verdict: "passed", steps: [{ killed: "scheduler-1", successor: "scheduler-2" }] });
+  expect(world.kills).toBe(1);
+  const course = { date: "", startedMs: 0, endMs: performance.now(), kills: drill.kills, calls: [] };
+  const html = drillPage(report, course, ["PASS", "<b>"]);
+  expect(html).toMatch(/✓ passed.*&#60;b&#62;.*<svg.*kill -9 of scheduler-1.*<td>scheduler-2<\/td>/s);
 });

@@ -1,4 +1,4 @@
-// The course of a drill: check, ask, lock, then kill the leaders of the store, the scheduler and the controller manager in turn.
+// The course of a drill: check, ask, lock, then kill the leader of each chosen component in turn.
 // Nothing is killed unless the whole control plane is healthy, nothing is killed after a failure or an interrupt, and every way
 // out cleans up. The supervisors restart what is killed, so even a drill that dies leaves no process down.
 import { must } from "@keelson/base";
@@ -6,10 +6,9 @@ import {
   type ClusterProcess,
   type ControlPlaneProcesses,
   type ElectedKind,
-  electedKinds,
   type ProcessSurvey,
 } from "@keelson/machine/internal";
-import type { LedgerVerdict } from "@keelson/operator-chaos/internal";
+import type { ChartCall, LedgerVerdict } from "@keelson/operator-chaos/internal";
 import { isSameProcess, leaderAmong, processLabel } from "./control-plane.ts";
 import { findingsShownMax, probeEveryMs, surveyEveryMs } from "./limits.ts";
 import { obstaclesIn } from "./readiness.ts";
@@ -19,6 +18,8 @@ import { type Check, expectedMessage, waitFor } from "./wait.ts";
 export type DrillOptions = {
   readonly controlPlane: ControlPlaneProcesses;
   readonly traffic: DrillTraffic;
+  /** The components whose leaders are killed, in this order. */
+  readonly components: readonly ElectedKind[];
   /** The limit from a kill until the control plane is healthy again. */
   readonly recoveryMs: number;
   /** The limit of each wait that is no recovery. */
@@ -49,6 +50,16 @@ export type DrillReport = {
   readonly ledger?: LedgerVerdict | undefined;
 };
 
+/** When things happened, for a chart. Times are monotonic. */
+export type DrillCourse = {
+  /** The start, in RFC 3339. */
+  readonly date: string;
+  readonly startedMs: number;
+  readonly endMs: number;
+  readonly kills: readonly { readonly step: DrillStep; readonly atMs: number }[];
+  readonly calls: readonly ChartCall[];
+};
+
 /** Lets the killed process restart, if it is being kept down. */
 type EndHold = (() => Promise<void>) | undefined;
 
@@ -61,12 +72,18 @@ const proofs: Readonly<Record<ElectedKind, string>> = {
 export class Drill {
   readonly #options: DrillOptions;
   readonly #steps: DrillStep[] = [];
+  readonly #kills: DrillCourse["kills"][number][] = [];
   readonly #problems: { readonly setback: Setback; readonly text: string }[] = [];
   #survey: ProcessSurvey = { processes: [], problems: [] };
   #ledger: LedgerVerdict | undefined;
 
   constructor(options: DrillOptions) {
     this.#options = options;
+  }
+
+  /** Each kill, with its monotonic time. */
+  get kills(): DrillCourse["kills"] {
+    return this.#kills;
   }
 
   async run(): Promise<DrillReport> {
@@ -81,9 +98,9 @@ export class Drill {
 
   async #isAllowed(): Promise<boolean> {
     this.#survey = await this.#options.controlPlane.survey();
-    for (const obstacle of obstaclesIn(this.#survey)) this.#giveUp(obstacle);
+    for (const obstacle of obstaclesIn(this.#survey, this.#options.components)) this.#giveUp(obstacle);
     if (this.#problems.length > 0) return false;
-    const isConfirmed = await this.#options.confirm(electedKinds.map((kind) => this.#leader(kind)));
+    const isConfirmed = await this.#options.confirm(this.#options.components.map((kind) => this.#leader(kind)));
     if (!isConfirmed) this.#giveUp("not confirmed; --yes starts the drill without asking");
     return isConfirmed;
   }
@@ -92,7 +109,7 @@ export class Drill {
     const unlock = await this.#options.controlPlane.lock();
     try {
       if (!(await this.#prepare())) return;
-      for (const kind of electedKinds) if (!(await this.#killLeader(kind))) break;
+      for (const kind of this.#options.components) if (!(await this.#killLeader(kind))) break;
     } finally {
       await this.#finish().finally(unlock);
     }
@@ -103,7 +120,7 @@ export class Drill {
     const { traffic, housekeepingMs } = this.#options;
     await traffic.prepare();
     const limit = AbortSignal.timeout(housekeepingMs);
-    for (const kind of electedKinds) {
+    for (const kind of this.#options.components) {
       const missing = await this.#wait(traffic.probe(kind), limit, surveyEveryMs);
       if (missing !== undefined) return this.#giveUp(`the probe of the ${kind} fails without a fault: ${missing}`);
     }
@@ -144,6 +161,7 @@ export class Drill {
     const { traffic, recoveryMs, say } = this.#options;
     const { component, killed } = step;
     const killedMs = performance.now();
+    this.#kills.push({ step, atMs: killedMs });
     const limit = AbortSignal.timeout(recoveryMs);
     const fail = (missing: string): false =>
       this.#giveUp(`${recoveryMs / 1_000} s after the kill of ${killed}: ${missing}`, "failed");
@@ -176,7 +194,7 @@ export class Drill {
       this.#survey = await controlPlane.survey();
       if (killed !== undefined && this.#survey.processes.some((one) => isSameProcess(one, killed)))
         return `process ${killed.pid} has not ended`;
-      const obstacles = obstaclesIn(this.#survey, revision);
+      const obstacles = obstaclesIn(this.#survey, this.#options.components, revision);
       return obstacles.length === 0 ? undefined : obstacles.join("; ");
     };
     return this.#wait(check, limit, surveyEveryMs);

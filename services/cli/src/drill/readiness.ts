@@ -1,16 +1,20 @@
 // Decides from a survey whether a cluster can afford to lose a leader. A drill asks before each kill and after it.
-import { electedKinds, type ProcessSurvey } from "@keelson/machine/internal";
+import { type ElectedKind, electedKinds, type ProcessSurvey } from "@keelson/machine/internal";
 import { leaderAmong, processLabel } from "./control-plane.ts";
 import { storeMembersMin } from "./limits.ts";
 
 /**
- * Returns the reasons not to kill anything now. Every store member must have reached `revisionMin`: one that is cut off from its
+ * Returns the reasons not to kill a leader of these components now. Every store member must have reached `revisionMin`: one that is cut off from its
  * peers still answers, and its supervisor takes it for ready until the next probe.
  */
-export function obstaclesIn(survey: ProcessSurvey, revisionMin = 0): readonly string[] {
+export function obstaclesIn(
+  survey: ProcessSurvey,
+  components: readonly ElectedKind[],
+  revisionMin = 0,
+): readonly string[] {
   if (survey.problems.length > 0) return survey.problems;
   const members = survey.processes.filter(({ kind }) => kind === "store").length;
-  if (members < storeMembersMin)
+  if (components.includes("store") && members < storeMembersMin)
     return [`the store needs ${storeMembersMin} members to survive the loss of one, and has ${members}`];
   const unhealthy = survey.processes.flatMap((one) => {
     const isElected = electedKinds.some((kind) => kind === one.kind);

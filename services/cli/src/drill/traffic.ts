@@ -5,7 +5,7 @@ import { type JsonObject, objectAt, objectsAt, resources, textAt } from "@keelso
 import { must } from "@keelson/base";
 import { type ApiTransport, collectionPath, hasStatus } from "@keelson/control";
 import type { ElectedKind } from "@keelson/machine/internal";
-import { Ledger, type LedgerVerdict, readChanges } from "@keelson/operator-chaos/internal";
+import { type ChartCall, Ledger, type LedgerVerdict, readChanges } from "@keelson/operator-chaos/internal";
 import { ledgerThinkMs } from "./limits.ts";
 import { controllerProbe, drillLabel, type Probe, schedulerProbe } from "./probes.ts";
 import type { UrlCaller } from "./url-caller.ts";
@@ -43,6 +43,16 @@ export class ClusterTraffic implements DrillTraffic {
   constructor(api: ApiTransport, caller: UrlCaller | undefined) {
     this.#api = api;
     this.#caller = caller;
+  }
+
+  /** The ledger's writes. A rejection is an answer too. */
+  get calls(): readonly ChartCall[] {
+    const requests = this.#ledger?.requests ?? [];
+    return requests.map(({ sentMs, endedMs, outcome }) => ({
+      callMs: sentMs,
+      returnMs: endedMs,
+      ok: outcome !== "unknown",
+    }));
   }
 
   async prepare(): Promise<void> {

@@ -1,8 +1,24 @@
 // One SVG with a shared time axis: the faults, who led the store, latency and throughput. Calls are summarized in a fixed
 // number of intervals, so its size does not depend on the length of the run.
-import type { Mark } from "../contract.ts";
-import type { RunResult } from "../result.ts";
 import { markup, type Markup } from "./page.ts";
+
+export type ChartMark = {
+  readonly kind: "fault" | "heal" | "leader" | "note";
+  readonly label: string;
+  /** CLOCK_MONOTONIC, milliseconds (`performance.now`). */
+  readonly atMs: number;
+  /** Of the kind "leader". */
+  readonly leader?: { readonly name: string; readonly term: number };
+};
+
+export type ChartCall = { readonly callMs: number; readonly returnMs: number; readonly ok: boolean };
+
+type Run = {
+  readonly startedMs: number;
+  readonly endMs: number;
+  readonly marks: readonly ChartMark[];
+  readonly calls: readonly ChartCall[];
+};
 
 const width = 1_100;
 const left = 76;
@@ -19,7 +35,7 @@ type Scale = (atMs: number) => number;
 type Panel = { readonly title: string; readonly height: number; readonly body: Markup };
 type Interval = { readonly x: number; readonly latenciesMs: number[]; readonly failedMs: number[] };
 
-export function chart(result: RunResult): Markup {
+export function chart(result: Run): Markup {
   const spanMs = Math.max(1, result.endMs - result.startedMs);
   const x: Scale = (atMs) =>
     round(left + Math.min(1, Math.max(0, (atMs - result.startedMs) / spanMs)) * (right - left));
@@ -41,7 +57,7 @@ export function chart(result: RunResult): Markup {
 }
 
 /** A fault is shaded until the next repair, unless another fault comes first. */
-function faults(marks: readonly Mark[], x: Scale, bottom: number): readonly Markup[] {
+function faults(marks: readonly ChartMark[], x: Scale, bottom: number): readonly Markup[] {
   const steps = marks.filter(({ kind }) => kind === "fault" || kind === "heal");
   let number = 0;
   let labelledX = -Infinity;
@@ -57,7 +73,7 @@ function faults(marks: readonly Mark[], x: Scale, bottom: number): readonly Mark
   });
 }
 
-function leaders(marks: readonly Mark[], x: Scale): Panel {
+function leaders(marks: readonly ChartMark[], x: Scale): Panel {
   const terms = marks.flatMap(({ leader, ...mark }) => (leader === undefined ? [] : [{ ...mark, ...leader }]));
   const names = [...new Set(terms.map(({ name }) => name))].sort();
   const lanes = names.map((name, lane) => rowLabel(name, lane * laneHeight + 9));
@@ -103,7 +119,7 @@ function throughput(calls: readonly Interval[], intervalMs: number): Panel {
 }
 
 /** By the time of the answer, with sorted latencies. */
-function intervalsOf({ calls, startedMs }: RunResult, spanMs: number, x: Scale): readonly Interval[] {
+function intervalsOf({ calls, startedMs }: Run, spanMs: number, x: Scale): readonly Interval[] {
   const all = Array.from({ length: intervals }, (_, index): Interval => {
     return { x: x(startedMs + ((index + 0.5) * spanMs) / intervals), latenciesMs: [], failedMs: [] };
   });

@@ -1,9 +1,8 @@
 // The report of one run as a self-contained HTML page.
-import type { RunContext } from "../report.ts";
-import { missedObjectives, type RunResult, timesOf } from "../result.ts";
-import { inconclusiveReasons, type Verdict } from "../verdict.ts";
-import { chart } from "./chart.ts";
-import { badge, markup, type Markup, page, table } from "./page.ts";
+import { badge, chart, markup, type Markup, page, table } from "@keelson/operator-chaos/internal";
+import type { RunContext } from "./report.ts";
+import { missedObjectives, type RunResult, timesOf } from "./result.ts";
+import { inconclusiveReasons, type Verdict } from "./verdict.ts";
 
 /** `verdict` is the campaign's, and says whether a missed objective counts. */
 export function htmlReport(result: RunResult, context: RunContext, verdict: Verdict): string {
