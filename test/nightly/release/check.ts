@@ -21,7 +21,8 @@ export type ReleaseCheck<Step extends { readonly name: string }> = {
 export async function checkRelease<Step extends { readonly name: string }>(
   check: ReleaseCheck<Step>,
 ): Promise<Verdict> {
-  const { [ciStep]: _, ...passed } = check.passedBefore;
+  const passed: Record<string, string> = { ...check.passedBefore };
+  delete passed[ciStep];
   const verdicts: Verdict[] = [];
   check.save(passed);
   for (const step of check.steps) {

@@ -64,7 +64,8 @@ try {
 }
 
 async function age(): Promise<readonly string[]> {
-  const report = withSupervisor(await cluster.status());
+  const status = await cluster.status();
+  const report = withSupervisor(status);
   const startedMs = performance.now();
   // What a node's first pod leaves is shared by all that follow.
   for (const node of cluster.runningNodes) await cluster.create(`resident-${node}`, node);
@@ -100,7 +101,7 @@ async function age(): Promise<readonly string[]> {
     const row = [done, (performance.now() - startedMs) / 1_000, figures.get("files") ?? 0, ...means.values()];
     say(row.map((figure) => figure.toFixed(0).padStart(5)).join(" "));
   }
-  const natsServers = report.processes.filter(({ kind }) => kind === "nats" || kind === "log-store");
+  const natsServers = status.processes.filter(({ kind }) => kind === "nats" || kind === "log-store");
   const natsFigures = natsServers.map(({ name }) => `${name} MB`);
   const grown = compareHalves(footprints, new Set(natsFigures));
   let left: readonly string[] = [];
