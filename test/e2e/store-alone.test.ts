@@ -105,6 +105,7 @@ test("the last of three says that the others are missing, and reads what it has"
 });
 
 test("it goes on with what it has", { timeout: 60_000 }, async () => {
+  const before = (await last.unary(Maintenance.Status, {})).header;
   await store.kill(3);
   start(3, "force-new-cluster");
   await store.ready();
@@ -112,4 +113,15 @@ test("it goes on with what it has", { timeout: 60_000 }, async () => {
   expect(kvs.map(({ value }) => text(value))).toEqual(["of three"]);
   await retried(() => last.unary(KV.Put, { key: utf8("after"), value: utf8("alone") }));
   expect((await last.unary(Cluster.MemberList, {})).members.map(({ name }) => name)).toEqual(["m3"]);
+  const after = (await last.unary(Maintenance.Status, {})).header;
+  expect(after?.clusterId).not.toBe(before?.clusterId);
+  expect(await failureOf(last.unary(KV.Range, { key: utf8("before"), revision: before?.revision ?? 0 }))).toContain(
+    "compacted",
+  );
+});
+
+test("a second member is not forced beside it", { timeout: 60_000 }, async () => {
+  start(1, "force-new-cluster");
+  expect(await store.ended(1)).toBe(1);
+  expect(store.logOf(1)).toContain(`the store has already been recovered, and runs at ${url(3, 1)}`);
 });

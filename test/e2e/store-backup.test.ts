@@ -127,7 +127,7 @@ describe.skipIf(!installed("etcdctl"))("backup and restore", () => {
     store.spawn(4, { join: [4] });
     await store.ready();
     const { header, kvs } = await store.channel(4).unary(KV.Range, { key: utf8("left") });
-    expect(header?.revision).toBe(status.revision + 1_000_000_000);
+    expect(header?.revision).toBeGreaterThan(status.revision + 1_000_000_000);
     expect(await valueOf(4, "right")).toBe(text(kvs[0]?.value ?? new Uint8Array(0)));
     expect((await store.channel(4).unary(Lease.LeaseTimeToLive, { ID, keys: true })).keys.map(text)).toEqual([
       "leased",

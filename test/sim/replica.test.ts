@@ -87,7 +87,8 @@ async function loseTheVoters(sites: TwoSites): Promise<void> {
   const { state, group, archive } = nodeOf(replica);
   expect(keysOf(replica)).toEqual(keys);
   expect(state.lineage).toMatchObject({ ancestors: [lineage.id], parentRevision: revision });
-  expect(state.compactedRevision).toBe(revision + 1_000_000_000);
+  expect(state.compactedRevision).toBe(state.lineage.firstRevision);
+  expect(state.compactedRevision).toBeGreaterThan(revision + 1_000_000_000);
   expect(group.status()).toMatchObject({ role: "leader", members: [{ name: replica.name, isLearner: false }] });
   expect([archive?.catchUp.holes, archive?.parts.archive.faults]).toEqual([[], []]);
   expect(sites.hasFile("takeover.db")).toBe(false);

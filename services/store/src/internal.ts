@@ -4,3 +4,4 @@ export { importClient, type ImportService, type ImportStatus } from "./import/pr
 export { type ImportOptions, runImport } from "./import/run-import.ts";
 export { parseUrls } from "./urls.ts";
 export { readProgress } from "./replica/lag.ts";
+export { recoveryRevisionBump } from "./limits.ts";

@@ -36,8 +36,10 @@ export const lagCheckMs = 250;
 export const lagTimeoutMs = 5 * 60_000;
 export const lagSaveMs = 1_000;
 
-/** Before a takeover, a silent member is asked this many times. One that answers has this long to prove a quorum. */
+/** Before a takeover or a forced new cluster, a silent member is asked this many times. One that answers has this long to prove a quorum. */
 export const takeoverRounds = 3;
 export const quorumProofMs = 3_000;
-/** A takeover raises the revision by this, as a restore does: beyond any that a client of the old store has seen. */
-export const takeoverRevisionBump = 1_000_000_000;
+/** A recovery that cannot use the clock raises the revision by this: more than the old store can have written meanwhile. */
+export const recoveryRevisionBump = 1_000_000_000;
+/** How often a member without a leader asks whether another voter has gone on without it. */
+export const successorCheckMs = 5_000;

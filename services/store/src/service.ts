@@ -40,12 +40,12 @@ import { createGateway } from "./gateway/gateway.ts";
 import { isGatewayPath } from "./gateway/routes.ts";
 import { checkWebRequest } from "./gateway/web-guard.ts";
 import { createEndpoints, endpointsHandler, type Endpoints } from "./http-endpoints.ts";
-import { requireAlone } from "./force-new-cluster.ts";
 import { claimIdentity, identityFromFlags, requireKnownFormat } from "./identity.ts";
 import { drainMs, firstStartBytesMin, streamBytesMax, streamReplicasMax } from "./limits.ts";
 import { logLostQuorum } from "./lost-quorum.ts";
 import { ReplicaLag, replicaStatusService } from "./replica/lag.ts";
-import { takeOverIfDue } from "./replica/takeover.ts";
+import { recoverIfDue } from "./recovery/recover.ts";
+import { exitWhenSuperseded } from "./recovery/superseded.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 import { archiveTransferService } from "./rpc/archive-transfer.ts";
 import { authService } from "./rpc/auth.ts";
@@ -148,11 +148,12 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
           : world.httpServer.listen({ address, tls: undefined }, endpointsHandler(endpoints));
         listeners.push(await listener);
       }
-      const identity = await takeOverIfDue({
+      const peerAccess = { client: world.rpcClient, tls: peerClientTls, addresses: peers };
+      const identity = await recoverIfDue({
         ...world,
         config,
         identity: claimed,
-        peers: { client: world.rpcClient, tls: peerClientTls, addresses: peers },
+        peers: peerAccess,
         walSegmentBytes: world.simulation?.raft.walSegmentBytes,
       });
       const started = await startMember(world, config, { identity, peerTls, peerClientTls, peers });
@@ -160,6 +161,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       const { scope, transport } = started.options;
       const reaches = (id: bigint): boolean => transport.reaches?.(id) ?? false;
       logLostQuorum({ group: started.group, reaches, clock: world.clock, scope, logger });
+      exitWhenSuperseded(started, { peers: peerAccess, exit: world.fatal });
       world.simulation?.observe(started);
       const lag = new ReplicaLag(started, config.dataDir);
       if (started.isReplica()) await lag.start();
@@ -325,12 +327,6 @@ async function startMember(
       directory: config.walDir,
       initialMembers: identity.initialMembers,
       initialConfIndex: identity.initialConfIndex,
-      alone: config.forceNewCluster && identity.isForced === true,
-      // The flags of the first member name nobody who joined later.
-      beforeDroppingMembers: (initialCluster) =>
-        requireAlone({ ...config, initialCluster }, identity, (url) =>
-          describeCluster({ client: world.rpcClient, tls: peerClientTls, url: peers.urlOf(url) }),
-        ),
       self: {
         name: config.name,
         peerUrls: config.advertisePeerUrls,

@@ -8,7 +8,11 @@ import type { LoadOptions, StateLoader } from "./contract.ts";
 import { dumpFormatVersion } from "./dump.ts";
 import { badDump, DumpFrames, type LargePartSink } from "./dump-frames.ts";
 import { heldPartSteps } from "./limits.ts";
+import { LineageStore } from "./lineage-store.ts";
+import { beginHistory } from "./new-history.ts";
 import { clearState, type StateInstance } from "./state-instance.ts";
+
+export { restoredPosition } from "./new-history.ts";
 
 type Phase = "head" | "rows" | "ended" | "over";
 
@@ -48,7 +52,12 @@ export class DumpLoader implements StateLoader {
     if (this.#phase !== "ended" || meta === undefined || !this.#frames.complete) throw badDump("it is incomplete");
     this.#phase = "over";
     const old = this.#storage.write(() => {
-      this.#state.store.load(meta, this.#firstRevision);
+      if (this.#rebirth === undefined) this.#state.store.load(meta, this.#firstRevision);
+      else {
+        // The dump's settings were loaded as rows, behind the back of the state's own `LineageStore`.
+        const lineage = new LineageStore(this.#state.store.tables).get();
+        beginHistory(this.#state, { lineage, meta, timelineEnds: [] }, this.#rebirth);
+      }
       return this.#makeCurrent();
     });
     clearState(this.#storage, old);
@@ -74,7 +83,7 @@ export class DumpLoader implements StateLoader {
     if (this.#phase !== "head") throw badDump("a second head");
     if (head.formatVersion !== dumpFormatVersion) throw badDump(`format version ${head.formatVersion}`);
     if (head.meta === undefined) throw badDump("a head without meta");
-    this.#meta = this.#rebirth === undefined ? head.meta : restoredMeta(head.meta, this.#rebirth);
+    this.#meta = head.meta;
     this.#storage.write(() => {
       for (const { id, ttlSeconds, deadlineMs } of head.leases) {
         this.#state.leases.put({ id, grantedTtlSeconds: ttlSeconds, deadlineMs });
@@ -131,19 +140,4 @@ export class DumpLoader implements StateLoader {
     if (!same) throw badDump("counts differ");
     this.#phase = "ended";
   }
-}
-
-/** The first entry of a restored cluster's log stands for the whole backup. */
-export const restoredPosition = { index: 1, term: 1 } as const;
-
-/** A backup's metadata as the start of a new cluster, which no watcher may mistake for the old one. */
-function restoredMeta(meta: storepb.MetaRow, rebirth: NonNullable<LoadOptions["rebirth"]>): storepb.MetaRow {
-  const revision = meta.revision + rebirth.bumpRevision;
-  return {
-    ...meta,
-    appliedIndex: restoredPosition.index,
-    appliedTerm: restoredPosition.term,
-    revision,
-    compactedRevision: rebirth.markCompacted ? revision : meta.compactedRevision,
-  };
 }

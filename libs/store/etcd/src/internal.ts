@@ -4,3 +4,5 @@ export { rebuildResponse } from "./sessions/txn-outcome.ts";
 export { type ImportEnd, readDatabaseSettings, StateImport } from "./database/state-import.ts";
 export { isCopy } from "./copy/copy-frames.ts";
 export { measureEventsInSteps } from "./watch-events.ts";
+export { clockWaitMs, type Rebirth, revisionAt } from "./new-history.ts";
+export { decodeProposal } from "./proposal.ts";

@@ -46,6 +46,18 @@ export const convertStepBytes = 8 * 1024 * 1024;
 /** A store's lineage names this many of the stores that it was restored from. */
 export const ancestorsMax = 100;
 
+/**
+ * A recovery takes its first revision from the clock: 100,000 for each second since 2020, which is more than a store can
+ * write. Every release must use the same two numbers, or a later recovery could begin below an earlier one.
+ */
+export const clockEpochMs = 1_577_836_800_000;
+export const clockRevisionsPerMs = 100;
+/** The clock is taken to be wrong if its revision is not this far above the data's, or is after the year 2178. */
+export const clockLeadMin = 10_000;
+export const clockRevisionMax = 500_000_000_000_000;
+/** A recovery waits at most this long for a clock that is just behind the data. */
+export const clockWaitMsMax = 5_000;
+
 /** A client session expires this long after it was opened, in cluster time. Clients open a new one much sooner. */
 export const sessionLifetimeMs = 300_000;
 /** Beyond this many sessions, or results of all their open transactions, the oldest sessions are dropped. */

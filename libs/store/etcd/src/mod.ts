@@ -51,7 +51,7 @@ export {
 export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
 export type { DataFormat } from "./data-format.ts";
 export { badDump, DumpFrames } from "./dump-frames.ts";
-export { restoredPosition } from "./dump-loader.ts";
+export { restoredPosition } from "./new-history.ts";
 export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "./snapshot-file.ts";
 export { createStoreState, openStoreState } from "./store-state.ts";
 export { isReadOnlyTxn, isSerializableTxn } from "./txn.ts";

@@ -85,7 +85,10 @@ export interface RaftGroupConfig {
   readonly initialMembers: readonly Member[];
   /** For a joining member: the log index that `initialMembers` reflects. Default 0, for a new cluster. */
   readonly initialConfIndex?: number;
-  /** Forces a new cluster: this member becomes the only voter, and everything in its log gets committed. */
+  /**
+   * Makes this member the only voter, and commits everything in its log. The cluster ID and the state stay as they are, so
+   * nothing tells the new history from the old one. The store does not use it: see its `--force-new-cluster`.
+   */
   readonly alone?: boolean;
   /** With `alone`: gets the members that the log names, before they are dropped. Rejecting prevents the start. */
   readonly beforeDroppingMembers?: (members: readonly Member[]) => Promise<void>;

@@ -13,7 +13,10 @@ export interface StoppedMemberOptions {
   readonly owner: LogOwner;
   /** The applied index of the member's state machine. */
   readonly appliedIndex: number;
-  /** The caller knows that the entries up to here are committed. The commit index in the WAL may be lower. */
+  /**
+   * The caller knows that the entries up to here are committed. The commit index in the WAL may be lower.
+   * With `Infinity`, the whole log counts as committed.
+   */
   readonly knownCommitIndex: number;
 }
 
@@ -34,7 +37,8 @@ export async function readStoppedMember(options: StoppedMemberOptions): Promise<
   requireStateMatchesLog(log, appliedIndex);
   const withoutLog = { members: [], confIndex: 0, incarnation: 1n, keptIncarnation: undefined };
   const restored = restoreMember(log, appliedIndex, withoutLog);
-  const commitIndex = Math.max(restored.hardState.commit, knownCommitIndex);
+  const lastIndex = restored.snapshot.index + restored.entries.length;
+  const commitIndex = Math.min(Math.max(restored.hardState.commit, knownCommitIndex), lastIndex);
   const unapplied = restored.entries.filter(({ index }) => index > appliedIndex && index <= commitIndex);
   const { committed, members } = readCommitted(unapplied, { ...restored, mark: new Uint8Array(0) });
   return { committed, members, confIndex: Math.max(restored.confIndex, commitIndex) };

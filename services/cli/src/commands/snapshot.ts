@@ -15,6 +15,8 @@ import {
   restoredTagKeys,
 } from "@keelson/backup";
 import { AppError } from "@keelson/base";
+import { revisionAt } from "@keelson/etcd/internal";
+import { recoveryRevisionBump } from "@keelson/service-store/internal";
 import { firstIdentity, readBackupStatus, restoreBackup } from "@keelson/service-store/member";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { parseInitialCluster } from "@keelson/service-store";
@@ -23,9 +25,6 @@ import { backupStatusText, type StatusForm, statusForms } from "../snapshot-stat
 import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../with-backup.ts";
 
 const world = { disk: createNodeDisk(), secrets: createNodeSecrets() };
-
-/** More revisions than a cluster is expected to write between a backup and its restore. */
-const bumpRevisionDefault = 1_000_000_000;
 
 const statusFlags = {
   json: { kind: "bool", default: false, help: "print one JSON object" },
@@ -63,7 +62,12 @@ export const skipHashCheckFlag = {
 
 const restoreFlags = {
   name: { kind: "string", default: "default", help: "name of the member" },
-  "data-dir": { kind: "string", default: undefined, help: "data directory to create (default <name>.etcd)" },
+  "data-dir": {
+    kind: "string",
+    default: undefined,
+    help: "data directory, which must be empty or absent (default <name>.etcd)",
+  },
+  "wal-dir": { kind: "string", default: undefined, help: "the member's --wal-dir, if it has one" },
   "initial-cluster": { kind: "list", default: [], help: "all members of the new cluster as name=peerURL,..." },
   "initial-cluster-token": {
     kind: "string",
@@ -77,9 +81,9 @@ const restoreFlags = {
   },
   "bump-revision": {
     kind: "int",
-    default: bumpRevisionDefault,
+    default: recoveryRevisionBump,
     min: 0,
-    help: "increase the revision by this amount, past any that a client has seen",
+    help: "increase the revision by this amount; without this flag, a cluster of one takes its revision from the clock",
   },
   "mark-compacted": {
     kind: "bool",
@@ -116,6 +120,8 @@ ${flagsHelp(restoreFlags)}`,
     const dataDir = resolve(values["data-dir"] ?? `${values.name}.etcd`);
     const member: NewMember = {
       dataDir,
+      walDir: values["wal-dir"] === undefined ? undefined : resolve(values["wal-dir"]),
+      changesClusterId: true,
       initialCluster,
       advertisePeerUrls,
       token: values["initial-cluster-token"],
@@ -123,6 +129,7 @@ ${flagsHelp(restoreFlags)}`,
       markCompacted: values["mark-compacted"],
       skipHashCheck: values["skip-hash-check"],
     };
+    for (const warning of risksOf(member)) context.err(`warning: ${warning}\n`);
     const file = onlyFile(parsed.positional);
     const [location = ""] = parsed.positional;
     const needsFetching =
@@ -132,16 +139,42 @@ ${flagsHelp(restoreFlags)}`,
       (context.env["KEELSON_BACKUP_PASSPHRASE"] !== undefined && (await isArchiveFile(file)));
     const revision = needsFetching
       ? await withBackup({ location, values, env: context.env }, (backup) => restoreFetched(backup, member, context))
-      : await restoreMember(file, member);
+      : await restoreSnapshot(file, member, context);
     context.out(`restored ${dataDir} at revision ${revision}\n`);
     return 0;
   },
 };
 
+/** These flags do what etcdutl does by default. The change feed notices such a restore, and etcd's clients do not. */
+function risksOf({ bumpRevision, markCompacted }: NewMember): readonly string[] {
+  const remedy = "If the old store took writes after this snapshot, restart all clients before this one starts";
+  if (bumpRevision === 0)
+    return [
+      `without a bump, revisions are used again: watchers can miss changes, and fencing tokens can fall. ${remedy}`,
+    ];
+  return markCompacted === false ? [`without --mark-compacted, watchers do not list again. ${remedy}`] : [];
+}
+
+/** Members that are restored separately cannot each read the clock, but the operator can give them one reading. */
+async function restoreSnapshot(
+  source: string | FetchedSource,
+  member: NewMember,
+  context: CommandContext,
+): Promise<number> {
+  const revision = await restoreMember(source, member);
+  if (member.bumpRevision !== undefined || member.initialCluster.length === 1) return revision;
+  const bump = revisionAt(Date.now()) - (revision - recoveryRevisionBump);
+  if (bump > 0)
+    context.err(
+      `note: if this store was restored, forced or taken over before, a fixed bump can repeat revisions that clients have seen. In that case remove the restored directories, and restore every member with --bump-revision=${bump}\n`,
+    );
+  return revision;
+}
+
 function restoreFetched(backup: FetchedSource, member: NewMember, context: CommandContext): Promise<number> {
   const { point, warnings } = backup;
   for (const warning of warnings) context.err(`warning: ${warning}\n`);
-  if (point === undefined) return restoreMember(backup, member);
+  if (point === undefined) return restoreSnapshot(backup, member, context);
   context.out(`restoring ${describePoint(point)}\n`);
   const withBump = (bumpRevision: number): NewMember => ({
     ...member,
@@ -149,7 +182,7 @@ function restoreFetched(backup: FetchedSource, member: NewMember, context: Comma
     token: memberToken(member.token, point, bumpRevision),
   });
   if (member.initialCluster.length === 1)
-    return restoreMember(backup, withBump(member.bumpRevision ?? point.bumpRevision));
+    return restoreMember(backup, { ...member, token: withBump(member.bumpRevision ?? point.bumpRevision).token });
   const late =
     member.bumpRevision === undefined
       ? lateMemberOf(point, (bump) => firstIdentity(withBump(bump)).clusterId)
@@ -165,6 +198,10 @@ function restoreFetched(backup: FetchedSource, member: NewMember, context: Comma
 
 export type NewMember = Parameters<typeof firstIdentity>[0] & {
   readonly dataDir: string;
+  readonly walDir?: string | undefined;
+  /** Set it if the token may be that of the old cluster. A continuous backup has `memberToken` instead. */
+  readonly changesClusterId?: boolean;
+  /** Without it, a cluster of one member takes its revision from the clock. */
   readonly bumpRevision?: number;
   readonly markCompacted?: boolean;
   readonly skipHashCheck?: boolean;
@@ -179,8 +216,9 @@ export type NewMember = Parameters<typeof firstIdentity>[0] & {
 export async function restoreMember(source: string | FetchedSource, member: NewMember): Promise<number> {
   const { snapshotFile: file, point } =
     typeof source === "string" ? { snapshotFile: source, point: undefined } : source;
-  const { dataDir, markCompacted = true, skipHashCheck = false } = member;
-  const { bumpRevision = point?.bumpRevision ?? bumpRevisionDefault } = member;
+  const { dataDir, walDir, markCompacted = true, skipHashCheck = false } = member;
+  const { bumpRevision = point?.bumpRevision ?? recoveryRevisionBump } = member;
+  const usesClock = member.bumpRevision === undefined && member.initialCluster.length === 1;
   // Without a bump the result stands for the moment itself, as in an extracted snapshot, and gets no tag.
   const addedKeys = point !== undefined && bumpRevision > 0 && markCompacted ? restoredTagKeys(point) : [];
   const parent = point && member.stopsParent === true ? { ...point.parent, timelineEnds: [] } : point?.parent;
@@ -198,7 +236,10 @@ export async function restoreMember(source: string | FetchedSource, member: NewM
       file,
       {
         dataDir,
+        walDir,
         identity: firstIdentity(member),
+        changesClusterId: member.changesClusterId === true && point === undefined,
+        clock: usesClock ? { nowMs: Date.now(), lastKnownRevision: point?.lastKnownRevision } : undefined,
         bumpRevision,
         markCompacted,
         skipHashCheck,

@@ -3,6 +3,7 @@
 import { archiveDirectory, type ArchivedRevision, fillArchive } from "@keelson/archive";
 import { AppError } from "@keelson/base";
 import { createStoreState, restoredPosition, type StoreState } from "@keelson/etcd";
+import type { Rebirth } from "@keelson/etcd/internal";
 import type { Clock, Compression, Disk, OrderedStorage, Secrets, Telemetry } from "@keelson/ports";
 import { confOfMembers, encodeLogMark, openWal } from "@keelson/replication";
 import type { storepb } from "@keelson/wire";
@@ -10,6 +11,7 @@ import { type BackupFile, type BackupStatus, damagedBackup } from "./backup-cont
 import { checkDigest, databaseBytes, hasDigest, readStatusOfDatabase, runOnFile } from "./database-backup.ts";
 import { isDumpBackup, readDump, readDumpStatus } from "./dump-backup.ts";
 import { restoreFlushBytes } from "./limits.ts";
+import { restoredClusterId } from "./member-ids.ts";
 import { identityFile, writeIdentity, type StoreIdentity } from "./store-identity.ts";
 
 export type BackupWorld = { readonly disk: Disk; readonly secrets: Secrets };
@@ -44,8 +46,18 @@ export type LaterChanges = {
 };
 
 export type RestoreOptions = {
+  /** It must be empty or absent, and so must `walDir`. */
   readonly dataDir: string;
+  /** The default is `wal` in the data directory. */
+  readonly walDir?: string | undefined;
   readonly identity: StoreIdentity;
+  /**
+   * Mixes the restored revisions into the cluster ID. The flags are often those of the old cluster, whose members would
+   * otherwise take the restored ones for their peers.
+   */
+  readonly changesClusterId?: boolean;
+  /** Takes the new revision from the clock instead of `bumpRevision`. Only for a cluster of one member. */
+  readonly clock?: Rebirth["clock"];
   /** Added to the backup's revision: more than any client can have seen after the backup was taken. */
   readonly bumpRevision: number;
   /** Marks everything up to the new revision as compacted, so that watchers of the old cluster must list again. */
@@ -59,13 +71,15 @@ export type RestoreWorld = BackupWorld & {
   readonly clock: Clock;
   readonly telemetry: Telemetry;
   readonly openStorage: (directory: string) => OrderedStorage;
+  /** Only the simulator sets it. */
+  readonly walSegmentBytes?: number | undefined;
 };
 
-/** Makes a data directory, which must not exist. Resolves with the revision at which the new cluster begins. */
+/** Makes a data directory. Resolves with the revision at which the new cluster begins. */
 export async function restoreBackup(world: RestoreWorld, path: string, options: RestoreOptions): Promise<number> {
   const { disk } = world;
-  const { dataDir, identity } = options;
-  if (await disk.exists(dataDir)) throw new AppError("backup.directory-in-use", `the data directory ${dataDir} exists`);
+  const { dataDir, walDir = `${dataDir}/wal` } = options;
+  for (const directory of [dataDir, walDir]) await requireEmpty(disk, directory, walDir);
   return withBackup(world, path, async (backup) => {
     const isDump = await isDumpBackup(backup);
     // Verify the file before creating anything.
@@ -78,11 +92,24 @@ export async function restoreBackup(world: RestoreWorld, path: string, options: 
     else await loadDatabase(state, backup, options);
     await state.flush();
     await storage.close();
-    await restoreHistory(disk, options, state.revision);
-    await writeFirstLog(world, { directory: `${dataDir}/wal`, identity });
+    const identity = restoredIdentity(options, state.lineage);
+    await restoreHistory(disk, { ...options, identity }, state.revision);
+    await writeFirstLog(world, { directory: walDir, identity });
     await writeIdentity(disk, `${dataDir}/${identityFile}`, identity);
     return state.revision;
   });
+}
+
+/** A mount point counts as empty, and the WAL's may be inside the data directory. */
+async function requireEmpty(disk: Disk, directory: string, walDir: string): Promise<void> {
+  const names = (await disk.exists(directory)) ? await disk.list(directory) : [];
+  if (names.some((name) => name !== "lost+found" && name !== "lock" && `${directory}/${name}` !== walDir))
+    throw new AppError("backup.directory-in-use", `the directory ${directory} exists, and is not empty`);
+}
+
+function restoredIdentity({ identity, changesClusterId }: RestoreOptions, lineage: storepb.Lineage): StoreIdentity {
+  if (changesClusterId !== true) return identity;
+  return { ...identity, clusterId: restoredClusterId(identity.clusterId, lineage) };
 }
 
 export async function withBackup<T>(
@@ -167,21 +194,16 @@ async function restoreHistory(disk: Disk, options: RestoreOptions, resumesAt: nu
   );
 }
 
-type FirstLog = {
-  readonly directory: string;
-  readonly identity: StoreIdentity;
-  readonly segmentBytes?: number | undefined;
-};
-
 /** Writes a WAL that starts after the backup, so a member that joins later gets a snapshot, not an incomplete log. */
 export async function writeFirstLog(
-  world: Pick<RestoreWorld, "disk" | "clock" | "telemetry">,
-  { identity, ...files }: FirstLog,
+  world: Pick<RestoreWorld, "disk" | "clock" | "telemetry" | "walSegmentBytes">,
+  { identity, directory }: { readonly directory: string; readonly identity: StoreIdentity },
 ): Promise<void> {
   const failed = Promise.withResolvers<never>();
   const { wal } = await openWal({
     ...world,
-    ...files,
+    directory,
+    segmentBytes: world.walSegmentBytes,
     owner: identity,
     onFatal: failed.reject,
   });

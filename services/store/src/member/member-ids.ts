@@ -15,6 +15,14 @@ export function clusterId(members: readonly bigint[], token: string): bigint {
   return hash64(`cluster\n${ids.join("\n")}\n${token}`);
 }
 
+/** Id of a cluster that is restored with the flags of cluster `id`. Members agree if they restore the same revisions. */
+export function restoredClusterId(
+  id: bigint,
+  { parentRevision, firstRevision }: { readonly parentRevision: number; readonly firstRevision: number },
+): bigint {
+  return hash64(`restored\n${id}\n${parentRevision}\n${firstRevision}`);
+}
+
 /** FNV-1a over UTF-8, then a bit mix (the finalizer of splitmix64) so that similar texts get unlike ids. */
 function hash64(text: string): bigint {
   let hash = fnv64(utf8(text));

@@ -36,6 +36,7 @@ export class ReplicaLag {
   readonly #dataDir: string;
   /** `completeAtMs`, on the wall clock and on the monotonic one. */
   #completeAt: { readonly wallMs: number; readonly monoMs: number } | undefined;
+  #indexBeforeStart = 0;
   #saved = { text: "", monoMs: -Infinity };
 
   constructor(node: StoreNode, dataDir: string) {
@@ -52,7 +53,9 @@ export class ReplicaLag {
   /** Measures until the member stops or is promoted. */
   async start(): Promise<void> {
     const { clock, disk, scope, telemetry } = this.#node.options;
-    const wallMs = (await readProgress(disk, this.#dataDir))?.completeAtMs;
+    const progress = await readProgress(disk, this.#dataDir);
+    const wallMs = progress?.completeAtMs;
+    this.#indexBeforeStart = progress?.appliedIndex ?? 0;
     // A time in the future means that the clock was set back, and says nothing about the lag.
     if (wallMs !== undefined && wallMs <= clock.wallMs())
       this.#completeAt = { wallMs, monoMs: clock.monoMs() - (clock.wallMs() - wallMs) };
@@ -84,7 +87,8 @@ export class ReplicaLag {
   async #save(): Promise<void> {
     if (this.#completeAt === undefined) return;
     const { disk, clock, telemetry } = this.#node.options;
-    const { appliedIndex } = this.#node.group.status();
+    // After a crash the replica applies its log only as far as the WAL's commit index, until a leader tells it more.
+    const appliedIndex = Math.max(this.#node.group.status().appliedIndex, this.#indexBeforeStart);
     const progress: ReplicaProgress = { completeAtMs: this.#completeAt.wallMs, appliedIndex };
     const text = `${JSON.stringify(progress)}\n`;
     if (text === this.#saved.text) return;

@@ -25,6 +25,8 @@ export type RestorePoint = {
   readonly baseRevision: number;
   /** The history holds the revisions after this one. */
   readonly historyAfter: number;
+  /** The highest revision of any timeline at the location. */
+  readonly lastKnownRevision?: number;
   /** Takes the restored store above every revision at the location, so that no revision has two meanings there. */
   readonly bumpRevision: number;
   /** Undefined where those in the base snapshot must do. */
@@ -98,6 +100,7 @@ export async function fetchPoint(
       timeMs,
       baseRevision: base.listed.last,
       historyAfter,
+      lastKnownRevision: lastRevisionOf(files),
       bumpRevision: restoreBump * (1 + Math.round((lastRevisionOf(files) - revision) / restoreBump)),
       auth: chosen.auth === undefined ? undefined : storepb.AuthDump.decode(Buffer.from(chosen.auth, "base64")),
       leaseTtlSeconds,

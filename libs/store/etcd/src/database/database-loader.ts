@@ -7,10 +7,9 @@ import { type Generation, keyBytesMax, type LeaseChange } from "@keelson/mvcc";
 import type { OrderedStorage } from "@keelson/ports";
 import { mvccpb, resourceOfKey, type storepb, WireError } from "@keelson/wire";
 import type { DatabaseLoader, LoadOptions } from "../contract.ts";
-import { restoredPosition } from "../dump-loader.ts";
 import { withKey, withoutKey, withStoredKey } from "../keys-hash.ts";
 import { importUnsettledBytes } from "../limits.ts";
-import { lineageOfChild } from "../lineage-store.ts";
+import { beginHistory, restoredPosition } from "../new-history.ts";
 import { clearState, type StateInstance } from "../state-instance.ts";
 import { bucketNames, decodeRowName, encodeRowName, nameOf, type RowName } from "./names.ts";
 import { compactionOf, decodeAuth, decodeLease, originOf, type SmallBuckets } from "./small-buckets.ts";
@@ -125,22 +124,14 @@ export class EtcdDatabaseLoader implements DatabaseLoader {
 
   finish(): void {
     assert(this.#complete, "the whole database was read");
-    const { bumpRevision, markCompacted, skipHashCheck = false } = this.#options.rebirth;
-    const { store } = this.#state;
-    const revision = this.#revision + bumpRevision;
-    if (!skipHashCheck && this.#keysHash !== undefined && this.#keysHash !== this.#hashOfLoaded())
+    const { rebirth } = this.#options;
+    if (rebirth.skipHashCheck !== true && this.#keysHash !== undefined && this.#keysHash !== this.#hashOfLoaded())
       throw badDatabase(`the keys at revision ${this.#revision} do not have the hash that they had in the store`);
-    const restore = { parentRevision: this.#revision, firstRevision: revision, timelineEnds: this.#timelineEnds };
     const old = this.#storage.write(() => {
       for (const kv of this.#added) this.#settle({ revision: kv.modRevision, sub: 0, deleted: false }, kv);
-      this.#state.lineage.set(lineageOfChild(this.#parent, restore));
-      store.load({
-        ...store.meta(),
-        appliedIndex: restoredPosition.index,
-        appliedTerm: restoredPosition.term,
-        revision,
-        compactedRevision: markCompacted ? revision : this.#compacted === 0 ? -1 : this.#compacted,
-      });
+      const compactedRevision = this.#compacted === 0 ? -1 : this.#compacted;
+      const meta = { ...this.#state.store.meta(), revision: this.#revision, compactedRevision };
+      beginHistory(this.#state, { lineage: this.#parent, meta, timelineEnds: this.#timelineEnds }, rebirth);
       return this.#options.makeCurrent();
     });
     clearState(this.#storage, old);

@@ -1,5 +1,5 @@
-// Before a takeover: asks the peer ports of the other members what is left of the store. Silence cannot tell a lost site
-// from one that is cut off. That decision is the operator's.
+// Asks the peer ports of the other members what is left of the store, before one member goes on alone. Silence cannot tell
+// a lost site from one that is cut off. That decision is the operator's.
 import { AppError } from "@keelson/base";
 import { type RpcClient, RpcError, type TlsMaterial } from "@keelson/ports";
 import { describeCluster, type Member } from "@keelson/replication";
@@ -21,16 +21,26 @@ export type Survivors = {
   /** The peer URLs at which members of this cluster answer. */
   readonly urls: readonly string[];
   readonly hasQuorum: boolean;
+  /** The peer URL of a member that has already gone on as a new store. */
+  readonly successorUrl: string | undefined;
 };
 
-export async function findSurvivors(access: PeerAccess, self: StoreIdentity & Membership): Promise<Survivors> {
+/** The member that asks. `lineageId` is empty if its store has none. */
+export type Asker = Pick<StoreIdentity, "clusterId" | "memberId"> & Membership & { readonly lineageId: string };
+
+export async function findSurvivors(access: PeerAccess, self: Asker): Promise<Survivors> {
   const answering = new Map<bigint, string>();
-  // A replica that was cut off may have missed changes of the membership.
+  let successorUrl: string | undefined;
+  // A member that was cut off may have missed changes of the membership.
   let newest: Membership = self;
   const ask = async ({ id, name, peerUrls }: Member): Promise<void> => {
     for (const url of access.addresses.urlsOf({ name, urls: peerUrls })) {
       const description = await describeCluster({ ...access, url }).catch(unlessSilent);
-      if (description?.clusterId !== self.clusterId) continue;
+      if (description === undefined) continue;
+      if (description.clusterId !== self.clusterId) {
+        if (await isSuccessor(access, url, self.lineageId)) successorUrl = url;
+        continue;
+      }
       answering.set(id, url);
       if (description.mark.confIndex > newest.confIndex) newest = description.mark;
       return;
@@ -42,18 +52,24 @@ export async function findSurvivors(access: PeerAccess, self: StoreIdentity & Me
   const urls = [...answering.values()].sort();
   const voters = newest.members.filter(({ isLearner }) => !isLearner);
   const running = voters.filter(({ id }) => id === self.memberId || answering.has(id));
-  if (2 * running.length > voters.length) return { urls, hasQuorum: true };
-  const proofs = await Promise.all(urls.map((url) => provesQuorum(access, url)));
-  return { urls, hasQuorum: proofs.includes(true) };
+  if (2 * running.length > voters.length) return { urls, hasQuorum: true, successorUrl };
+  // A member may reach voters that this one cannot.
+  const lineages = await Promise.all(urls.map((url) => readLineage(access, url)));
+  return { urls, hasQuorum: lineages.some((answer) => answer !== undefined), successorUrl };
 }
 
-/** A member may reach voters that this one cannot. It answers this call only after a linearizable read. */
-async function provesQuorum({ client, tls }: PeerAccess, url: string): Promise<boolean> {
+/** Whether a store with a quorum runs at `url`, and was recovered from the store with this lineage ID. */
+export async function isSuccessor(access: PeerAccess, url: string, lineageId: string): Promise<boolean> {
+  const answer = await readLineage(access, url);
+  return answer?.lineage?.ancestors.includes(lineageId) === true;
+}
+
+/** A member answers this call only after a linearizable read, so an answer also proves a quorum. */
+async function readLineage({ client, tls }: PeerAccess, url: string): Promise<storepb.ReadLogResponse | undefined> {
   const { address, secure } = dialTargetOf(url);
   const channel = client.connect(address, secure ? (tls ?? {}) : undefined);
   try {
-    const answer = await channel.unary(storepb.Backup.ReadLog, {}, { timeoutMs: quorumProofMs }).catch(unlessSilent);
-    return answer !== undefined;
+    return await channel.unary(storepb.Backup.ReadLog, {}, { timeoutMs: quorumProofMs }).catch(unlessSilent);
   } finally {
     channel.close();
   }

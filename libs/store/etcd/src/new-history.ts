@@ -1,0 +1,92 @@
+// Begins a new history: the last step of a restore, a forced new cluster, a takeover and an import. Each of them loads
+// keys, leases and users into an empty state, and leaves the rest to `beginHistory`. Afterwards:
+//
+//   - The lineage has no ID, and names the old store as its parent. The running members draw a new ID. A feed's cursor,
+//     the event log's stream and a backup's timeline each carry the ID, so none of them continues across a recovery.
+//   - The revision is not below the parent's, and with `markCompacted` no watch can resume from the old history.
+//   - The log position is (1, 1), and the state has no client sessions and no alarms: those were about the old members.
+//   - The leases are those that were loaded. Cluster time stands still until there is a leader, so none expires early.
+import { assert } from "@keelson/base";
+import type { storepb } from "@keelson/wire";
+import { clockEpochMs, clockLeadMin, clockRevisionMax, clockRevisionsPerMs, clockWaitMsMax } from "./limits.ts";
+import { lineageOfChild } from "./lineage-store.ts";
+import { SessionTable } from "./sessions/session-table.ts";
+import type { StateInstance } from "./state-instance.ts";
+
+/** The first entry of a restored cluster's log stands for the whole backup. */
+export const restoredPosition = { index: 1, term: 1 } as const;
+
+/** What becomes of the revision. */
+export interface Rebirth {
+  /** Is added to the revision, unless `clock` gives the new one. */
+  readonly bumpRevision: number;
+  /** Marks everything up to the new revision as compacted, so that watchers of the old store must list again. */
+  readonly markCompacted: boolean;
+  /** Accepts a database whose keys do not have the hash that it states, such as one that was edited. */
+  readonly skipHashCheck?: boolean;
+  /**
+   * Begins at `revisionAt(nowMs)`, unless that clock is behind the data or behind `lastKnownRevision`. Only a store of
+   * one member can use it, because members that are restored separately would read different times.
+   */
+  readonly clock?: { readonly nowMs: number; readonly lastKnownRevision?: number | undefined } | undefined;
+}
+
+/** The store that a new history continues. */
+export interface ParentStore {
+  /** Undefined for etcd, and for releases before 0.6. */
+  readonly lineage: storepb.Lineage | undefined;
+  /** Its position and counters, as far as they were loaded. */
+  readonly meta: storepb.MetaRow;
+  /** Where the timelines of its continuous backup ended. */
+  readonly timelineEnds: readonly storepb.TimelineEnd[];
+}
+
+/** Must run inside the write that makes `state` the current one. */
+export function beginHistory(state: StateInstance, parent: ParentStore, rebirth: Rebirth): void {
+  const { store, lineage, alarms } = state;
+  const { meta, timelineEnds } = parent;
+  const firstRevision = firstRevisionOf(meta.revision, rebirth);
+  assert(Number.isSafeInteger(firstRevision) && firstRevision >= meta.revision, "the revision does not fall", {
+    parentRevision: meta.revision,
+    firstRevision,
+  });
+  lineage.set(lineageOfChild(parent.lineage, { parentRevision: meta.revision, firstRevision, timelineEnds }));
+  store.load({
+    ...meta,
+    appliedIndex: restoredPosition.index,
+    appliedTerm: restoredPosition.term,
+    revision: firstRevision,
+    compactedRevision: rebirth.markCompacted ? firstRevision : meta.compactedRevision,
+  });
+  assert(lineage.get().id === "", "a new history does not inherit its parent's ID");
+  assert(new SessionTable(store).count === 0, "a new history has no client sessions");
+  assert(alarms.all.length === 0, "a new history has no alarms");
+}
+
+/**
+ * The revision at which a history that begins at this time starts. A fixed bump cannot order recoveries that do not know
+ * of each other:
+ *   1. Replica A takes over at revision 4, and continues from 1,000,000,004. It grants a lock at 1,000,000,024.
+ *   2. A is lost. Replica B, which is still at revision 4, takes over, and grants that lock at 1,000,000,005.
+ * The clock is all that the two share. It advances faster than a store writes, so B begins above everything that A issued.
+ */
+export function revisionAt(nowMs: number): number {
+  return Math.floor(nowMs - clockEpochMs) * clockRevisionsPerMs;
+}
+
+/**
+ * How long a recovery should wait before it reads the clock. After another one a moment ago, or on a clock that is a few
+ * seconds slow, the clock has not passed `revision` yet.
+ */
+export function clockWaitMs(revision: number, nowMs: number): number {
+  const waitMs = Math.ceil((revision + 2 * clockLeadMin - revisionAt(nowMs)) / clockRevisionsPerMs);
+  return waitMs > 0 && waitMs <= clockWaitMsMax ? waitMs : 0;
+}
+
+/** No bump is added to the clock's revision: a store that is ahead of the clock would be above the next recovery. */
+function firstRevisionOf(parentRevision: number, { bumpRevision, clock }: Rebirth): number {
+  if (clock === undefined) return parentRevision + bumpRevision;
+  const revision = revisionAt(clock.nowMs);
+  const lead = revision - Math.max(parentRevision, clock.lastKnownRevision ?? 0);
+  return lead >= clockLeadMin && revision <= clockRevisionMax ? revision : parentRevision + bumpRevision;
+}

@@ -1,0 +1,59 @@
+// Proves that recoveries which know nothing of each other begin in the order of their times, and what a wrong clock does.
+import { emptyBytes } from "@keelson/base";
+import { MemoryStorage } from "@keelson/sim";
+import { storepb } from "@keelson/wire";
+import { expect, test } from "vitest";
+import { createStoreState, type StoreState } from "../src/mod.ts";
+import { clockWaitMs, type Rebirth, revisionAt } from "../src/new-history.ts";
+import { Harness, key } from "./harness.ts";
+
+const noon = Date.UTC(2027, 0, 1, 12);
+const bumpRevision = 1_000_000_000;
+
+function recover(parent: StoreState, clock: Rebirth["clock"]): StoreState {
+  const state = createStoreState({ storage: new MemoryStorage() });
+  const rebirth: Rebirth = { bumpRevision, markCompacted: true, clock };
+  const loader = state.beginLoad({ rebirth });
+  for (const chunk of parent.dump().chunks) loader.push(chunk);
+  loader.finish();
+  return state;
+}
+
+function firstStore(): StoreState {
+  const harness = new Harness();
+  harness.apply({ lineage: { ...storepb.Lineage.decode(emptyBytes), id: "first" } });
+  harness.apply({ put: { key: key("a") } });
+  return harness.state;
+}
+
+test("the clock's revisions are the same in every release", () => {
+  expect(revisionAt(noon)).toBe(22_096_800_000_000);
+});
+
+test("a later recovery begins above all that an earlier one can have written, from whichever data", () => {
+  const first = firstStore();
+  const child = recover(first, { nowMs: noon });
+  const grandchild = recover(child, { nowMs: noon + 10_000 });
+  const secondChild = recover(first, { nowMs: noon + 20_000 });
+  expect(grandchild.revision - child.revision).toBe(1_000_000);
+  expect(secondChild.revision - grandchild.revision).toBe(1_000_000);
+  expect(secondChild.compactedRevision).toBe(secondChild.revision);
+});
+
+test("a dump's lineage becomes the parent", () => {
+  const lineage = { id: "", ancestors: ["first"], parentRevision: 2, firstRevision: 2 + bumpRevision };
+  expect(recover(firstStore(), undefined).lineage).toMatchObject(lineage);
+});
+
+test.each([
+  ["was never set", { nowMs: 0 }],
+  ["is centuries ahead", { nowMs: Date.UTC(2300, 0) }],
+  ["is behind the backup's location", { nowMs: noon, lastKnownRevision: revisionAt(noon + 1) }],
+])("a clock that %s is not used", (_, clock) => {
+  expect(recover(firstStore(), clock).revision).toBe(2 + bumpRevision);
+});
+
+test("a recovery waits for a clock that is just behind, and not for one that is wrong", () => {
+  const waits = [60_000, 0, -2_000, -60_000].map((aheadMs) => clockWaitMs(revisionAt(noon), noon + aheadMs));
+  expect(waits).toEqual([0, 200, 2_200, 0]);
+});
