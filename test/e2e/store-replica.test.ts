@@ -77,6 +77,10 @@ describe.skipIf(!onPath("etcdctl"))("a replica", { timeout: 180_000 }, () => {
     expect(await valueAt(2)).toBe("first");
     await backUpReplica();
     expect(await etcdctl(2, "member", "list")).toMatch(/^726570\w+, started, m4, .*, true$/m);
+    // What Go's `AutoSyncInterval` makes of the replica's own answer. The manual warns of it.
+    const { members } = await store.channel(replica).unary(Cluster.MemberList, {});
+    const discovered = members.flatMap(({ isLearner, name }) => (isLearner ? [] : name));
+    expect(discovered.toSorted()).toEqual(["m1", "m2", "m3"]);
     const status = await keelson("store", "replica", "status", "--endpoints", store.endpoint(1));
     expect(status).toMatchObject({ code: 0, out: expect.stringMatching(/m4 +726570\w+ +5 +\d+\.\d s/) });
     const metrics = await fetch(`http://${store.endpoint(replica)}/metrics`);
