@@ -172,6 +172,15 @@ export const nightlyTiers: readonly NightlyTier[] = [
     ],
   },
   {
+    name: "recoveries",
+    summary: "disasters and recoveries in a row: fresh seeds in the simulator, and a few on real processes",
+    runsSources: true,
+    commands: ({ seed }) => [
+      ["test/sim/main.ts", "--world=recoveries", `--seed=${seed}`, "--seeds=2000", "--workers=2", "--once", "--quiet"],
+      ["test/sim/recoveries/processes.ts", `--seed=${seed}`, "--seeds=10"],
+    ],
+  },
+  {
     name: "planted",
     summary: "the simulator must find every planted bug",
     runsSources: true,

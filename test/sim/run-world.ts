@@ -3,7 +3,6 @@ import { createPrng, type Prng } from "@keelson/base";
 import { Scheduler, withoutHostTimeAndRandomness } from "@keelson/sim";
 import type { SimContext } from "./store/context.ts";
 import { drainMicrotasks } from "./store/drain.ts";
-import type { SimOptions } from "./store/options.ts";
 
 export type WorldResult<Options> = {
   readonly options: Options;
@@ -14,7 +13,7 @@ export type WorldResult<Options> = {
   readonly simulatedMs: number;
 };
 
-type World<Options extends SimOptions, Context> = {
+type World<Options extends object, Context> = {
   /** The seed of all randomness. */
   readonly seed: string;
   readonly options: Options;
@@ -27,7 +26,7 @@ const eventsMax = 3_000_000;
 const eventsPerTurn = 5_000;
 
 /** Whatever is thrown or not caught is a violation. */
-export async function runWorld<Options extends SimOptions, Context extends SimContext<Options>>(
+export async function runWorld<Options extends object, Context extends SimContext<Options>>(
   world: World<Options, Context>,
 ): Promise<WorldResult<Options>> {
   const prng = createPrng(world.seed);

@@ -1,8 +1,8 @@
 // The ports of `@keelson/lifecycle` on a simulated machine. Every call takes time, and a command can die in any of them.
-import { AppError, type Prng } from "@keelson/base";
-import type { LifecyclePorts, LockAttempt, Step } from "@keelson/lifecycle";
+import { AppError, must, type Prng } from "@keelson/base";
+import type { LifecyclePorts, LockAttempt, Step, Survey } from "@keelson/lifecycle";
 import { attemptStep, type Site } from "./steps.ts";
-import type { Store } from "./world.ts";
+import type { Store, World } from "./world.ts";
 
 const callMsMax = 400;
 const stepLimitMs = 30_000;
@@ -79,6 +79,7 @@ export function simPorts(site: Site, process: Process, prng: Prng): LifecyclePor
           runningControlPlanes: world
             .hostsWithStore(machine, asked)
             .filter((host) => world.agentAt(host)?.settings.isStandby !== true),
+          stores: runningStores(world, world.hostsWithStore(machine, [machine.address, ...asked])),
           generations: answering.flatMap(({ exchange }) => exchange.announcement().generation ?? []),
         };
       }),
@@ -100,4 +101,14 @@ export function simPorts(site: Site, process: Process, prng: Prng): LifecyclePor
     sleep: pause,
     say: () => undefined,
   };
+}
+
+function runningStores(world: World, hosts: readonly string[]): NonNullable<Survey["stores"]> {
+  return hosts.flatMap((address) => {
+    const { machine, settings } = must(world.agentAt(address), "an agent runs the store");
+    const data = must(world.served(machine), "the store runs");
+    const revision = world.revisionOf?.(data);
+    const kind = settings.role === "store" ? "store-only" : settings.isStandby === true ? "standby" : "control-plane";
+    return revision === undefined ? [] : { address, kind, revision, hasLeader: world.acceptsWrites(data.store) };
+  });
 }

@@ -87,6 +87,8 @@ export class World {
   #ids = 0;
   /** Set before the clock first moves. */
   observer!: Observer;
+  /** How far a member's data have got, as a survey learns it. Without it, members do not tell. */
+  revisionOf: ((data: StoreData) => number) | undefined;
   defectOf: (settings: MachineSettings, release: Release) => Defect | undefined = () => undefined;
 
   constructor(prng: Prng, clockOffsetsMs: Readonly<Record<string, number>>) {

@@ -3,7 +3,7 @@ import type { Prng } from "@keelson/base";
 import type { Scheduler } from "@keelson/sim";
 import type { SimOptions } from "./options.ts";
 
-export class SimContext<Options extends SimOptions = SimOptions> {
+export class SimContext<Options extends object = SimOptions> {
   readonly options: Options;
   readonly scheduler: Scheduler;
   readonly prng: Prng;

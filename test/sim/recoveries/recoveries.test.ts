@@ -1,0 +1,22 @@
+// A short run of the judge of recoveries. The nightly tier `recoveries` runs fresh seeds.
+import { expect, test } from "vitest";
+import { runRecoverySeed } from "./run-recovery-seed.ts";
+
+const seeds = Array.from({ length: 16 }, (_, i) => i + 1);
+
+test("no sequence of disasters and recoveries breaks a guarantee", { timeout: 300_000 }, async () => {
+  const seen = new Set<string>();
+  for (const seed of seeds) {
+    const { violations, counts } = await runRecoverySeed(seed, { narrowed: {} });
+    expect(violations, `npm run sim -- --world recoveries --seed ${seed}`).toEqual([]);
+    for (const name of counts.keys()) seen.add(name);
+  }
+  const kinds = ["force-new-cluster", "take-over", "restore of 1", "restore of 3", "machine: takeover"];
+  expect([...seen]).toEqual(expect.arrayContaining([...kinds, "lost writes", "feed reset: restore"]));
+});
+
+test("a seed always gives the same run", { timeout: 300_000 }, async () => {
+  const traceOf = async (): Promise<number> =>
+    (await runRecoverySeed(1, { narrowed: { subject: "import" } })).traceHash;
+  expect(await traceOf()).toBe(await traceOf());
+});
