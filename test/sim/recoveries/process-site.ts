@@ -91,7 +91,9 @@ export class ProcessSite implements Site {
       `--data-dir=${this.#members.dataDir(machine)}`,
       `--initial-advertise-peer-urls=${this.peerUrl(machine)}`,
       `--initial-cluster=${cluster.map((member) => `m${member}=${this.peerUrl(member)}`).join(",")}`,
-      ...(bumpRevision === undefined ? [] : [`--bump-revision=${bumpRevision}`, `--mark-compacted=${bumpRevision > 0}`]),
+      ...(bumpRevision === undefined
+        ? []
+        : [`--bump-revision=${bumpRevision}`, `--mark-compacted=${bumpRevision > 0}`]),
     ];
     return new Promise((resolve) => {
       execFile(process.execPath, [cliMain, ...words], (error, _out, err) => {

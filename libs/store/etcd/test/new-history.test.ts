@@ -57,3 +57,18 @@ test("a recovery waits for a clock that is just behind, and not for one that is 
   const waits = [60_000, 0, -2_000, -60_000].map((aheadMs) => clockWaitMs(revisionAt(noon), noon + aheadMs));
   expect(waits).toEqual([0, 200, 2_200, 0]);
 });
+
+test("a restore without a bump keeps a delete at the compacted revision, where a watch may start", () => {
+  const harness = new Harness();
+  harness.apply({ put: { key: key("a") } });
+  harness.apply({ deleteRange: { key: key("a") } });
+  harness.apply({ compaction: { revision: 3 } });
+  const file = Buffer.concat([...harness.state.database("3.6.0").chunks]);
+  const state = createStoreState({ storage: new MemoryStorage() });
+  const loader = state.beginDatabaseLoad({ rebirth: { bumpRevision: 0, markCompacted: false } });
+  const reading = loader.read(file.length);
+  for (let step = reading.next(); step.done !== true;)
+    step = reading.next(file.subarray(step.value.offset, step.value.offset + step.value.length));
+  loader.finish();
+  expect(state.readRevision(3)?.events).toMatchObject([{ kv: { key: key("a"), version: 0 } }]);
+});

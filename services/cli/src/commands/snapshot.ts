@@ -1,6 +1,6 @@
 // `keelson store snapshot status|restore`: inspects a snapshot from `etcdctl snapshot save`, or creates a member's data
 // directory from it. Neither needs a running store.
-import { existsSync, rmSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { createNodeClock, createNodeDisk, createNodeSecrets } from "@keelson/adapters/node";
@@ -21,6 +21,7 @@ import { firstIdentity, readBackupStatus, restoreBackup } from "@keelson/service
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { parseInitialCluster } from "@keelson/service-store";
 import type { Command, CommandContext } from "../command.ts";
+import { claimNewDirectories } from "../new-member-directories.ts";
 import { backupStatusText, type StatusForm, statusForms } from "../snapshot-status.ts";
 import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../with-backup.ts";
 
@@ -223,13 +224,13 @@ export async function restoreMember(source: string | FetchedSource, member: NewM
   const addedKeys = point !== undefined && bumpRevision > 0 && markCompacted ? restoredTagKeys(point) : [];
   const parent = point && member.stopsParent === true ? { ...point.parent, timelineEnds: [] } : point?.parent;
   await requireSnapshot(file);
+  const discard = claimNewDirectories(member);
   const telemetry = await createNodeTelemetry({
     service: "keelson",
     instance: "restore",
     level: "warn",
     otlpEndpoint: undefined,
   });
-  const isNew = !existsSync(dataDir);
   try {
     return await restoreBackup(
       { ...world, clock: createNodeClock(), telemetry, openStorage: (directory) => openLmdbStorage({ directory }) },
@@ -247,7 +248,7 @@ export async function restoreMember(source: string | FetchedSource, member: NewM
       },
     );
   } catch (error) {
-    if (isNew) rmSync(dataDir, { recursive: true, force: true });
+    discard();
     throw error;
   } finally {
     await telemetry.shutdown();

@@ -11,6 +11,7 @@ import { withKey, withoutKey, withStoredKey } from "../keys-hash.ts";
 import { importUnsettledBytes } from "../limits.ts";
 import { beginHistory, restoredPosition } from "../new-history.ts";
 import { clearState, type StateInstance } from "../state-instance.ts";
+import { standInForCompacted } from "./compacted-delete.ts";
 import { bucketNames, decodeRowName, encodeRowName, nameOf, type RowName } from "./names.ts";
 import { compactionOf, decodeAuth, decodeLease, originOf, type SmallBuckets } from "./small-buckets.ts";
 
@@ -195,6 +196,10 @@ export class EtcdDatabaseLoader implements DatabaseLoader {
     const puts = this.#waiting.filter(({ deleted }) => !deleted);
     if (puts.length > 1 && new Set(puts.map(({ kv }) => byteString(kv.key))).size < puts.length)
       throw badDatabase(`revision ${first.revision} puts a key twice`);
+    if (first.revision === this.#compacted)
+      for (const { kv, deleted } of this.#waiting)
+        if (deleted && store.tables.current.get(kv.key) === undefined)
+          store.replaceCurrent(standInForCompacted(kv.key, first.revision));
     store.skipTo(first.revision - 1);
     const txn = store.begin({ term: restoredPosition.term, cause: emptyBytes });
     for (const { kv, deleted } of this.#waiting) {
