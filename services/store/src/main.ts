@@ -90,7 +90,7 @@ await runMain({
         },
         fatal: (error) => {
           // The state in memory may be ahead of the disk. Only a restart recovers a consistent state.
-          logger.log("error", "fatal: disk or WAL failure", { cause: error });
+          logger.log("error", "fatal: this member cannot go on", { cause: error });
           exitAtOnce(1);
         },
       },

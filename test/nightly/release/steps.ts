@@ -48,7 +48,7 @@ export function releaseSteps(version: string): readonly ReleaseStep[] {
       name: "seeds",
       runsSources: true,
       commands: ({ seed }) => [
-        ...["store", "cluster", "ledger"].map((world) => [
+        ...["store", "cluster", "ledger", "recoveries"].map((world) => [
           "test/sim/main.ts",
           `--world=${world}`,
           `--seed=${seed}`,

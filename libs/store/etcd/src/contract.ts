@@ -22,6 +22,7 @@ import type { DataFormat } from "./data-format.ts";
 import type { LogMaintenance } from "./log-maintenance.ts";
 import type { Permissions } from "./permissions.ts";
 import type { SessionView } from "./sessions/session-table.ts";
+import type { Rebirth } from "./new-history.ts";
 
 /** An etcd error: the gRPC status and the full message text. */
 export interface EtcdError {
@@ -191,16 +192,8 @@ export interface StateDatabase {
 }
 
 export interface LoadOptions {
-  /**
-   * Restores the dump as the start of a new cluster, at log position (1, 1), without its alarms. The revision is raised
-   * and can be marked compacted, so that no watch of the old cluster resumes unnoticed.
-   */
-  readonly rebirth?: {
-    readonly bumpRevision: number;
-    readonly markCompacted: boolean;
-    /** Accepts a database whose keys do not have the hash that it states, such as one that was edited. */
-    readonly skipHashCheck?: boolean;
-  };
+  /** Restores the dump as the start of a new cluster: see `beginHistory`. */
+  readonly rebirth?: Rebirth;
 }
 
 /** Fills a new state beside the current one; only `finish` makes it the current one, atomically. */
