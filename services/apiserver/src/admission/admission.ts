@@ -65,7 +65,11 @@ export type AdmissionRequest = {
   /** Empty while a generated name is not known yet. */
   readonly name: string;
   readonly user: UserInfo;
+  /** As authorization saw it, which tells `patch` from `update`. */
+  readonly verb?: string;
   readonly auditId?: string;
+  /** The audit event has the request's body, so an annotation may quote from it. */
+  readonly isBodyAudited?: boolean;
   readonly dryRun: boolean;
   /** CreateOptions, UpdateOptions, … as sent by the client. */
   readonly options: JsonObject;
