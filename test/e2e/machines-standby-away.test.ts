@@ -61,7 +61,7 @@ test.skipIf(whyNoMachine() !== undefined)("machines that were away catch up", { 
   });
   expect(await metrics()).toMatch(/keelson_standby_ready 0[^]*check="Encryption"\} 0/);
   await lab.runOutside(["nft", "delete", "table", "ip", "closed"]);
-  await eventually("a ready standby", async () => (await metrics()).includes("keelson_standby_ready 1"), waitMs);
+  await eventually("a ready standby", async () => (await metrics()).includes("\nkeelson_standby_ready 1\n"), waitMs);
   expect(await type("standby", "takeover", "--dry-run")).toMatchObject({ code: 0 });
   const early = await type("standby", "takeover");
   expect(early.err).toContain("nothing has to be recovered");

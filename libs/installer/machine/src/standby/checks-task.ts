@@ -54,9 +54,9 @@ export function problemsOf(checks: readonly StandbyCheck[]): readonly Problem[] 
 export function metricsOf(checks: readonly StandbyCheck[]): string {
   const metrics = createMetrics();
   metrics
-    .gauge("keelson_standby_ready", "1 if this standby has passed all checks of keelson takeover --dry-run.")
+    .gauge("keelson_standby_ready", "Whether this standby has passed all checks of keelson takeover --dry-run.")
     .set(Number(isReady(checks)));
-  const each = metrics.gauge("keelson_standby_check_passed", "1 if this standby has passed the check.");
+  const each = metrics.gauge("keelson_standby_check_passed", "Whether this standby has passed the check.");
   for (const { name, result } of checks) each.set(Number(result === "passed"), { check: name });
   return metrics.expose();
 }

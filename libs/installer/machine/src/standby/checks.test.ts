@@ -74,6 +74,6 @@ describe("checks", () => {
       "this standby is not ready to take over: no answer on UDP port 7443 from far",
     ]);
     expect(metricsOf(checks)).toMatch(/check="Host"\} 0[^]*check="Files"\} 1/);
-    expect(metricsOf(checks.slice(-1))).toContain("keelson_standby_ready 1");
+    expect(metricsOf(checks.slice(-1))).toContain("\nkeelson_standby_ready 1\n");
   });
 });
