@@ -322,9 +322,8 @@ const storeBugs: readonly PlantedBug[] = [
     also: [
       {
         file: `${store}/watch-stream.ts`,
-        find: "    if (records === undefined) {\n",
-        replace:
-          "    if (records === undefined) {\n      watcher.next = this.#hub.compactedRevision;\n      return true;\n    }\n    if (records === undefined) {\n",
+        find: "if (records === undefined && watcher.next < oldest) {",
+        replace: "watcher.next = Math.max(watcher.next, records === undefined ? oldest : 0);\n    if (false) {",
       },
     ],
     seed: 1,

@@ -22,5 +22,5 @@ export { nextHorizon, nextMerge, type Retention, segmentSpanMs } from "./retenti
 export type { DecodedSegment, DecodeOptions, EncodeOptions } from "./segment/codec.ts";
 export { decodeSegment, encodeSegment, segmentChunks } from "./segment/codec.ts";
 export type { SegmentFile } from "./segment/segment-file.ts";
-export { largeSegmentChunks } from "./segment/large-revision.ts";
 export { type PlacedEvent, type StreamedRevisions, streamedSegmentChunks } from "./segment/streamed-revisions.ts";
+export * from "./deprecated.ts";

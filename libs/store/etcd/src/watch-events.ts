@@ -69,7 +69,7 @@ export function selectEvents(record: RevisionRecord, selection: WatchSelection):
   return selected;
 }
 
-/** `selectEvents` for a large revision, in one array for each step. An array may be empty. */
+/** `selectEvents` for a stored revision, in one page for each step. A page may be empty, and most revisions have one. */
 export function* selectEventsInSteps(
   stored: StoredRevision,
   selection: WatchSelection,
@@ -77,7 +77,9 @@ export function* selectEventsInSteps(
 ): Generator<Uint8Array[], void> {
   const meter = new StepMeter(stepSize);
   const selected: Uint8Array[] = [];
+  let isFull = false;
   for (const logged of stored.eventsIn(selection.range)) {
+    if (isFull) yield selected.splice(0);
     const { deleted, kv } = logged;
     let bytes = 0;
     if (deleted ? selection.deletes : selection.puts) {
@@ -90,7 +92,7 @@ export function* selectEventsInSteps(
       selected.push(event);
       bytes = event.length;
     }
-    if (meter.add(1, bytes)) yield selected.splice(0);
+    isFull = meter.add(1, bytes);
   }
   yield selected;
 }

@@ -1,17 +1,17 @@
 // What the event log's publisher reads from the store: applied revisions in the form that goes on the wire, and
 // whether this member may publish.
 import type { StoreState } from "@keelson/etcd";
-import type { RevisionRecord, StoredRevision } from "@keelson/mvcc";
-import type { RevisionRecord as WireRecord } from "@keelson/wire";
+import type { StoredRevision } from "@keelson/mvcc";
 import type { EventSource } from "@keelson/feeds";
 import type { RaftGroup } from "@keelson/replication";
+import { mvccpb } from "@keelson/wire";
 import { publishedStepsMax } from "./limits.ts";
 
 export type EventSourceOptions = {
   readonly clusterId: bigint;
   readonly state: Pick<
     StoreState,
-    "revision" | "compactedRevision" | "heads" | "readRevision" | "openRevision" | "stepSize" | "lineage"
+    "revision" | "compactedRevision" | "heads" | "openRevision" | "stepSize" | "lineage"
   >;
   readonly group: Pick<RaftGroup, "status" | "onStatus" | "isConfirmedLeader" | "linearizable">;
   /** Registers a callback that runs after each applied batch. */
@@ -38,9 +38,7 @@ export function createEventSource(options: EventSourceOptions): MemberEventSourc
     heads: () => state.heads,
     readRevision: (revision) => {
       const stored = revision < state.compactedRevision ? undefined : state.openRevision(revision);
-      if (stored?.isLarge === true) return largeToWire(stored, publishedStepsMax * state.stepSize.rows);
-      const record = state.readRevision(revision);
-      return record === undefined ? undefined : toWire(record);
+      return stored && toWire(stored, publishedStepsMax * state.stepSize.rows);
     },
     onApplied: options.onApplied,
     isLeader: () => ({ leader: group.isConfirmedLeader(), term: group.status().term }),
@@ -54,32 +52,14 @@ export function createEventSource(options: EventSourceOptions): MemberEventSourc
   };
 }
 
-const nothing = new Uint8Array(0);
-
 /** Reads no previous values, which the event log does not carry, and no events at all of a revision with very many. */
-function largeToWire(stored: StoredRevision, eventsMax: number): ReturnType<EventSource["readRevision"]> {
-  const head = { ...stored.readTrailer(), revision: stored.revision };
-  if (stored.eventCount > eventsMax) return { ...toWire({ ...head, events: [] }), outerKeys: stored.outerKeys() };
-  return toWire({
-    ...head,
-    events: [...stored.events()].map((event) => stored.decode({ ...event, previous: undefined })),
-  });
-}
-
-function toWire(record: Omit<RevisionRecord, "revision" | "stateHash"> & { readonly revision: number }): WireRecord {
-  return {
-    revision: record.revision,
-    term: record.term,
-    prev: record.previous,
-    cause: record.cause.length === 0 ? undefined : record.cause,
-    events: record.events.map(({ type, key, kv }) => ({
-      type,
-      key,
-      value: type === "put" ? kv.value : nothing,
-      createRevision: type === "put" ? kv.createRevision : 0,
-      modRevision: kv.modRevision,
-      version: type === "put" ? kv.version : 0,
-      lease: kv.lease,
-    })),
-  };
+function toWire(stored: StoredRevision, eventsMax: number): ReturnType<EventSource["readRevision"]> {
+  const { term, cause, previous } = stored.readTrailer();
+  const head = { revision: stored.revision, term, prev: previous, cause: cause.length === 0 ? undefined : cause };
+  if (stored.eventCount > eventsMax) return { ...head, events: [], outerKeys: stored.outerKeys() };
+  const events = Array.from(stored.events(), ({ deleted, kv }) => ({
+    type: deleted ? ("delete" as const) : ("put" as const),
+    ...mvccpb.KeyValue.decode(stored.whole(kv)),
+  }));
+  return { ...head, events };
 }

@@ -6,8 +6,12 @@ export const recentBytesMax = 16 * 1024 * 1024;
 
 /** Revisions examined per step of a watcher that catches up; other work runs between two steps. */
 export const catchUpRevisionsMax = 256;
-/** Bytes read from storage per step, so that megabyte-sized revisions come one or two at a time. */
-export const catchUpReadBytes = 1024 * 1024;
+/** The events of revisions from storage that such a step examines, whether or not the watcher gets them. */
+export const catchUpEventsMax = 2_000;
+
+/** What one scan of the history reads, so that it delays other requests by only a few milliseconds. */
+export const databaseScanSize = { limit: 2_048, bytesMax: 1024 * 1024 } as const;
+export const archiveScanSize = { limit: 4_096, bytesMax: 2 * 1024 * 1024 } as const;
 
 /**
  * Event bytes in one watch response (at least one whole revision). Streams on a connection are interleaved frame by

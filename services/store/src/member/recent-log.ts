@@ -43,10 +43,10 @@ export class RecentLog {
     const found: RevisionRecord[] = [];
     for (let i = from - oldest.revision; i < this.#records.size && found.length < limit; i++) {
       const record = this.#records.at(i);
-      if (record.events === undefined) return found.length === 0 ? undefined : found;
+      if (record.events === undefined) break;
       found.push(record);
     }
-    return found;
+    return found.length === 0 ? undefined : found;
   }
 
   clear(): void {

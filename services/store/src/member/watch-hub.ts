@@ -10,8 +10,8 @@ import type { Clock, Metrics } from "@keelson/ports";
 import { Turns } from "@keelson/process/internal";
 import type { ExactInt64 } from "@keelson/wire";
 import { CatchUpCache } from "./catch-up-cache.ts";
-import { catchUpReadBytes, watchResponseBytes } from "./limits.ts";
-import type { WatchSink } from "./large-watch-response.ts";
+import { watchResponseBytes } from "./limits.ts";
+import type { WatchSink } from "./paged-watch-response.ts";
 import { RecentLog } from "./recent-log.ts";
 import { type Audience, AudienceIndex } from "./watch-index.ts";
 import { WatchStream, type Watcher } from "./watch-stream.ts";
@@ -19,13 +19,7 @@ import { WatchStream, type Watcher } from "./watch-stream.ts";
 export type WatchHubOptions = {
   readonly state: Pick<
     StoreState,
-    | "revision"
-    | "compactedRevision"
-    | "retainedRevision"
-    | "scanRevisions"
-    | "openRevisionFrom"
-    | "pinRetained"
-    | "stepSize"
+    "revision" | "compactedRevision" | "retainedRevision" | "openRevisionFrom" | "pinRetained" | "stepSize"
   >;
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -45,7 +39,7 @@ type Gathered = { readonly events: Uint8Array[]; readonly revisions: number[] };
 export class WatchHub {
   readonly options: WatchHubOptions;
   readonly prng: Prng;
-  readonly #recent = new RecentLog();
+  readonly recent = new RecentLog();
   readonly #synced = new AudienceIndex<Watcher>();
   readonly catchUps = new CatchUpCache();
   /** Time-slices the streams that are catching up, so that many of them cannot delay requests. */
@@ -99,30 +93,17 @@ export class WatchHub {
     const first = this.#published + 1;
     this.#published = this.revision;
     if (this.#watchers > 0) this.#offer(results, first);
-    else this.#recent.clear();
+    else this.recent.clear();
     for (const stream of this.#owing) stream.answerProgress();
   }
 
   /** The state was replaced by a snapshot: revisions in between were never seen here. */
   reset(): void {
     const next = this.#published + 1;
-    this.#recent.clear();
+    this.recent.clear();
     this.catchUps.clear();
     this.#published = this.revision;
     for (const stream of this.#streams) stream.fallBehind(next);
-  }
-
-  /**
-   * Up to `limit` revisions (from storage: a bounded number of bytes) from `from` on, or the first alone if it is too
-   * large to decode. Undefined when that history is compacted, or for a reader that has pinned it, swept.
-   */
-  read(from: number, limit: number, { isPinned = false } = {}): readonly RevisionRecord[] | StoredRevision | undefined {
-    const recent = this.#recent.read(from, limit);
-    if (recent !== undefined) return recent;
-    const { state } = this.options;
-    if (from < (isPinned ? state.retainedRevision : state.compactedRevision)) return undefined;
-    const first = state.openRevisionFrom(from);
-    return first?.isLarge === true ? first : state.scanRevisions(from, limit, catchUpReadBytes);
   }
 
   joinHead(watcher: Watcher): void {
@@ -164,7 +145,7 @@ export class WatchHub {
       }
       const { record } = result;
       if (record === undefined) continue;
-      this.#recent.push(record);
+      this.recent.push(record);
       records.push(record);
     }
     this.#dispatch(records);
@@ -173,7 +154,7 @@ export class WatchHub {
   /** A large revision is not decoded here. The watchers of its keys leave the head, and read it at their own pace. */
   #passOver(large: StoredRevision): void {
     const { revision } = large;
-    this.#recent.push({ revision });
+    this.recent.push({ revision });
     for (const { selection, members } of this.#synced.all()) {
       if (large.eventsIn(selection.range).next().done === true) continue;
       for (const watcher of members) if (watcher.next <= revision) watcher.stream.lag(watcher, revision);

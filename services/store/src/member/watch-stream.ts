@@ -1,24 +1,34 @@
 // One Watch RPC: its watchers, its output with backpressure, and the pump that lets watchers catch up. Nothing is
 // buffered while the transport is blocked: watchers with new events fall back to their cursor. Control responses
 // (created, canceled, progress) are sent in the order of their causes. The hub owns it.
-import { type PinnedRevision, readWatchCreate, selectEvents, type WatchSelection } from "@keelson/etcd";
-import { StoredRevision } from "@keelson/mvcc";
+import {
+  type PinnedRevision,
+  readWatchCreate,
+  selectEvents,
+  selectEventsInSteps,
+  type WatchSelection,
+} from "@keelson/etcd";
+import type { RevisionRecord, StoredRevision } from "@keelson/mvcc";
 import type { Timer } from "@keelson/ports";
 import { etcdserverpb, type ExactInt64 } from "@keelson/wire";
-import { sendLargeResponse, type WatchSink } from "./large-watch-response.ts";
 import {
+  catchUpEventsMax,
   catchUpGraceMs,
   catchUpRevisionsMax,
   fragmentHeadroomBytes,
   watchersPerStreamMax,
   watchResponseBytes,
 } from "./limits.ts";
+import { sendPagedResponse, type WatchSink } from "./paged-watch-response.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
 import type { WatchHub } from "./watch-hub.ts";
 import { selectionName } from "./watch-index.ts";
 
 type Response = Omit<Parameters<typeof etcdserverpb.WatchResponse.encode>[0], "header">;
 type CreateRequest = etcdserverpb.WatchCreateRequest;
+
+/** Encoded events of whole revisions. With `paged`, that revision comes next, and has several pages for the watcher. */
+type Selected = { readonly events: readonly Uint8Array[]; readonly paged?: StoredRevision };
 
 /** The watch id that etcd uses in responses that belong to no watcher. */
 const noWatchId = -1;
@@ -63,9 +73,9 @@ export class WatchStream {
   readonly #lagging = new Set<Watcher>();
   #nextId = 0;
   #blocked = false;
-  /** While a large revision is being sent: the control responses that must wait for its end. */
+  /** While a revision is being sent in pages: the control responses that must wait for its end. */
   #held: Uint8Array[] | undefined;
-  #largeSent: Promise<void> | undefined;
+  #pagesSent: Promise<void> | undefined;
   /** Keeps compacted revisions readable for the lagging watchers: see `pinHistory`. */
   #history: { readonly pinned: PinnedRevision; readonly expiry: Timer } | undefined;
   #pumping = false;
@@ -88,7 +98,7 @@ export class WatchStream {
 
   /** Resolves once the transport takes more; the reader of requests waits for it before the next one. */
   async ready(): Promise<void> {
-    if (this.#held !== undefined) await this.#largeSent;
+    if (this.#held !== undefined) await this.#pagesSent;
     if (this.#blocked) await this.#sink.drained();
   }
 
@@ -260,7 +270,6 @@ export class WatchStream {
 
   /** Sends the next piece of history. Returns whether the watcher still lags. */
   #catchUp(watcher: Watcher): boolean {
-    const { revision } = this.#hub;
     const name = `${watcher.next}/${watcher.id}/${watcher.selectionName}`;
     const known = watcher.fragment ? undefined : this.#hub.catchUps.get(name);
     if (known !== undefined) {
@@ -270,29 +279,18 @@ export class WatchStream {
       this.#write(known.response);
       return this.#stillLags(watcher);
     }
-    const isPinned = this.#history !== undefined;
-    const records = watcher.next > revision ? [] : this.#hub.read(watcher.next, catchUpRevisionsMax, { isPinned });
-    if (records === undefined) {
-      const { compactedRevision } = this.#hub;
+    const { compactedRevision, options, recent } = this.#hub;
+    const records = recent.read(watcher.next, catchUpRevisionsMax);
+    const oldest = this.#history === undefined ? compactedRevision : options.state.retainedRevision;
+    if (records === undefined && watcher.next < oldest) {
       this.#remove(watcher);
       this.#send({ watchId: watcher.id, canceled: true, compactRevision: compactedRevision });
       return false;
     }
-    if (records instanceof StoredRevision) {
-      this.#largeSent = this.#sendLarge(watcher, records);
+    const { events, paged } = records === undefined ? this.#readStored(watcher) : selectRecent(watcher, records);
+    if (paged !== undefined && events.length === 0) {
+      this.#pagesSent = this.#sendPaged(watcher, paged);
       return true;
-    }
-    // The revisions do not exist (a restore bumped the revision), or the watch starts in the future.
-    if (records.length === 0) watcher.next = Math.max(watcher.next, revision + 1);
-    const events: Uint8Array[] = [];
-    let bytes = 0;
-    for (const record of records) {
-      for (const event of selectEvents(record, watcher.selection)) {
-        events.push(event);
-        bytes += event.length;
-      }
-      watcher.next = record.revision + 1;
-      if (bytes >= watchResponseBytes) break;
     }
     if (events.length > 0) {
       const responses = new Map<ExactInt64, Uint8Array>();
@@ -305,18 +303,39 @@ export class WatchStream {
     return this.#stillLags(watcher);
   }
 
+  /** Selects a response's events from storage, and moves the watcher past them. */
+  #readStored(watcher: Watcher): Selected {
+    const { state } = this.#hub.options;
+    const events: Uint8Array[] = [];
+    for (let bytes = 0, examined = 0; bytes < watchResponseBytes && examined < catchUpEventsMax;) {
+      const stored = state.openRevisionFrom(watcher.next);
+      if (stored === undefined) {
+        // The revisions do not exist (a restore bumped the revision), or the watch starts in the future.
+        watcher.next = Math.max(watcher.next, state.revision + 1);
+        break;
+      }
+      const [page = [], secondPage] = selectEventsInSteps(stored, watcher.selection, state.stepSize);
+      if (secondPage !== undefined) return { events, paged: stored };
+      events.push(...page);
+      bytes += totalBytes(page);
+      examined += stored.eventCount;
+      watcher.next = stored.revision + 1;
+    }
+    return { events };
+  }
+
   /**
    * The stream counts as blocked meanwhile. A client joins a fragment with the next response, even one for another watcher, and a
    * message that is sent in pieces cannot be interrupted at all.
    */
-  async #sendLarge(watcher: Watcher, stored: StoredRevision): Promise<void> {
+  async #sendPaged(watcher: Watcher, stored: StoredRevision): Promise<void> {
     const { turns, options } = this.#hub;
     const { state, clock, header, maxRequestBytes } = options;
     const pinned = state.pinRetained(stored.revision);
     const held: Uint8Array[] = [];
     this.#held = held;
     try {
-      const events = await sendLargeResponse({
+      const events = await sendPagedResponse({
         stored,
         pinned,
         clock,
@@ -385,6 +404,20 @@ export class WatchStream {
       });
     }
   }
+}
+
+/** As `#readStored`, from the decoded revisions whose encodings all watchers share. */
+function selectRecent(watcher: Watcher, records: readonly RevisionRecord[]): Selected {
+  const events: Uint8Array[] = [];
+  let bytes = 0;
+  for (const record of records) {
+    const selected = selectEvents(record, watcher.selection);
+    events.push(...selected);
+    bytes += totalBytes(selected);
+    watcher.next = record.revision + 1;
+    if (bytes >= watchResponseBytes) break;
+  }
+  return { events };
 }
 
 function totalBytes(parts: readonly Uint8Array[]): number {

@@ -78,9 +78,9 @@ test("a snapshot and the log after it restore the store", async () => {
 });
 
 test.each([
-  ["is sent in pages", 6, (value: string) => value],
-  ["lacks the values that it removed, if they are too large", 36, () => "keelson: not in the backup"],
-])("a large delete %s", async (_, count, shipped) => {
+  ["is sent in pages", 6, 0, (value: string) => value],
+  ["lacks the values that it removed, if they are too large", 36, 1, () => "keelson: not in the backup"],
+])("a large delete %s", async (_, count, laterRevisions, shipped) => {
   const cluster = new Cluster();
   for (const id of ids) await cluster.start(id);
   onTestFinished(() => ids.forEach((id) => cluster.kill(id)));
@@ -108,9 +108,11 @@ test.each([
   await propose({ put: { key: utf8("after") } });
 
   const read = (after: number) => log.read({ after, bytesMax: 4_000_000 });
-  expect((await read(deletion - 2)).revisions.map(({ revision }) => revision)).toEqual([deletion - 1]);
+  // Without its values the delete is one page, which may share a response with its neighbours.
+  expect((await read(deletion - 2)).revisions).toHaveLength(1 + 2 * laterRevisions);
   const { revisions, lastHash } = await read(deletion - 1);
-  expect([revisions.length, lastHash]).toEqual([1, node.state.readRevision(deletion)?.stateHash]);
+  expect(revisions).toHaveLength(1 + laterRevisions);
+  expect(lastHash).toBe(node.state.readRevision(deletion + laterRevisions)?.stateHash);
   const previous = revisions.flatMap(({ events }) => events.flatMap(({ prevKv }) => prevKv ?? []));
   expect(previous.map(({ key, version, lease }) => [text(key), version, lease])).toEqual(
     keys.map((key) => [key, 1, 7n]),

@@ -1,22 +1,31 @@
 // keelson.store.v1.Backup: the log and the users and roles, for a continuous backup. The backup is a client like any
 // other: the member keeps nothing for it, so it cannot delay a write or a compaction. What was compacted is read
 // from the member's archive, as far as that has it.
-import { AppError, type Init, toHex } from "@keelson/base";
+import { AppError, emptyBytes, type Init, toHex, utf8 } from "@keelson/base";
 import type { AuthView } from "@keelson/etcd";
+import { decodedEventBytes } from "@keelson/mvcc";
 import { unary, type RpcRegistration } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import { BackupMetrics } from "../member/backup-metrics.ts";
-import { eventsOf } from "../member/revision-events.ts";
+import { bytesOf, firstPage, readerAfter } from "../member/revision-reader.ts";
 import type { StoreNode } from "../member/store-node.ts";
-import { pageBytesMax, readArchivedPage, readPage, type RevisionPage } from "./large-revision.ts";
 
 /** What one call reads, so that it delays other requests by only a few milliseconds. */
 const revisionsMax = 4_096;
 const archivedRevisionsMax = 512;
 const bytesMax = 4 * 1024 * 1024;
 
-/** The archive keeps no state hashes. */
-type HashedRevision = storepb.StoredRevision & Partial<Pick<RevisionPage, "stateHash" | "eventsLeft">>;
+/**
+ * A very large revision, such as the delete of a whole prefix, is sent without the values that it replaced. A restore does
+ * not need those, because it replays the log on a snapshot. Only the restored member's history would have shown them.
+ */
+const paging = {
+  bytesMax: 2 * 1024 * 1024,
+  omit: { beyondBytes: 32 * 1024 * 1024, placeholder: utf8("keelson: not in the backup") },
+};
+
+/** A revision or a page of one. The archive keeps no state hashes, so that of an archived revision is 0. */
+type RevisionPage = storepb.StoredRevision & { readonly stateHash: number; readonly eventsLeft: number };
 
 export function backupService(node: StoreNode): RpcRegistration[] {
   const { state, barrier, group, options } = node;
@@ -52,13 +61,7 @@ async function readLog(
   const hashAt = (revision: number): number => retainedHash(state, revision);
   if (after >= state.revision || request.bytesMax <= 0)
     return { currentRevision: state.revision, afterHash: hashAt(after) };
-  const bytes = Math.min(request.bytesMax, bytesMax);
-  const isInDatabase = after >= Math.max(state.retainedRevision, 1);
-  const page = isInDatabase && request.acceptsPages ? pageAfter(state, request) : undefined;
-  let revisions: readonly HashedRevision[];
-  if (page !== undefined) revisions = [page];
-  else if (isInDatabase) revisions = fromDatabase(state, after, bytes);
-  else revisions = await fromArchive(archive, request, bytes);
+  const revisions = await readRevisions({ state, archive }, request);
   const leaseIds = new Set(revisions.flatMap(({ events }) => events.map(({ kv }) => kv?.lease ?? 0n)));
   return {
     currentRevision: state.revision,
@@ -67,7 +70,7 @@ async function readLog(
     lastHash: revisions.length === 0 ? 0 : hashAt(after + revisions.length),
     revisions,
     eventsLeft: revisions[0]?.eventsLeft ?? 0,
-    hashes: revisions.map(({ stateHash }) => stateHash ?? 0),
+    hashes: revisions.map(({ stateHash }) => stateHash),
     leases: [...leaseIds].flatMap((id) => {
       const lease = state.leases.get(id);
       return lease === undefined ? [] : [{ id, ttlSeconds: lease.grantedTtlSeconds }];
@@ -80,51 +83,42 @@ function retainedHash(state: StoreNode["state"], revision: number): number {
   return state.openRevision(revision)?.stateHash ?? 0;
 }
 
-/** Undefined if the next revision is small enough to be sent whole, with those that follow it. */
-function pageAfter(state: StoreNode["state"], { after, firstEvent }: storepb.ReadLogRequest): RevisionPage | undefined {
-  const next = state.openRevision(after + 1);
-  return next?.exceeds(pageBytesMax) === true ? readPage(next, after + 1, Math.max(0, firstEvent)) : undefined;
-}
-
-function fromDatabase(state: StoreNode["state"], after: number, bytes: number): HashedRevision[] {
-  return state
-    .scanRevisions(after + 1, revisionsMax, bytes)
-    .filter(({ revision }, i) => revision === after + 1 + i)
-    .map((record) => ({
-      revision: record.revision,
-      cause: record.cause,
-      stateHash: record.stateHash,
-      events: eventsOf(record),
-    }));
-}
-
-/** Up to the first revision that the archive lacks, such as a heartbeat that was thinned. A page of a large one is alone. */
-async function fromArchive(
-  archive: StoreNode["archive"],
-  { after, acceptsPages, firstEvent }: storepb.ReadLogRequest,
-  bytes: number,
-): Promise<HashedRevision[]> {
-  const revisions: HashedRevision[] = [];
+/** Up to the first revision that is missing, such as a heartbeat that was thinned. A page of a revision is sent alone. */
+async function readRevisions(
+  { state, archive }: Pick<StoreNode, "state" | "archive">,
+  request: storepb.ReadLogRequest,
+): Promise<readonly RevisionPage[]> {
+  const { after, acceptsPages, firstEvent } = request;
+  const reader = readerAfter(after, state, archive?.parts.archive);
+  const isArchived = reader.last < Infinity;
+  const last = after + (isArchived ? archivedRevisionsMax : revisionsMax);
+  const pages: RevisionPage[] = [];
   try {
-    await archive?.parts.archive.read(async (reader) => {
-      for (let left = bytes; left > 0 && revisions.length < archivedRevisionsMax;) {
-        const last = after + revisions.length + 1;
-        const first = revisions.length === 0 ? Math.max(0, firstEvent) : 0;
-        const opened = acceptsPages ? await reader.open({ after: last - 1, last }) : undefined;
-        const page = opened && (await readArchivedPage(opened, first));
-        const isPart = page !== undefined && (first > 0 || page.eventsLeft > 0);
-        const archived = acceptsPages ? page : await reader.revision(last);
-        if (archived === undefined || (isPart && revisions.length > 0)) return;
-        revisions.push(archived);
-        if (isPart) return;
-        for (const { kv, prevKv } of archived.events) left -= 1 + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
-      }
-    });
+    for (let revision = after + 1, left = Math.min(request.bytesMax, bytesMax); revision <= last; revision++) {
+      const opened = await reader.open({ after: revision - 1, last: revision });
+      if (opened === undefined) break;
+      const first = acceptsPages && pages.length === 0 ? Math.max(0, firstEvent) : 0;
+      const events = await firstPage(opened, acceptsPages ? { ...paging, first } : { bytesMax: Infinity });
+      const isPart = events.length < opened.eventCount;
+      left -= events.reduce((sum, event) => sum + decodedEventBytes + bytesOf(event), opened.cause.length);
+      if (pages.length > 0 && (isPart || left < 0)) break;
+      const eventsLeft = Math.max(0, opened.eventCount - first - events.length);
+      pages.push({
+        revision,
+        cause: first === 0 ? opened.cause : emptyBytes,
+        stateHash: opened.stateHash,
+        events,
+        eventsLeft,
+      });
+      if (isPart) break;
+    }
   } catch (error) {
     // The archive reports a damaged segment itself. For the backup it is a gap, which must not hold up later revisions.
-    if (!(error instanceof AppError)) throw error;
+    if (!isArchived || !(error instanceof AppError)) throw error;
+  } finally {
+    await reader.release();
   }
-  return revisions;
+  return pages;
 }
 
 function dumpAuth(auth: AuthView): storepb.AuthDump {

@@ -1,26 +1,22 @@
-// keelson.store.v1.History: revisions with their causes and previous values, for the API server's history API. What the
-// sweep has left is read from the database, and everything older from the archive.
-import { type OpenedRevision, readsAtOnceMax, type RevisionRange } from "@keelson/archive";
-import { AppError, emptyBytes, type Init, must } from "@keelson/base";
+// keelson.store.v1.History: revisions with their causes and previous values, for the API server's history API.
+import { readsAtOnceMax } from "@keelson/archive";
+import { AppError, emptyBytes, type Init } from "@keelson/base";
 import { etcdErrors, keyRange } from "@keelson/etcd";
-import { type LoggedEvent, type StoredRevision, versionOf, wholeBytesOf } from "@keelson/mvcc";
-import { type RpcCallContext, RpcError, type RpcPieces, rpcStatus, unary, type RpcRegistration } from "@keelson/ports";
+import { StepMeter } from "@keelson/mvcc";
+import { type RpcCallContext, RpcError, RpcPieces, rpcStatus, unary, type RpcRegistration } from "@keelson/ports";
 import { type mvccpb, storepb } from "@keelson/wire";
-import type { MemberArchive } from "../member/archive/member-archive.ts";
 import { pastState } from "../member/archive/past-state.ts";
 import { archiveStatus } from "../member/archive/status.ts";
-import { eventOf, eventsOf } from "../member/revision-events.ts";
+import { bytesOf, firstPage, type PagedRevision, readerAfter, type RevisionReader } from "../member/revision-reader.ts";
 import { toRpcError } from "../member/store-errors.ts";
 import type { StoreNode } from "../member/store-node.ts";
-import { answerWithLarge, type LargeAnswer } from "./large-history.ts";
-import { readArchivedEvents, sizeOf } from "./large-revision.ts";
+import { answerInPages } from "./paged-answer.ts";
+
+const { RevisionsResponse, ScannedRevision, ScanResponse, StoredRevision } = storepb;
 
 /** Revisions in one answer; a revision holds at most what one transaction may write. */
 const revisionsMax = 64;
-/** What one scan or range reads, so that it delays other requests by only a few milliseconds. */
-const scanRevisionsMax = 2_048;
-const scanBytesMax = 8 * 1024 * 1024;
-const archiveScanSize = { limit: 4_096, bytesMax: 2 * 1024 * 1024 };
+/** What one range reads, so that it delays other requests by only a few milliseconds. */
 const rangeKeysMax = 512;
 const rangeBytesMax = 1024 * 1024;
 
@@ -68,131 +64,85 @@ function readableFrom({ state, archive }: Sources, wanted: number): number {
   return from;
 }
 
-/** A large revision gets a response of its own, unless the caller has asked for several at once and set no limit. */
+/** Runs `use` with a reader of the revisions after this one. A result in pieces goes on reading, and releases it itself. */
+async function reading<T>(
+  { state, archive }: Sources,
+  after: number,
+  use: (reader: RevisionReader) => Promise<T>,
+): Promise<T> {
+  const reader = readerAfter(after, state, archive?.parts.archive);
+  let result: T | undefined;
+  try {
+    result = await use(reader);
+    return result;
+  } finally {
+    if (!(result instanceof RpcPieces)) await reader.release();
+  }
+}
+
+/** A revision of several pages gets a response of its own, unless the caller has asked for several and set no limit. */
 async function storedRevisions(
   call: Call,
   request: storepb.RevisionsRequest,
 ): Promise<storepb.RevisionsResponse | RpcPieces> {
-  const maySplit = request.bytesMax > 0 || request.revisions.length === 1;
-  const largeOf = (revision = 0): StoredRevision | undefined =>
-    maySplit ? largeInDatabase(call, revision) : undefined;
-  const large = largeOf(request.revisions[0]);
-  if (large !== undefined) return largeRevision(call, large, request.revisions.length - 1);
-  const largeAt = request.revisions.findIndex((revision) => largeOf(revision) !== undefined);
-  const small = largeAt < 0 ? request.revisions : request.revisions.slice(0, largeAt);
+  const requested = request.revisions;
+  const maySplit = request.bytesMax > 0 || requested.length === 1;
+  const pageBytes = maySplit ? call.state.stepSize.bytes : Infinity;
   const revisions: storepb.StoredRevision[] = [];
   let bytesLeft = request.bytesMax > 0 ? request.bytesMax : Infinity;
-  let remaining = request.revisions.length;
-  for (let next = 0; next < small.length && bytesLeft > 0; next += readsAtOnceMax) {
-    const wanted = small.slice(next, next + readsAtOnceMax);
-    for (const stored of await Promise.all(wanted.map((revision) => storedRevision(call, revision, maySplit)))) {
+  let remaining = requested.length;
+  for (let next = 0; next < requested.length && bytesLeft > 0; next += readsAtOnceMax) {
+    const wanted = requested.slice(next, next + readsAtOnceMax);
+    for (const read of await Promise.all(wanted.map((revision) => readFirstPage(call, revision, pageBytes)))) {
       if (bytesLeft <= 0) break;
-      if (stored === "large") {
-        if (remaining < request.revisions.length) return { revisions, remaining };
-        return largeArchivedRevision(call, request.revisions[0] ?? 0, remaining - 1);
+      if (read !== undefined && read.events.length < read.eventCount) {
+        const isFirst = remaining === requested.length;
+        return isFirst ? revisionInPages(call, read.revision, remaining - 1) : { revisions, remaining };
       }
       remaining--;
-      if (stored === undefined) continue;
-      for (const { kv, prevKv } of stored.events) bytesLeft -= sizeOf(kv) + sizeOf(prevKv);
-      revisions.push(stored);
+      if (read === undefined) continue;
+      for (const event of read.events) bytesLeft -= bytesOf(event);
+      revisions.push(read);
     }
   }
   return { revisions, remaining };
 }
 
-function largeInDatabase(sources: Sources, revision: number): StoredRevision | undefined {
-  const { state, archive } = sources;
-  const isInDatabase = revision > (archive === undefined ? state.compactedRevision : state.retainedRevision);
-  const stored = isInDatabase ? state.openRevision(revision) : undefined;
-  return stored?.isLarge === true && revision > readableFrom(sources, revision - 1) ? stored : undefined;
-}
-
-function largeRevision(
-  { node, context, archive }: Call,
-  stored: StoredRevision,
-  remaining: number,
-): Promise<RpcPieces> {
-  const { StoredRevision: message, RevisionsResponse } = storepb;
-  const encode = async (logged: readonly LoggedEvent[]): Promise<Uint8Array> => {
-    const events = logged.map((event) => eventOf(stored.decode(event)));
-    return message.encode({ events: await maskedEvents(archive, events) });
-  };
-  const head = message.encode({ revision: stored.revision, cause: stored.cause });
-  const rest = RevisionsResponse.encode({ remaining });
-  const pinned = node.state.pinRetained(stored.revision);
-  return answerWithLarge(node, context, {
-    pinned,
-    head,
-    events: () => stored.events(),
-    encode,
-    bytesOf: wholeBytesOf,
-    rest,
-  });
-}
-
-async function largeArchivedRevision(call: Call, revision: number, remaining: number): Promise<RpcPieces> {
-  const { StoredRevision: message, RevisionsResponse } = storepb;
-  const { opened, pinned } = await holdArchived(call, { after: revision - 1, last: revision });
-  if (opened === undefined) throw new AppError("state.replaced", "the revision left the archive while it was read");
-  return answerWithLarge(call.node, call.context, {
-    pinned,
-    head: message.encode({ revision, cause: opened.cause }),
-    events: () => opened.events(),
-    encode: async (events) => message.encode({ events: await maskedEvents(call.archive, events) }),
-    bytesOf: ({ kv, prevKv }) => sizeOf(kv) + sizeOf(prevKv),
-    rest: RevisionsResponse.encode({ remaining }),
-  });
-}
-
-/** The archive's first revision within the range. If there is one, the caller must release it. */
-async function holdArchived(
-  { node, archive }: Call,
-  range: RevisionRange,
-): Promise<{ readonly opened: OpenedRevision | undefined; readonly pinned: LargeAnswer<unknown>["pinned"] }> {
-  const { reader, release } = must(archive, "the caller reads the archive").parts.archive.hold();
-  let opened: OpenedRevision | undefined;
-  try {
-    opened = await reader.open(range);
-  } finally {
-    if (opened === undefined) await release();
-  }
-  return { opened, pinned: { isReplaced: false, release: () => node.options.scope.run("release", release) } };
-}
-
-/** With `maySplit`, an archived revision that does not fit a step is only reported as large. */
-async function storedRevision(
+/** Undefined if the revision is not kept. */
+async function readFirstPage(
   sources: Sources,
   revision: number,
-  maySplit: boolean,
-): Promise<storepb.StoredRevision | "large" | undefined> {
-  const { state, archive } = sources;
+  bytesMax: number,
+): Promise<(storepb.StoredRevision & { readonly eventCount: number }) | undefined> {
   if (revision <= readableFrom(sources, revision - 1)) return undefined;
-  if (archive === undefined || revision > state.retainedRevision) {
-    const [record] = state.scanRevisions(revision, 1);
-    if (record?.revision !== revision) return undefined;
-    return { revision, cause: record.cause, events: await maskedEvents(archive, eventsOf(record)) };
-  }
-  const archived = await archive.parts.archive.read(async (reader) => {
-    if (!maySplit) return reader.revision(revision);
+  return reading(sources, revision - 1, async (reader) => {
     const opened = await reader.open({ after: revision - 1, last: revision });
     if (opened === undefined) return undefined;
-    const events = await readArchivedEvents(opened, 0);
-    return events.length < opened.eventCount ? "large" : { cause: opened.cause, events };
+    const events = await masked(sources, await firstPage(opened, { bytesMax }));
+    return { revision, cause: opened.cause, eventCount: opened.eventCount, events };
   });
-  if (archived === undefined || archived === "large") return archived;
-  return { revision, cause: archived.cause, events: await maskedEvents(archive, archived.events) };
 }
 
-async function maskedEvents(
-  archive: MemberArchive | undefined,
-  events: readonly mvccpb.Event[],
-): Promise<readonly mvccpb.Event[]> {
+function revisionInPages(call: Call, revision: number, remaining: number): Promise<RpcPieces> {
+  return reading(call, revision - 1, async (reader) => {
+    const opened = await reader.open({ after: revision - 1, last: revision });
+    if (opened === undefined) throw new AppError("state.replaced", "the revision was dropped while it was read");
+    const fields = async function* (): AsyncGenerator<Uint8Array> {
+      yield StoredRevision.encode({ revision, cause: opened.cause });
+      for await (const page of opened.pages({ bytesMax: call.state.stepSize.bytes }))
+        yield StoredRevision.encode({ events: await masked(call, page) });
+    };
+    return answerInPages(call.node, call.context, { reader, fields, rest: RevisionsResponse.encode({ remaining }) });
+  });
+}
+
+async function masked({ archive }: Sources, events: readonly mvccpb.Event[]): Promise<readonly mvccpb.Event[]> {
   if (archive === undefined) return events;
   const { eraser } = archive;
-  const masked: mvccpb.Event[] = [];
+  const result: mvccpb.Event[] = [];
   for (const { type, kv, prevKv } of events)
-    masked.push({ type, kv: kv && (await eraser.masked(kv)), prevKv: prevKv && (await eraser.masked(prevKv)) });
-  return masked;
+    result.push({ type, kv: kv && (await eraser.masked(kv)), prevKv: prevKv && (await eraser.masked(prevKv)) });
+  return result;
 }
 
 async function scan(call: Call, request: storepb.ScanRequest): Promise<Init<storepb.ScanResponse> | RpcPieces> {
@@ -209,55 +159,33 @@ async function scan(call: Call, request: storepb.ScanRequest): Promise<Init<stor
       hasArchive: call.node.archive !== undefined,
       lineageId: state.lineage.id,
     };
-    const range = { after: Math.max(after, archivedFrom), last: Math.min(until, state.retainedRevision) };
-    if (range.after >= until) return { ...positions, revisions: [] };
-    if (archive === undefined || range.after >= range.last) {
-      const first = state.openRevisionFrom(range.after + 1);
-      if (first === undefined || first.revision > until) return { ...positions, revisions: [] };
-      if (first.isLarge) {
-        const keys = (): Keys => first.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
-        const row = { revision: first.revision, cause: first.cause, keys };
-        return scanLarge(call, { row, pinned: state.pinRetained(first.revision) }, positions);
+    after = Math.max(after, archivedFrom);
+    const empty = { ...positions, revisions: [] };
+    if (after >= until) return empty;
+    const answer = await reading(call, after, async (reader) => {
+      const range = { after, last: Math.min(until, reader.last, positions.currentRevision) };
+      const revisions = await reader.scan(range);
+      if (revisions.length > 0) return { ...positions, revisions };
+      const opened = await reader.open(range);
+      if (opened !== undefined) {
+        const fields = (): Iterable<Uint8Array> => scannedFields(opened, new StepMeter(state.stepSize));
+        return answerInPages(call.node, call.context, { reader, fields, rest: ScanResponse.encode(positions) });
       }
-      return { ...positions, revisions: scanDatabase(state, range.after).filter(({ revision }) => revision <= until) };
-    }
-    const revisions = await archive.parts.archive.read((reader) =>
-      reader.scan(range, { ...archiveScanSize, keysMax: state.stepSize.rows }),
-    );
-    if (revisions.length > 0) return { ...positions, revisions };
-    const { opened, pinned } = await holdArchived(call, range);
-    if (opened !== undefined) return scanLarge(call, { row: opened, pinned }, positions);
-    after = range.last;
+      after = range.last;
+      return reader.last >= until ? empty : undefined;
+    });
+    if (answer !== undefined) return answer;
   }
 }
 
-type Keys = ReturnType<OpenedRevision["keys"]>;
-
-function scanLarge(
-  { node, context }: Call,
-  {
-    row,
-    pinned,
-  }: Pick<LargeAnswer<unknown>, "pinned"> & { readonly row: Pick<OpenedRevision, "revision" | "cause" | "keys"> },
-  positions: Init<storepb.ScanResponse>,
-): Promise<RpcPieces> {
-  const { ScannedRevision, ScanResponse } = storepb;
-  return answerWithLarge(node, context, {
-    pinned,
-    head: ScannedRevision.encode({ revision: row.revision, cause: row.cause }),
-    events: () => row.keys(),
-    encode: (keys) => ScannedRevision.encode({ keys }),
-    bytesOf: ({ key }) => key.length,
-    rest: ScanResponse.encode(positions),
-  });
-}
-
-function scanDatabase(state: Sources["state"], after: number): storepb.ScannedRevision[] {
-  return state.scanRevisions(after + 1, scanRevisionsMax, scanBytesMax).map(({ revision, cause, events }) => ({
-    revision,
-    cause,
-    keys: events.map(({ key, kv }) => ({ key, version: kv.version })),
-  }));
+function* scannedFields(opened: PagedRevision, meter: StepMeter): Generator<Uint8Array, void> {
+  yield ScannedRevision.encode({ revision: opened.revision, cause: opened.cause });
+  const keys: storepb.ScannedKey[] = [];
+  for (const key of opened.keys()) {
+    keys.push(key);
+    if (meter.add(1, key.key.length)) yield ScannedRevision.encode({ keys: keys.splice(0) });
+  }
+  if (keys.length > 0) yield ScannedRevision.encode({ keys });
 }
 
 async function pastRange(node: StoreNode, request: storepb.PastRangeRequest): Promise<storepb.PastRangeResponse> {

@@ -33,10 +33,7 @@ export function encodeSegment(revisions: readonly ArchivedRevision[], options: E
 /** `encodeSegment` in steps of about a millisecond. A chunk may be empty. */
 export function* segmentChunks(revisions: readonly ArchivedRevision[], options: EncodeOptions): Generator<Uint8Array> {
   const writer = new SegmentWriter(options, options.compression);
-  for (const revision of revisions) {
-    writer.addRow(logRowOf(revision));
-    if (writer.isDue) yield writer.take();
-  }
+  for (const revision of revisions) yield* writer.addRow(logRowOf(revision));
   for (const change of changesByKey(revisions)) {
     writer.addChange(change);
     if (writer.isDue) yield writer.take();

@@ -52,7 +52,7 @@ export async function* editedChunks(
     // A row that is alone in its block can have a million keys, so it is not decoded only to be kept.
     const isKept = omitted.isEmpty || (block.rows === 1 && !omitted.has(block.lastRevision));
     if (isKept) writer.copyLogBlock(block, await source.stored(block.part));
-    else for (const row of await source.rows(block)) if (!omitted.has(row.revision)) writer.addRow(row);
+    else for (const row of await source.rows(block)) if (!omitted.has(row.revision)) yield* writer.addRow(row);
     yield writer.take();
   }
   yield writer.finish();

@@ -2,34 +2,35 @@
 import { ByteReader, ByteWriter } from "@keelson/wire";
 import type { LogRow } from "../contract.ts";
 
-export function encodeLogBlock(rows: readonly LogRow[]): Uint8Array {
-  const out = new ByteWriter();
-  let before = { revision: 0, timeMs: 0 };
-  for (const row of rows) {
-    const { revision, timeMs, cause, keys } = row;
-    writeRowHead(out, {
-      revision: revision - before.revision,
-      timeMs: timeMs - before.timeMs,
-      cause,
-      keyCount: keys.length,
-    });
-    for (const key of keys) writeRowKey(out, key);
-    before = row;
+/** Encodes the rows of one block. A row's keys follow its head one by one, because it can have a million. */
+export class LogBlockBuilder {
+  rows = 0;
+  /** The size of the causes and keys. */
+  bytes = 0;
+  firstTimeMs = 0;
+  last: Pick<LogRow, "revision" | "timeMs"> = { revision: 0, timeMs: 0 };
+  readonly #out = new ByteWriter();
+
+  /** A row's revision and time are stored as differences to the row before it. */
+  beginRow({ revision, timeMs, cause }: Omit<LogRow, "keys">, keyCount: number): void {
+    this.#out.int64(revision - this.last.revision);
+    this.#out.int64(timeMs - this.last.timeMs);
+    this.#out.bytes(cause);
+    this.#out.uint32(keyCount);
+    if (this.rows++ === 0) this.firstTimeMs = timeMs;
+    this.last = { revision, timeMs };
+    this.bytes += cause.length;
   }
-  return out.finish();
-}
 
-/** Begins a row. Its revision and time are differences to the row before it in the block, if there is one. */
-export function writeRowHead(out: ByteWriter, head: Omit<LogRow, "keys"> & { readonly keyCount: number }): void {
-  out.int64(head.revision);
-  out.int64(head.timeMs);
-  out.bytes(head.cause);
-  out.uint32(head.keyCount);
-}
+  addKey({ key, version }: LogRow["keys"][number]): void {
+    this.#out.bytes(key);
+    this.#out.int64(version);
+    this.bytes += key.length;
+  }
 
-export function writeRowKey(out: ByteWriter, { key, version }: LogRow["keys"][number]): void {
-  out.bytes(key);
-  out.int64(version);
+  finish(): Uint8Array {
+    return this.#out.finish();
+  }
 }
 
 /** Causes and keys are views of `bytes`. Throws WireError. */

@@ -20,7 +20,7 @@ export async function* mergedChunks(
     for (const block of (await source.index()).log) {
       const isWellFilled = 2 * block.rows >= blockRowsMax || 2 * block.part.plainLength >= logBlockBytes;
       if (isWellFilled) writer.copyLogBlock(block, await source.stored(block.part));
-      else for (const row of await source.rows(block)) writer.addRow(row);
+      else for (const row of await source.rows(block)) yield* writer.addRow(row);
       if (writer.isDue) yield writer.take();
     }
   }

@@ -7,15 +7,19 @@ import { blockRowsMax, keyBlockBytes, logBlockBytes, stepValueBytes } from "../l
 import type { Change } from "./change.ts";
 import { encodeFooter, encodeIndex, type KeyBlock, type LogBlock, marker, type Part } from "./frame.ts";
 import { KeyBlockBuilder, type StoredValue } from "./key-block.ts";
-import { encodeLogBlock } from "./log-block.ts";
+import { LogBlockBuilder } from "./log-block.ts";
+
+/** A row whose keys need not be in memory together. */
+export interface StreamedRow extends Omit<LogRow, "keys"> {
+  readonly keys: Iterable<LogRow["keys"][number]> & { readonly length: number };
+}
 
 export class SegmentWriter {
   readonly #label: SegmentLabel;
   readonly #compression: Compression;
   readonly #log: LogBlock[] = [];
   readonly #keys: KeyBlock[] = [];
-  #rows: LogRow[] = [];
-  #rowBytes = 0;
+  #rows = new LogBlockBuilder();
   #changes = new KeyBlockBuilder();
   #pending = [marker];
   #offset = marker.length;
@@ -40,20 +44,21 @@ export class SegmentWriter {
     return chunk;
   }
 
-  addRow(row: LogRow): void {
-    const after = this.#rows.at(-1)?.revision ?? this.#log.at(-1)?.lastRevision ?? this.#label.after;
+  /** Yields a chunk whenever one is due, also between the keys of a long row. */
+  *addRow(row: StreamedRow): Generator<Uint8Array, void> {
+    const rows = this.#rows;
+    const after = Math.max(rows.last.revision, this.#log.at(-1)?.lastRevision ?? this.#label.after);
     const { revision } = row;
     assert(revision > after && revision <= this.#label.last, "revisions ascend within the range", { revision, after });
-    this.#rows.push(row);
-    this.#rowBytes += row.keys.reduce((bytes, { key }) => bytes + key.length, row.cause.length);
-    if (this.#rows.length >= blockRowsMax || this.#rowBytes >= logBlockBytes) this.#closeLogBlock();
-  }
-
-  /** Adds a block of one row, which the caller has encoded. */
-  addEncodedRow({ revision, timeMs }: Pick<LogRow, "revision" | "timeMs">, plain: Uint8Array): void {
-    this.#closeLogBlock();
-    const part = this.#compress(plain);
-    this.#log.push({ rows: 1, lastRevision: revision, firstTimeMs: timeMs, lastTimeMs: timeMs, part });
+    rows.beginRow(row, row.keys.length);
+    let keys = 0;
+    for (const key of row.keys) {
+      rows.addKey(key);
+      if (++keys % blockRowsMax === 0) yield this.take();
+    }
+    assert(keys === row.keys.length, "a row has as many keys as it states", { revision, keys });
+    if (rows.rows >= blockRowsMax || rows.bytes >= logBlockBytes) this.#closeLogBlock();
+    if (this.isDue) yield this.take();
   }
 
   /** `stored` is the new value as another segment holds it for this change, and saves computing its difference. */
@@ -90,14 +95,11 @@ export class SegmentWriter {
   }
 
   #closeLogBlock(): void {
-    const rows = this.#rows;
-    const [first, last] = [rows[0], rows.at(-1)];
-    if (first === undefined || last === undefined) return;
-    const part = this.#compress(encodeLogBlock(rows));
-    const times = { firstTimeMs: first.timeMs, lastTimeMs: last.timeMs };
-    this.#log.push({ rows: rows.length, lastRevision: last.revision, ...times, part });
-    this.#rows = [];
-    this.#rowBytes = 0;
+    const { rows, firstTimeMs, last } = this.#rows;
+    if (rows === 0) return;
+    const part = this.#compress(this.#rows.finish());
+    this.#log.push({ rows, lastRevision: last.revision, firstTimeMs, lastTimeMs: last.timeMs, part });
+    this.#rows = new LogBlockBuilder();
   }
 
   #closeKeyBlock(): void {

@@ -2,10 +2,9 @@
 // decoded revisions would live long enough to reach the old generation, and collecting it costs more than reading twice.
 import { must } from "@keelson/base";
 import type { mvccpb } from "@keelson/wire";
-import type { LogRow } from "../contract.ts";
 import { type Change, changeOf } from "./change.ts";
 import type { EncodeOptions } from "./codec.ts";
-import { SegmentWriter } from "./segment-writer.ts";
+import { SegmentWriter, type StreamedRow } from "./segment-writer.ts";
 
 export interface PlacedEvent extends Pick<Change, "revision" | "sub" | "isAlone"> {
   readonly event: mvccpb.Event;
@@ -13,7 +12,7 @@ export interface PlacedEvent extends Pick<Change, "revision" | "sub" | "isAlone"
 
 export interface StreamedRevisions {
   /** At least one, in ascending order. */
-  rows(): Iterable<LogRow>;
+  rows(): Iterable<StreamedRow>;
   /** The events of those rows, ordered by key, revision and position. It is called once the rows are read. */
   eventsByKey(): Iterable<PlacedEvent>;
 }
@@ -23,9 +22,8 @@ export function* streamedSegmentChunks(revisions: StreamedRevisions, options: En
   const writer = new SegmentWriter(options, options.compression);
   let last: number | undefined;
   for (const row of revisions.rows()) {
-    writer.addRow(row);
+    yield* writer.addRow(row);
     last = row.revision;
-    if (writer.isDue) yield writer.take();
   }
   for (const placed of revisions.eventsByKey()) {
     writer.addChange(changeOf(placed.event, placed));

@@ -3,23 +3,21 @@
 import {
   batchBytesMax,
   type EncodeOptions,
-  largeSegmentChunks,
   segmentChunks,
   segmentSpanMs,
   streamedSegmentChunks,
   type RevisionRange,
 } from "@keelson/archive";
 import { segmentSizeMax } from "@keelson/archive/internal";
-import { AppError, assert, must } from "@keelson/base";
+import { AppError, assert } from "@keelson/base";
 import type { PinnedRevision } from "@keelson/etcd";
-import { type StoredRevision, versionOf } from "@keelson/mvcc";
+import type { StoredRevision } from "@keelson/mvcc";
 import type { FlushTime } from "@keelson/ports";
 import { diskMarginBytes } from "../disk-alarm.ts";
-import { eventOf } from "../revision-events.ts";
 import { sealCheckBytes, sealDelayMsMax, sealFreeShareMax, sealMarginShare, sealRevisionsMax } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 import type { RevisionTimes } from "./revision-times.ts";
-import { UnsealedBatch } from "./unsealed-batch.ts";
+import { unsealedRevisions } from "./unsealed-batch.ts";
 
 type SealerParts = Omit<ArchiveParts, "scope" | "pause" | "requireRoom">;
 
@@ -54,8 +52,8 @@ export class Sealer {
     }
     this.#waitingSinceMs ??= clock.monoMs();
     const isLate = clock.monoMs() - this.#waitingSinceMs >= this.#delayMs;
-    const isLarge = pending.last - pending.after >= sealRevisionsMax;
-    if (!isLate && !isLarge && pending.after >= state.compactedRevision) return false;
+    const isLong = pending.last - pending.after >= sealRevisionsMax;
+    if (!isLate && !isLong && pending.after >= state.compactedRevision) return false;
     await this.#seal(pending, flushTime);
     if ((this.pending?.after ?? Infinity) >= pending.last) this.#waitingSinceMs = undefined;
     return true;
@@ -79,13 +77,13 @@ export class Sealer {
       await this.#makeDurable(last, flushTime);
       return void (await archive.add(segmentChunks([], { clusterId, after: pending.after, last, compression })));
     }
-    const last = first.isLarge ? firstMade : Math.min(pending.last, firstMade - 1 + sealRevisionsMax);
+    const last = Math.min(pending.last, firstMade - 1 + sealRevisionsMax);
     const label = { clusterId, after: pending.after, last, compression };
     const pinned = state.pinRetained(firstMade);
     try {
       await this.#makeDurable(last, flushTime);
       if (pinned.isReplaced) return;
-      const chunks = first.isLarge ? this.#largeChunks(first, label) : this.#batchChunks(firstMade, label);
+      const chunks = this.#chunks(first, label);
       await archive.add(this.#whileRoom(untilReplaced(chunks, pinned)));
     } catch (error) {
       if (!pinned.isReplaced) throw error; // otherwise the next attempt finds what the snapshot has left to seal
@@ -109,22 +107,12 @@ export class Sealer {
     }
   }
 
-  #batchChunks(first: number, label: EncodeOptions): Iterator<Uint8Array> {
+  #chunks(first: StoredRevision, label: EncodeOptions): Iterator<Uint8Array> {
     const open = (revision: number): StoredRevision | undefined => this.#parts.state.openRevision(revision);
     const roomBytes = sealFreeShareMax * (this.#parts.diskSpace()?.freeBytes ?? Infinity);
     const bytesMax = Math.max(batchBytesMax, Math.min(segmentSizeMax(this.#parts.settings), roomBytes));
     const source = { open, bytesMax, times: this.#times, earliestMs: this.#lastTimeMs(label.after) };
-    return streamedSegmentChunks(new UnsealedBatch({ after: first - 1, last: label.last }, source), label);
-  }
-
-  /** A large revision gets a segment of its own. */
-  #largeChunks(stored: StoredRevision, label: EncodeOptions): Iterator<Uint8Array> {
-    const { revision, eventCount } = stored;
-    const keys = stored.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
-    const eventsByKey = stored.eventsByKey().map((event) => ({ ...eventOf(stored.decode(event)), sub: event.sub }));
-    const head = { revision, cause: stored.cause, keys: [] };
-    const stamped = must(this.#times.stamp([head], this.#lastTimeMs(label.after))[0], "a revision gets a time");
-    return largeSegmentChunks({ ...stamped, eventCount, keys, eventsByKey }, label);
+    return streamedSegmentChunks(unsealedRevisions(first, label.last, source), label);
   }
 
   /** After a crash the archive must not be ahead of the database, whose log may then continue differently. */

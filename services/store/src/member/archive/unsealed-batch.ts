@@ -5,6 +5,7 @@ import { byteString, must } from "@keelson/base";
 import { type LoggedEvent, type StoredRevision, versionOf, wholeLengthOf } from "@keelson/mvcc";
 import { GrowingBytes } from "@keelson/mvcc/internal";
 import { mvccpb } from "@keelson/wire";
+import { eventOf, keysOf } from "../revision-reader.ts";
 import { sealHeldBytesMax, sealKeysMax, sealRevisionsMax, stepRevisionsMax } from "./limits.ts";
 import type { RevisionTimes } from "./revision-times.ts";
 
@@ -25,8 +26,22 @@ const replaced = -2;
 /** Memory that is not used costs nothing, and growing leaves garbage. */
 const expectedRevisionBytes = sealHeldBytesMax / sealRevisionsMax;
 
+/** The revisions of the segment that begins with `first`, up to `last` at most. A large revision is alone in its segment. */
+export function unsealedRevisions(first: StoredRevision, last: number, source: BatchSource): StreamedRevisions {
+  const { revision, cause, eventCount } = first;
+  if (!first.isLarge) return new UnsealedBatch({ after: revision - 1, last }, source);
+  const keys = { length: eventCount, [Symbol.iterator]: () => keysOf(first) };
+  return {
+    rows: () => source.times.stamp([{ revision, cause, keys: [] }], source.earliestMs).map((row) => ({ ...row, keys })),
+    eventsByKey: () =>
+      first
+        .eventsByKey()
+        .map((event) => ({ event: eventOf(first.decode(event)), revision, sub: event.sub, isAlone: eventCount === 1 })),
+  };
+}
+
 /** It has the first revision of its range, which must not be large, and ends before a large one, a gap or a limit. */
-export class UnsealedBatch implements StreamedRevisions {
+class UnsealedBatch implements StreamedRevisions {
   readonly #source: BatchSource;
   readonly #last: number;
   /** Key-value n lies from `starts[n]` to `starts[n + 1]`. Objects for them would outlive the young generation. */

@@ -1,4 +1,4 @@
-// Sends a watcher the events of a revision that is too large to decode in a step, at the pace of its client.
+// Sends a watcher a revision that has several pages of events for it, at the pace of its client.
 //
 // A watcher gets a revision whole. One that accepts fragments gets it in those. For any other it is a single message,
 // whose length comes first: so the events are measured, and then encoded and sent piece by piece.
@@ -20,7 +20,7 @@ export interface WatchSink {
   fail?(error: unknown): void;
 }
 
-export interface LargeResponse {
+export interface PagedResponse {
   readonly stored: StoredRevision;
   /** Keeps the revision readable. The caller releases it. */
   readonly pinned: PinnedRevision;
@@ -39,12 +39,12 @@ export interface LargeResponse {
 const { WatchResponse } = etcdserverpb;
 
 /** Resolves with the number of events. Nothing else may be sent on the stream until then. */
-export function sendLargeResponse(response: LargeResponse): Promise<number> {
+export function sendPagedResponse(response: PagedResponse): Promise<number> {
   const { fragmentBytes } = response;
   return fragmentBytes === undefined ? sendWhole(response) : sendFragments(response, fragmentBytes);
 }
 
-async function sendFragments(response: LargeResponse, fragmentBytes: number): Promise<number> {
+async function sendFragments(response: PagedResponse, fragmentBytes: number): Promise<number> {
   const { common, sink, clock } = response;
   const part: Uint8Array[] = [];
   let bytes = 0;
@@ -65,7 +65,7 @@ async function sendFragments(response: LargeResponse, fragmentBytes: number): Pr
   return count;
 }
 
-async function sendWhole(response: LargeResponse): Promise<number> {
+async function sendWhole(response: PagedResponse): Promise<number> {
   const { common, sink, clock, pinned } = response;
   const front = WatchResponse.encode(common);
   let byteLength = front.length;
@@ -92,7 +92,7 @@ async function sendWhole(response: LargeResponse): Promise<number> {
 }
 
 /** The watcher's encoded events, each array of them in a turn of its own. */
-async function* stepsOf({ stored, selection, stepSize, pinned, pause }: LargeResponse): AsyncGenerator<Uint8Array[]> {
+async function* stepsOf({ stored, selection, stepSize, pinned, pause }: PagedResponse): AsyncGenerator<Uint8Array[]> {
   const steps = selectEventsInSteps(stored, selection, stepSize);
   for (;;) {
     await pause();
