@@ -2,7 +2,15 @@
 // error, depending only on the state and the entry. Each step runs inside a storage write. Only deletes,
 // transactions and the ends of leases can take more than one.
 import { assert, logIndex, type LogIndex, revision as toRevision, type Revision, utf8 } from "@keelson/base";
-import type { EventLog, RevisionRecord, StepMeter, Steps, StoredRevision, TxnOptions, WriteTxn } from "@keelson/mvcc";
+import type {
+  RevisionLog,
+  RevisionRecord,
+  StepMeter,
+  Steps,
+  StoredRevision,
+  TxnOptions,
+  WriteTxn,
+} from "@keelson/mvcc";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { mayAdminister, mayAskAnything, mayDelete, mayPut, mayTransact, mayUseLease } from "./authorize.ts";
 import type { Actor, ApplyResponse, ApplyResult, EtcdError, LeaseInfo, Outcome, StateEntry } from "./contract.ts";
@@ -22,7 +30,7 @@ class Applied implements ApplyResult {
   readonly outcome: Outcome<ApplyResponse>;
   readonly revision: Revision;
   readonly madeRevision: boolean;
-  readonly #log: EventLog;
+  readonly #log: RevisionLog;
 
   constructor(index: LogIndex, made: Made) {
     this.index = index;
@@ -46,7 +54,7 @@ interface Made {
   readonly outcome: Outcome<ApplyResponse>;
   readonly revision: Revision;
   readonly madeRevision: boolean;
-  readonly log: EventLog;
+  readonly log: RevisionLog;
 }
 
 /** The context in which an entry's operation runs. */

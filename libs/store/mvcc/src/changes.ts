@@ -1,5 +1,5 @@
 // Iterates over the changes of past revisions, for export to another format.
-import type { EventLog } from "./event-log.ts";
+import type { RevisionLog } from "./revision-log.ts";
 import { eventCountAt, flagDeleted, lastOf, newCursor, seekEvent, recordHeadBytes, type Segment } from "./segment.ts";
 
 export interface Change {
@@ -12,7 +12,7 @@ export interface Change {
 }
 
 /** The stored segments that hold the readable revisions `from` to `to`. Iteration may continue across later writes. */
-export function* storedSegmentsBetween(log: EventLog, from: number, to: number): Generator<Segment, void> {
+export function* storedSegmentsBetween(log: RevisionLog, from: number, to: number): Generator<Segment, void> {
   for (let next = from; next <= to;) {
     const segment = log.segmentFrom(next);
     if (segment === undefined || segment.first > to) return;

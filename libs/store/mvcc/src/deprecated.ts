@@ -1,9 +1,9 @@
 // Exports that Keelson no longer uses, kept for programs written against earlier releases. They work without a pause.
 import type { TableEntry } from "@keelson/ports";
-import type { EventLog } from "./event-log.ts";
+import type { RevisionLog } from "./revision-log.ts";
 import type { PastView } from "./history.ts";
 import { keyOf } from "./key-value-bytes.ts";
-import { segmentBytes } from "./limits.ts";
+import { plainRunBytes } from "./limits.ts";
 import { rewriteSegment } from "./rewrite-segment.ts";
 import { scanPages } from "./scan.ts";
 import { lastOf, type Segment } from "./segment.ts";
@@ -15,11 +15,11 @@ export function* scanAt(view: PastView, from: Uint8Array, to: Uint8Array | undef
 }
 
 /** @deprecated Use `plainRunsBetween`. This gives plain segments that hold the readable revisions `from` to `to`. */
-export function* segmentsBetween(log: EventLog, from: number, to: number): Generator<Segment, void> {
+export function* segmentsBetween(log: RevisionLog, from: number, to: number): Generator<Segment, void> {
   for (let next = from; next <= to;) {
     const stored = log.segmentFrom(next);
     if (stored === undefined || stored.first > to) return;
-    const plain = rewriteSegment(stored, { replace: log.whole, from: next, to, bytesMax: segmentBytes });
+    const plain = rewriteSegment(stored, { replace: log.whole, from: next, to, bytesMax: plainRunBytes });
     next = lastOf(plain) + 1;
     yield plain;
   }

@@ -51,7 +51,7 @@ export function* eraseSteps({ tables, log, counts }: StoreParts, erasure: Erasur
     const copy = rewriteSegment(segment, { replace, onlyKey: key, values: log.values });
     if (changes > 0) log.replace(copy);
     yield;
-    if (log.values !== undefined) yield* eraseValues(log.values, references.values(), replacement);
+    yield* eraseValues(log.values, references.values(), replacement);
   }
 }
 

@@ -2,7 +2,7 @@
 // the current count minus this growth.
 import { storedSegmentsBetween } from "./changes.ts";
 import type { KeyBounds } from "./contract.ts";
-import type { EventLog } from "./event-log.ts";
+import type { RevisionLog } from "./revision-log.ts";
 import { countedEventsPerRow } from "./limits.ts";
 import { compareKeyAt, eventCountAt, flagDeleted, newCursor, recordAt, recordHeadBytes, seekEvent } from "./segment.ts";
 import { StoredRevision } from "./stored-revision.ts";
@@ -17,7 +17,7 @@ export interface Growth {
  * Covers the events that the tables have at the first `next`, including those of a paused transaction, and none that
  * are added while the caller pauses. `events` is infinite where the growth cannot be found in a step.
  */
-export function* growthAfter(log: EventLog, revision: number, bounds: KeyBounds): Generator<Growth, void> {
+export function* growthAfter(log: RevisionLog, revision: number, bounds: KeyBounds): Generator<Growth, void> {
   const { lastFinished, openRecord } = log;
   const { rows } = log.stepSize;
   // The open record comes first, because it changes at the first pause.

@@ -3,6 +3,7 @@
 // the two end blocks. Startup reads only the block rows. Call `added` and `removed` after each change of the table, and
 // `persist` at the end of the batch.
 import { assert, byteString, compareBytes, concatBytes, emptyBytes, must } from "@keelson/base";
+import { firstPassing } from "./binary-search.ts";
 import { countBlockKeysMax } from "./limits.ts";
 import { decodeU32, encodeU32 } from "./row-keys.ts";
 import type { Tables } from "./tables.ts";
@@ -123,14 +124,8 @@ export class KeyCounts {
   }
 
   #blockOf(name: string): number {
-    let low = 0;
-    let high = this.#blocks.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if (must(this.#blocks[middle], "the index is in range").name <= name) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    const blocks = this.#blocks;
+    return firstPassing(1, blocks.length, (i) => must(blocks[i], "the index is in range").name > name) - 1;
   }
 
   #split(index: number): void {

@@ -20,13 +20,6 @@ export const largeRevisionSteps = 4;
 /** The index of a large record notes this many of the events that make up a step. */
 export const indexMarksPerStep = 32;
 
-/**
- * Once a record has the bytes of this many steps, its deletions store their previous values apart, from the second
- * limit's length on. A record is one row, so this keeps it in proportion to its keys.
- */
-export const inlineRecordSteps = 4;
-export const movedValueBytesMin = 48;
-
 /** How many very large segments stay cached, their bytes, and the commits after which an unread one is evicted. */
 export const largeSegmentsMax = 4;
 export const largeSegmentBytesMax = 192 * 1024 * 1024;
@@ -55,14 +48,11 @@ export const countBlockKeysMax = 512;
  */
 export const versionsPerHistoryRow = 16;
 
-/** Segments indexed per step when converting to a full history index. */
-export const reindexStepSegments = 1_000;
-
 /** Bytes of large values that one step of an erasure overwrites. */
 export const eraseStepBytes = 256 * 1024;
 
-/** A segment is closed before it reaches this size, a whole number of pages. A revision is never split, so it can be larger. */
-export const segmentBytes = 32 * 1024;
+/** A run of plain records in a dump ends with the one that reaches this size. */
+export const plainRunBytes = 32 * 1024;
 
 /** The size of the slabs that segments are written into. */
 export const segmentSlabBytes = 256 * 1024;
@@ -70,24 +60,13 @@ export const segmentSlabBytes = 256 * 1024;
 /** Bytes of stored segments that stay cached, so that up-to-date watchers read from memory. */
 export const cachedSegmentBytesMax = 2 * 1024 * 1024;
 
-/** A value of at least this size is stored apart. Smaller ones stay in the current table, where ranges read them faster. */
-export const separateValueBytesMin = 1024;
-
-/**
- * lmdb's page, the header of a run of pages, and about the largest row that shares a page with others. They are part of
- * the table format, because the sweep derives a value's rows from them.
- */
-export const pageBytes = 4096;
-export const pageHeadBytes = 24;
-export const leafRowBytesMax = 2000;
-
 /** Fixed cost added to each key and value when live bytes are counted. */
 export const liveBytesPerKey = 64;
 
 /** About what a decoded event takes in memory, beside its key-values. */
 export const decodedEventBytes = 200;
 
-/** The size of a segment in data format 4. Its records have no values, so it holds about as many as a larger one with them. */
+/** A segment is closed before it reaches this size. A revision is never split, so it can be larger. */
 export const loggedSegmentBytes = 8 * 1024;
 
 /** A file of the log is closed before it exceeds either of these. A larger value gets a file of its own. */

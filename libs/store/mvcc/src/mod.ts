@@ -2,7 +2,7 @@
 export { type Change, changesOf, storedSegmentsBetween } from "./changes.ts";
 export type { RevisionRecord, StorageSizes, StoredEvent } from "./contract.ts";
 export type { Erasure } from "./erase.ts";
-export type { EventLog } from "./event-log.ts";
+export type { RevisionLog, RevisionLog as EventLog } from "./revision-log.ts";
 export { storedAt, valueAt } from "./history.ts";
 export type { PastView } from "./history.ts";
 export type { HistoryIndexKind } from "./history-index.ts";

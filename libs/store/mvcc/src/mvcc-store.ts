@@ -8,22 +8,23 @@ import { mvccpb, storepb } from "@keelson/wire";
 import { storedSegmentsBetween } from "./changes.ts";
 import type { RevisionRecord } from "./contract.ts";
 import { eraseSteps, type Erasure } from "./erase.ts";
-import type { EventLog } from "./event-log.ts";
+import type { RevisionLog } from "./revision-log.ts";
 import type { PastView } from "./history.ts";
 import type { HistoryIndexKind } from "./history-index.ts";
 import type { KeyCounts } from "./key-counts.ts";
 import { runRange, type RangeQuery, type RangeResult } from "./range-query.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
-import { reindexStepSegments } from "./limits.ts";
+import { defaultStepSize } from "./limits.ts";
 import { SegmentLoader } from "./segment-loader.ts";
 import type { Steps, StepSize } from "./steps.ts";
 import { openTables, type Generation, type Tables } from "./tables.ts";
-import { type DamageListener, openParts, type StoreParts } from "./store-parts.ts";
+import { openParts, type StoreParts } from "./store-parts.ts";
 import type { StoredRevision } from "./stored-revision.ts";
 import { sweepSteps } from "./sweep.ts";
 import { keyOf, modRevisionOf } from "./key-value-bytes.ts";
 import { readFormat, type ValueLayout, writeFormat } from "./table-format.ts";
 import { undoEvents } from "./undo-log.ts";
+import type { DamageListener } from "./log/entry-log.ts";
 import { Reclaimer } from "./log/reclaimer.ts";
 import {
   type LeaseChange,
@@ -48,9 +49,9 @@ const metaKey = new Uint8Array([1]);
 
 export class MvccStore {
   readonly tables: Tables;
-  readonly log: EventLog;
+  readonly log: RevisionLog;
   readonly valueLayout: ValueLayout;
-  /** These two are undefined unless the layout is `log`. */
+  /** The value log and its background work. Both are undefined before data format 4. */
   readonly entries: StoreParts["entries"];
   readonly reclaimer: Reclaimer | undefined;
   readonly #counts: KeyCounts;
@@ -76,7 +77,7 @@ export class MvccStore {
     generation: Generation,
     historyIndex: HistoryIndexKind = "sparse",
     valueLayout: ValueLayout = historyIndex === "full" ? "inline" : storage.files === undefined ? "separate" : "log",
-    stepSize?: StepSize,
+    stepSize: StepSize = defaultStepSize,
     onDamage?: DamageListener,
   ) {
     const stored = openTables(storage, generation);
@@ -181,7 +182,7 @@ export class MvccStore {
 
   /** Undoes one step of that transaction, and returns how the leases of its keys change back. */
   undoStep(): readonly LeaseChange[] {
-    if (this.#parts.rangeTombstones?.sweep(this.log.stepSize.rows) === true) return [];
+    if (this.#parts.rangeTombstones.sweep(this.log.stepSize.rows)) return [];
     return undoEvents(this.#parts, this.#parts.undo.pop() ?? emptyBytes);
   }
 
@@ -206,23 +207,22 @@ export class MvccStore {
 
   /** The approximate number of bytes that `settle` will write. */
   get unsettledBytes(): number {
-    return this.log.unsettledBytes + (this.entries?.unsettledBytes ?? 0);
+    return this.log.unsettledBytes + this.#parts.records.unsettledBytes;
   }
 
   /** Writes the deferred rows (events, counts, heads and metadata), which makes the tables consistent. */
   settle(): void {
     this.log.settle();
     this.log.ageCache();
-    this.entries?.settle();
-    this.#parts.rangeTombstones?.settle();
+    this.#parts.records.settle();
+    this.#parts.rangeTombstones.settle();
     this.#counts.persist();
     for (const resource of this.#counters.headsChanged) {
       this.tables.heads.put(utf8(resource), encodeU64(this.#counters.heads.get(resource) ?? 0));
     }
     this.#counters.headsChanged.clear();
-    const { kind: historyIndex, fullUpTo } = this.#parts.history;
     const isUnfinished = !this.#parts.undo.isEmpty;
-    writeFormat(this.tables, { historyIndex, fullUpTo, valueLayout: this.valueLayout }, { isUnfinished });
+    writeFormat(this.tables, this.#parts.format(), { isUnfinished });
     this.tables.meta.put(metaKey, storepb.MetaRow.encode(this.meta()));
   }
 
@@ -303,14 +303,14 @@ export class MvccStore {
   }
 
   get sweepPending(): boolean {
-    if (this.#parts.rangeTombstones?.isEmpty === false) return true;
+    if (!this.#parts.rangeTombstones.isEmpty) return true;
     return this.#sweeping !== undefined || this.#swept < this.#sweepEnd();
   }
 
   /** Removes at most about `maxRows` compacted rows, and fewer once `mustPause` is true; inside `write`. */
   sweep(maxRows: number, mustPause?: () => boolean): void {
     // These go first, here and in `undoStep`, because changing their keys one by one would cut them into many.
-    if (this.#parts.rangeTombstones?.sweep(maxRows, mustPause) === true) return;
+    if (this.#parts.rangeTombstones.sweep(maxRows, mustPause)) return;
     this.log.settle();
     const steps = (this.#sweeping ??= this.#beginSweep());
     for (let rows = 0; rows < maxRows && this.#sweeping !== undefined; rows++) {
@@ -325,24 +325,15 @@ export class MvccStore {
   }
 
   get historyIndex(): HistoryIndexKind {
-    return this.#parts.history.kind;
+    return this.#parts.format().historyIndex;
   }
 
   /**
    * Converts the history index to the other kind. Each step runs inside a write and leaves the tables consistent.
    * Nothing else may change them until the last step.
    */
-  *reindex(kind: HistoryIndexKind): Generator<void, void> {
-    const { history } = this.#parts;
-    if (kind === history.kind) return;
-    history.become("sparse", this.revision);
-    if (kind === "sparse") return;
-    let segments = 0;
-    for (const segment of storedSegmentsBetween(this.log, this.#swept, this.revision)) {
-      history.complete(segment);
-      if (++segments % reindexStepSegments === 0) yield;
-    }
-    history.become("full", this.revision);
+  reindex(kind: HistoryIndexKind): Generator<void, void> {
+    return this.#parts.reindex(kind, storedSegmentsBetween(this.log, this.#swept, this.revision), this.revision);
   }
 
   /** Loads a resource's head. Load heads and rows in any number of writes, then call `load` in the last one. */
@@ -355,9 +346,7 @@ export class MvccStore {
   loadCurrent(bytes: Uint8Array): mvccpb.KeyValue {
     const kv = mvccpb.KeyValue.decode(bytes);
     const key = new Uint8Array(kv.key);
-    // The log copies a value, whereas a table keeps the bytes that it is given.
-    const own = this.valueLayout === "log" && kv.value.length > 0 ? bytes : new Uint8Array(bytes);
-    this.tables.current.put(key, this.log.values?.load(own, "current") ?? own);
+    this.tables.current.put(key, this.log.values.load(bytes, "current"));
     this.#counts.added(key);
     this.#counters.liveBytes += liveBytesOf(kv);
     return kv;
@@ -398,7 +387,7 @@ export class MvccStore {
     const stored = this.tables.current.get(key);
     if (stored === undefined) return undefined;
     const kv = mvccpb.KeyValue.decode(this.log.whole(stored));
-    this.log.values?.delete(stored);
+    this.log.values.delete(stored);
     this.tables.current.delete(key);
     this.#counts.removed(key);
     this.#counters.liveBytes -= liveBytesOf(kv);

@@ -1,11 +1,11 @@
 // The log in its plain form, in which members exchange it (segment.ts), without ever holding a large revision whole.
-import { concatBytes, lengthOfVarint } from "@keelson/base";
-import type { EventLog } from "./event-log.ts";
+import { lengthOfVarint } from "@keelson/base";
+import type { RevisionLog } from "./revision-log.ts";
 import { GrowingBytes } from "./growing-bytes.ts";
 import { wholeLengthOf } from "./key-value-bytes.ts";
-import { segmentBytes } from "./limits.ts";
+import { plainRunBytes } from "./limits.ts";
 import { appendEvent, rewriteSegment } from "./rewrite-segment.ts";
-import { lastOf, recordAt, recordHeadBytes, recordsBetween, type Segment, writeU32 } from "./segment.ts";
+import { lastOf, recordAt, recordHeadBytes, type Segment, writeU32 } from "./segment.ts";
 import { StepMeter, type Steps, type StepSize } from "./steps.ts";
 import { StoredRevision, wholeBytesOf } from "./stored-revision.ts";
 
@@ -13,7 +13,7 @@ import { StoredRevision, wholeBytesOf } from "./stored-revision.ts";
 export type PlainRun = { readonly revisions: number; readonly bytes: Uint8Array } | StoredRevision;
 
 /** The readable revisions `from` to `to`. Iteration may continue across later writes. */
-export function* plainRunsBetween(log: EventLog, from: number, to: number): Generator<PlainRun, void> {
+export function* plainRunsBetween(log: RevisionLog, from: number, to: number): Generator<PlainRun, void> {
   for (let next = from; next <= to;) {
     const stored = log.segmentFrom(next);
     if (stored === undefined || stored.first > to) return;
@@ -26,18 +26,14 @@ export function* plainRunsBetween(log: EventLog, from: number, to: number): Gene
       continue;
     }
     const span = { from: first, to: large === undefined ? last : large.revision - 1 };
-    const plain =
-      log.values === undefined
-        ? stored
-        : rewriteSegment(stored, { ...span, replace: log.whole, bytesMax: segmentBytes });
-    const records = recordsBetween(plain, span.from, span.to);
-    next = first + records.length;
-    yield { revisions: records.length, bytes: concatBytes(records) };
+    const plain = rewriteSegment(stored, { ...span, replace: log.whole, bytesMax: plainRunBytes });
+    next = lastOf(plain) + 1;
+    yield { revisions: plain.offsets.length, bytes: plain.bytes };
   }
 }
 
 function firstLarge(
-  log: EventLog,
+  log: RevisionLog,
   { bytes, first: segmentFirst, offsets }: Segment,
   { first, last }: { readonly first: number; readonly last: number },
 ): StoredRevision | undefined {

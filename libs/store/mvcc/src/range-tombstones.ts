@@ -5,6 +5,7 @@
 // The ranges do not overlap, and none has a live key: a change to a key first cuts it out of its range.
 // Each is a row of the metadata table: 5, u64 number -> u64 revision │ u32 length of `from` │ from │ to
 import { compareBytes, concatBytes, keyAfter, prefixEnd } from "@keelson/base";
+import { firstPassing } from "./binary-search.ts";
 import { decodeU32, decodeU64, encodeU32, encodeU64 } from "./row-keys.ts";
 import type { Tables } from "./tables.ts";
 
@@ -131,13 +132,8 @@ export class RangeTombstones {
   }
 
   #firstEndingAfter(key: Uint8Array): number {
-    let low = 0;
-    for (let high = this.#ranges.length; low < high;) {
-      const middle = (low + high) >> 1;
-      if (compareBytes((this.#ranges[middle] as RangeTombstone).to, key) <= 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    const ranges = this.#ranges;
+    return firstPassing(0, ranges.length, (i) => compareBytes((ranges[i] as RangeTombstone).to, key) > 0);
   }
 }
 

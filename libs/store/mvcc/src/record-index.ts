@@ -4,6 +4,7 @@
 // Each operation of a transaction changes its keys in ascending order, so a record consists of a few sorted runs. The
 // index notes where each run begins, and some events within it for a binary search. It exists only in memory.
 import { compareBytes, must } from "@keelson/base";
+import { firstPassing } from "./binary-search.ts";
 import { keySpan } from "./key-value-bytes.ts";
 import { compareKeyAt, eventCountAt, newCursor, recordHeadBytes, seekEvent } from "./segment.ts";
 
@@ -106,13 +107,8 @@ export class RecordIndex {
 
   /** Of the marks from `first` to before `afterLast`, the last one that passes, or else the first. */
   #lastMark(first: number, afterLast: number, passes: (mark: EventPlace) => boolean): EventPlace {
-    let low = first;
-    for (let high = afterLast - 1; low < high;) {
-      const middle = (low + high + 1) >> 1;
-      if (passes(this.#marks[middle] as EventPlace)) low = middle;
-      else high = middle - 1;
-    }
-    return must(this.#marks[low], "an indexed record has an event");
+    const failing = firstPassing(first + 1, afterLast, (i) => !passes(this.#marks[i] as EventPlace));
+    return must(this.#marks[failing - 1], "an indexed record has an event");
   }
 }
 

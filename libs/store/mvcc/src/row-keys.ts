@@ -47,16 +47,7 @@ export function historyKey(key: Uint8Array, first: number): Uint8Array {
   return out;
 }
 
-/** Key of one of the rows of a large value: its mod revision, a byte for the part, and its key. */
-export function valueKey(revision: number, part: "head" | "tail", key: Uint8Array): Uint8Array {
-  const out = allocateBytes(9 + key.length);
-  writeU64(out, 0, revision);
-  out[8] = part === "head" ? 0 : 1;
-  out.set(key, 9);
-  return out;
-}
-
-function writeU64(out: Uint8Array, at: number, value: number): void {
+export function writeU64(out: Uint8Array, at: number, value: number): void {
   writeU32(out, at, Math.floor(value / two32));
   writeU32(out, at + 4, value % two32);
 }

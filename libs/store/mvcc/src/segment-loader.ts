@@ -115,13 +115,9 @@ export class SegmentLoader {
     const { log, history } = this.#parts;
     const { values } = log;
     const { deleted } = event;
-    let { kv, previous } = event;
-    if (values !== undefined) {
-      previous &&= values.load(previous, "previous");
-      kv = values.load(kv, "put");
-      const record = { bytes: this.#segment.length - start, stepSize: log.stepSize };
-      if (deleted) previous &&= values.keptByDeletion?.(previous, record) ?? previous;
-    }
+    let previous = event.previous && values.load(event.previous, "previous");
+    const kv = values.load(event.kv, "put");
+    if (deleted) previous &&= values.keptByDeletion(previous, this.#segment.length - start);
     appendEvent(this.#segment, { deleted, kv, previous }, { values });
     const key = keyOf(kv);
     const first = this.#first ?? revision;

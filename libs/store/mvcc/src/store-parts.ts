@@ -1,62 +1,34 @@
-// The parts of a store, for code that changes several of them together: transactions, sweeping and loading.
-import { type AppError, must } from "@keelson/base";
-import { deferringTables } from "./deferring-tables.ts";
-import { EventLog } from "./event-log.ts";
-import { HistoryIndex } from "./history-index.ts";
+// The parts of a store, for code that changes several of them together: transactions, sweeping and loading. This is the
+// one place that chooses between the data formats.
 import { KeyCounts } from "./key-counts.ts";
-import { adviceFor, generalAdvice } from "./log/damage-advice.ts";
-import { EntryLog } from "./log/entry-log.ts";
-import { LoggedRows } from "./log/logged-rows.ts";
-import { LoggedValues } from "./log/logged-values.ts";
-import { RangeTombstones } from "./range-tombstones.ts";
+import type { Layout } from "./layout.ts";
+import { openLegacyLayout } from "./legacy/legacy-layout.ts";
+import type { DamageListener } from "./log/entry-log.ts";
+import { openLogLayout } from "./log/log-layout.ts";
+import { RevisionLog } from "./revision-log.ts";
 import type { StepSize } from "./steps.ts";
 import type { TableFormat } from "./table-format.ts";
 import type { Tables } from "./tables.ts";
 import { UndoLog } from "./undo-log.ts";
-import { ValueRows } from "./value-rows.ts";
 
-export interface StoreParts {
-  readonly tables: Tables;
-  readonly log: EventLog;
-  readonly history: HistoryIndex;
+export interface StoreParts extends Layout {
+  readonly log: RevisionLog;
   readonly counts: KeyCounts;
   readonly undo: UndoLog;
-  /** These two are undefined before data format 4. */
-  readonly entries: EntryLog | undefined;
-  readonly rangeTombstones: RangeTombstones | undefined;
 }
 
-/** Is told of a damaged file of the log, before the read that found it throws. */
-export type DamageListener = (error: AppError) => void;
-
-/** Assembles the parts for tables of this format. */
 export function openParts(
   stored: Tables,
   format: TableFormat,
-  { stepSize, onDamage }: { readonly stepSize: StepSize | undefined; readonly onDamage: DamageListener | undefined },
+  { stepSize, onDamage }: { readonly stepSize: StepSize; readonly onDamage?: DamageListener | undefined },
 ): StoreParts {
-  const rangeTombstones = format.valueLayout === "log" ? new RangeTombstones(stored) : undefined;
-  const tables = rangeTombstones === undefined ? stored : deferringTables(stored, rangeTombstones);
-  const common = {
-    rangeTombstones,
-    tables,
-    history: new HistoryIndex(tables, format),
+  const layout =
+    format.valueLayout === "log" ? openLogLayout(stored, onDamage) : openLegacyLayout(stored, format, stepSize);
+  const { tables, records } = layout;
+  return {
+    ...layout,
+    log: new RevisionLog(layout, stepSize),
     counts: new KeyCounts(tables.current, tables.counts),
+    undo: new UndoLog(tables.meta, records),
   };
-  if (format.valueLayout !== "log") {
-    const values = format.valueLayout === "separate" ? new ValueRows(tables.values) : undefined;
-    return {
-      ...common,
-      log: new EventLog(tables.events, values, stepSize),
-      undo: new UndoLog(tables.meta),
-      entries: undefined,
-    };
-  }
-  const entries = new EntryLog(tables.meta, must(tables.files, "a storage of data format 4 has files"), onDamage);
-  const segments = new LoggedRows(tables.events, entries);
-  const log = new EventLog(segments, new LoggedValues(entries, tables), stepSize);
-  const undo = new UndoLog(tables.meta, { saved: new LoggedRows(tables.meta, entries), segments });
-  // While a transaction is unfinished, the entry may also be a piece of its undo log.
-  entries.adviceFor = (id) => (undo.isEmpty ? adviceFor(id, tables, segments) : generalAdvice);
-  return { ...common, log, undo, entries };
 }

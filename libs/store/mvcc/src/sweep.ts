@@ -28,7 +28,7 @@ export function* sweepSteps({ log, history }: StoreParts, progress: SweepProgres
     for (const record of recordsBetween(segment, segment.first, to - 1)) {
       const stored = new StoredRevision(record, log);
       for (const { deleted, key, kv, previous } of stored.events()) {
-        if (previous !== undefined) log.values?.delete(previous);
+        if (previous !== undefined) log.values.delete(previous);
         if (!staysInPart) {
           if (deleted) history.removeDeletion(key, { revision: stored.revision, first: segment.first });
           else history.remove(kv, segment.first);

@@ -4,33 +4,28 @@
 // goes on committing while the transaction pauses between its steps, and a crash can leave a part of it on disk:
 //   1. Before each pause, the events since the last one are saved here, in the same write as the rows that they changed.
 //   2. Until the transaction ends, the metadata row names the revision and the Raft index before it.
-//   3. The write that ends it stores its record and deletes the saved events. In data format 4 they are entries of the
-//      log, and become pieces of the record without being written again.
+//   3. The write that ends it stores its record and deletes the saved events. They are entries of the value log,
+//      and become pieces of the record without being written again.
 //   4. A member that finds saved events when it starts undoes them, last first. Raft then applies the entry again.
 import { concatBytes, prefixEnd } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
 import { keyOf, leaseOf, modRevisionOf } from "./key-value-bytes.ts";
-import type { LoggedRows, Rows } from "./log/logged-rows.ts";
-import { encodeU32, encodeU64, historyKey } from "./row-keys.ts";
-import { flagDeleted, newCursor, previousAt, recordHeadBytes, seekEvent } from "./segment.ts";
+import type { RecordStore } from "./layout.ts";
+import { encodeU32, historyKey } from "./row-keys.ts";
+import { flagDeleted, newCursor, previousAt, seekEvent } from "./segment.ts";
 import type { StoreParts } from "./store-parts.ts";
 import type { LeaseChange } from "./write-txn.ts";
 
 /** The rows share the table of the metadata: this byte, then their number. */
-const rowPrefix = Uint8Array.of(2);
-
-/** In data format 4: the same table with its values in the log, and the table of the segments. */
-type LoggedTables = { readonly saved: LoggedRows; readonly segments: LoggedRows };
+export const undoRowPrefix = Uint8Array.of(2);
 
 export class UndoLog {
-  readonly #table: Rows;
-  readonly #logged: LoggedTables | undefined;
+  readonly #records: RecordStore;
   #rows = 0;
 
-  constructor(table: OrderedTable, logged?: LoggedTables) {
-    this.#table = logged?.saved ?? table;
-    this.#logged = logged;
-    for (const _ of table.range(rowPrefix, prefixEnd(rowPrefix), { keysOnly: true })) this.#rows++;
+  constructor(meta: OrderedTable, records: RecordStore) {
+    this.#records = records;
+    for (const _ of meta.range(undoRowPrefix, prefixEnd(undoRowPrefix), { keysOnly: true })) this.#rows++;
   }
 
   get isEmpty(): boolean {
@@ -39,16 +34,12 @@ export class UndoLog {
 
   /** Saves events in the format of a record. */
   push(events: Uint8Array): void {
-    this.#table.put(rowKey(this.#rows++), events);
+    this.#records.saveEvents(rowKey(this.#rows++), events);
   }
 
   /** Removes and returns the events that were saved last. */
   pop(): Uint8Array | undefined {
-    if (this.isEmpty) return undefined;
-    const key = rowKey(--this.#rows);
-    const events = this.#table.get(key);
-    this.#table.delete(key);
-    return events;
+    return this.isEmpty ? undefined : this.#records.takeEvents(rowKey(--this.#rows));
   }
 
   /** Ends the transaction of this revision, whose record begins a segment. */
@@ -56,18 +47,12 @@ export class UndoLog {
     if (this.isEmpty) return;
     const keys = Array.from({ length: this.#rows }, (_, number) => rowKey(number));
     this.#rows = 0;
-    if (this.#logged === undefined) {
-      for (const key of keys) this.#table.delete(key);
-      return;
-    }
-    const { saved, segments } = this.#logged;
-    const pieces = keys.flatMap((key) => saved.detach(key));
-    segments.adopt({ key: encodeU64(revision), offset: recordHeadBytes, pieces });
+    this.#records.finishEvents(keys, revision);
   }
 }
 
 function rowKey(number: number): Uint8Array {
-  return concatBytes([rowPrefix, encodeU32(number)]);
+  return concatBytes([undoRowPrefix, encodeU32(number)]);
 }
 
 interface SavedEvent {
@@ -90,13 +75,13 @@ export function undoEvents(parts: StoreParts, saved: Uint8Array): LeaseChange[] 
 function undoEvent({ tables, log, history, counts }: StoreParts, { deleted, kv, previous }: SavedEvent): LeaseChange {
   const key = keyOf(kv);
   const revision = modRevisionOf(kv);
-  log.values?.delete(kv);
+  log.values.delete(kv);
   if (previous === undefined) {
     tables.current.delete(key);
     counts.removed(key);
     history.undoCreation(key, revision);
   } else {
-    tables.current.put(key, log.values?.rejoined?.(previous) ?? previous);
+    tables.current.put(key, log.values.rejoined(previous));
   }
   // A transaction that may pause begins a segment, so no earlier revision shares this row.
   tables.history.delete(historyKey(key, revision));

@@ -1,9 +1,7 @@
-// Where a store keeps the values that it stores only once: in rows (data format 3, value-rows.ts) or in the log (format 4,
-// log/logged-values.ts). The current table and the events then hold references (key-value-bytes.ts). A value is deleted
-// when the event that replaced it is swept.
+// Where a store keeps its values (log/logged-values.ts). Each is stored once, and the current table and the events hold
+// references to it (key-value-bytes.ts). A value is deleted when the event that replaced it is swept.
 import { allocateBytes } from "@keelson/base";
 import { type KeyValueFields, tagValue, valueSpan, type ValueSpan } from "./key-value-bytes.ts";
-import type { StepSize } from "./steps.ts";
 
 /** Where a dump has a key-value. Its current ones come first, and an event's previous one is loaded before its put. */
 export type LoadedAs = "current" | "put" | "previous";
@@ -21,12 +19,12 @@ export interface ValueStore {
   delete(stored: Uint8Array): void;
   /** Overwrites a value, unless it has been swept. */
   erase(reference: Uint8Array, replacement: Uint8Array): void;
-  /** The stored form of a whole key-value from elsewhere. */
+  /** The stored form of a whole key-value from elsewhere. The bytes of a current one are not kept, so they may change. */
   load(kv: Uint8Array, role: LoadedAs): Uint8Array;
-  /** The form in which a deletion's event keeps the stored key-value that it removed, if that can differ. */
-  keptByDeletion?(stored: Uint8Array, record: { readonly bytes: number; readonly stepSize: StepSize }): Uint8Array;
+  /** The form in which a deletion's event keeps the stored key-value that it removed, in a record of this size so far. */
+  keptByDeletion(stored: Uint8Array, recordBytes: number): Uint8Array;
   /** Reverts `keptByDeletion`. */
-  rejoined?(kept: Uint8Array): Uint8Array;
+  rejoined(kept: Uint8Array): Uint8Array;
 }
 
 /** The whole key-value for a stored one. */

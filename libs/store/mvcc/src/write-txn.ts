@@ -1,5 +1,5 @@
 // A write transaction. All its changes share one revision, each with its own sub-revision. Changes go to the tables and
-// the event log immediately, so later reads in the transaction see them. The store's revision advances at `commit`,
+// the revision log immediately, so later reads in the transaction see them. The store's revision advances at `commit`,
 // unless nothing changed. Each store reuses one instance.
 //
 // A transaction that was begun with `mayPause` can span several storage writes. Readers do not see it until `commit`,
@@ -7,14 +7,14 @@
 import { assert, crc32c, keyAfter, must } from "@keelson/base";
 import { resourceOfKey } from "@keelson/wire";
 import type { KeyBounds } from "./contract.ts";
-import type { EventLog } from "./event-log.ts";
+import type { RevisionLog } from "./revision-log.ts";
 import type { HistoryIndex } from "./history-index.ts";
 import type { KeyCounts } from "./key-counts.ts";
 import { copyOfKey, type KeyValueFields, keyOf, leaseOf, newFront, readFront } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
 import type { RangeTombstone, RangeTombstones } from "./range-tombstones.ts";
 import { recordHeadBytes } from "./segment.ts";
-import type { PreviousHead } from "./segment-writer.ts";
+import type { PreviousHead } from "./open-segment.ts";
 import type { StoreParts } from "./store-parts.ts";
 import type { Tables } from "./tables.ts";
 import type { UndoLog } from "./undo-log.ts";
@@ -55,12 +55,13 @@ export interface LeaseChange {
 
 export class WriteTxn {
   readonly #tables: Tables;
-  readonly #log: EventLog;
+  readonly #log: RevisionLog;
   readonly #history: HistoryIndex;
   readonly #counts: KeyCounts;
   readonly #counters: StoreCounters;
   readonly #undo: UndoLog;
-  readonly #rangeTombstones: RangeTombstones | undefined;
+  readonly #rangeTombstones: RangeTombstones;
+  readonly #defersDeletes: boolean;
   readonly #front = newFront();
   /** The resources that were touched, in order, and the same as a set once there are several. */
   #previous: PreviousHead[] = [];
@@ -74,9 +75,13 @@ export class WriteTxn {
   #events = 0;
   #leaseChanges: LeaseChange[] = [];
 
-  constructor({ tables, log, history, counts, undo, rangeTombstones }: StoreParts, counters: StoreCounters) {
+  constructor(
+    { tables, log, history, counts, undo, rangeTombstones, defersDeletes }: StoreParts,
+    counters: StoreCounters,
+  ) {
     this.#undo = undo;
     this.#rangeTombstones = rangeTombstones;
+    this.#defersDeletes = defersDeletes;
     this.#tables = tables;
     this.#log = log;
     this.#history = history;
@@ -153,11 +158,11 @@ export class WriteTxn {
     for (let next = from; ;) {
       const page: Uint8Array[] = [];
       this.#tables.current.visit(next, to, (stored) => page.push(stored) < limit);
-      const ranges = page.length === limit ? this.#rangeTombstones : undefined;
+      const isDeferred = this.#defersDeletes && page.length === limit;
       for (const value of page) {
         const key = copyOfKey(value);
-        if (ranges === undefined) this.#deleteRows(key);
-        else covering = ranges.delete(key, this.#revision, covering);
+        if (isDeferred) covering = this.#rangeTombstones.delete(key, this.#revision, covering);
+        else this.#deleteRows(key);
         this.#recordDeletion(key, value);
         yield value;
       }
@@ -221,8 +226,7 @@ export class WriteTxn {
     readFront(before, front);
     const revision = this.#revision;
     const kv = { key, createRevision: 0, modRevision: revision, version: 0, value: nothing, lease: 0n };
-    const { values, stepSize, openRecordLength: bytes } = this.#log;
-    const kept = values?.keptByDeletion?.(before, { bytes, stepSize }) ?? before;
+    const kept = this.#log.values.keptByDeletion(before, this.#log.openRecordLength);
     const ownKey = keyOf(this.#log.event(true, kv, kept));
     this.#counts.removed(ownKey);
     this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;

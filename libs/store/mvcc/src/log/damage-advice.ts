@@ -3,7 +3,7 @@
 import { emptyBytes, text } from "@keelson/base";
 import { keyOf, valueSpan } from "../key-value-bytes.ts";
 import type { Tables } from "../tables.ts";
-import type { LoggedRows } from "./logged-rows.ts";
+import type { LoggedRecords } from "./logged-records.ts";
 
 export const generalAdvice = "replace the member, or restore a backup";
 
@@ -11,8 +11,8 @@ const compaction =
   "write any key, and run `etcdctl compact` with the revision of that write. Leave out --archive until then";
 
 /** Reads the whole index, which is acceptable because damage ends the member. */
-export function adviceFor(id: number, { current }: Tables, segments: LoggedRows): string {
-  if (segments.hasPiece(id)) return generalAdvice;
+export function adviceFor(id: number, { current }: Tables, records: LoggedRecords): string {
+  if (records.hasPiece(id)) return generalAdvice;
   const ofOne = "Replace the member. A store of one needs no restore: start it again, and within 30 seconds";
   for (const { value } of current.range(emptyBytes, undefined)) {
     const span = valueSpan(value);

@@ -4,6 +4,7 @@
 // Methods that change the log run inside a write.
 import { AppError, assert, concatBytes, must, prefixEnd } from "@keelson/base";
 import type { OrderedTable, StorageFiles } from "@keelson/ports";
+import { firstPassing } from "../binary-search.ts";
 import { logFileBytes, logFileEntriesMax } from "../limits.ts";
 import { decodeU64, encodeU64 } from "../row-keys.ts";
 import { generalAdvice } from "./damage-advice.ts";
@@ -14,6 +15,9 @@ import { decodeRow, fileName, type FileSource, LogFile, slotBytes } from "./log-
 const filePrefix = Uint8Array.of(3);
 /** This row holds the next ID, the next sequence number, `purgedRevision` and `scrubbedId`. */
 const countersKey = Uint8Array.of(4);
+
+/** Is told of a damaged file, before the read that found it throws. */
+export type DamageListener = (error: AppError) => void;
 
 /** The size of all files that a manifest lists. They need not exist. */
 export function listedFileBytes(manifest: OrderedTable): number {
@@ -45,7 +49,7 @@ export class EntryLog {
   #freedBytes = 0;
 
   /** Throws AppError `storage.damaged` if a file is missing or has another size. */
-  constructor(manifest: OrderedTable, storage: StorageFiles, onDamage?: (error: AppError) => void) {
+  constructor(manifest: OrderedTable, storage: StorageFiles, onDamage?: DamageListener) {
     this.#manifest = manifest;
     this.#storage = storage;
     let isOpen = false;
@@ -193,13 +197,7 @@ export class EntryLog {
   /** The last file that begins at or before the ID, or else the first. */
   #fileOf(id: number): LogFile | undefined {
     const files = this.#files;
-    let low = 0;
-    for (let high = files.length - 1; low < high;) {
-      const middle = (low + high + 1) >> 1;
-      if ((files[middle] as LogFile).facts.firstId <= id) low = middle;
-      else high = middle - 1;
-    }
-    return files[low];
+    return files[firstPassing(1, files.length, (i) => (files[i] as LogFile).facts.firstId > id) - 1];
   }
 }
 

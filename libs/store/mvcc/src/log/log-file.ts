@@ -9,6 +9,7 @@
 //   purged │ if any entry is freed: one bit for each entry
 import { AppError, crc32c, emptyBytes, readVarint } from "@keelson/base";
 import type { StoredFile } from "@keelson/ports";
+import { firstPassing } from "../binary-search.ts";
 import { GrowingBytes } from "../growing-bytes.ts";
 
 /** The bytes that each entry has in the table, and where its fields are. */
@@ -132,14 +133,9 @@ export class LogFile {
     if (!this.#isTableChecked) this.checkTable();
     // In a file that was never rewritten the IDs have no gaps.
     if (lastId - firstId < entries) return this.isFreed(id - firstId) ? -1 : id - firstId;
-    let low = Math.max(0, entries - 1 - (lastId - id));
-    let high = Math.min(entries - 1, id - firstId);
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.idAt(middle) < id) low = middle + 1;
-      else high = middle;
-    }
-    return this.idAt(low) === id && !this.isFreed(low) ? low : -1;
+    const lowest = Math.max(0, entries - 1 - (lastId - id));
+    const slot = firstPassing(lowest, Math.min(entries - 1, id - firstId), (one) => this.idAt(one) >= id);
+    return this.idAt(slot) === id && !this.isFreed(slot) ? slot : -1;
   }
 
   idAt(slot: number): number {

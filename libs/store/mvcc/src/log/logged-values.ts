@@ -58,7 +58,7 @@ export class LoggedValues implements ValueStore {
   /** A dump has a value up to twice: in its own event, and as a current or a previous one. Both get the same entry. */
   load(kv: Uint8Array, role: LoadedAs): Uint8Array {
     const { start, length } = valueSpan(kv);
-    if (length === 0) return kv;
+    if (length === 0) return role === "current" ? new Uint8Array(kv) : kv;
     const append = (): Uint8Array => referenceTo(kv, this.#log.append(kv.subarray(start, start + length)));
     if (role === "current") return append();
     const key = keyOf(kv);
@@ -70,6 +70,15 @@ export class LoggedValues implements ValueStore {
     const reference = append();
     if (role === "put") this.#rows.put(lastPutKey(key), reference);
     return reference;
+  }
+
+  /** A reference is short, so a deletion's event keeps it as it is. */
+  keptByDeletion(stored: Uint8Array): Uint8Array {
+    return stored;
+  }
+
+  rejoined(kept: Uint8Array): Uint8Array {
+    return kept;
   }
 
   #isErased(id: number): boolean {

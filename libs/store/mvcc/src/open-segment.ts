@@ -2,7 +2,7 @@
 // bytes are never overwritten, so views stay valid.
 import { assert, crc32c, utf8, lengthOfVarint, putVarint } from "@keelson/base";
 import { checksumWith, idLength, type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
-import { pageHeadBytes, segmentBytes, segmentSlabBytes } from "./limits.ts";
+import { segmentSlabBytes } from "./limits.ts";
 import { flagDeleted, flagDelta, flagPrevious, recordHeadBytes, type Segment, writeU32 } from "./segment.ts";
 import type { ValueStore } from "./value-store.ts";
 
@@ -20,8 +20,8 @@ export interface RecordEnd {
   readonly previous: readonly PreviousHead[];
 }
 
-export class SegmentWriter {
-  readonly #values: ValueStore | undefined;
+export class OpenSegment {
+  readonly #values: ValueStore;
   #slab = new Uint8Array(0);
   #used = 0;
   /** Where the open segment begins in the slab. */
@@ -35,8 +35,7 @@ export class SegmentWriter {
   #hash = 0;
   readonly #names = new Map<string, Uint8Array>();
 
-  /** Without `values`, segments are plain. */
-  constructor(values?: ValueStore) {
+  constructor(values: ValueStore) {
     this.#values = values;
   }
 
@@ -55,10 +54,10 @@ export class SegmentWriter {
     return this.#offsets.length === 0 ? 0 : this.#used - this.#start;
   }
 
-  /** True if another record like the last would begin a further page, most of which would stay empty. */
+  /** True if another record like the last would not fit. */
   get full(): boolean {
     const lastRecordLength = this.length - (this.#offsets.at(-1) ?? 0);
-    return pageHeadBytes + this.length + lastRecordLength > (this.#values?.segmentBytes ?? segmentBytes);
+    return this.length + lastRecordLength > this.#values.segmentBytes;
   }
 
   /** The bytes of the open record so far, with its number of events; undefined without one. */
@@ -93,7 +92,7 @@ export class SegmentWriter {
 
   /** Adds an event; returns the key-value as it is stored. */
   event(deleted: boolean, kv: KeyValueFields, previous: Uint8Array | undefined): Uint8Array {
-    const id = this.#values?.put(kv);
+    const id = this.#values.put(kv);
     const wholeLength = keyValueLength(kv);
     const length = id === undefined ? wholeLength : wholeLength - kv.value.length + idLength(id);
     const previousLength = previous === undefined ? 0 : previous.length + lengthOfVarint(previous.length);
@@ -109,7 +108,7 @@ export class SegmentWriter {
     const stored = slab.subarray(start, this.#used);
     this.#hash = id === undefined ? crc32c(stored, hash) : checksumWith(stored, kv.value, hash);
     if (previous !== undefined) {
-      const delta = this.#values?.encodePrevious(stored, previous);
+      const delta = this.#values.encodePrevious(stored, previous);
       if (delta !== undefined) slab[at] |= flagDelta;
       const replaced = delta ?? previous;
       this.#used = putVarint(slab, this.#used, replaced.length);

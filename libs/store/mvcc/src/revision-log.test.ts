@@ -5,10 +5,13 @@ import { expect, test } from "vitest";
 import { createPrng, must, utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
 import type { RevisionRecord } from "./contract.ts";
-import { EventLog } from "./event-log.ts";
+import type { RevisionLog } from "./revision-log.ts";
 import { encodeKeyValue } from "./key-value-bytes.ts";
-import { pageBytes, pageHeadBytes } from "./limits.ts";
+import { pageBytes, pageHeadBytes } from "./legacy/limits.ts";
+import { defaultStepSize } from "./limits.ts";
 import { lastOf } from "./segment.ts";
+import { openParts } from "./store-parts.ts";
+import { openTables } from "./tables.ts";
 
 type Planned = { readonly value: Uint8Array; readonly keys: readonly number[] };
 
@@ -17,7 +20,13 @@ const planned: fc.Arbitrary<Planned> = fc.record({
   keys: fc.array(fc.nat(5), { minLength: 1, maxLength: 3 }),
 });
 
-function write(log: EventLog, revision: number, hash: number, { value, keys }: Planned): number {
+/** In this format, writing a revision changes no table until `settle`. */
+function logOf(storage: MemoryStorage): RevisionLog {
+  const format = { valueLayout: "inline", historyIndex: "sparse", fullUpTo: 0 } as const;
+  return openParts(openTables(storage, "a"), format, { stepSize: defaultStepSize }).log;
+}
+
+function write(log: RevisionLog, revision: number, hash: number, { value, keys }: Planned): number {
   log.begin(revision, hash);
   for (const [i, name] of keys.entries()) {
     const kv = { key: utf8(`k${name}`), createRevision: 1, modRevision: revision, version: i + 1, value, lease: 0n };
@@ -31,8 +40,7 @@ test("what was written is read, before and after it is stored", () => {
   fc.assert(
     fc.property(fc.array(planned, { minLength: 1, maxLength: 30 }), fc.integer(), (plan, seed) => {
       const storage = new MemoryStorage();
-      const table = storage.table("events");
-      const log = new EventLog(table);
+      const log = logOf(storage);
       const prng = createPrng(seed);
       const hashes: number[] = [];
       plan.forEach((one, i) => {
@@ -55,8 +63,8 @@ test("what was written is read, before and after it is stored", () => {
       check(log.records(0, 100));
       expect(log.record(2 + plan.length)).toBeUndefined();
       storage.write(() => log.settle());
-      check(new EventLog(table).records(0, 100));
-      const again = new EventLog(table);
+      check(logOf(storage).records(0, 100));
+      const again = logOf(storage);
       expect(again.record(3)?.revision).toBe(plan.length > 1 ? 3 : undefined);
       expect(again.unsettledBytes).toBe(0);
     }),
@@ -66,8 +74,8 @@ test("what was written is read, before and after it is stored", () => {
 
 test.each([100, 512, 1_000])("stored segments of values of %i bytes fill their pages", (length) => {
   const storage = new MemoryStorage();
-  const table = storage.table("events");
-  const log = new EventLog(table);
+  const table = storage.table("a.events");
+  const log = logOf(storage);
   for (let revision = 2; revision < 5_000; revision++)
     write(log, revision, 0, { value: new Uint8Array(length), keys: [0] });
   storage.write(() => log.settle());
@@ -80,7 +88,7 @@ test.each([100, 512, 1_000])("stored segments of values of %i bytes fill their p
 });
 
 test("the first change of a key after a revision is found in the segment that a history row names", () => {
-  const log = new EventLog(new MemoryStorage().table("events"));
+  const log = logOf(new MemoryStorage());
   let hash = 0;
   for (let revision = 2; revision < 12; revision++) {
     hash = write(log, revision, hash, { value: utf8(String(revision)), keys: [revision % 3 === 0 ? 2 : 0] });
@@ -93,12 +101,12 @@ test("the first change of a key after a revision is found in the segment that a 
 
 test("reading stops at a number of bytes, but not before the first revision", () => {
   const storage = new MemoryStorage();
-  const log = new EventLog(storage.table("events"));
+  const log = logOf(storage);
   let hash = 0;
   for (let revision = 2; revision < 8; revision++)
     hash = write(log, revision, hash, { value: new Uint8Array(20_000), keys: [revision] });
   storage.write(() => log.settle());
-  for (const reader of [log, new EventLog(storage.table("events"))]) {
+  for (const reader of [log, logOf(storage)]) {
     expect(reader.records(2, 10).map(({ revision }) => revision)).toEqual([2, 3, 4, 5, 6, 7]);
     expect(reader.records(2, 10, 130_000).map(({ revision }) => revision)).toEqual([2, 3, 4]);
     expect(reader.records(4, 10, 1).map(({ revision }) => revision)).toEqual([4]);
@@ -107,14 +115,16 @@ test("reading stops at a number of bytes, but not before the first revision", ()
 
 test("a gap of revisions, as a restored backup has it, begins a segment", () => {
   const storage = new MemoryStorage();
-  const log = new EventLog(storage.table("events"));
+  const log = logOf(storage);
   const one = { value: utf8("v"), keys: [0] };
   write(log, 5, write(log, 4, 0, one), one);
   write(log, 1_000_000_000_007, 0, one);
   expect(log.records(0, 10).map(({ revision }) => revision)).toEqual([4, 5, 1_000_000_000_007]);
   expect(lastOf(must(log.segmentFrom(5), "it is there"))).toBe(5);
   storage.write(() => log.settle());
-  expect(new EventLog(storage.table("events")).records(6, 10).map(({ revision }) => revision)).toEqual([
-    1_000_000_000_007,
-  ]);
+  expect(
+    logOf(storage)
+      .records(6, 10)
+      .map(({ revision }) => revision),
+  ).toEqual([1_000_000_000_007]);
 });

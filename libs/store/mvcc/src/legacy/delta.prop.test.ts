@@ -2,7 +2,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { must, utf8 } from "@keelson/base";
-import { applyDelta, encodeDelta } from "./delta.ts";
+import { applyDelta } from "../delta.ts";
+import { encodeDelta } from "./value-delta.ts";
 
 const edit = fc.record({ at: fc.nat(3_000), removed: fc.nat(12), inserted: fc.array(fc.nat(3), { maxLength: 12 }) });
 

@@ -1,8 +1,7 @@
 // The large values of data format 3. The `values` table holds a value under its mod revision and key. New rows come last
 // in the table, so writing them dirties no old pages.
-import { assert, equalBytes } from "@keelson/base";
+import { allocateBytes, assert, equalBytes } from "@keelson/base";
 import { erasedValue } from "@keelson/wire";
-import { encodeDelta } from "./delta.ts";
 import {
   copyOfKey,
   keyOf,
@@ -11,20 +10,21 @@ import {
   referenceTo,
   valueSpan,
   type ValueSpan,
-} from "./key-value-bytes.ts";
+} from "../key-value-bytes.ts";
 import {
   inlineRecordSteps,
   leafRowBytesMax,
   movedValueBytesMin,
   pageBytes,
   pageHeadBytes,
-  segmentBytes,
+  rowSegmentBytes,
   separateValueBytesMin,
 } from "./limits.ts";
-import { valueKey } from "./row-keys.ts";
-import type { StepSize } from "./steps.ts";
-import { type ValueStore, whole } from "./value-store.ts";
-import type { WideTable } from "./wide-table.ts";
+import { writeU64 } from "../row-keys.ts";
+import type { StepSize } from "../steps.ts";
+import { encodeDelta } from "./value-delta.ts";
+import { type LoadedAs, type ValueStore, whole } from "../value-store.ts";
+import type { WideTable } from "../wide-table.ts";
 
 /** What names a value's rows. */
 interface ValueName {
@@ -33,11 +33,13 @@ interface ValueName {
 }
 
 export class ValueRows implements ValueStore {
-  readonly segmentBytes = segmentBytes;
+  readonly segmentBytes = rowSegmentBytes;
   readonly encodePrevious = encodeDelta;
   readonly #rows: WideTable;
+  readonly #inlineRecordBytes: number;
 
-  constructor(rows: WideTable) {
+  constructor(rows: WideTable, stepSize: StepSize) {
+    this.#inlineRecordBytes = inlineRecordSteps * stepSize.bytes;
     this.#rows = rows;
   }
 
@@ -70,7 +72,8 @@ export class ValueRows implements ValueStore {
       this.#store(nameOf(reference), erased);
   }
 
-  load(kv: Uint8Array): Uint8Array {
+  load(given: Uint8Array, role: LoadedAs): Uint8Array {
+    const kv = role === "current" ? new Uint8Array(given) : given;
     const { start, length } = valueSpan(kv);
     if (length < separateValueBytesMin) return kv;
     if (!this.#has(kv)) this.#store(nameOf(kv), kv.subarray(start, start + length));
@@ -78,8 +81,8 @@ export class ValueRows implements ValueStore {
   }
 
   /** In a record that is long already, a small value gets rows of its own too. The sweep deletes them like any other. */
-  keptByDeletion(stored: Uint8Array, record: { readonly bytes: number; readonly stepSize: StepSize }): Uint8Array {
-    if (record.bytes < inlineRecordSteps * record.stepSize.bytes) return stored;
+  keptByDeletion(stored: Uint8Array, recordBytes: number): Uint8Array {
+    if (recordBytes < this.#inlineRecordBytes) return stored;
     const { start, length, isReference } = valueSpan(stored);
     if (isReference || length < movedValueBytesMin) return stored;
     this.#store(nameOf(stored), stored.subarray(start, start + length));
@@ -116,4 +119,13 @@ function headLength(length: number, keyLength: number): number {
 
 function nameOf(kv: Uint8Array): ValueName {
   return { key: copyOfKey(kv), modRevision: modRevisionOf(kv) };
+}
+
+/** Key of one of the rows of a large value: its mod revision, a byte for the part, and its key. */
+function valueKey(revision: number, part: "head" | "tail", key: Uint8Array): Uint8Array {
+  const out = allocateBytes(9 + key.length);
+  writeU64(out, 0, revision);
+  out[8] = part === "head" ? 0 : 1;
+  out.set(key, 9);
+  return out;
 }

@@ -1,12 +1,13 @@
-// All revisions in order, grouped into segments. The newest segments are in memory. A segment is written as a row of
-// the event table, keyed by its first revision, when the storage commits (`settle`). It then stays cached for a while,
+// All revisions in order, grouped into segments. The newest segments are in memory. A segment is stored when the storage
+// commits (`settle`), and the table `events` then has a row under its first revision. It stays in memory for a while,
 // because most readers want recent revisions.
 import { assert, keyAfter, must } from "@keelson/base";
+import type { OrderedTable } from "@keelson/ports";
+import { firstPassing } from "./binary-search.ts";
 import type { RevisionRecord } from "./contract.ts";
 import type { KeyValueFields } from "./key-value-bytes.ts";
-import { LargeSegments } from "./large-segments.ts";
-import { cachedSegmentBytesMax, defaultStepSize, indexMarksPerStep } from "./limits.ts";
-import type { Rows } from "./log/logged-rows.ts";
+import type { Layout, RecordStore } from "./layout.ts";
+import { cachedSegmentBytesMax, indexMarksPerStep } from "./limits.ts";
 import { RecordIndex } from "./record-index.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import {
@@ -18,52 +19,53 @@ import {
   parseSegment,
   previousAt,
   seekEvent,
-  readU32,
   recordAt,
   recordHeadBytes,
   revisionAt,
   type Segment,
 } from "./segment.ts";
-import { type RecordEnd, SegmentWriter } from "./segment-writer.ts";
+import { type RecordEnd, OpenSegment } from "./open-segment.ts";
+import { SegmentCache } from "./segment-cache.ts";
 import type { StepSize } from "./steps.ts";
-import { type RevisionSource, StoredRevision } from "./stored-revision.ts";
+import { type RevisionSource, StoredRevision, wholeBytesOf } from "./stored-revision.ts";
 import { type ValueStore, whole, writeWhole } from "./value-store.ts";
 
-export class EventLog implements RevisionSource {
+export class RevisionLog implements RevisionSource {
   readonly stepSize: StepSize;
-  readonly #table: Rows;
-  /** Where references lead; undefined when segments are plain. */
-  readonly values: ValueStore | undefined;
-  readonly #writer: SegmentWriter;
+  readonly #index: OrderedTable;
+  readonly #records: RecordStore;
+  /** Where references lead. */
+  readonly values: ValueStore;
+  readonly #writer: OpenSegment;
   /** Closed segments in memory, oldest first. Those from index `#settled` on are not stored yet. */
   #cached: Segment[] = [];
   #settled = 0;
   #cachedBytes = 0;
   #unsettledBytes = 0;
-  /** A cache of the row that was read last. */
-  #read: Segment | undefined;
+  /** Some of the older segments. */
+  readonly #older: SegmentCache;
   /** The last result of `segmentStart`. */
   #start: { readonly revision: number; readonly first: number } | undefined;
-  readonly #large = new LargeSegments();
   /** The indexes of records, by where their bytes are. They go with the bytes, and never describe a rewritten record. */
   readonly #indexes = new WeakMap<ArrayBufferLike, Map<number, RecordIndex>>();
   /** The revision of the last record that is not open. */
   lastFinished = 0;
 
-  constructor(table: Rows, values?: ValueStore, stepSize = defaultStepSize) {
+  constructor({ tables, records, values }: Layout, stepSize: StepSize) {
     this.stepSize = stepSize;
-    this.#table = table;
+    this.#index = tables.events;
+    this.#records = records;
+    this.#older = new SegmentCache(stepSize.rows);
     this.values = values;
-    this.#writer = new SegmentWriter(values);
+    this.#writer = new OpenSegment(values);
   }
 
   /** The whole key-value for a stored one. */
-  readonly whole = (stored: Uint8Array): Uint8Array =>
-    this.values === undefined ? stored : whole(this.values, stored);
+  readonly whole = (stored: Uint8Array): Uint8Array => whole(this.values, stored);
 
   /** Writes the whole key-value for a stored one to `out[at]`. */
   readonly writeWhole = (stored: Uint8Array, out: Uint8Array, at: number): void =>
-    this.values === undefined ? out.set(stored, at) : writeWhole(this.values, stored, out, at);
+    writeWhole(this.values, stored, out, at);
 
   /** Bytes that are not stored yet. */
   get unsettledBytes(): number {
@@ -110,20 +112,20 @@ export class EventLog implements RevisionSource {
     this.closeSegment();
     for (; this.#settled < this.#cached.length; this.#settled++) {
       const segment = must(this.#cached[this.#settled], "the index is in range");
-      this.#table.put(encodeU64(segment.first), segment.bytes);
+      this.#records.putSegment(segment.first, segment.bytes);
     }
     this.#unsettledBytes = 0;
     while (this.#cachedBytes > cachedSegmentBytesMax) {
       const evicted = must(this.#cached.shift(), "the cached bytes belong to a segment");
       this.#cachedBytes -= evicted.bytes.length;
       this.#settled--;
-      if (this.#isLarge(evicted)) this.#large.add(evicted);
+      this.#older.add(evicted);
     }
   }
 
   /** Call it before each commit of the storage. */
   ageCache(): void {
-    this.#large.committed();
+    this.#older.committed();
   }
 
   /** Makes the next record begin a segment. It does nothing if the open segment has no finished record. */
@@ -137,31 +139,26 @@ export class EventLog implements RevisionSource {
 
   /** Stores a segment received from another member. Segments must arrive in order. */
   load(segment: Segment): void {
-    this.#table.put(encodeU64(segment.first), segment.bytes);
+    this.#records.putSegment(segment.first, segment.bytes);
   }
 
   /** Replaces a stored segment with one of the same revisions. */
   replace(segment: Segment): void {
-    this.#table.put(encodeU64(segment.first), segment.bytes);
+    this.#records.putSegment(segment.first, segment.bytes);
     this.#cached = this.#cached.map((cached) => (cached.first === segment.first ? segment : cached));
     this.#cachedBytes = this.#cached.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    this.#forget(segment);
+    this.#older.forget(segment.first);
   }
 
   /** Removes a stored segment. */
   remove(segment: Segment): void {
     const { first } = segment;
-    this.#table.delete(encodeU64(first));
-    this.#forget(segment);
+    this.#records.deleteSegment(first);
+    this.#older.forget(first);
     while (this.#settled > 0 && must(this.#cached[0], "settled segments are cached").first <= first) {
       this.#cachedBytes -= must(this.#cached.shift(), "the cache is not empty").bytes.length;
       this.#settled--;
     }
-  }
-
-  #forget({ first }: Segment): void {
-    this.#read = undefined;
-    this.#large.forget(first);
   }
 
   /** The segment with `revision`, or the first one after it. Revisions of an open record count. */
@@ -207,32 +204,18 @@ export class EventLog implements RevisionSource {
     return index.update(record);
   }
 
-  /**
-   * Up to `limit` revisions from `from` on, in order, within `bytesMax`. The first is returned regardless of its size.
-   * With `bytesMax`, a large revision is returned only as the first.
-   */
-  records(from: number, limit: number, bytesMax = Number.POSITIVE_INFINITY): RevisionRecord[] {
+  /** Decodes up to `limit` finished revisions from `from` on, within `bytesMax`. The first is decoded whatever its size. */
+  records(from: number, limit: number, bytesMax = Infinity): RevisionRecord[] {
     const open = this.#writer.openRecord;
-    const end = open === undefined ? Number.POSITIVE_INFINITY : revisionAt(open, 0);
+    const end = open === undefined ? Infinity : revisionAt(open, 0);
     const records: RevisionRecord[] = [];
     let left = bytesMax;
-    for (let next = from; records.length < limit;) {
-      const segment = this.segmentFrom(next);
-      if (segment === undefined) break;
-      const { bytes, first, offsets } = segment;
-      for (let i = Math.max(0, next - first); i < offsets.length && records.length < limit; i++) {
-        const offset = must(offsets[i], "the index is in range");
-        if (first + i >= end) return records;
-        // A large delete is not decoded only to find that it does not fit.
-        const mayBeLarge = records.length > 0 && left !== Infinity && eventCountAt(bytes, offset) > 1;
-        const stored = mayBeLarge ? new StoredRevision(recordAt(bytes, offset), this) : undefined;
-        if (stored !== undefined && (stored.isLarge || stored.exceeds(bytesMax))) return records;
-        const record = decodeRecord(bytes, offset, this.whole);
-        left -= Math.max(readU32(bytes, offset), keyValueBytesOf(record));
-        if (left < 0 && records.length > 0) return records;
-        records.push(record);
-      }
-      next = lastOf(segment) + 1;
+    for (let stored = this.openFrom(from); stored !== undefined; stored = this.openFrom(stored.revision + 1)) {
+      if (stored.revision >= end || records.length >= limit) break;
+      const keyValueBytes = stored.events().reduce((sum, event) => sum + wholeBytesOf(event), 0);
+      left -= Math.max(stored.record.length, keyValueBytes);
+      if (left < 0 && records.length > 0) break;
+      records.push(decodeRecord(stored.record, 0, this.whole));
     }
     return records;
   }
@@ -261,56 +244,32 @@ export class EventLog implements RevisionSource {
     return undefined;
   }
 
-  /** A record with more events than a step fills its segment, so only the last one can be such. */
-  #isLarge({ bytes, offsets }: Segment): boolean {
-    return eventCountAt(bytes, offsets.at(-1) ?? 0) > this.stepSize.rows;
-  }
-
   #cachedFrom(revision: number): Segment | undefined {
     const open = this.#writer.first;
     if (open !== undefined && revision >= open) {
       const segment = this.#writer.open;
       return revision <= lastOf(segment) ? segment : undefined;
     }
-    let low = 0;
-    let high = this.#cached.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (lastOf(must(this.#cached[middle], "the index is in range")) < revision) low = middle + 1;
-      else high = middle;
-    }
-    return this.#cached[low] ?? (open === undefined ? undefined : this.#writer.open);
+    const cached = this.#cached;
+    const at = firstPassing(0, cached.length, (i) => lastOf(cached[i] as Segment) >= revision);
+    return cached[at] ?? (open === undefined ? undefined : this.#writer.open);
   }
 
   #storedFrom(revision: number): Segment | undefined {
-    const read = this.#read;
-    if (read !== undefined && revision >= read.first && revision <= lastOf(read)) return read;
-    const before = this.#large.find(revision) ?? this.#row(undefined, revision);
-    if (before !== undefined && lastOf(before) >= revision) return before;
-    return this.#row(revision, undefined);
-  }
-
-  /** The last row at or before `until`, or the first one from `from` on. */
-  #row(from: number | undefined, until: number | undefined): Segment | undefined {
-    // A range reads ahead, and the next row may be very large. So it finds only the key.
+    const known = this.#older.find(revision);
+    if (known !== undefined) return known;
     const one = { limit: 1, keysOnly: true };
-    const rows =
-      from === undefined
-        ? this.#table.range(encodeU64(0), keyAfter(encodeU64(until ?? 0)), { ...one, reverse: true })
-        : this.#table.range(encodeU64(from), undefined, one);
-    for (const { key } of rows) {
-      const segment = this.#large.find(decodeU64(key)) ?? parseSegment(must(this.#table.get(key), "the row exists"));
-      assert(segment.first === decodeU64(key), "a segment is keyed by its first revision", { first: segment.first });
-      if (this.#isLarge(segment)) this.#large.add(segment);
-      else this.#read = segment;
-      return segment;
-    }
-    return undefined;
+    const [before] = this.#index.range(encodeU64(0), keyAfter(encodeU64(revision)), { ...one, reverse: true });
+    const segment = before && this.#read(decodeU64(before.key));
+    if (segment !== undefined && lastOf(segment) >= revision) return segment;
+    const [after] = this.#index.range(encodeU64(revision), undefined, one);
+    return after && this.#read(decodeU64(after.key));
   }
-}
 
-function keyValueBytesOf({ events }: RevisionRecord): number {
-  let bytes = 0;
-  for (const { kvBytes, prevKvBytes } of events) bytes += kvBytes.length + (prevKvBytes?.length ?? 0);
-  return bytes;
+  #read(first: number): Segment {
+    const segment = this.#older.find(first) ?? parseSegment(this.#records.segment(first));
+    assert(segment.first === first, "a segment is keyed by its first revision", { first });
+    this.#older.add(segment);
+    return segment;
+  }
 }
