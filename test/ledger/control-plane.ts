@@ -101,7 +101,9 @@ export class ControlPlane {
   }
 
   async startMember(member: number, { store: command, env } = this.#options.programs): Promise<void> {
-    this.store.spawn(member, { cluster: members, command, env });
+    // An upgraded cluster has members of data format 3.
+    const format = member === 3 && { ETCD_DATA_FORMAT: "3" };
+    this.store.spawn(member, { cluster: members, command, env: { ...env, ...format } });
     await this.untilServing([member]);
   }
 

@@ -117,7 +117,10 @@ class StateMachine implements StoreState, DeferredChanges {
 
   *undoInterrupted(): Steps {
     const { store, leases } = this.#state;
-    for (; store.isInterrupted; yield) this.#write(() => leases.reattach(store.undoStep()));
+    while (store.isInterrupted) {
+      this.#write(() => leases.reattach(store.undoStep()));
+      yield;
+    }
   }
 
   get stepSize(): StepSize {

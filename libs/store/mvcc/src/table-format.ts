@@ -1,5 +1,6 @@
 // The format row of a set of tables: which history index they have, and where their values are. A release rejects
-// tables whose row begins with a number that it does not know.
+// tables whose row begins with a number that it does not know. These marks are not the numbers of the data formats, which
+// are the only ones that an operator sees.
 //
 //   2: full index │ 3: sparse index, then a u64 (history-index.ts) │ 4: separate values, then one of the other two
 //   6: values and records are in the log, then 2 or 3 │ 5: a transaction is unfinished (undo-log.ts), then any other
@@ -8,7 +9,7 @@ import type { HistoryIndexKind } from "./history-index.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import type { Tables } from "./tables.ts";
 
-/** `inline`: whole key-values in the current table and the events. `separate`: value-rows.ts. `log`: log/entry-log.ts. */
+/** `inline`: whole key-values in the current table and the events. `separate`: legacy/value-rows.ts. `log`: log/entry-log.ts. */
 export type ValueLayout = "inline" | "separate" | "log";
 
 export interface TableFormat {
@@ -30,8 +31,8 @@ export function readFormat(tables: Tables): TableFormat {
   if (index[0] === formats.sparse) return { historyIndex: "sparse", fullUpTo: decodeU64(index, 1), valueLayout };
   throw new AppError(
     "store.other-format",
-    `the data directory has tables of format ${row[0]}, this version reads format ${formats.full} to ${formats.log}: ` +
-      "start the version that wrote it, save a snapshot with etcdctl, and restore that here",
+    "the data directory has none of the data formats 1 to 4, which this release reads: " +
+      "start the release that wrote it, save a snapshot with etcdctl, and restore that here",
   );
 }
 

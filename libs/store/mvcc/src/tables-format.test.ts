@@ -10,7 +10,7 @@ test("tables of the same format are opened, those of another are refused with wh
   expect(new MvccStore(storage, "a").revision).toBe(1);
   const meta = storage.table("a.meta");
   storage.write(() => meta.delete(new Uint8Array([0])));
-  expect(() => new MvccStore(storage, "a")).toThrow(/tables of format 1, this version reads format 2.*snapshot/);
-  storage.write(() => meta.put(new Uint8Array([0]), new Uint8Array([6])));
-  expect(() => new MvccStore(storage, "a")).toThrow(/format 6/);
+  expect(() => new MvccStore(storage, "a")).toThrow(/none of the data formats 1 to 4.*snapshot/);
+  storage.write(() => meta.put(new Uint8Array([0]), new Uint8Array([7])));
+  expect(() => new MvccStore(storage, "a")).toThrow(/none of the data formats/);
 });

@@ -8,19 +8,19 @@ import { WideTable } from "./wide-table.ts";
 /** Which of the storage's two sets of tables a state uses. */
 export type Generation = "a" | "b";
 
-/** A table by key. In a store of data format 4 it is one of deferring-tables.ts. */
+/** A table by key, which may be one of deferring-tables.ts. */
 export interface KeyTable extends Pick<WideTable, "get" | "put" | "delete" | "clear"> {
   range(from: Uint8Array, to: Uint8Array | undefined, options?: RangeOptions): IteratorObject<TableEntry, void>;
 }
 
 export interface Tables {
-  /** key -> encoded mvccpb.KeyValue, or a reference to it. */
+  /** key -> its key-value, with a reference in place of the value: key-value-bytes.ts. */
   readonly current: KeyTable & Pick<WideTable, "count" | "visit">;
-  /** (mod revision, part, key) -> a part of a large value: value-rows.ts. For data format 4, see log/logged-values.ts. */
+  /** The replacements of erased values: log/logged-values.ts. In data format 3, the large values. */
   readonly values: WideTable;
   /** Tombstones: key -> revision that deleted it, for deleted keys that existed at a readable revision. */
   readonly graves: KeyTable;
-  /** First revision of a segment -> its records, see segment.ts, or where the log has them. */
+  /** First revision of a segment -> where the log has its records: log/logged-records.ts. */
   readonly events: OrderedTable;
   /** (escaped key, first revision of a segment) -> nothing, for some segments with an event on the key: history-index.ts. */
   readonly history: WideTable;

@@ -34,6 +34,8 @@ export async function openState(options: OpenStateOptions): Promise<StoreState> 
     await convert(state, state.reindex(historyIndex), options);
   }
   await dropConvertedPages(state, options);
+  const advice = state.dataFormat < 4 && { toConvert: "start once with --data-format=4, unless you may roll back" };
+  telemetry.logger.log("info", "opened the data directory", { dataFormat: state.dataFormat, ...advice });
   return state;
 }
 

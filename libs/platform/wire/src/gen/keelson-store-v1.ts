@@ -1743,6 +1743,7 @@ export type ReplicaStatus = {
   readonly isReplica: boolean;
   readonly hasCaughtUp: boolean;
   readonly lagMs: number;
+  readonly dataFormat: number;
 };
 
 export const ReplicaStatus = {
@@ -1768,6 +1769,10 @@ export const ReplicaStatus = {
       w.uint32(32);
       w.int64(m.lagMs);
     }
+    if (m.dataFormat !== undefined && m.dataFormat !== 0) {
+      w.uint32(40);
+      w.uint32(m.dataFormat);
+    }
   },
   encode(message: Init<ReplicaStatus>): Uint8Array {
     const w = new ByteWriter();
@@ -1779,6 +1784,7 @@ export const ReplicaStatus = {
     let isReplica: boolean = false;
     let hasCaughtUp: boolean = false;
     let lagMs: number = 0;
+    let dataFormat: number = 0;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -1798,11 +1804,15 @@ export const ReplicaStatus = {
           lagMs = r.uint64();
           break;
         }
+        case 40: {
+          dataFormat = r.uint32();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { header, isReplica, hasCaughtUp, lagMs };
+    return { header, isReplica, hasCaughtUp, lagMs, dataFormat };
   },
   decode(bytes: Uint8Array): ReplicaStatus {
     return ReplicaStatus.read(new ByteReader(bytes));

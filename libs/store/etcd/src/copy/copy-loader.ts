@@ -1,6 +1,11 @@
 // Fills the generation that is not current from a copy (copy-frames.ts). Nothing is visible until `finish` makes it current
 // in a single write.
-import { AppError, equalBytes, must, readVarint, text } from "@keelson/base";
+//
+// Invariants:
+//   1. A load never changes the current generation, so it may fail at any point.
+//   2. Each file is the sender's: it arrived under the stream's checksum, or has the SHA-256 that the sender stated.
+//   3. Before the copy becomes current, its generation has exactly the files that its manifest lists.
+import { AppError, assert, equalBytes, must, readVarint, text } from "@keelson/base";
 import { type Generation, openTables, type Steps } from "@keelson/mvcc";
 import { FileCopy, listedFileBytes } from "@keelson/mvcc/internal";
 import type { OrderedStorage, OrderedTable, Sha256, StorageFiles } from "@keelson/ports";
@@ -59,7 +64,12 @@ export class CopyLoader implements StateLoader {
     if (this.#unusableFiles > 0) throw badDump(`${this.#unusableFiles} files of an earlier transfer cannot be reused`);
     const { stepSize } = this.#options.current.store.log;
     const { store, leases } = openState(this.#storage, this.#generation, { stepSize });
-    for (; store.isInterrupted; yield) this.#storage.write(() => leases.reattach(store.undoStep()));
+    // Opening the state has checked that no file is missing.
+    assert(store.entries?.strayFiles().length === 0, "a copy has only the files of its manifest");
+    while (store.isInterrupted) {
+      this.#storage.write(() => leases.reattach(store.undoStep()));
+      yield;
+    }
     this.#storage.write(() => store.settle());
     this.#phase = "prepared";
   }

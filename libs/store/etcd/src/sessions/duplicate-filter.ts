@@ -10,7 +10,7 @@
 //   1. It was applied, and the session table has its outcome.
 //   2. This leader appended it, and remembers it until it is applied.
 //   3. An earlier leader appended it. Nothing is unwrapped before all entries of earlier terms are applied.
-import { InFlightMap } from "@keelson/base";
+import { assert, InFlightMap } from "@keelson/base";
 import { storepb } from "@keelson/wire";
 import type { StoreState } from "../contract.ts";
 import { decodeProposal, encodeProposal } from "../proposal.ts";
@@ -42,6 +42,7 @@ export class DuplicateFilter {
     this.#forgetApplied(term);
     const name = `${offer.write.session}/${offer.write.sequence}`;
     if (outcome !== "not-applied" || this.#appended.has(name)) return encodeProposal({ withheld: DUPLICATE });
+    assert(index > this.#appliedIndex, "an entry is appended after those that are applied", { index });
     this.#appended.set(name, index);
     return offer.proposal;
   }

@@ -3,7 +3,9 @@
 // The invariant: if the table has a session, it has seen every entry since the one that opened it. A missing outcome
 // then proves that the transaction was not applied. Dropping a whole session is always safe, and so is the answer to
 // every doubt: age, overflow, a restore, and entries that an earlier release applied without recording them.
-import { equalBytes, InFlightMap, prefixEnd, text, utf8 } from "@keelson/base";
+//
+// It also keeps these: a session's `lowestOpen` never falls, and `#results` is the weight of the outcomes that are kept.
+import { assert, equalBytes, InFlightMap, prefixEnd, text, utf8 } from "@keelson/base";
 import type { MvccStore } from "@keelson/mvcc";
 import type { TableEntry } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
@@ -82,6 +84,7 @@ export class SessionTable implements SessionView {
   /** Writes the rows that changed. It runs once for each commit of the storage, not for each transaction. */
   settle(): void {
     const { settings } = this.#store.tables;
+    assert(this.count > 0 || this.#results === 0, "every result belongs to a session", { results: this.#results });
     if (this.count > 0) settings.put(positionKey, this.#position());
     else if (this.#changed.size > 0) settings.delete(positionKey);
     for (const id of this.#changed) {
@@ -104,12 +107,16 @@ export class SessionTable implements SessionView {
   }
 
   #keep(session: Session, outcome: storepb.TxnOutcome): void {
+    const earlier = session.outcomes.get(outcome.sequence);
+    // The leader's filter allows no second outcome. But an assertion on an entry's contents would stop every member.
+    if (earlier !== undefined) this.#results -= weightOf(earlier);
     session.outcomes.set(outcome.sequence, outcome);
     this.#results += weightOf(outcome);
   }
 
   /** Outcomes are in log order, which is nearly that of their sequences. One that is out of order goes a little later. */
   #forgetBelow(session: Session, lowestOpen: number): void {
+    assert(lowestOpen > session.lowestOpen, "a session forgets only forwards", { lowestOpen });
     session.lowestOpen = lowestOpen;
     for (const outcome of session.outcomes.values()) {
       if (outcome.sequence >= lowestOpen) return;

@@ -1,7 +1,14 @@
-// The log of data format 4: entries of bytes in immutable files. An entry is a value or a piece of the revisions' records.
+// The value log: entries of bytes in immutable files. An entry is a value or a piece of the revisions' records.
 // It keeps its ID for life, so a file can be rewritten without its freed entries, and nothing that refers to the others
 // changes. The manifest, a row for each file, is committed together with the rows that hold those IDs.
 // Methods that change the log run inside a write.
+//
+// Invariants:
+//   1. The files' ranges of IDs ascend and do not overlap. The entries that are in no file yet come after all of them.
+//   2. No ID and no sequence number is given out twice: the counters are beyond every file, and are committed with it.
+//   3. A file has a live entry. It is removed with its last one.
+//   4. A rewrite keeps every live entry of its sources.
+//   5. After `settle`, every live entry is in a file, and the manifest lists exactly those files.
 import { AppError, assert, concatBytes, must, prefixEnd } from "@keelson/base";
 import type { OrderedTable, StorageFiles } from "@keelson/ports";
 import { firstPassing } from "../binary-search.ts";
@@ -36,7 +43,7 @@ export class EntryLog {
   readonly #manifest: OrderedTable;
   readonly #storage: StorageFiles;
   readonly #source: FileSource;
-  /** By ID. Their ranges do not overlap. */
+  /** By ID. */
   readonly #files: LogFile[] = [];
   /** The files whose rows are out of date. */
   readonly #changed = new Set<LogFile>();
@@ -63,18 +70,17 @@ export class EntryLog {
         return error;
       },
     };
+    const counters = manifest.get(countersKey);
+    if (counters !== undefined) {
+      this.#nextId = decodeU64(counters, 0);
+      this.#nextSequence = decodeU64(counters, 8);
+      this.purgedRevision = decodeU64(counters, 16);
+      this.scrubbedId = decodeU64(counters, 24);
+    }
     for (const { value } of manifest.range(filePrefix, prefixEnd(filePrefix))) {
-      const file = LogFile.fromRow(value, this.#source);
-      this.#files.push(file);
-      this.#freedBytes += file.freedBytes;
+      this.#insert(this.#files.length, LogFile.fromRow(value, this.#source));
     }
     isOpen = true;
-    const counters = manifest.get(countersKey);
-    if (counters === undefined) return;
-    this.#nextId = decodeU64(counters, 0);
-    this.#nextSequence = decodeU64(counters, 8);
-    this.purgedRevision = decodeU64(counters, 16);
-    this.scrubbedId = decodeU64(counters, 24);
   }
 
   get files(): readonly LogFile[] {
@@ -146,7 +152,7 @@ export class EntryLog {
   /** Puts the entries that are in no file yet into one. */
   seal(): void {
     if (this.#open.entries === 0) return;
-    this.#files.push(this.#create(this.#open));
+    this.#insert(this.#files.length, this.#create(this.#open));
     for (const id of this.#freedInOpen) this.free(id);
     this.#freedInOpen.clear();
   }
@@ -158,8 +164,10 @@ export class EntryLog {
       sources.every((source, i) => this.#files[at + i] === source),
       "the sources are adjacent files of the log",
     );
+    const liveEntries = sources.reduce((sum, source) => sum + source.liveEntries, 0);
+    assert(copy.entries >= liveEntries, "a copy has every live entry", { copied: copy.entries, liveEntries });
     for (const source of sources) this.#remove(source);
-    this.#files.splice(at, 0, this.#create(copy));
+    this.#insert(at, this.#create(copy));
   }
 
   /** Makes the files and the manifest complete. Call it before each commit of the storage. */
@@ -183,6 +191,17 @@ export class EntryLog {
     const file = new LogFile(facts, this.#source);
     this.#changed.add(file);
     return file;
+  }
+
+  #insert(at: number, file: LogFile): void {
+    const { firstId, lastId, sequence } = file.facts;
+    const after = this.#files[at - 1]?.facts.lastId ?? 0;
+    const before = this.#files[at]?.facts.firstId ?? this.#firstOpenId;
+    assert(after < firstId && lastId < before, "the files' IDs do not overlap", { after, firstId, lastId, before });
+    assert(sequence < this.#nextSequence, "a file's sequence number has been given out", { sequence });
+    assert(file.liveEntries > 0, "a file has a live entry", { sequence });
+    this.#files.splice(at, 0, file);
+    this.#freedBytes += file.freedBytes;
   }
 
   #remove(file: LogFile): void {

@@ -1,5 +1,12 @@
 // The background work on the log's files: rewriting them without their freed entries, and checking them for damage.
 // Transactions and sweeps may run between two steps.
+//
+// Invariants:
+//   1. A rewrite changes nothing before its last step, so it may be dropped at any pause.
+//   2. Entries are only ever freed, never revived. So a copy has at least the entries that are live at its end, and the
+//      last step frees the others. Afterwards as many entries are live as before that step.
+//   3. An entry is copied only after its checksum was checked, so damage never gets a new, valid checksum.
+import { assert } from "@keelson/base";
 import { copiedEntriesPerRow } from "../limits.ts";
 import { StepMeter, type Steps, type StepSize } from "../steps.ts";
 import type { EntryLog } from "./entry-log.ts";
@@ -93,9 +100,15 @@ export class Reclaimer {
     // A source is removed as soon as its last entry is freed.
     const remaining = sources.filter((source) => !source.isRemoved);
     if (remaining.length === 0) return;
+    const liveBefore = this.#liveEntries;
     this.#log.replace(remaining, copy);
     for (const { source, slots, ids } of copied)
       for (const [i, slot] of slots.entries()) if (source.isFreed(slot)) this.#log.free(ids[i] as number);
+    assert(this.#liveEntries === liveBefore, "a rewrite neither loses nor revives an entry", { liveBefore });
+  }
+
+  get #liveEntries(): number {
+    return this.#log.files.reduce((sum, { liveEntries }) => sum + liveEntries, 0);
   }
 
   /** The slots of the file's live entries. They end early if the file is removed meanwhile. */
