@@ -4,6 +4,7 @@
 //   pod, outside ── near ── far        `near` runs the resetter. `far` is lost, and holds its pods' addresses itself.
 import { createNodeTcpChallenges } from "@keelson/adapters/internal";
 import { createNodeClock } from "@keelson/adapters/node";
+import type { ProbeAnswer } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -24,6 +25,8 @@ describe.skipIf(reason !== undefined)(`resets${reason === undefined ? "" : ` (${
   const scope = createScope("test", { clock, onFailure: (where, error) => expect.fail(`${where}: ${String(error)}`) });
   const silences = new Map<string, number>();
   const problems: unknown[] = [];
+  /** Undefined while the resetter's own connections would disturb the counts of the others. */
+  let acceptedProbes: number | undefined;
   let near: Place, pod: Place, outside: Place, far: Place;
 
   beforeAll(async () => {
@@ -90,6 +93,31 @@ describe.skipIf(reason !== undefined)(`resets${reason === undefined ? "" : ` (${
     expect(problems).toEqual([]);
   });
 
+  test("if only the pod range is silent, an idle connection to a host-network pod stays", async () => {
+    for (const { ip, address } of families) {
+      await outside.open(`host ${ip}`, address(nets.services, 2), 80);
+      await outside.open(`pod ${ip}`, address(nets.services, 1), 80);
+    }
+    const dropped = families.map(({ ip, address }) => `${ip} daddr ${address(nets.farPods, 2)} drop;`).join(" ");
+    await nft(far, `table inet cut { chain in { type filter hook prerouting priority raw; ${dropped} }; }`);
+    acceptedProbes = 0;
+    silences.set("far", 2_000);
+    await expect.poll(() => acceptedProbes, patience).toBeGreaterThanOrEqual(4);
+    silences.set("far", 8_000);
+    await untilOpen(outside, "host", "unrelated");
+    const { stdout } = await near.programs.run("nft", ["list", "set", "inet", "keelson-resets", "lost-ip"]);
+    expect(stdout).not.toContain(`${families[0]?.address(nets.far, 2)} . 80`);
+    for (const name of inBothFamilies("host")) expect(await outside.send(name)).toBe(name);
+  });
+
+  async function probe(address: string): Promise<ProbeAnswer> {
+    if (acceptedProbes === undefined) return "silent";
+    const path = `/dev/tcp/${address.replace(/^\[?(.*?)\]?:(\d+)$/, "$1/$2")}`;
+    if ((await near.programs.run("timeout", ["1", "bash", "-c", `: <>${path}`])).code !== 0) return "silent";
+    acceptedProbes++;
+    return "accepted";
+  }
+
   const hasTable = async () => (await near.programs.run("nft", ["list", "tables"])).stdout.includes("keelson-resets");
 
   async function stayHeard(): Promise<void> {
@@ -110,6 +138,8 @@ describe.skipIf(reason !== undefined)(`resets${reason === undefined ? "" : ` (${
       telemetry: { ...silentTelemetry, logger: { ...silentTelemetry.logger, log } },
       programs: near.programs,
       tcpChallenges: { send: (challenges) => near.enter(() => createNodeTcpChallenges().send(challenges)) },
+      netProbe: { probe },
+      healthPort: undefined,
       placesOf: () => ({ podCidrs, addresses, endpoints: addresses.map((address) => ({ address, port: 80 })) }),
       resetAfterMs: 8_000,
     });
