@@ -107,6 +107,7 @@ export class ReplicaLag {
 export function replicaStatusService(node: StoreNode, lag: ReplicaLag): RpcRegistration {
   return unary(storepb.Replicas.Status, async () => {
     const hasCaughtUp = Number.isFinite(lag.ms);
-    return { header: node.headers.at(), isReplica: node.isReplica(), hasCaughtUp, lagMs: hasCaughtUp ? lag.ms : 0 };
+    const member = { isReplica: node.isReplica(), dataFormat: node.state.dataFormat };
+    return { header: node.headers.at(), ...member, hasCaughtUp, lagMs: hasCaughtUp ? lag.ms : 0 };
   });
 }

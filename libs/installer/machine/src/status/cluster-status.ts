@@ -25,6 +25,8 @@ export type MachineStatus = {
    */
   readonly report: "current" | "silent" | "stopped" | "none" | "unreadable";
   readonly storeRole: StoreRole | undefined;
+  /** The format of its store member's data directory, if it has reported that. */
+  readonly storeDataFormat?: number | undefined;
   readonly notReady: readonly string[];
   readonly warnings: readonly string[];
   /** Those of its last report also when it is silent, since one of them may be why. */
@@ -111,6 +113,7 @@ function machineOf(node: Node, unreachable: ReadonlySet<string>): MachineStatus 
     node: readiness,
     report,
     storeRole: roleOf(node) === "worker" ? undefined : current?.store?.role,
+    storeDataFormat: roleOf(node) === "worker" ? undefined : current?.store?.dataFormat,
     notReady: current?.notReady ?? [],
     warnings: current?.warnings ?? [],
     problems: last?.problems ?? [],
@@ -129,6 +132,7 @@ function storeOnlyMachineOf({ name, address, storeRole, report: text }: RelayedR
     node: "None",
     report,
     storeRole: storeRole === "down" ? undefined : storeRole,
+    storeDataFormat: current?.store?.dataFormat,
     notReady: current?.notReady ?? [],
     warnings: current?.warnings ?? [],
     problems: last?.problems ?? [],

@@ -20,6 +20,8 @@ export type StoreReport = {
   readonly role: StoreRole;
   /** Names of the voting members as this member knows them; none while it is down. */
   readonly voters: readonly string[];
+  /** The format of its data directory. Absent while it is down, and from release 0.7.0 and earlier ones. */
+  readonly dataFormat?: number;
 };
 
 export type MachineReport = {
@@ -74,6 +76,8 @@ export function decodeReport(text: string): MachineReport | undefined {
   if (typeof address !== "string" || typeof version !== "string") return undefined;
   const member = fieldsOf(store);
   const storeRole = storeRoles.find((known) => known === member["role"]);
+  const { dataFormat } = member;
+  const ofData = typeof dataFormat === "number" && { dataFormat };
   return {
     role,
     address: address.slice(0, 45),
@@ -82,7 +86,7 @@ export function decodeReport(text: string): MachineReport | undefined {
     warnings: textsOf(warnings),
     ...(takesOrders === true && { takesOrders }),
     ...(problems !== undefined && { problems: problemsOf(problems) }),
-    ...(storeRole === undefined ? {} : { store: { role: storeRole, voters: textsOf(member["voters"]) } }),
+    ...(storeRole === undefined ? {} : { store: { role: storeRole, voters: textsOf(member["voters"]), ...ofData } }),
     ...(storeMachines !== undefined && { storeMachines: relayedOf(storeMachines) }),
   };
 }

@@ -1,5 +1,5 @@
 // What a machine's report says about the store: its own member's role and, on a control plane, the store-only machines.
-import { etcdserverpb } from "@keelson/wire";
+import { etcdserverpb, storepb } from "@keelson/wire";
 import type { MachineFiles } from "../files.ts";
 import { OwnMember } from "../store/own-member.ts";
 import { isOfReplica } from "../store/store-access.ts";
@@ -17,9 +17,12 @@ export async function askMember(member: OwnMember, timeoutMs = ownTimeoutMs): Pr
       const { header, leader, isLearner } = status;
       const { members } = await channel.unary(etcdserverpb.Cluster.MemberList, {}, { timeoutMs });
       const voters = members.flatMap((one) => (one.isLearner ? [] : one.name)).toSorted();
-      if (leader === 0n) return { role: "no-leader", voters };
-      if (isOfReplica(status)) return { role: "replica", voters };
-      return { role: isLearner ? "learner" : leader === header?.memberId ? "leader" : "follower", voters };
+      // The member of an earlier release lacks this call, or answers with 0.
+      const own = await channel.unary(storepb.Replicas.Status, {}, { timeoutMs }).catch(() => ({ dataFormat: 0 }));
+      const known = { voters, ...(own.dataFormat > 0 && { dataFormat: own.dataFormat }) };
+      if (leader === 0n) return { role: "no-leader", ...known };
+      if (isOfReplica(status)) return { role: "replica", ...known };
+      return { role: isLearner ? "learner" : leader === header?.memberId ? "leader" : "follower", ...known };
     });
   } catch {
     return { role: "down", voters: [] };
