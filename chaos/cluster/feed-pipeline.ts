@@ -67,6 +67,12 @@ export class FeedPipeline {
     await Promise.all(children.map((child) => endProcess(child, "SIGKILL", 1_000)));
   }
 
+  /** Ends a process in good order, and starts it again. */
+  async restart(name: string): Promise<void> {
+    await endProcess(must(this.#running.get(name), "the process runs"), "SIGINT", 10_000);
+    this.start(name);
+  }
+
   stop(): Promise<void> {
     return this.kill(...this.#running.keys());
   }

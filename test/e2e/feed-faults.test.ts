@@ -1,6 +1,6 @@
 // Proves with the installed package that the manual's two consumers of NATS mirror a cluster through many rounds of each
 // fault of the scenario `feed-faults`, on an old and on a new release of NATS. Go builds both.
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { layoutOf } from "@keelson/supervisor";
 import { afterAll, beforeAll, describe, test } from "vitest";
@@ -9,12 +9,13 @@ import { timesOf } from "../../chaos/result.ts";
 import { feedScenarioOf } from "../../chaos/scenarios/feed.ts";
 import { repository } from "../docs/documents.ts";
 import { manualMirrors } from "../feed/manual-mirrors.ts";
+import { expectRestartedReplicaToCatchUp } from "../feed/restarted-replica.ts";
 import { succeed, UserProject } from "../feed/user-project.ts";
 import { cleanUpAfterExit } from "../harness/cleanup-guard.ts";
 import { onPath, temporaryDirectory } from "./local-cluster.ts";
 
 const rounds = Number(process.env["KEELSON_FEED_ROUNDS"] ?? 20);
-const releases = ["2.10.27", "2.15.4"];
+const releases = ["2.10.27", "2.15.3"];
 /** The faults mostly wait for elections and timers, so these groups run at the same time, each with its own NATS. */
 const groups = [
   ["NATS from an old copy", "a killed relay"],
@@ -23,7 +24,18 @@ const groups = [
 ] as const;
 const portBase = 26_200;
 
-const folderOf = (release: string): string => join(repository, ".cache/tools", `nats-server-${release}`);
+const folderOf = (release: string): string => join(repository, ".cache/nats-server", release);
+
+beforeAll(async () => {
+  for (const release of releases.filter((one) => onPath("go") && !existsSync(join(folderOf(one), "nats-server"))))
+    await succeed(["go", "install", `github.com/nats-io/nats-server/v2@v${release}`], { GOBIN: folderOf(release) });
+}, 1_200_000);
+
+test.skipIf(!onPath("go")).for(["nats-server", ...releases.map((release) => join(folderOf(release), "nats-server"))])(
+  "a replica that restarts in the middle of a snapshot catches up (%s)",
+  { timeout: 300_000 },
+  (natsServer) => expectRestartedReplicaToCatchUp(natsServer, portBase + 180),
+);
 
 describe.skipIf(!onPath("go"))("the manual's mirrors", () => {
   const project = new UserProject(temporaryDirectory("feed-faults"));
@@ -32,8 +44,6 @@ describe.skipIf(!onPath("go"))("the manual's mirrors", () => {
   let cancelCleanup: (() => void) | undefined;
 
   beforeAll(async () => {
-    for (const release of releases)
-      await succeed(["go", "install", `github.com/nats-io/nats-server/v2@v${release}`], { GOBIN: folderOf(release) });
     await project.install();
     cancelCleanup = cleanUpAfterExit(down);
     const counts = ["store-members", "apiservers", "nats-servers", "schedulers", "controller-managers"];

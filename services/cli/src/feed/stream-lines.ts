@@ -8,7 +8,7 @@ const pollMs = 250;
 type StreamLinesOptions = {
   readonly scope: Scope;
   readonly onRetry: (error: AppError) => void;
-  /** It is called before a message that does not follow the one before it. */
+  /** It is called before a message that does not follow the one before it, or is not from a relay. */
   readonly onWarning: (message: string) => void;
 };
 
@@ -28,8 +28,9 @@ export async function* streamLines(
       for (; next <= extent.lastSequence && !scope.stopped; next++) {
         const payload = await stream.get(next);
         if (payload === undefined) continue;
-        const message = parseMessage(payload);
-        if (before !== undefined && !isSuccessor(message, before))
+        const message = relayMessageIn(payload);
+        if (message === undefined) onWarning(`message ${next} is not from a relay`);
+        else if (before !== undefined && !isSuccessor(message, before))
           onWarning(`there is a gap between the messages ${before.id} and ${message.id}`);
         before = message;
         yield text(payload);
@@ -38,5 +39,14 @@ export async function* streamLines(
       if (!(error instanceof AppError) || !error.retryable) throw error;
       onRetry(error);
     }
+  }
+}
+
+function relayMessageIn(payload: Uint8Array): StoredMessage | undefined {
+  try {
+    return parseMessage(payload);
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    return undefined;
   }
 }

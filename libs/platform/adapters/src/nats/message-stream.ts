@@ -50,8 +50,10 @@ class NatsMessageStream implements MessageStream {
   #isEnsured = false;
   /**
    * The leader of a replicated stream notes an ID before the message is stored. If the message is then rejected or lost,
-   * NATS 2.10 takes it for a duplicate until the duplicate window has passed. So up to this sequence, no ID is sent.
+   * NATS 2.10 takes it for a duplicate until the duplicate window has passed. So once that has happened twice at a
+   * sequence, the messages up to `#lastBlocked` go without an ID.
    */
+  #lastNoted = 0;
   #lastBlocked = 0;
 
   constructor(options: NatsOptions, choice: StreamChoice) {
@@ -105,8 +107,10 @@ class NatsMessageStream implements MessageStream {
     const answer = await this.#requests.send(subject, Buffer.from(data), all);
     const code = errorCodeIn(answer);
     const isDuplicate = answer["duplicate"] === true;
-    if (code === errorCodes.idInProcess || (isDuplicate && answer["seq"] === 0))
-      this.#lastBlocked = Math.max(this.#lastBlocked, sequence + blockedIdsMax);
+    if (code === errorCodes.idInProcess || (isDuplicate && answer["seq"] === 0)) {
+      if (sequence <= this.#lastNoted) this.#lastBlocked = sequence + blockedIdsMax;
+      this.#lastNoted = Math.max(this.#lastNoted, sequence);
+    }
     if (conflicts.has(code) || isDuplicate || succeeded(answer, "store a message")["seq"] !== sequence)
       throw new AppError("feed.conflict", `the stream did not end before message ${sequence}`, { retryable: true });
   }
