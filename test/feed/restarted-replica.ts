@@ -27,7 +27,10 @@ const source: FeedSource = (cursor, scope) => {
     },
     changes: async () => ({ changes: [], through: 1 }),
   });
-  return readFeed({ clock, view, isOpen: () => !scope.stopped, changed: () => scope.sleep(1_000) }, resumePosition(cursor));
+  return readFeed(
+    { clock, view, isOpen: () => !scope.stopped, changed: () => scope.sleep(1_000) },
+    resumePosition(cursor),
+  );
 };
 
 export async function expectRestartedReplicaToCatchUp(natsServer: string, firstPort: number): Promise<void> {
@@ -53,7 +56,14 @@ export async function expectRestartedReplicaToCatchUp(natsServer: string, firstP
   const onStored = (): void => {
     if (++stored === 1_930) scope.run("restart", () => pipeline.restart(follower));
   };
-  const relay = new Relay({ source, stream, subjectPrefix: "keelson", clock, logger: silentTelemetry.logger, onStored });
+  const relay = new Relay({
+    source,
+    stream,
+    subjectPrefix: "keelson",
+    clock,
+    logger: silentTelemetry.logger,
+    onStored,
+  });
   scope.run("relay", () => relay.run(scope));
 
   // The reset and `synced` come on top of the keys.
