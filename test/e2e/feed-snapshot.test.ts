@@ -9,7 +9,7 @@ const objects = 1_250;
 const objectBytes = 400_000;
 const readers = 6;
 const growthMbMax = 100;
-const counts = ["store-members", "apiservers", "nats-servers", "schedulers", "controller-managers"];
+const counts = ["store-members", "apiservers", "schedulers", "controller-managers"];
 
 /** Resolves with the size of the snapshot. */
 function readSnapshot(server: string, agent: Agent): Promise<number> {
@@ -31,7 +31,13 @@ function readSnapshot(server: string, agent: Agent): Promise<number> {
 }
 
 test("six readers take a snapshot of 500 MB at once", { timeout: 900_000 }, async () => {
-  const shape = ["--port-base=26400", "--runtime=hollow", "--nodes=0", ...counts.map((name) => `--${name}=1`)];
+  const shape = [
+    "--port-base=26400",
+    "--runtime=hollow",
+    "--nodes=0",
+    "--nats-servers=0",
+    ...counts.map((name) => `--${name}=1`),
+  ];
   const cluster = await startLocalCluster(shape);
   onTestFinished(() => cluster.remove());
   const [server = ""] = cluster.report.apiservers;
