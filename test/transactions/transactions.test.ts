@@ -1,6 +1,7 @@
 // Proves that an operation on several keys is one revision, that a refused one changes nothing, and that a decision from
 // a stale read has no effect.
-import { afterEach, assert, beforeEach, describe, expect, test } from "vitest";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { afterEach, assert, beforeEach, describe, expect, test, vi } from "vitest";
 import { restoreAllocations } from "../../services/apiserver/src/allocation/repair-loop.ts";
 import { reconcileDefinitions } from "../../services/apiserver/src/extensions/definitions.ts";
 import { quotaControllerOf } from "../../services/apiserver/src/quota/run-controller.ts";
@@ -31,6 +32,13 @@ const countOf = (answers: readonly TestAnswer[], code: number) => answers.filter
 async function outcomeOf(request: Promise<TestAnswer>): Promise<[number, string[][]]> {
   const before = cluster.revision;
   return [(await cluster.finish(request)).code, cluster.keysAfter(before)];
+}
+
+/** Also waits for the writes that follow the response. */
+async function settled(request: Promise<TestAnswer>): Promise<TestAnswer> {
+  const answer = await request;
+  for (let turn = 0; turn < 5; turn++) await nextTurn();
+  return answer;
 }
 
 describe("a Service", () => {
@@ -88,6 +96,15 @@ describe("a Service", () => {
     expect(cluster.keysAfter(before).map(({ length }) => length)).toEqual([503, 503]);
   });
 
+  test("with many ports is not admitted again because another Service took another port", async () => {
+    const ports = Array.from({ length: 20 }, (_, i) => 30_000 + i);
+    const { admission } = a.server;
+    const validate = vi.spyOn(admission, "validate");
+    a.fault = { kind: "delay", key: "/large", meanwhile: () => b.send("POST", services, service("s", [30_400])) };
+    expect((await a.send("POST", services, service("large", ports))).code).toBe(201);
+    expect(validate).toHaveBeenCalledOnce();
+  });
+
   test("gets an address of its own among many that are created at once", async () => {
     const answers = await Promise.all(
       Array.from({ length: 120 }, (_, i) => (i % 2 ? a : b).send("POST", services, service(`s${i}`, [0]))),
@@ -127,9 +144,10 @@ describe("a quota", () => {
     await createQuota("large", { configmaps: "9" });
     await createQuota("small", { configmaps: "2" });
     const keys = ["configmaps/default/m", "resourcequotas/default/large", "resourcequotas/default/small"];
-    expect(await outcomeOf(a.send("POST", maps, named("m")))).toEqual([201, [keys]]);
+    const alone = ["resourcequotas/default/small"];
+    expect(await outcomeOf(settled(a.send("POST", maps, named("m"))))).toEqual([201, [keys, alone]]);
     expect(await outcomeOf(a.send("POST", maps, named("m")))).toEqual([409, []]);
-    await a.send("POST", maps, named("n"));
+    await settled(a.send("POST", maps, named("n")));
     expect(await outcomeOf(a.send("POST", maps, named("o")))).toEqual([403, []]);
   });
 
@@ -151,17 +169,37 @@ describe("a quota", () => {
     expect(await b.read(`${quotas}/q`)).toHaveProperty("status.used.configmaps", "30");
   });
 
-  test("is not missed by a watch that broke off inside a revision", async () => {
-    const resumed = async () => {
-      const watch = startExchange(b.server, { path: `${quotas}?watch=true&resourceVersion=${cluster.revision}` });
+  describe("that shares a revision with another", () => {
+    const resumed = async (revision: number) => {
+      const watch = startExchange(b.server, { path: `${quotas}?watch=true&resourceVersion=${revision}` });
       await cluster.clock.advance(10);
       watch.disconnect();
-      return watch.events();
+      return watch.events().map(({ object }) => object["metadata"]);
     };
-    for (const name of ["first", "second"]) await createQuota(name, { configmaps: "9" });
-    expect(await resumed()).toEqual([]);
-    await a.send("POST", maps, named("m"));
-    expect(await resumed()).toMatchObject([{ type: "MODIFIED", object: { metadata: { name: "second" } } }]);
+    beforeEach(async () => {
+      for (const name of ["first", "second"]) await createQuota(name, { configmaps: "9" });
+    });
+
+    test("reaches a watch that broke off inside it, with a later resource version", async () => {
+      const shared = cluster.revision + 1;
+      expect(await resumed(shared - 1)).toEqual([]);
+      await settled(a.send("POST", maps, named("m")));
+      expect(await resumed(shared)).toMatchObject([{ name: "second", resourceVersion: `${shared + 1}` }]);
+      expect(await resumed(shared + 1)).toEqual([]);
+    });
+
+    test("is repeated to that watch while its own write has not arrived", async () => {
+      const shared = cluster.revision + 1;
+      const seen = Promise.withResolvers<unknown>();
+      const delayed = {
+        kind: "delay",
+        key: "/second",
+        meanwhile: async () => seen.resolve(await resumed(shared)),
+      } as const;
+      a.fault = { kind: "delay", key: "/configmaps/", meanwhile: async () => void (a.fault = delayed) };
+      await a.send("POST", maps, named("m"));
+      expect(await seen.promise).toMatchObject([{ name: "second", resourceVersion: `${shared}` }]);
+    });
   });
 });
 

@@ -33,7 +33,8 @@ export type { ChargeResult } from "./resources/quota-charge.ts";
 export { charge, missingAmounts } from "./resources/quota-charge.ts";
 export { quotaTotal } from "./resources/quota-total.ts";
 export type { Counted } from "./resources/quota-usage.ts";
-export { countName, isInScopes, usageOf } from "./resources/quota-usage.ts";
+export { isInScopes } from "./resources/quota-scopes.ts";
+export { countName, usageOf } from "./resources/quota-usage.ts";
 
 // Pod Security Standards
 export type { SecurityLevel, SecurityPolicies, SecurityPolicy } from "./pod-security/policy.ts";

@@ -11,12 +11,14 @@ export function limitRanger(objects: Pick<ObjectStore, "cachedBelow">): Admissio
   return {
     name: "LimitRanger",
     mutate: (request) => {
-      if (!isNewPod(request)) return unchanged(request);
+      if (!setsPodResources(request)) return unchanged(request);
       return { ok: true, value: withDefaultResources(request.object as Pod, rangesFor(request)) as KubeObject };
     },
     validate: (request) => {
-      const isClaim = isCore(request, "persistentvolumeclaims") && request.operation !== "DELETE";
-      if (!isNewPod(request) && !isClaim) return undefined;
+      // A claim outside the range must still be able to lose its finalizers.
+      const isStaying = request.operation !== "DELETE" && request.old?.metadata.deletionTimestamp === undefined;
+      const isClaim = isCore(request, "persistentvolumeclaims") && isStaying;
+      if (!setsPodResources(request) && !isClaim) return undefined;
       for (const range of rangesFor(request)) {
         const problems = isClaim
           ? claimRangeProblems(request.object as PersistentVolumeClaim, range)
@@ -34,6 +36,7 @@ export function limitRanger(objects: Pick<ObjectStore, "cachedBelow">): Admissio
   };
 }
 
-function isNewPod(request: AdmissionRequest): boolean {
-  return request.operation === "CREATE" && isCore(request, "pods");
+function setsPodResources(request: AdmissionRequest): boolean {
+  if (request.operation === "CREATE") return isCore(request, "pods");
+  return request.subresource === "resize" && request.old?.metadata.deletionTimestamp === undefined;
 }

@@ -1,10 +1,12 @@
 // ResourceQuota: the usage that a request adds must fit every matching quota in its namespace. The usage is checked
 // and charged when the object is stored, in the same transaction.
 import { type Amounts, isInScopes, missingAmounts, subtractAmounts, usageOf } from "@keelson/admission";
-import { forbidden, type ResourceQuota, zeroQuantity } from "@keelson/api";
+import { childAt, forbidden, type KubeObject, numberAt, type ResourceQuota } from "@keelson/api";
 import { must } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
+import { withField } from "@keelson/rest";
 import type { Charge, QuotaCharger } from "../quota/charger.ts";
+import { deviceClassesIn } from "../quota/count.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore } from "./admission.ts";
 
@@ -21,18 +23,27 @@ export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlug
       const { kind, name, namespace, object, dryRun } = request;
       if (!isCounted(request)) return undefined;
       const prefix = `/registry/resourcequotas/${namespace}/`;
+      const isOfQuota = isCore(request, "resourcequotas");
       // A quota is not charged for an attempt to create it again, since a transaction can write a key only once.
       const appliesTo = (quota: ResourceQuota): boolean =>
-        isInScopes(quota, kind, object) && !(isCore(request, "resourcequotas") && quota.metadata.name === name);
+        isInScopes(quota, kind, object) && !(isOfQuota && quota.metadata.name === name);
       const quotas = (objects.cachedBelow(prefix) as readonly ResourceQuota[]).filter(appliesTo);
       if (quotas.length === 0) return undefined;
-      if (isCore(request, "pods") && request.operation === "CREATE") {
+      if (kind.group === "" && kind.resource === "pods") {
         const silent = quotas.map((quota) => missingAmounts(quota, object)).find((problem) => problem !== undefined);
         if (silent !== undefined) return forbidden(kind, name, silent);
       }
-      const delta = addedBy(request, clock.wallMs());
-      if ([...delta.values()].every(({ nanos }) => nanos === 0n)) return undefined;
-      const charge: Charge = { prefix, delta, appliesTo, refusal: (problem) => forbidden(kind, name, problem) };
+      const usageIn = (one: KubeObject): Amounts => usageOf(kind, one, clock.wallMs(), deviceClassesIn(objects));
+      const usage = usageIn(request.subresource === "resize" ? withoutConditions(object) : object);
+      const { old } = request;
+      const increase = old === undefined ? usage : increaseOver(usageIn(old), usage);
+      const deltaFor = (quota: ResourceQuota): Amounts => {
+        if (!appliesTo(quota)) return new Map();
+        // An update that moves the object into a quota's scope is charged there in full.
+        return old !== undefined && isInScopes(quota, kind, old) ? increase : usage;
+      };
+      if (quotas.every((quota) => deltaFor(quota).size === 0)) return undefined;
+      const charge: Charge = { prefix, deltaFor, isOfQuota, refusal: (problem) => forbidden(kind, name, problem) };
       if (dryRun) return charger.check(charge);
       must(request.transaction, "a counted request stores an object").sendThrough((send) =>
         charger.commit(charge, send),
@@ -42,20 +53,29 @@ export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlug
   };
 }
 
-/** Every namespaced create is counted. Only updates of Services and claims, and pod resizes, can increase usage. */
-function isCounted(request: AdmissionRequest): boolean {
-  const { kind, namespace, operation, subresource } = request;
+/** Every namespaced create is counted, and the updates that can increase usage or change a scope. */
+function isCounted({ kind, namespace, operation, subresource, object, old }: AdmissionRequest): boolean {
   if (namespace === "" || !kind.namespaced || kind.keyPrefix === "") return false;
   if (operation === "CREATE") return subresource === "";
-  if (operation !== "UPDATE") return false;
-  const isResize = kind.group === "" && kind.resource === "pods" && subresource === "resize";
-  return isResize || isCore(request, "services") || isCore(request, "persistentvolumeclaims");
+  if (operation !== "UPDATE" || kind.group !== "") return false;
+  const hasDeadline = (pod: KubeObject | undefined): boolean =>
+    numberAt(pod, "spec", "activeDeadlineSeconds") !== undefined;
+  switch (kind.resource) {
+    case "pods":
+      return subresource === "resize" || (subresource === "" && hasDeadline(object) !== hasDeadline(old));
+    case "persistentvolumeclaims":
+      return subresource === "" || subresource === "status";
+    default:
+      return kind.resource === "services" && subresource === "";
+  }
+}
+
+/** A pod whose earlier resize was infeasible is counted by its status alone. The next resize may well be feasible. */
+function withoutConditions(pod: KubeObject): KubeObject {
+  return withField(pod, "status", { ...childAt(pod, "status"), conditions: [] });
 }
 
 /** An update is charged for increases only. The quota controller accounts for decreases later. */
-function addedBy({ kind, object, old }: AdmissionRequest, nowMs: number): Amounts {
-  const usage = usageOf(kind, object, nowMs);
-  if (old === undefined) return usage;
-  const delta = subtractAmounts(usage, usageOf(kind, old, nowMs));
-  return new Map([...delta].map(([name, amount]) => [name, amount.nanos > 0n ? amount : zeroQuantity]));
+function increaseOver(before: Amounts, after: Amounts): Amounts {
+  return new Map([...subtractAmounts(after, before)].filter(([, amount]) => amount.nanos > 0n));
 }

@@ -34,17 +34,19 @@ function endOffset({ family, first, last }: CidrRange): bigint {
 }
 
 /**
- * The allocatable addresses in the order in which they are tried: from a random point of the upper band, then the lower
+ * The allocatable addresses in the two bands that are tried, each from a random point: the upper band, then the lower
  * band, which is left for statically assigned addresses as long as possible.
  */
-export function* candidateIps(range: CidrRange, random: (below: number) => number): Generator<string> {
+export function candidateIps(range: CidrRange, random: (below: number) => number): Iterable<string>[] {
   const { family, first, last } = range;
   const size = Number(last - first + 1n);
   const end = Number(endOffset(range) < candidatesMax ? endOffset(range) : candidatesMax);
   const staticBand = Math.min(Math.max(16, Math.floor(size / 16)), 256);
   const split = size > staticBand * 2 ? staticBand : 1;
-  for (const offset of rotated(split, end, random)) yield numberToAddress(first + BigInt(offset), family);
-  for (const offset of rotated(1, split, random)) yield numberToAddress(first + BigInt(offset), family);
+  function* band(from: number, to: number): Generator<string> {
+    for (const offset of rotated(from, to, random)) yield numberToAddress(first + BigInt(offset), family);
+  }
+  return [band(split, end), band(1, split)];
 }
 
 /** Every number from `from` up to but not including `to`, starting at a random one. */
@@ -59,13 +61,12 @@ export function kubernetesIp([primary]: ServiceRanges): string {
   return numberToAddress(primary.first + 1n, primary.family);
 }
 
-/** Node ports in the order in which they are tried. As upstream, the lowest ones are left for users to name. */
-export function* portCandidates(
+/** Node ports in the two bands that are tried. As upstream, the lowest ones are left for users to name. */
+export function portCandidates(
   { from, to }: { readonly from: number; readonly to: number },
   random: (below: number) => number,
-): Generator<number> {
+): Iterable<number>[] {
   const size = to - from + 1;
   const split = from + (size > 16 ? Math.min(Math.max(16, Math.floor(size / 32)), 128) : 0);
-  yield* rotated(split, to + 1, random);
-  if (split > from) yield* rotated(from, split, random);
+  return [rotated(split, to + 1, random), rotated(from, split, random)];
 }

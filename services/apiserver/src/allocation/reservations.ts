@@ -1,11 +1,12 @@
 // Each cluster IP and node port of a Service has a key of its own in the store, and a cluster IP also has an IPAddress.
 // They are created and deleted in the transaction that writes the Service. Their creation is conditional on their absence,
 // so no two Services get the same one. Their deletion is conditional on the Service's revision, so it never hits a later
-// owner.
+// owner. Only a second IPAddress is deleted just afterwards, because each needs a revision of its own.
 import { childAt, type KubeObject, numberAt, objectsAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { withField } from "@keelson/rest";
 import { nodePortComparesMax, reservationsPerWriteMax } from "../limits.ts";
+import { deleteAlone, rewriteAlone } from "../storage/own-revision.ts";
 import type { SystemWriteParts } from "../storage/system-writes.ts";
 import type { Stored, Transaction } from "../storage/transaction.ts";
 import {
@@ -64,6 +65,8 @@ export class Reservations {
       transaction.put(key, { owner: service.metadata.uid, metadata: {} });
       if (key.startsWith(ipPrefix)) await this.#claimAddress(key, service, transaction);
     }
+    for (const key of keys.filter((each) => each.startsWith(ipPrefix)).slice(1))
+      transaction.afterCommit((revision) => rewriteAlone(this.#parts.objects, addressKeyOf(key), revision));
     await this.#requireFreePorts(
       keys.filter((key) => key.startsWith(portPrefix)),
       transaction,
@@ -80,27 +83,25 @@ export class Reservations {
     transaction.put(addressKey, orphan === undefined ? address : withField(orphan.object, "spec", address["spec"]));
   }
 
-  /** A transaction has room for few compares, so many ports are read instead, and none may be reserved after that read. */
+  /** A transaction has room for few compares. */
   async #requireFreePorts(keys: readonly string[], transaction: Transaction): Promise<void> {
-    if (keys.length <= nodePortComparesMax) {
-      for (const key of keys) transaction.require(key, 0);
-      return;
-    }
-    const { found, revision } = await this.#parts.objects.freshBelow(portPrefix);
-    // If one was taken since it was chosen, revision 0 makes the transaction fail, and the ports are chosen again.
-    transaction.requireNoneCreated(portPrefix, keys.some((key) => found.has(key)) ? 0 : revision);
+    if (keys.length > nodePortComparesMax) return transaction.guardAbsent(portPrefix, keys);
+    for (const key of keys) transaction.require(key, 0);
   }
 
   async #release(keys: readonly string[], service: KubeObject, transaction: Transaction): Promise<void> {
     const isOwn = (address: Stored | undefined): address is Stored =>
       address !== undefined && isManaged(address.object) && parentKeyOf(address.object) === serviceKeyOf(service);
+    let isFirstAddress = true;
     for (const key of keys) {
       transaction.delete(key);
       if (!key.startsWith(ipPrefix)) continue;
       const address = await transaction.read(addressKeyOf(key), isOwn);
       if (!isOwn(address)) continue;
       transaction.require(addressKeyOf(key), address.revision);
-      transaction.delete(addressKeyOf(key));
+      if (isFirstAddress) transaction.delete(addressKeyOf(key));
+      else transaction.afterCommit(() => deleteAlone(this.#parts.objects, addressKeyOf(key), address.revision));
+      isFirstAddress = false;
     }
   }
 

@@ -41,14 +41,24 @@ export type ServiceAllocatorOptions = {
 /** The state of one Service's allocation. The sets hold reservation keys. */
 type Allocation = {
   readonly transaction: Transaction;
+  /** Undefined on create. */
+  readonly old: KubeObject | undefined;
   /** What the stored Service has. */
   readonly held: ReadonlySet<string>;
   /** What the request names, and the candidates that were tried. None of these is a candidate again. */
   readonly excluded: Set<string>;
 };
 
+/** More than the default range of node ports. */
+const recentChoicesMax = 4_096;
+
 export class ServiceAllocator {
   readonly #options: ServiceAllocatorOptions;
+  /**
+   * The keys that requests have chosen, oldest first. Until a request is stored, the cache shows its choice as free. A
+   * second request that chose the same would conflict, and go through admission again.
+   */
+  readonly #recent = new Set<string>();
 
   constructor(options: ServiceAllocatorOptions) {
     this.#options = options;
@@ -71,7 +81,7 @@ export class ServiceAllocator {
       return { ok: false, status: invalid({ group: "", kind: "Service" }, object.metadata.name ?? "", problems.found) };
     const held = new Set(old && reservationsOf(old));
     const fill = (): Promise<Outcome<KubeObject>> =>
-      this.#fill(prepared, { transaction, held, excluded: new Set(reservationsOf(prepared)) });
+      this.#fill(prepared, { transaction, old, held, excluded: new Set(reservationsOf(prepared)) });
     const filled = await fill();
     // The cache may lack a new ServiceCIDR, or the deletion that made room in a full range.
     return filled.ok || !(await this.#options.objects.catchUp()) ? filled : fill();
@@ -81,18 +91,39 @@ export class ServiceAllocator {
     return held.has(key) || this.#options.reservations.isFree(key, transaction);
   }
 
+  /** `bands` returns the candidates, the preferred ones first. */
   async #firstFree<T extends string | number>(
     prefix: string,
-    candidates: Iterable<T>,
+    bands: () => readonly Iterable<T>[],
     allocation: Allocation,
   ): Promise<T | undefined> {
-    for (const candidate of candidates) {
-      const key = `${prefix}${candidate}`;
-      if (allocation.excluded.has(key) || !this.#options.reservations.looksFree(key)) continue;
-      allocation.excluded.add(key);
-      if (await this.#isAvailable(key, allocation)) return candidate;
+    for (const index of bands().keys()) {
+      // What another request has chosen is taken only if the band has nothing else. That request may have been rejected.
+      for (const avoidsRecent of [true, false]) {
+        for (const candidate of bands()[index] ?? []) {
+          const key = `${prefix}${candidate}`;
+          if (allocation.excluded.has(key) || (avoidsRecent && this.#recent.has(key))) continue;
+          if (!this.#options.reservations.looksFree(key)) continue;
+          if (!avoidsRecent) this.#forget(prefix);
+          this.#remember(key);
+          allocation.excluded.add(key);
+          if (await this.#isAvailable(key, allocation)) return candidate;
+        }
+      }
     }
     return undefined;
+  }
+
+  #remember(key: string): void {
+    this.#recent.add(key);
+    const [oldest = ""] = this.#recent;
+    if (this.#recent.size > recentChoicesMax) this.#recent.delete(oldest);
+  }
+
+  /** Forgets the older half of the choices from one range, whose requests are the most likely to have ended. */
+  #forget(prefix: string): void {
+    const keys = [...this.#recent].filter((key) => key.startsWith(prefix));
+    for (const key of keys.slice(0, Math.ceil(keys.length / 2))) this.#recent.delete(key);
   }
 
   async #fill(object: KubeObject, allocation: Allocation): Promise<Outcome<KubeObject>> {
@@ -105,32 +136,52 @@ export class ServiceAllocator {
       Object.assign(spec, { clusterIP: clusterIPs[0], clusterIPs });
     }
     if (type === "NodePort" || type === "LoadBalancer") {
-      const ports: JsonObject[] = [];
-      for (const [index, port] of objectsAt(spec, "ports").entries()) {
-        const wanted = numberAt(port, "nodePort") ?? 0;
-        if (wanted === 0 && spec["allocateLoadBalancerNodePorts"] === false) {
-          ports.push(port);
-          continue;
-        }
-        const nodePort =
-          wanted === 0
-            ? await this.#anyPort(allocation)
-            : await this.#givenPort(wanted, { field: `spec.ports[${index}].nodePort`, allocation, before: ports });
-        if (typeof nodePort !== "number") return { ok: false, status: refusal(name, nodePort) };
-        ports.push({ ...port, nodePort });
-      }
+      const ports = await this.#nodePorts(spec, allocation);
+      if (!Array.isArray(ports)) return { ok: false, status: refusal(name, ports) };
       spec["ports"] = ports;
     }
     if (hasHealthCheck(spec)) {
       const wanted = numberAt(spec, "healthCheckNodePort") ?? 0;
+      // Earlier releases stored such Services, and those can still be updated.
+      const isTaken = sharesHealthCheck(spec) && !sharesHealthCheck(childAt(allocation.old, "spec"));
       const port =
         wanted === 0
           ? await this.#anyPort(allocation)
-          : await this.#givenPort(wanted, { field: "spec.healthCheckNodePort", allocation, before: [] });
+          : await this.#givenPort(wanted, { field: "spec.healthCheckNodePort", allocation, isTaken });
       if (typeof port !== "number") return { ok: false, status: refusal(name, port) };
       spec["healthCheckNodePort"] = port;
     }
     return { ok: true, value: withField(object, "spec", spec) };
+  }
+
+  /** The Service's ports with their node ports. In a new Service, the protocols of one port share a node port. */
+  async #nodePorts(spec: JsonObject, allocation: Allocation): Promise<JsonObject[] | FieldProblem> {
+    const asked = objectsAt(spec, "ports");
+    const isNew = allocation.old === undefined;
+    const shared = new Map<number | undefined, number>();
+    for (const port of isNew ? asked.toReversed() : []) {
+      const given = numberAt(port, "nodePort") ?? 0;
+      if (given !== 0) shared.set(numberAt(port, "port"), given);
+    }
+    const ports: JsonObject[] = [];
+    for (const [index, port] of asked.entries()) {
+      const given = numberAt(port, "nodePort") ?? 0;
+      if (given === 0 && spec["allocateLoadBalancerNodePorts"] === false) {
+        ports.push(port);
+        continue;
+      }
+      const isOtherPort = (other: JsonObject): boolean => numberAt(other, "port") !== numberAt(port, "port");
+      const isTaken = isNew && ports.some((other) => numberAt(other, "nodePort") === given && isOtherPort(other));
+      const wanted = given === 0 ? shared.get(numberAt(port, "port")) : given;
+      const nodePort =
+        wanted === undefined
+          ? await this.#anyPort(allocation)
+          : await this.#givenPort(wanted, { field: `spec.ports[${index}].nodePort`, allocation, isTaken });
+      if (typeof nodePort !== "number") return nodePort;
+      if (isNew && given === 0) shared.set(numberAt(port, "port"), nodePort);
+      ports.push({ ...port, nodePort });
+    }
+    return ports;
   }
 
   /** One address for each of the Service's families. */
@@ -173,11 +224,7 @@ export class ServiceAllocator {
   async #anyIp(family: string | undefined, allocation: Allocation): Promise<string | FieldProblem> {
     for (const range of this.#options.ipRanges()) {
       if (`IPv${range.family}` !== family) continue;
-      const ip = await this.#firstFree(
-        ipPrefix,
-        candidateIps(range, (below) => this.#random(below)),
-        allocation,
-      );
+      const ip = await this.#firstFree(ipPrefix, () => candidateIps(range, (below) => this.#random(below)), allocation);
       if (ip !== undefined) return ip;
     }
     return { type: "InternalError", field: "spec.clusterIP", message: "failed to allocate a serviceIP: range is full" };
@@ -188,12 +235,12 @@ export class ServiceAllocator {
     {
       field,
       allocation,
-      before,
+      isTaken,
     }: {
       readonly field: string;
       readonly allocation: Allocation;
-      /** The Service's ports that already have a node port. */
-      readonly before: readonly JsonObject[];
+      /** The Service uses the port for something else. */
+      readonly isTaken: boolean;
     },
   ): Promise<number | FieldProblem> {
     const { from, to } = this.#options.nodePorts;
@@ -204,14 +251,14 @@ export class ServiceAllocator {
     });
     if (port < from || port > to)
       return problem(`provided port is not in the valid range. The range of valid ports is ${from}-${to}`);
-    if (before.some((other) => numberAt(other, "nodePort") === port)) return port; // another protocol on the same port
-    return (await this.#isAvailable(`${portPrefix}${port}`, allocation))
+    return !isTaken && (await this.#isAvailable(`${portPrefix}${port}`, allocation))
       ? port
       : problem("provided port is already allocated");
   }
 
   async #anyPort(allocation: Allocation): Promise<number | FieldProblem> {
-    const candidates = portCandidates(this.#options.nodePorts, (below) => this.#random(below));
+    const candidates = (): Iterable<number>[] =>
+      portCandidates(this.#options.nodePorts, (below) => this.#random(below));
     const port = await this.#firstFree(portPrefix, candidates, allocation);
     return (
       port ?? { type: "InternalError", field: "spec.ports", message: "failed to allocate a nodePort: range is full" }
@@ -222,6 +269,11 @@ export class ServiceAllocator {
     const [a = 0, b = 0, c = 0, d = 0] = this.#options.entropy.bytes(4);
     return (((a << 24) | (b << 16) | (c << 8) | d) >>> 0) % Math.max(1, below);
   }
+}
+
+function sharesHealthCheck(spec: JsonObject | undefined): boolean {
+  const healthCheck = numberAt(spec, "healthCheckNodePort") ?? 0;
+  return healthCheck !== 0 && objectsAt(spec, "ports").some((port) => numberAt(port, "nodePort") === healthCheck);
 }
 
 function refusal(name: string, problem: FieldProblem): FailureStatus {

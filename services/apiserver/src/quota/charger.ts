@@ -10,14 +10,17 @@ import { type FailureStatus, type KubeObject, type ResourceQuota, tooManyRequest
 import { AppError } from "@keelson/base";
 import { encodeStored } from "../cache/cached-object.ts";
 import { quotaAttemptsMax, quotaBatch } from "../limits.ts";
+import { rewriteAlone } from "../storage/own-revision.ts";
 import type { Commit, OtherKeys, Send } from "../storage/transaction.ts";
 import { countFor, type QuotaParts } from "./count.ts";
 
 export type Charge = {
   /** The key prefix of the namespace's quotas. */
   readonly prefix: string;
-  readonly delta: Amounts;
-  readonly appliesTo: (quota: ResourceQuota) => boolean;
+  /** What the write adds to a quota's usage. */
+  readonly deltaFor: (quota: ResourceQuota) => Amounts;
+  /** The written object is itself a quota. */
+  readonly isOfQuota: boolean;
   /** Builds the response from the text that names the exceeded quota. */
   readonly refusal: (problem: string) => FailureStatus;
 };
@@ -39,6 +42,11 @@ type Expected = { readonly quota: ResourceQuota; readonly condition: Condition }
 
 /** The quotas of a namespace, by key. */
 type Quotas = Map<string, Expected>;
+
+/** The quotas that a write has changed after another quota, by key, with the revision of that write. */
+type Shared = Map<string, number>;
+
+type Batch = { readonly stored: Quotas; readonly expected: Quotas; readonly shared: Shared };
 
 type Charged =
   /** Each quota with its new usage, and the condition on its state before. */
@@ -73,6 +81,7 @@ export class QuotaCharger {
   async #serve(prefix: string, queue: Waiting[]): Promise<void> {
     this.#queues.set(prefix, queue);
     let size: number = quotaBatch.sizeMax;
+    const shared: Shared = new Map();
     while (queue.length > 0) {
       // The batch is taken before the read, so that no request is refused on a state from before it arrived.
       const batch = queue.splice(0, size);
@@ -84,15 +93,22 @@ export class QuotaCharger {
         continue;
       }
       const expected = new Map(stored);
-      const isDone = await Promise.all(batch.map((write) => this.#attempt(write, { stored, expected })));
+      const isDone = await Promise.all(batch.map((write) => this.#attempt(write, { stored, expected, shared })));
       const left = batch.filter((_, index) => !isDone[index]);
       queue.unshift(...left);
       size =
         left.length > batch.length / 2
           ? Math.max(quotaBatch.sizeMin, size / 2)
           : Math.min(quotaBatch.sizeMax, size * 2);
+      // While more writes wait, those give the quotas later events.
+      if (queue.length === 0) await this.#separate(shared);
     }
     this.#queues.delete(prefix);
+  }
+
+  async #separate(shared: Shared): Promise<void> {
+    await Promise.all([...shared].map(([key, revision]) => rewriteAlone(this.#parts.objects, key, revision)));
+    shared.clear();
   }
 
   async #read(prefix: string): Promise<Quotas> {
@@ -110,9 +126,9 @@ export class QuotaCharger {
   }
 
   /** Resolves to false if the write must go into the next batch. It advances `expected` before its first `await`. */
-  async #attempt(write: Waiting, { stored, expected }: { stored: Quotas; expected: Quotas }): Promise<boolean> {
+  async #attempt(write: Waiting, batch: Batch): Promise<boolean> {
     try {
-      const commit = givenUp(write, stored) ?? (await this.#send(write, { stored, expected }));
+      const commit = givenUp(write, batch.stored) ?? (await this.#send(write, batch));
       if (commit === undefined) return false;
       write.resolve(commit);
     } catch (error) {
@@ -121,7 +137,7 @@ export class QuotaCharger {
     return true;
   }
 
-  async #send(write: Waiting, { stored, expected }: { stored: Quotas; expected: Quotas }): Promise<Commit | undefined> {
+  async #send(write: Waiting, { stored, expected, shared }: Batch): Promise<Commit | undefined> {
     const charged = this.#charge(expected, write);
     if (!charged.ok) {
       // The writes before this one may still fail, so only the stored usage can refuse it.
@@ -135,17 +151,19 @@ export class QuotaCharger {
       return { key, value };
     });
     const commit = await write.send({ conditions, changes });
+    if (commit.kind === "written")
+      for (const { key } of changes.slice(write.isOfQuota ? 0 : 1))
+        shared.set(key, Math.max(commit.revision, shared.get(key) ?? 0));
     if (commit.kind !== "conflict") return commit;
     write.conflicts++;
     write.compared = conditions;
     return undefined;
   }
 
-  #charge(before: Quotas, { appliesTo, delta, refusal }: Charge): Charged {
+  #charge(before: Quotas, { deltaFor, refusal }: Charge): Charged {
     const quotas: Expected[] = [];
     for (const { quota, condition } of before.values()) {
-      if (!appliesTo(quota)) continue;
-      const charged = charge(quota, delta, () => countFor(this.#parts, quota));
+      const charged = charge(quota, deltaFor(quota), () => countFor(this.#parts, quota));
       if (!charged.ok) return { ok: false, status: refusal(charged.problem) };
       if (charged.used !== undefined)
         quotas.push({ quota: { ...quota, status: { hard: quota.spec?.hard, used: charged.used } }, condition });

@@ -1,6 +1,6 @@
 // Computes a quota's current usage from the cache.
 import { type Amounts, quotaTotal } from "@keelson/admission";
-import { type KindTable, type ResourceQuota, storagePrefix } from "@keelson/api";
+import { type Kind, type KindTable, type KubeObject, type ResourceQuota, storagePrefix } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import type { ObjectStore } from "../storage/object-store.ts";
 
@@ -12,7 +12,12 @@ export type QuotaParts = {
 
 export function countFor({ objects, kinds, clock }: QuotaParts, quota: ResourceQuota): Amounts {
   const { namespace = "" } = quota.metadata;
-  return quotaTotal(quota, kinds().all, (kind) => objects.cachedBelow(storagePrefix(kind, namespace)), clock.wallMs());
+  const objectsOf = (kind: Kind): readonly KubeObject[] => objects.cachedBelow(storagePrefix(kind, namespace));
+  return quotaTotal(quota, kinds().all, objectsOf, clock.wallMs(), deviceClassesIn(objects));
+}
+
+export function deviceClassesIn(objects: Pick<ObjectStore, "cachedBelow">): readonly KubeObject[] {
+  return objects.cachedBelow("/registry/deviceclasses/");
 }
 
 /** The cause recorded in the history for quota status updates. */

@@ -1,6 +1,6 @@
 // WATCH: chooses the starting point and sends the initial events, then hands over to watch-follow.ts. Headers are sent
 // immediately, and a slow client delays only its own watch.
-import { utf8 } from "@keelson/base";
+import { text, utf8 } from "@keelson/base";
 import {
   type FailureStatus,
   formatApiVersion,
@@ -160,7 +160,7 @@ class WatchSession {
     const start = await laterStartOf(this.#parts, this.#context, revision);
     if (start !== undefined) return this.#refuseStart(watchExpired(revision, start));
     if (!(await this.#mayEndInside(revision))) return this.#from(revision, true);
-    this.#writer = withoutFirstEvent(this.#writer, revision);
+    this.#writer = withoutKnownEvents(this.#writer, revision, this.#collection);
     return this.#from(revision - 1, true);
   }
 
@@ -263,15 +263,27 @@ class WatchSession {
   }
 }
 
-/** Leaves out the first event of a revision, which every client that resumes from that revision has. */
-function withoutFirstEvent(writer: EventWriter, revision: number): EventWriter {
+/**
+ * Of the revision that a client resumes from, leaves out the first event, which the client has. It also leaves out those
+ * of objects that have a later event, which `storage/own-revision.ts` provides, so that the client advances.
+ */
+function withoutKnownEvents(writer: EventWriter, revision: number, { objects }: Collection): EventWriter {
   let isFirst = true;
+  /** The keys whose creation was left out. Their next event adds the object. */
+  const notAdded = new Set<string>();
   return {
     ...writer,
     event: (type, object) => {
-      const isKnown = isFirst && object.revision === revision;
+      const isKnown = isFirst;
       isFirst = false;
-      return isKnown || writer.event(type, object);
+      if (object.revision !== revision) {
+        const isAdded = notAdded.size > 0 && notAdded.delete(text(object.key)) && type === "MODIFIED";
+        return writer.event(isAdded ? "ADDED" : type, object);
+      }
+      if (isKnown) return true;
+      if (type === "DELETED" || objects.get(object.key)?.revision === revision) return writer.event(type, object);
+      if (type === "ADDED") notAdded.add(text(object.key));
+      return true;
     },
   };
 }

@@ -4,7 +4,7 @@
 import type { FailureStatus, KubeObject } from "@keelson/api";
 import type { StoreEntry, StoreWriteOptions } from "@keelson/feeds";
 import { encodeStored } from "../cache/cached-object.ts";
-import { updateAttemptsMax } from "../limits.ts";
+import { patchAttemptsMax } from "../limits.ts";
 
 export type Stored = {
   readonly object: KubeObject;
@@ -31,19 +31,28 @@ export type Send = (others: OtherKeys) => Promise<Commit>;
 /** Returns the reason why an object, or its absence, forbids the write. */
 export type GuardCheck = (object: KubeObject | undefined) => FailureStatus | undefined;
 
-type Guard = { readonly key: string; readonly check: GuardCheck; revision: number };
+type Condition = OtherKeys["conditions"][number];
+
+/** A condition that is brought up to date after a conflict, as long as what it stands for still holds. */
+type Guard = {
+  condition: Condition & { readonly revision: number };
+  /** Returns the revision to compare from now on, or the outcome of the write. */
+  readonly renew: () => Promise<number | Commit>;
+};
 
 type Reads = {
   cached(key: string): Stored | undefined;
   fresh(key: string): Promise<Stored | undefined>;
+  freshBelow(prefix: string): Promise<{ readonly found: ReadonlyMap<string, Stored> }>;
 };
 
 export class Transaction {
   readonly #reads: Reads;
   readonly #isRetry: boolean;
-  readonly #conditions: OtherKeys["conditions"][number][] = [];
+  readonly #conditions: Condition[] = [];
   readonly #changes: OtherKeys["changes"][number][] = [];
   readonly #guards: Guard[] = [];
+  readonly #followUps: ((revision: number) => Promise<void>)[] = [];
   #queue: ((send: Send) => Promise<Commit>) | undefined;
 
   /** After a conflict, the cache may be what caused it, so a retry reads from the store. */
@@ -82,8 +91,35 @@ export class Transaction {
       const refusal = check(stored?.object);
       if (refusal !== undefined) return refusal;
     }
-    this.#guards.push({ key, check, revision: stored?.revision ?? 0 });
+    const renew = async (): Promise<number | Commit> => {
+      const { object, revision = 0 } = (await this.#reads.fresh(key)) ?? {};
+      const status = check(object);
+      return status === undefined ? revision : { kind: "rejected", status };
+    };
+    this.#guards.push({ condition: { kind: "revision", key, revision: stored?.revision ?? 0 }, renew });
     return undefined;
+  }
+
+  /**
+   * Makes the write conditional on the absence of many keys, with one compare of their whole prefix. As with `guard`, the
+   * creation of other keys there is no conflict.
+   */
+  async guardAbsent(prefix: string, keys: readonly string[]): Promise<void> {
+    const renew = async (): Promise<number | Commit> => {
+      const { found } = await this.#reads.freshBelow(prefix);
+      if (keys.some((key) => found.has(key))) return { kind: "conflict" };
+      // Not the store's revision, which would change with every write and hide the failure of another condition.
+      return [...found.values()].reduce((newest, { revision }) => Math.max(newest, revision), 0);
+    };
+    const first = await renew();
+    // If one exists already, revision 0 makes the transaction fail.
+    const revision = typeof first === "number" ? first : 0;
+    this.#guards.push({ condition: { kind: "none-created", key: prefix, revision }, renew });
+  }
+
+  /** Runs `followUp` if the write takes effect, with its revision. It is not atomic with the write, and must not throw. */
+  afterCommit(followUp: (revision: number) => Promise<void>): void {
+    this.#followUps.push(followUp);
   }
 
   put(key: string, object: KubeObject): void {
@@ -102,14 +138,14 @@ export class Transaction {
   async commit(send: Send): Promise<Commit> {
     for (let attempt = 1; ; attempt++) {
       const commit = await this.#sendOnce(send);
-      if (commit.kind !== "conflict" || attempt >= updateAttemptsMax) return commit;
+      if (commit.kind === "written") for (const followUp of this.#followUps) await followUp(commit.revision);
+      if (commit.kind !== "conflict" || attempt >= patchAttemptsMax) return commit;
       let isGuardChanged = false;
       for (const guard of this.#guards) {
-        const { object, revision = 0 } = (await this.#reads.fresh(guard.key)) ?? {};
-        const status = guard.check(object);
-        if (status !== undefined) return { kind: "rejected", status };
-        isGuardChanged ||= revision !== guard.revision;
-        guard.revision = revision;
+        const revision = await guard.renew();
+        if (typeof revision !== "number") return revision;
+        isGuardChanged ||= revision !== guard.condition.revision;
+        guard.condition = { ...guard.condition, revision };
       }
       if (!isGuardChanged) return commit;
     }
@@ -117,7 +153,7 @@ export class Transaction {
 
   #sendOnce(send: Send): Promise<Commit> {
     const conditions = [...this.#conditions];
-    for (const { key, revision } of this.#guards) conditions.push({ kind: "revision", key, revision });
+    for (const { condition } of this.#guards) conditions.push(condition);
     const changes = this.#changes;
     if (this.#queue === undefined) return send({ conditions, changes });
     return this.#queue((shared) =>

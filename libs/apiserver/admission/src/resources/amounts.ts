@@ -5,6 +5,7 @@ import {
   compareQuantity,
   type Container,
   formatQuantity,
+  type Pod,
   type PodSpec,
   type Quantity,
   quantityOf,
@@ -46,7 +47,7 @@ export function subtractAmounts(a: Amounts, b: Amounts): Amounts {
   return new Map([...a].map(([name, amount]) => [name, taken(name, amount)]));
 }
 
-function larger(a: Amounts, b: Amounts): Amounts {
+export function larger(a: Amounts, b: Amounts): Amounts {
   const out = new Map(a);
   for (const [name, amount] of b) {
     const before = out.get(name);
@@ -55,9 +56,19 @@ function larger(a: Amounts, b: Amounts): Amounts {
   return out;
 }
 
-/** Requests or limits of a pod. */
-export function podAmounts(spec: PodSpec | undefined, kind: "requests" | "limits"): Amounts {
-  const of = (container: Container): Amounts => amountsOf(container.resources?.[kind]);
+/** Requests or limits of a pod. With a `status`, a container counts with what it still has during a resize. */
+export function podAmounts(spec: PodSpec | undefined, kind: "requests" | "limits", status?: Pod["status"]): Amounts {
+  const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+  const isInfeasible = status?.conditions?.some(
+    ({ type, reason }) => type === "PodResizePending" && reason === "Infeasible",
+  );
+  const of = (container: Container): Amounts => {
+    const wanted = amountsOf(container.resources?.[kind]);
+    const { resources, allocatedResources } = statuses.find(({ name }) => name === container.name) ?? {};
+    if (resources === undefined) return wanted;
+    const actual = larger(amountsOf(resources[kind]), kind === "requests" ? amountsOf(allocatedResources) : nothing);
+    return isInfeasible === true ? actual : larger(wanted, actual);
+  };
   let running = nothing;
   for (const container of spec?.containers ?? []) running = addAmounts(running, of(container));
   let sidecars = nothing;

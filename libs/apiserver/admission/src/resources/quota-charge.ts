@@ -52,9 +52,10 @@ const perContainer: ReadonlySet<string> = new Set([
   "requests.memory",
 ]);
 
-/** If the quota tracks CPU or memory, every container must specify them. */
+/** If the quota tracks CPU or memory, every container must specify them, unless the pod as a whole has resources. */
 export function missingAmounts(quota: ResourceQuota, object: KubeObject): string | undefined {
   const { spec } = object as Pod;
+  if (Object.keys({ ...spec?.resources?.requests, ...spec?.resources?.limits }).length > 0) return undefined;
   const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   const problems = Object.keys(quota.spec?.hard ?? {})
     .filter((name) => perContainer.has(name))

@@ -1,7 +1,8 @@
 // Recomputes a namespace's usage of a quota's resources from the existing objects.
 import { type Kind, type KubeObject, type ResourceQuota, zeroQuantity } from "@keelson/api";
 import { addAmounts, type Amounts, amountsOf, nothing } from "./amounts.ts";
-import { countName, isInScopes, usageOf } from "./quota-usage.ts";
+import { isInScopes } from "./quota-scopes.ts";
+import { countName, isResourceClaim, usageOf } from "./quota-usage.ts";
 
 /** Kinds with usage beyond an object count. */
 const detailed: ReadonlySet<string> = new Set(["persistentvolumeclaims", "pods", "services"]);
@@ -13,6 +14,7 @@ export function quotaTotal(
   kinds: readonly Kind[],
   objectsOf: (kind: Kind) => readonly KubeObject[],
   nowMs: number,
+  deviceClasses: readonly KubeObject[] = [],
 ): Amounts {
   const hard = amountsOf(quota.spec?.hard);
   const seen = new Set<string>();
@@ -22,12 +24,13 @@ export function quotaTotal(
     // Other versions of a kind are the same objects.
     seen.add(kind.keyPrefix);
     for (const object of objectsOf(kind))
-      if (isInScopes(quota, kind, object)) total = addAmounts(total, usageOf(kind, object, nowMs));
+      if (isInScopes(quota, kind, object)) total = addAmounts(total, usageOf(kind, object, nowMs, deviceClasses));
   }
   return new Map([...hard.keys()].map((name) => [name, total.get(name) ?? zeroQuantity]));
 }
 
 function isBounded(kind: Kind, hard: Amounts): boolean {
   if (hard.has(countName(kind))) return true;
+  if (isResourceClaim(kind)) return true;
   return kind.group === "" && (detailed.has(kind.resource) || (bare.has(kind.resource) && hard.has(kind.resource)));
 }

@@ -1,18 +1,20 @@
-// Computes one object's quota usage under every applicable resource name, and matches quota scopes.
+// Computes one object's quota usage under every applicable resource name.
 import {
-  type KubeObject,
-  type PersistentVolumeClaim,
+  childAt,
   classOfClaim,
+  type JsonObject,
+  type KubeObject,
+  numberAt,
+  objectsAt,
   parseTime,
+  type PersistentVolumeClaim,
   type Pod,
-  qosClassOf,
+  type Quantity,
   quantityFromValue,
-  quantityOf,
-  type ResourceQuota,
-  type ScopedResourceSelectorRequirement,
   type Service,
+  stringAt,
 } from "@keelson/api";
-import { type Amounts, podAmounts } from "./amounts.ts";
+import { addAmounts, type Amounts, amountsOf, larger, nothing, podAmounts } from "./amounts.ts";
 
 /** Which resource an object belongs to. */
 export type Counted = { readonly group: string; readonly resource: string };
@@ -34,9 +36,22 @@ const bareNames: ReadonlySet<string> = new Set([
 
 const one = quantityFromValue(1);
 
-/** One object's usage by resource name. A finished pod counts only towards the object count. */
-export function usageOf(kind: Counted, object: KubeObject, nowMs: number): Amounts {
+export function isResourceClaim({ group, resource }: Counted): boolean {
+  return group === "resource.k8s.io" && resource === "resourceclaims";
+}
+
+/**
+ * One object's usage by resource name. A finished pod counts only towards the object count. A ResourceClaim also counts
+ * towards the extended resources that its classes in `deviceClasses` stand for.
+ */
+export function usageOf(
+  kind: Counted,
+  object: KubeObject,
+  nowMs: number,
+  deviceClasses: readonly KubeObject[] = [],
+): Amounts {
   const usage = new Map([[countName(kind), one]]);
+  if (isResourceClaim(kind)) addDevices(usage, object, deviceClasses);
   if (kind.group !== "") return usage;
   if (bareNames.has(kind.resource)) usage.set(kind.resource, one);
   switch (kind.resource) {
@@ -63,17 +78,17 @@ function isFinished({ metadata, status }: Pod, nowMs: number): boolean {
   return nowMs > (parseTime(deletionTimestamp) ?? nowMs) + 1000 * (deletionGracePeriodSeconds ?? 0);
 }
 
-type Usage = Map<string, ReturnType<typeof quantityOf>>;
+type Usage = Map<string, Quantity>;
 
 const limited: ReadonlySet<string> = new Set(["cpu", "memory", "ephemeral-storage"]);
 
 function addPod(usage: Usage, pod: Pod): void {
   usage.set("pods", one);
-  for (const [name, amount] of podAmounts(pod.spec, "requests")) {
+  for (const [name, amount] of podAmounts(pod.spec, "requests", pod.status)) {
     if (limited.has(name) || name.startsWith("hugepages-")) usage.set(name, amount);
     usage.set(`requests.${name}`, amount);
   }
-  for (const [name, amount] of podAmounts(pod.spec, "limits"))
+  for (const [name, amount] of podAmounts(pod.spec, "limits", pod.status))
     if (limited.has(name)) usage.set(`limits.${name}`, amount);
 }
 
@@ -91,53 +106,49 @@ function addService(usage: Usage, { spec }: Service): void {
 }
 
 function addClaim(usage: Usage, claim: PersistentVolumeClaim): void {
-  const storage = claim.spec?.resources?.requests?.["storage"];
+  // After a failed expansion, the request can be lowered below what may already be allocated.
+  const storage = larger(amountsOf(claim.spec?.resources?.requests), amountsOf(claim.status?.allocatedResources)).get(
+    "storage",
+  );
   const className = classOfClaim(claim) ?? "";
   const names = className === "" ? [""] : ["", `${className}.storageclass.storage.k8s.io/`];
   for (const name of names) {
     if (name !== "") usage.set(`${name}persistentvolumeclaims`, one);
-    if (storage !== undefined) usage.set(`${name}requests.storage`, quantityOf(storage));
+    if (storage !== undefined) usage.set(`${name}requests.storage`, inWholeBytes(storage));
   }
 }
 
-/** True when the object is in all scopes of the quota. Scopes are about pods only. */
-export function isInScopes({ spec }: ResourceQuota, kind: Counted, object: KubeObject): boolean {
-  const wanted: readonly ScopedResourceSelectorRequirement[] = [
-    ...(spec?.scopes ?? []).map((scopeName) => ({ scopeName, operator: "Exists" })),
-    ...(spec?.scopeSelector?.matchExpressions ?? []),
-  ];
-  if (wanted.length === 0) return true;
-  const isPod = kind.group === "" && kind.resource === "pods";
-  return isPod && wanted.every((scope) => isInScope(object as Pod, scope));
+function inWholeBytes(size: Quantity): Quantity {
+  return quantityFromValue((size.nanos + 999_999_999n) / 1_000_000_000n, size.format);
 }
 
-function isInScope(pod: Pod, { scopeName, operator, values = [] }: ScopedResourceSelectorRequirement): boolean {
-  switch (scopeName) {
-    case "Terminating":
-      return (pod.spec?.activeDeadlineSeconds ?? -1) >= 0;
-    case "NotTerminating":
-      return (pod.spec?.activeDeadlineSeconds ?? -1) < 0;
-    case "BestEffort":
-      return qosClassOf(pod) === "BestEffort";
-    case "NotBestEffort":
-      return qosClassOf(pod) !== "BestEffort";
-    case "PriorityClass": {
-      const name = pod.spec?.priorityClassName ?? "";
-      if (operator === "Exists") return name !== "";
-      if (operator === "DoesNotExist") return name === "";
-      return operator === "In" ? values.includes(name) : !values.includes(name);
-    }
-    case "CrossNamespacePodAffinity":
-      return hasCrossNamespaceAffinity(pod);
-    default:
-      return false;
+/** A claim is charged for the most devices of each class that its allocation can have. */
+function addDevices(usage: Usage, claim: KubeObject, deviceClasses: readonly KubeObject[]): void {
+  let counts = nothing;
+  for (const request of objectsAt(claim, "spec", "devices", "requests")) {
+    const exactly = childAt(request, "exactly");
+    const choices = exactly === undefined ? objectsAt(request, "firstAvailable") : [exactly];
+    counts = addAmounts(counts, choices.map(devicesOf).reduce(larger, nothing));
   }
+  let total = nothing;
+  for (const [className, count] of counts) {
+    const deviceClass = deviceClasses.find(({ metadata }) => metadata.name === className);
+    const extendedName = stringAt(deviceClass, "spec", "extendedResourceName");
+    const names = [
+      `${className}.deviceclass.resource.k8s.io/devices`,
+      `requests.deviceclass.resource.kubernetes.io/${className}`,
+      ...(extendedName === "" ? [] : [`requests.${extendedName}`]),
+    ];
+    total = addAmounts(total, new Map(names.map((name) => [name, count])));
+  }
+  for (const [name, count] of total) usage.set(name, count);
 }
 
-function hasCrossNamespaceAffinity({ spec }: Pod): boolean {
-  const terms = [spec?.affinity?.podAffinity, spec?.affinity?.podAntiAffinity].flatMap((affinity) => [
-    ...(affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
-    ...(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm }) => podAffinityTerm),
-  ]);
-  return terms.some((term) => (term.namespaces ?? []).length > 0 || term.namespaceSelector !== undefined);
+/** The most devices that one claim can be allocated. */
+const devicesPerClaimMax = 32;
+
+function devicesOf(request: JsonObject): Amounts {
+  const isAll = stringAt(request, "allocationMode") === "All";
+  const count = isAll ? devicesPerClaimMax : (numberAt(request, "count") ?? 1);
+  return new Map([[stringAt(request, "deviceClassName"), quantityFromValue(count)]]);
 }

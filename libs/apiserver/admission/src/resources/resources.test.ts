@@ -4,7 +4,8 @@ import { expect, it } from "vitest";
 import { textsOf } from "./amounts.ts";
 import { claimRangeProblems, podRangeProblems, withDefaultResources } from "./limit-range.ts";
 import { charge, missingAmounts } from "./quota-charge.ts";
-import { isInScopes, usageOf } from "./quota-usage.ts";
+import { isInScopes } from "./quota-scopes.ts";
+import { usageOf } from "./quota-usage.ts";
 
 const container = (name: string, requests: object = {}, limits: object = {}): object => ({
   name,
