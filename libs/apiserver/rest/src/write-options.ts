@@ -27,8 +27,14 @@ export type DeleteOptions = {
   readonly dryRun: boolean;
   readonly gracePeriodSeconds: number | undefined;
   readonly propagationPolicy: PropagationPolicy | undefined;
+  /** The older form of `propagationPolicy`, if the client used it. That field has its meaning. */
+  readonly orphanDependents?: boolean;
   readonly preconditions: { readonly uid: string; readonly resourceVersion: string };
+  /** An empty precondition is normally an absent one. These were sent empty, so no object meets them. */
+  readonly emptyPreconditions?: readonly (typeof preconditionFields)[number][];
 };
+
+const preconditionFields = ["uid", "resourceVersion"] as const;
 
 /** Options of create, update and patch. */
 export function parseWriteOptions(
@@ -46,6 +52,10 @@ export function parseWriteOptions(
       field: "fieldManager",
       message: "Too long: may not be more than 128 bytes",
     });
+  }
+  if (/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u.test(fieldManager)) {
+    const message = `Invalid value: ${JSON.stringify(fieldManager)}: must consist of printable characters`;
+    problems.push({ type: "FieldValueInvalid", field: "fieldManager", message });
   }
   if (!["", "Ignore", "Warn", "Strict"].includes(validation)) {
     problems.push({
@@ -81,6 +91,7 @@ export function parseDeleteOptions(query: Query, body: JsonObject | undefined): 
   const grace =
     body === undefined ? (graceText === "" ? undefined : Number(graceText)) : numberAt(body, "gracePeriodSeconds");
   const policy = body === undefined ? first(query, "propagationPolicy") : stringAt(body, "propagationPolicy");
+  const hasPolicy = policy !== "" || body?.["propagationPolicy"] === "";
   const orphan =
     body === undefined
       ? query.has("orphanDependents")
@@ -88,7 +99,11 @@ export function parseDeleteOptions(query: Query, body: JsonObject | undefined): 
         : undefined
       : body["orphanDependents"];
   const dryRun = readDryRun(body === undefined ? (query.get("dryRun") ?? []) : stringsAt(body, "dryRun"), problems);
-  const preconditions = childAt(body, "preconditions");
+  const preconditions =
+    body === undefined
+      ? Object.fromEntries(preconditionFields.flatMap((name) => (query.has(name) ? [[name, first(query, name)]] : [])))
+      : childAt(body, "preconditions");
+  const emptyPreconditions = preconditionFields.filter((name) => preconditions?.[name] === "");
   if (grace !== undefined && !Number.isSafeInteger(grace)) return { ok: false, status: badGrace(graceText) };
   if (policy !== "" && orphan !== undefined && orphan !== null) {
     problems.push({
@@ -96,7 +111,7 @@ export function parseDeleteOptions(query: Query, body: JsonObject | undefined): 
       field: "propagationPolicy",
       message: `Invalid value: ${JSON.stringify(policy)}: orphanDependents and deletionPropagation cannot be both set`,
     });
-  } else if (!["", "Foreground", "Background", "Orphan"].includes(policy)) {
+  } else if (hasPolicy && !["Foreground", "Background", "Orphan"].includes(policy)) {
     problems.push({
       type: "FieldValueNotSupported",
       field: "propagationPolicy",
@@ -112,6 +127,8 @@ export function parseDeleteOptions(query: Query, body: JsonObject | undefined): 
       dryRun,
       gracePeriodSeconds: grace,
       propagationPolicy: policy === "" ? legacy : (policy as PropagationPolicy),
+      ...(typeof orphan === "boolean" ? { orphanDependents: orphan } : {}),
+      ...(emptyPreconditions.length === 0 ? {} : { emptyPreconditions }),
       preconditions: {
         uid: stringAt(preconditions, "uid"),
         resourceVersion: stringAt(preconditions, "resourceVersion"),
@@ -126,7 +143,7 @@ function badGrace(text: string): FailureStatus {
 
 function readDryRun(values: readonly string[], problems: FieldProblem[]): boolean {
   for (const value of values) {
-    if (value !== "All" && value !== "") {
+    if (value !== "All") {
       problems.push({
         type: "FieldValueNotSupported",
         field: "dryRun",

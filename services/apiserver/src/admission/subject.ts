@@ -82,7 +82,7 @@ function versionedRequestOf(request: AdmissionRequest, kind: Kind): VersionedReq
       operation,
       user,
       dryRun,
-      options,
+      options: operation === "CONNECT" ? undefined : options,
       object: operation === "DELETE" ? undefined : show(request.object),
       old: old === undefined ? undefined : show(old),
     },

@@ -7,7 +7,9 @@ import {
   type FailureStatus,
   internalError,
   jsonEqual,
+  type JsonObject,
   jsonPatch,
+  type JsonValue,
   type Kind,
   type KubeObject,
   timeout,
@@ -169,7 +171,12 @@ async function invokeMutating(
   const shown = await convertRequest(parts, request, kind);
   if (!shown.ok) return shown;
   const seen = shown.value;
+  const annotate = (prefix: string, more: JsonObject): void => {
+    const note = JSON.stringify({ configuration, webhook: webhook.name, ...more });
+    request.annotations.set(`${prefix}.webhook.admission.k8s.io/${place}`, note);
+  };
   const asked = await invokeWebhook(parts, hook, seen, true);
+  annotate("mutation", { mutated: false });
   if (asked.kind === "refused") return { ok: false, status: asked.status };
   if (asked.kind === "failed") {
     const key = `failed-open.mutation.webhook.admission.k8s.io/${place}`;
@@ -178,12 +185,13 @@ async function invokeMutating(
   }
   const { refusal, patch } = asked.verdict;
   if (refusal !== undefined) return { ok: false, status: refusal };
-  const changed = patch.length === 0 ? undefined : await applyMutation(parts, seen, webhook.name, patch);
-  if (changed?.ok === false) return changed;
-  const mutated = changed !== undefined && !jsonEqual(changed.value, request.object);
-  const note = JSON.stringify({ configuration, webhook: webhook.name, mutated });
-  request.annotations.set(`mutation.webhook.admission.k8s.io/${place}`, note);
-  return { ok: true, value: changed?.value ?? request.object };
+  if (patch.length === 0) return { ok: true, value: request.object };
+  const changed = await applyMutation(parts, seen, webhook.name, patch);
+  if (!changed.ok) return changed;
+  annotate("mutation", { mutated: !jsonEqual(changed.value, request.object) });
+  if (request.isBodyAudited === true)
+    annotate("patch", { patch: patch as readonly JsonValue[], patchType: "JSONPatch" });
+  return changed;
 }
 
 async function applyMutation(

@@ -19,10 +19,13 @@ export type TokenRequestInput = {
   readonly node: { readonly name: string; readonly uid: string } | undefined;
 };
 
+/** `id` is the `jti` claim. */
+export type IssuedToken = { readonly token: string; readonly id: string; readonly expirationMs: number };
+
 export interface TokenAuthenticator {
   /** `audiences` defaults to the API server's own. */
   authenticate(token: string, audiences: readonly string[] | undefined): Promise<Authentication>;
-  issue(input: TokenRequestInput): Promise<{ readonly token: string; readonly expirationMs: number }>;
+  issue(input: TokenRequestInput): Promise<IssuedToken>;
 }
 
 export type TokenOptions = {
@@ -53,19 +56,17 @@ export function createTokenAuthenticator(options: TokenOptions): TokenAuthentica
   };
 }
 
-async function issue(
-  input: TokenRequestInput,
-  options: TokenOptions,
-): Promise<{ token: string; expirationMs: number }> {
+async function issue(input: TokenRequestInput, options: TokenOptions): Promise<IssuedToken> {
   const now = Math.floor(options.clock.wallMs() / 1000);
   const expires = now + input.seconds;
   const { bound, node } = input;
+  const id = uuid(options.entropy.bytes(16));
   const token = await options.keys.sign({
     aud: input.audiences,
     exp: expires,
     iat: now,
     iss: options.issuers[0],
-    jti: uuid(options.entropy.bytes(16)),
+    jti: id,
     "kubernetes.io": {
       namespace: input.namespace,
       ...(node === undefined ? {} : { node: { name: node.name, ...(node.uid === "" ? {} : { uid: node.uid }) } }),
@@ -75,7 +76,7 @@ async function issue(
     nbf: now,
     sub: `system:serviceaccount:${input.namespace}:${input.account.name}`,
   });
-  return { token, expirationMs: expires * 1000 };
+  return { token, id, expirationMs: expires * 1000 };
 }
 
 async function checkClaims(

@@ -9,11 +9,12 @@ import {
   protobufDefinitionOf,
 } from "@keelson/api";
 import type { HttpHeaders } from "@keelson/ports";
-import { protobufMedia } from "@keelson/rest";
+import { first, protobufMedia, type Query } from "@keelson/rest";
 import { compressFromBytes } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { Answer } from "./answer.ts";
+import { indentedPieces, JsonIndenter } from "./indent-json.ts";
 import { formFor } from "./negotiate.ts";
 import type { RequestContext } from "./request-context.ts";
 
@@ -77,11 +78,20 @@ function asJson(object: unknown): Encoded {
   return { contentType: "application/json", bytes: utf8(`${JSON.stringify(object)}\n`) };
 }
 
+function isPretty(query: Query, contentType: string): boolean {
+  return contentType === "application/json" && /^(1|t|true)$/i.test(first(query, "pretty"));
+}
+
+function formatted({ query }: RequestContext, { contentType, bytes }: Encoded): Uint8Array {
+  return isPretty(query, contentType) ? new JsonIndenter().push(bytes) : bytes;
+}
+
 async function sendPieces(
   { request, response, ...context }: RequestContext,
-  { code, contentType, pieces, headers }: Extract<Answer, { readonly kind: "pieces" }>,
+  { code, contentType, pieces: compact, headers }: Extract<Answer, { readonly kind: "pieces" }>,
   { compressPieces }: RespondWorld,
 ): Promise<number> {
+  const pieces = isPretty(context.query, contentType) ? indentedPieces(compact) : compact;
   const packed = context.settings.isCompressed && acceptsGzip(request.headers) ? compressPieces?.(pieces) : undefined;
   response.head(code, {
     ...commonHeaders(context),
@@ -112,7 +122,8 @@ export function sendFailure(context: RequestContext, failure: FailureStatus): nu
   context.trail?.fails(status);
   const retry = status.details?.retryAfterSeconds;
   const encoded = encodeObject(context, status);
-  const { contentType, bytes } = encoded.ok ? encoded.value : asJson(status);
+  const { contentType, bytes: compact } = encoded.ok ? encoded.value : asJson(status);
+  const bytes = formatted(context, { contentType, bytes: compact });
   context.response.head(status.code, {
     ...commonHeaders(context),
     "content-type": contentType,
@@ -139,7 +150,7 @@ type Bytes = {
 
 async function sendBytes(context: RequestContext, answer: Bytes, world: RespondWorld): Promise<number> {
   const { request, response } = context;
-  let { bytes } = answer;
+  let bytes = formatted(context, answer);
   let encoding: string | undefined;
   if (bytes.length >= compressFromBytes && context.settings.isCompressed && acceptsGzip(request.headers)) {
     try {

@@ -24,7 +24,6 @@ import {
   withMeta,
   type WriteOptions,
 } from "@keelson/rest";
-import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
 import type { Conversions } from "../extensions/conversions.ts";
@@ -38,22 +37,23 @@ import { fenceOf } from "../storage/fence.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { Transaction } from "../storage/transaction.ts";
 import type { ApiserverWorld } from "../world.ts";
+import { admit, type AdmitParts } from "./admit.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { alreadyTracked, type Track, trackFor, writerOf } from "./managers.ts";
 import { withoutRepeatedOwners } from "./owner-references.ts";
 import { present, type PresentParts } from "./present.ts";
 import { generateFields, targetOf } from "./target.ts";
 
-export type CreateParts = PresentParts & {
-  readonly admission: Admission;
-  readonly authorizer: Authorizer;
-  readonly conversions: Conversions;
-  readonly hooksOf: HooksOf;
-  readonly objects: ObjectStore;
-  /** True for a server whose managedFields nobody reads. It then leaves them as they are. */
-  readonly isUntracked?: boolean;
-  readonly world: Pick<ApiserverWorld, "clock" | "entropy">;
-};
+export type CreateParts = AdmitParts &
+  PresentParts & {
+    readonly authorizer: Authorizer;
+    readonly conversions: Conversions;
+    readonly hooksOf: HooksOf;
+    readonly objects: ObjectStore;
+    /** True for a server whose managedFields nobody reads. It then leaves them as they are. */
+    readonly isUntracked?: boolean;
+    readonly world: Pick<ApiserverWorld, "clock" | "entropy">;
+  };
 
 export async function create(parts: CreateParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const options = parseWriteOptions(context.query, "CreateOptions", false);
@@ -143,7 +143,7 @@ async function prepare(
   parts: CreateParts,
   context: RequestContext,
   kind: Kind,
-  object: KubeObject,
+  submitted: KubeObject,
   { options, fields, transaction }: Attempt,
 ): Promise<Outcome<KubeObject>> {
   const request = {
@@ -151,25 +151,26 @@ async function prepare(
     kind,
     subresource: "",
     namespace: kind.namespaced ? context.info.namespace : "",
-    name: nameForCreate(object, fields.suffix),
+    name: nameForCreate(submitted, fields.suffix),
     ...requestAttributesOf(context, "CreateOptions", options),
+    object: submitted,
     old: undefined,
     transaction,
   };
-  const admitted = await parts.admission.mutate({ ...request, object });
-  if (!admitted.ok) return admitted;
   const hooks = parts.hooksOf(kind);
-  // The name is generated only now, so that a mutating webhook can choose the name or its prefix.
-  const name = nameForCreate(admitted.value, fields.suffix);
-  const named = name === "" ? admitted.value : withMeta(admitted.value, { name });
-  const allocated = (await hooks.allocate?.(named, undefined, transaction)) ?? { ok: true, value: named };
-  if (!allocated.ok) return allocated;
-  const target = { kind, namespace: request.namespace, name };
-  const finished = finishCreate(withoutRepeatedOwners(allocated.value, context), target, strategyOf(kind), fields);
-  if (!finished.ok) return { ok: false, status: finished.status };
-  const refused = await parts.admission.validate({ ...request, name, object: finished.object });
-  if (refused !== undefined) return { ok: false, status: refused };
+  const admitted = await admit(parts, request, async (mutated) => {
+    // The name is generated only now, so that a mutating webhook can choose the name or its prefix.
+    const name = nameForCreate(mutated, fields.suffix);
+    const named = name === "" ? mutated : withMeta(mutated, { name });
+    const allocated = (await hooks.allocate?.(named, undefined, transaction)) ?? { ok: true, value: named };
+    if (!allocated.ok) return allocated;
+    const target = { kind, namespace: request.namespace, name };
+    const finished = finishCreate(withoutRepeatedOwners(allocated.value, context), target, strategyOf(kind), fields);
+    return finished.ok ? { ok: true, value: finished } : finished;
+  });
+  if (!admitted.ok) return admitted;
+  const { object } = admitted.value;
   const idle = effectWarning(kind);
-  context.warnings.push(...strategyOf(kind).warningsOnCreate(finished.object), ...(idle === undefined ? [] : [idle]));
-  return { ok: true, value: (await hooks.completeCreate?.(finished.object)) ?? finished.object };
+  context.warnings.push(...strategyOf(kind).warningsOnCreate(object), ...(idle === undefined ? [] : [idle]));
+  return { ok: true, value: (await hooks.completeCreate?.(object)) ?? object };
 }

@@ -10,15 +10,7 @@ import {
   storageKey,
   strategyOf,
 } from "@keelson/api";
-import {
-  decideDelete,
-  type DeleteOptions,
-  parseDeleteOptions,
-  parseListOptions,
-  type VerbTarget,
-  withMeta,
-} from "@keelson/rest";
-import type { Admission } from "../admission/admission.ts";
+import { decideDelete, type DeleteOptions, parseDeleteOptions, type VerbTarget, withMeta } from "@keelson/rest";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
 import { CachedObject, encodeStored } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
@@ -30,16 +22,17 @@ import type { RequestContext } from "../request/request-context.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import type { Stored, Transaction } from "../storage/transaction.ts";
 import type { ApiserverWorld } from "../world.ts";
+import { admit, type AdmitParts, asMutated } from "./admit.ts";
 import { listItem, partialMetadata } from "./forms.ts";
 import type { HooksOf } from "./kind-hooks.ts";
+import { type ListParts, readRequestedPage } from "./list.ts";
 import { present, type PresentParts } from "./present.ts";
-import { readPage, type ReadStateParts } from "./read-state.ts";
-import { type ObjectSelector, selectorOf } from "./selectors.ts";
+import type { ObjectSelector } from "./selectors.ts";
 import { keyOfTarget, modifyOptions, targetOf } from "./target.ts";
 
 export type DeleteParts = PresentParts &
-  ReadStateParts & {
-    readonly admission: Admission;
+  AdmitParts &
+  ListParts & {
     readonly config: { readonly marksPodsFirst?: boolean | undefined };
     readonly conversions: Conversions;
     readonly hooksOf: HooksOf;
@@ -53,6 +46,8 @@ export type RemovalRules = {
   readonly check?: (stored: Stored, transaction: Transaction) => Promise<Outcome<KubeObject>> | Outcome<KubeObject>;
   /** The response after too many conflicts; by default 409. */
   readonly exhausted?: () => FailureStatus;
+  /** The request has been admitted as what it is. An eviction is a CREATE, and rules about DELETE do not apply to it. */
+  readonly isAdmitted?: boolean;
 };
 
 export async function remove(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
@@ -65,37 +60,24 @@ export async function remove(parts: DeleteParts, context: RequestContext, kind: 
   if (gone && parts.hooksOf(kind).returnsDeleted !== true) {
     return answerObject(deletedStatus(kind, target.name, object.metadata.uid ?? ""));
   }
-  return present(parts, context, kind, object, 200);
+  return present(parts, context, kind, object, !gone && options.value.orphanDependents === false ? 202 : 200);
 }
 
-/** Deletes the objects that match the selectors, and returns them as a list. */
+/** Deletes the objects that a list with the same query would return, and returns them as a list. */
 export async function removeCollection(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const options = await optionsOf(context);
   if (!options.ok) return answerFailure(options.status);
-  const listed = parseListOptions(context.query, false);
+  const listed = await readRequestedPage(parts, context, kind);
   if (!listed.ok) return answerFailure(listed.status);
-  const selector = selectorOf(kind, listed.value, { namespace: context.info.namespace, name: "" });
-  if (!selector.ok) return answerFailure(selector.status);
-  const page = await readPage(
-    parts,
-    { kind: "newest" },
-    {
-      kind,
-      namespace: context.info.namespace,
-      start: "",
-      limit: 0,
-      selector: selector.value,
-    },
-  );
-  if (!page.ok) return answerFailure(page.status);
+  const { page, metadata, selector } = listed.value;
   // As upstream, the response has the objects as they were listed.
   const items: KubeObject[] = [];
-  for (const selected of page.value.objects) {
+  for (const selected of page.objects) {
     const { object } = selected;
     const { name = "", namespace = "" } = object.metadata;
     const deleted = await removeObject(parts, context, { kind, namespace, name }, options.value, {
       check: (stored) =>
-        isStillSelected(stored, selected, selector.value)
+        isStillSelected(stored, selected, selector)
           ? { ok: true, value: stored.object }
           : { ok: false, status: notFound(kind, name) },
     });
@@ -104,7 +86,6 @@ export async function removeCollection(parts: DeleteParts, context: RequestConte
   }
   const failed = await parts.conversions.prepare(kind, items);
   if (failed !== undefined) return answerFailure(failed);
-  const metadata = { resourceVersion: String(page.value.revision) };
   if (/as=PartialObjectMetadataList/.test(context.request.headers["accept"] ?? "")) {
     return answerObject({
       kind: "PartialObjectMetadataList",
@@ -142,7 +123,7 @@ export async function removeObject(
   context: RequestContext,
   target: VerbTarget,
   options: DeleteOptions,
-  { check, exhausted }: RemovalRules = {},
+  { check, exhausted, isAdmitted = false }: RemovalRules = {},
 ): Promise<Outcome<{ readonly object: KubeObject; readonly gone: boolean }>> {
   const { kind, namespace, name } = target;
   let answer: KubeObject | undefined;
@@ -159,25 +140,13 @@ export async function removeObject(
       if (checked?.ok === false) return { kind: "fail", status: checked.status };
       const current = checked?.value ?? stored.object;
       const object = atVersion(current, kind);
-      const request = {
-        operation: "DELETE" as const,
-        kind,
-        subresource: "",
-        namespace,
-        name,
-        ...requestAttributesOf(context, "DeleteOptions", options),
-        object,
-        old: object,
-      };
-      const admitted = await parts.admission.mutate(request);
-      const refused = admitted.ok ? await parts.admission.validate(request) : admitted.status;
-      if (refused !== undefined) return { kind: "fail", status: refused };
       const nowMs = parts.world.clock.wallMs();
       const leaving = strategyOf(kind).prepareForDelete(object, formatTime(nowMs));
       const decision = decideDelete(leaving, target, options, nowMs);
+      if (decision.kind === "refuse") return { kind: "fail", status: decision.status };
+      const refused = isAdmitted ? undefined : await admitDelete(parts, context, { ...target, object }, options);
+      if (refused !== undefined) return { kind: "fail", status: refused };
       switch (decision.kind) {
-        case "refuse":
-          return { kind: "fail", status: decision.status };
         case "pending":
           return current === stored.object ? { kind: "keep" } : { kind: "write", object: current };
         case "mark": {
@@ -185,7 +154,7 @@ export async function removeObject(
           return marked.ok ? { kind: "write", object: marked.value } : { kind: "fail", status: marked.status };
         }
         case "remove":
-          answer = decision.object;
+          answer = strategyOf(kind).deletion.graceSeconds === undefined ? undefined : decision.object;
           // What `check` has changed must be stored, or the deletion's event would not show it.
           isMarkedFirst =
             (parts.config.marksPodsFirst === true || current !== stored.object) &&
@@ -205,6 +174,22 @@ export async function removeObject(
     ok: true,
     value: { object: result.removed ? (answer ?? result.object) : result.object, gone: result.removed },
   };
+}
+
+async function admitDelete(
+  parts: DeleteParts,
+  context: RequestContext,
+  about: VerbTarget & { readonly object: KubeObject },
+  options: DeleteOptions,
+): Promise<FailureStatus | undefined> {
+  // Plugins see the grace period that will apply, so that a rule against forced deletion needs no default of its own.
+  const asked = options.gracePeriodSeconds;
+  const effective = strategyOf(about.kind).deletion.graceSeconds?.(about.object, asked) ?? asked;
+  const gracePeriodSeconds = effective !== undefined && effective < 0 ? 1 : effective;
+  const attributes = requestAttributesOf(context, "DeleteOptions", { ...options, gracePeriodSeconds });
+  const request = { operation: "DELETE" as const, ...about, subresource: "", ...attributes, old: about.object };
+  const admitted = await admit(parts, request, asMutated);
+  return admitted.ok ? undefined : admitted.status;
 }
 
 /**

@@ -6,6 +6,7 @@ import type { Outcome } from "../outcome.ts";
 import type { Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { Transaction } from "../storage/transaction.ts";
+import type { Action } from "./action.ts";
 
 export type KindHooks = {
   /** Changes a submitted object before it is defaulted and admitted. */
@@ -41,5 +42,8 @@ export type Handler<Parts> = (parts: Parts, context: RequestContext, kind: Kind)
 /** Handlers that replace the generic ones of a kind. */
 export type KindHandlers<Parts> = {
   readonly verbs?: Readonly<Record<string, Handler<Parts>>>;
+  /** The subresources that are read or connected to. */
   readonly subresources?: Readonly<Record<string, Handler<Parts>>>;
+  /** The subresources that are created, by name. The empty name stands for a POST to the resource itself. */
+  readonly actions?: Readonly<Record<string, Action<Parts>>>;
 };

@@ -15,6 +15,7 @@ import type { CachedObject } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import type { Conversions } from "../extensions/conversions.ts";
 import { listObjectsAtOnce } from "../limits.ts";
+import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
@@ -25,7 +26,7 @@ import { listChunks } from "./list-chunks.ts";
 import { protobufList, protobufListChunks } from "./list-protobuf.ts";
 import { pastWarningsOf } from "./past-warnings.ts";
 import { type Page, readNextPage, readPage, type ReadStateParts, requestedRevisionOf } from "./read-state.ts";
-import { selectorOf } from "./selectors.ts";
+import { type ObjectSelector, selectorOf } from "./selectors.ts";
 
 export type ListParts = ReadStateParts &
   NamespaceScopeParts & {
@@ -36,51 +37,16 @@ export type ListParts = ReadStateParts &
   };
 
 export async function list(parts: ListParts, context: RequestContext, kind: Kind): Promise<Answer> {
-  const parsed = parseListOptions(context.query, false);
-  if (!parsed.ok) return answerFailure(parsed.status);
-  const options = parsed.value;
   const negotiated = formFor(context, kind.definition);
   if (!negotiated.ok) return answerFailure(negotiated.status);
   const form = negotiated.value;
-  const selector = selectorOf(kind, options, context.info);
-  if (!selector.ok) return answerFailure(selector.status);
-  const { selective } = selector.value;
-  const token = options.continue === "" ? undefined : decodeContinue(options.continue);
-  if (token?.ok === false) return answerFailure(badRequest(token.problem));
-  if (token !== undefined && options.resourceVersion !== undefined && options.resourceVersion !== 0) {
-    return answerFailure(badRequest("specifying resource version is not allowed when using continue"));
-  }
-  const wanted = requestedRevisionOf(options);
-  const past = token?.token.revision ?? (wanted.kind === "exact" ? wanted.revision : -1);
-  if (past > 0 && (await laterStartOf(parts, context, past)) !== undefined) return answerFailure(resourceExpired());
-  const limit = wanted.kind === "any" && token === undefined ? 0 : options.limit;
-  // Only a list that says `Exact` reads the archive. A reflector resumes with a limit alone, and must get 410 like its
-  // watch, or it would repeat both for ever.
-  const isExact = token === undefined ? options.match === "Exact" : token.token.isExact === true;
-  const request = {
-    past: isExact ? parts.history.source : undefined,
-    kind,
-    namespace: context.info.namespace,
-    start: token?.token.start ?? "",
-    limit,
-    selector: selector.value,
-  };
-  const read =
-    token === undefined ? await readPage(parts, wanted, request) : await readNextPage(parts, token.token, request);
+  const read = await readRequestedPage(parts, context, kind);
   if (!read.ok) return answerFailure(read.status);
-  if (isExact) context.warnings.push(...pastWarningsOf(kind, read.value));
+  const { page: whole, metadata } = read.value;
   const redact = parts.hooksOf(kind).redactionFor?.(context);
-  const page = redact === undefined ? read.value : { ...read.value, objects: read.value.objects.map(redact) };
+  const page = redact === undefined ? whole : { ...whole, objects: whole.objects.map(redact) };
   const failed = await prepareAll(parts, kind, page.objects);
   if (failed !== undefined) return answerFailure(failed);
-  const revision = page.revision;
-  const metadata: ListMetadata = {
-    resourceVersion: String(revision),
-    ...(page.next === undefined ? {} : { continue: encodeContinue({ revision, start: page.next, isExact }) }),
-    ...(page.next === undefined || page.remaining === undefined || selective
-      ? {}
-      : { remainingItemCount: page.remaining }),
-  };
   // At level RequestResponse the audit log needs the list, not its encoding.
   if (form.shape.kind !== "object" || form.media === "yaml" || context.trail?.level === "RequestResponse")
     return answerObject(shaped(context, kind, page, metadata, form.shape));
@@ -90,6 +56,55 @@ export async function list(parts: ListParts, context: RequestContext, kind: Kind
     return { ...head, kind: "bytes", bytes: (isProtobuf ? protobufList : listBytes)(kind, metadata, page.objects) };
   const pieces = (isProtobuf ? protobufListChunks : listChunks)(kind, metadata, page.objects, parts.world.clock);
   return { ...head, kind: "pieces", pieces };
+}
+
+export type RequestedPage = { readonly page: Page; readonly metadata: ListMetadata; readonly selector: ObjectSelector };
+
+/** Reads the page that the query of a list or of a deletecollection selects. */
+export async function readRequestedPage(
+  parts: ListParts,
+  context: RequestContext,
+  kind: Kind,
+): Promise<Outcome<RequestedPage>> {
+  const parsed = parseListOptions(context.query, false);
+  if (!parsed.ok) return parsed;
+  const options = parsed.value;
+  const selector = selectorOf(kind, options, context.info);
+  if (!selector.ok) return selector;
+  const token = options.continue === "" ? undefined : decodeContinue(options.continue);
+  if (token?.ok === false) return { ok: false, status: badRequest(token.problem) };
+  if (token !== undefined && options.resourceVersion !== undefined && options.resourceVersion !== 0)
+    return { ok: false, status: badRequest("specifying resource version is not allowed when using continue") };
+  const isList = context.info.verb !== "deletecollection";
+  // Upstream deletes page by page, so a resource version selects exactly that state, as in a list with a limit.
+  const wanted = requestedRevisionOf(isList ? options : { ...options, limit: 1 });
+  const past = token?.token.revision ?? (wanted.kind === "exact" ? wanted.revision : -1);
+  if (past > 0 && (await laterStartOf(parts, context, past)) !== undefined)
+    return { ok: false, status: resourceExpired() };
+  // Only a list that says `Exact` reads the archive. A reflector resumes with a limit alone, and must get 410 like its
+  // watch, or it would repeat both for ever.
+  const isExact = isList && (token === undefined ? options.match === "Exact" : token.token.isExact === true);
+  const request = {
+    past: isExact ? parts.history.source : undefined,
+    kind,
+    namespace: context.info.namespace,
+    start: token?.token.start ?? "",
+    limit: isList && wanted.kind === "any" && token === undefined ? 0 : options.limit,
+    selector: selector.value,
+  };
+  const read =
+    token === undefined ? await readPage(parts, wanted, request) : await readNextPage(parts, token.token, request);
+  if (!read.ok) return read;
+  if (isExact) context.warnings.push(...pastWarningsOf(kind, read.value));
+  const { revision, next, remaining } = read.value;
+  const metadata: ListMetadata = {
+    resourceVersion: String(revision),
+    ...(next === undefined ? {} : { continue: encodeContinue({ revision, start: next, isExact }) }),
+    ...(next === undefined || remaining === undefined || selector.value.selective
+      ? {}
+      : { remainingItemCount: remaining }),
+  };
+  return { ok: true, value: { page: read.value, metadata, selector: selector.value } };
 }
 
 /** Converts every object of a page to the version of `kind`. */

@@ -3,6 +3,7 @@
 import {
   applyPatch,
   childAt,
+  type ExpectedKind,
   invalid,
   isJsonObject,
   type Kind,
@@ -89,7 +90,7 @@ function patchedStatus(target: ChangeTarget, old: KubeObject, patch: Patch): Out
   if (!outcome.ok) return outcome;
   const result = isJsonObject(outcome.value) ? outcome.value : {};
   if (Object.hasOwn(result, "spec") || childAt(result, "metadata")?.["managedFields"] !== undefined) return undefined;
-  const patched = shaped(target.kind, outcome, patch);
+  const patched = shapePatched(expectedOf(target.kind), outcome, patch);
   if (!patched.ok) return patched;
   const accepted = acceptPatched(target, patched.value.object, old);
   if (!accepted.ok) return accepted;
@@ -98,16 +99,15 @@ function patchedStatus(target: ChangeTarget, old: KubeObject, patch: Patch): Out
 
 function patchedObject(kind: Kind, old: KubeObject, patch: Patch): Outcome<Patched> {
   const outcome = applyPatch(old, patch.bytes, patch.mediaType, kind.definition);
-  return outcome.ok ? shaped(kind, outcome, patch) : outcome;
+  return outcome.ok ? shapePatched(expectedOf(kind), outcome, patch) : outcome;
 }
 
-/** Conforms a patch result to the kind's schema. */
-function shaped(
-  kind: Kind,
+/** Conforms a patch result to its kind's schema. */
+export function shapePatched(
+  expected: ExpectedKind,
   { value, duplicates }: { readonly value: unknown; readonly duplicates: readonly string[] },
   { mediaType, options }: Patch,
 ): Outcome<Patched> {
-  const expected = expectedOf(kind);
   const typed = withoutIgnoredType(value, patchTypeOf(mediaType), expected);
   const decoded = shape(typed, duplicates, { expected, fieldValidation: options.fieldValidation });
   if (decoded.ok) return { ok: true, value: decoded };

@@ -3,7 +3,15 @@
 import { AppError, messageOf } from "@keelson/base";
 import { badRequest, type Kind, type KubeObject, serviceUnavailable } from "@keelson/api";
 import type { HttpClientResponse, HttpHeaders, HttpOrigin } from "@keelson/ports";
-import { HtmlLinks, type LinkPlace, parseProxyName, proxiedLink, type ProxyName } from "@keelson/rest";
+import {
+  decodeSegment,
+  first,
+  HtmlLinks,
+  type LinkPlace,
+  parseProxyName,
+  proxiedLink,
+  type ProxyName,
+} from "@keelson/rest";
 import { proxyResponse, proxyUpgrade, withoutHopByHopHeaders } from "@keelson/relay";
 import { proxyResponseTimeoutMs } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
@@ -37,7 +45,10 @@ async function serveProxy(
   if (!object.ok) return answerFailure(object.status);
   const backend = locate(object.value, name);
   if (!backend.ok) return answerFailure(backend.status);
-  const [, prefix = "", path = ""] = proxyPath.exec(request.path) ?? [];
+  const [, prefix = "", inUrl = ""] = proxyPath.exec(request.path) ?? [];
+  // The admitted path counts. If it is the one in the URL, the backend gets it with the client's escapes.
+  const admitted = first(context.query, "path");
+  const path = admitted === backendPathOf(request.path) ? inUrl : encodedPath(admitted);
   const query = request.query === "" ? "" : `?${request.query}`;
   // Redirect to a trailing slash, or relative links would drop the "proxy" segment.
   if (path === "" && ["GET", "HEAD"].includes(request.method)) return moved(`${prefix}/${query}`);
@@ -67,6 +78,16 @@ async function serveProxy(
 
 /** Captures the proxy prefix and the backend's path, both still URL-encoded. */
 const proxyPath = /^(\/+api\/+v1\/+(?:namespaces\/+[^/]+\/+)?(?:pods|services|nodes)\/+[^/]+\/+proxy)(\/.*)?$/;
+
+/** The decoded part of a proxy request's path that is meant for the backend. */
+export function backendPathOf(requestPath: string): string {
+  const [, , path = ""] = proxyPath.exec(requestPath) ?? [];
+  return decodeSegment(path) ?? path;
+}
+
+function encodedPath(path: string): string {
+  return `/${path.replace(/^\//, "").toWellFormed().split("/").map(encodeURIComponent).join("/")}`;
+}
 
 function moved(location: string): Answer {
   return { kind: "bytes", code: 301, contentType: "text/plain", bytes: new Uint8Array(0), headers: { location } };

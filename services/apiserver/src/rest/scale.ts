@@ -15,7 +15,6 @@ import {
   patchMediaTypes,
   patchTypeOf,
   scaleProblems,
-  shape,
   type Subresource,
   unsupportedMediaType,
 } from "@keelson/api";
@@ -31,7 +30,7 @@ import type { RequestContext } from "../request/request-context.ts";
 import { merged } from "./apply.ts";
 import { type GetParts, readObjectOf } from "./get.ts";
 import { alreadyTracked } from "./managers.ts";
-import { withoutIgnoredType } from "./patched-type.ts";
+import { shapePatched } from "./patch.ts";
 import { present } from "./present.ts";
 import { targetOf } from "./target.ts";
 import { changeObject, type UpdateParts } from "./update.ts";
@@ -75,12 +74,10 @@ export async function patchScale(
   return setScale(parts, context, kind, options.value, (scale) => {
     const outcome = applyPatch(scale, bytes, mediaType, subresource.definition);
     if (!outcome.ok) return outcome;
-    const expected = expectedOf(kind, subresource);
-    const shaped = shape(withoutIgnoredType(outcome.value, type, expected), outcome.duplicates, {
-      expected,
-      fieldValidation: options.value.fieldValidation,
-    });
-    return shaped.ok ? { ok: true, value: shaped.object } : shaped;
+    const shaped = shapePatched(expectedOf(kind, subresource), outcome, { bytes, mediaType, options: options.value });
+    if (!shaped.ok) return shaped;
+    context.warnings.push(...shaped.value.warnings);
+    return { ok: true, value: shaped.value.object };
   });
 }
 

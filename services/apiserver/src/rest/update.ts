@@ -17,6 +17,7 @@ import { expectedOf, readObject } from "../request/body.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { Modification } from "../storage/object-store.ts";
 import type { Stored, Transaction } from "../storage/transaction.ts";
+import { admit } from "./admit.ts";
 import { authorizeCreate, createObject, type CreateParts } from "./create.ts";
 import { alreadyTracked, type Track, trackFor, writerOf } from "./managers.ts";
 import { withoutRepeatedOwners } from "./owner-references.ts";
@@ -142,20 +143,21 @@ async function admitUpdate(
     namespace: target.namespace,
     name: target.name,
     ...requestAttributesOf(context, "UpdateOptions", options),
+    object: wanted,
     old,
     transaction,
   };
-  const admitted = await parts.admission.mutate({ ...request, object: wanted });
-  if (!admitted.ok) return { kind: "fail", status: admitted.status };
   const hooks = parts.hooksOf(kind);
-  const allocate = subresource === "" ? hooks.allocate : undefined;
-  const allocated = (await allocate?.(admitted.value, old, transaction)) ?? admitted;
-  if (!allocated.ok) return { kind: "fail", status: allocated.status };
-  const prepared = hooks.beforeUpdate?.(allocated.value, old, context) ?? allocated.value;
-  const finished = finishUpdate(withoutRepeatedOwners(prepared, context), old, target, strategyOf(kind));
-  if (!finished.ok) return { kind: "fail", status: finished.status };
-  const refused = await parts.admission.validate({ ...request, object: finished.object });
-  if (refused !== undefined) return { kind: "fail", status: refused };
+  const admitted = await admit(parts, request, async (mutated) => {
+    const allocate = subresource === "" ? hooks.allocate : undefined;
+    const allocated = (await allocate?.(mutated, old, transaction)) ?? { ok: true, value: mutated };
+    if (!allocated.ok) return allocated;
+    const prepared = hooks.beforeUpdate?.(allocated.value, old, context) ?? allocated.value;
+    const result = finishUpdate(withoutRepeatedOwners(prepared, context), old, target, strategyOf(kind));
+    return result.ok ? { ok: true, value: result } : result;
+  });
+  if (!admitted.ok) return { kind: "fail", status: admitted.status };
+  const finished = admitted.value;
   if (hooks.beforeCommit !== undefined)
     await hooks.beforeCommit(finished.finished ? undefined : finished.object, old, transaction);
   context.warnings.push(...strategyOf(kind).warningsOnUpdate(finished.object, old, subresource));

@@ -13,6 +13,7 @@ import {
   type Verb,
   verbNotAllowed,
 } from "@keelson/api";
+import { must } from "@keelson/base";
 import type { Aggregation } from "../aggregation/aggregation.ts";
 import { type AggregatedProxyParts, proxyToAggregated } from "../aggregation/proxy-handler.ts";
 import { type HistoryParts, isHistoryRequest, serveHistory } from "../history/serve-history.ts";
@@ -23,7 +24,8 @@ import { isTerminating } from "../extensions/terminating.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { admitOther, type AdmitOtherParts, connectOptions } from "../rest/admit-other.ts";
+import { runAction } from "../rest/action.ts";
+import { admitConnect } from "../rest/connect.ts";
 import { create } from "../rest/create.ts";
 import { type DeleteParts, remove, removeCollection } from "../rest/delete.ts";
 import { get } from "../rest/get.ts";
@@ -39,7 +41,6 @@ export type DispatchParts = AggregatedProxyParts &
   PatchParts &
   ScaleParts &
   WatchParts &
-  AdmitOtherParts &
   HistoryParts &
   LogsParts &
   HandlersParts & { readonly aggregation: Aggregation; readonly kinds: () => KindTable; readonly objects: ObjectStore };
@@ -71,7 +72,10 @@ export async function dispatch(parts: DispatchParts, context: RequestContext): P
   // A write must not take effect if its response cannot be sent.
   const form = formFor(context, kind.definition);
   if (!form.ok) return answerFailure(form.status);
-  return (handlersOf(kind)?.verbs?.[info.verb] ?? dispatchVerb)(parts, context, kind);
+  const handlers = handlersOf(kind);
+  const action = info.verb === "create" ? handlers?.actions?.[""] : undefined;
+  if (action !== undefined) return runAction(parts, context, kind, action);
+  return (handlers?.verbs?.[info.verb] ?? dispatchVerb)(parts, context, kind);
 }
 
 const writeVerbs: ReadonlySet<string> = new Set(["create", "update", "patch"]);
@@ -126,23 +130,28 @@ async function dispatchSubresource(
   if (!subresource.connect && !subresource.verbs.includes(verb as Verb))
     return answerFailure(methodNotAllowed(kind, verb));
   const { name } = subresource;
+  const handlers = handlersOf(kind);
+  const own = handlers?.subresources?.[name];
   if (subresource.connect) {
-    const object = connectOptions(subresource.kind, context);
-    const admitted = await admitOther(parts, context, kind, { operation: "CONNECT", subresource: name, object });
+    const admitted = await admitConnect(parts, context, kind, subresource);
     if (!admitted.ok) return answerFailure(admitted.status);
-  } else if (verb !== "get") {
-    const form = formFor(context, subresource.definition);
-    if (!form.ok) return answerFailure(form.status);
+    return must(own, "a subresource that is connected to has a handler")(parts, admitted.value, kind);
   }
-  const own = handlersOf(kind)?.subresources?.[name];
-  if (own !== undefined) return own(parts, context, kind);
+  if (verb === "get") return (own ?? (name === "scale" ? getScale : get))(parts, context, kind);
+  const form = formFor(context, subresource.definition);
+  if (!form.ok) return answerFailure(form.status);
+  if (verb === "create")
+    return runAction(
+      parts,
+      context,
+      kind,
+      must(handlers?.actions?.[name], "a subresource that is created has an action"),
+    );
   if (name === "scale") {
-    if (verb === "get") return getScale(parts, context, kind);
     return verb === "update"
       ? updateScale(parts, context, kind, subresource)
       : patchScale(parts, context, kind, subresource);
   }
   // status, finalize, approval, ephemeralcontainers: the whole object, of which only a part may change.
-  if (verb === "get") return get(parts, context, kind);
   return verb === "update" ? update(parts, context, kind, name) : patch(parts, context, kind, name);
 }

@@ -64,8 +64,10 @@ function checkDeletePreconditions(
       target.name,
       `the ${field} in the precondition (${wanted}) does not match the ${field} in record (${actual ?? ""}). The object might have been ${cause}`,
     );
-  if (uid !== "" && uid !== metadata.uid) return refuse("UID", uid, metadata.uid, "deleted and then recreated");
-  if (resourceVersion !== "" && resourceVersion !== metadata.resourceVersion)
+  const isSet = (field: "uid" | "resourceVersion"): boolean =>
+    options.preconditions[field] !== "" || options.emptyPreconditions?.includes(field) === true;
+  if (isSet("uid") && uid !== metadata.uid) return refuse("UID", uid, metadata.uid, "deleted and then recreated");
+  if (isSet("resourceVersion") && resourceVersion !== metadata.resourceVersion)
     return refuse("ResourceVersion", resourceVersion, metadata.resourceVersion, "modified");
   return undefined;
 }

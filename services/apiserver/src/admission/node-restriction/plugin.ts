@@ -1,11 +1,12 @@
 // NodeRestriction, with the checks of Kubernetes 1.34: a kubelet changes only its own Node, the pods bound to it and the
 // objects named after it. Resources that are not listed here are left to the authorizer.
-import { forbidden, nodeNetworkUsers } from "@keelson/api";
+import { type FailureStatus, forbidden, type KubeObject, nodeNetworkUsers } from "@keelson/api";
 import type { UserInfo } from "@keelson/rest";
 import type { Authorizer } from "../../auth/authorizer.ts";
 import { nodeNameOf } from "../../auth/node-authorizer.ts";
+import type { Outcome } from "../../outcome.ts";
 import type { Lookup } from "../../storage/lookup.ts";
-import type { AdmissionPlugin } from "../admission.ts";
+import { type AdmissionPlugin, type AdmissionRequest, unchanged } from "../admission.ts";
 import type { Check } from "./check.ts";
 import { checkCertificateRequest, checkPodCertificateRequest, checkTokenRequest } from "./credentials.ts";
 import { checkCsiNode, checkLease, checkNode, checkResourceSlice } from "./node-objects.ts";
@@ -27,20 +28,27 @@ const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
 ]);
 
 export function nodeRestriction(lookup: Lookup, authorizer: Authorizer): AdmissionPlugin {
+  const refusalOf = (request: AdmissionRequest): Promise<FailureStatus | undefined> | FailureStatus | undefined => {
+    const { kind, name, user } = request;
+    const node = nodeNameOf(user) ?? podNetworkNodeOf(user);
+    // CONNECT requests store nothing and are left to the authorizer.
+    if (node === undefined || request.operation === "CONNECT") return undefined;
+    if (node === "") return forbidden(kind, name, `could not determine node from user ${JSON.stringify(user.name)}`);
+    const check = checks.get(`${kind.resource}.${kind.group}`);
+    const found = check?.(request, { node, who: `node ${JSON.stringify(node)}`, lookup, authorizer });
+    const toStatus = (verdict: Awaited<typeof found>) =>
+      typeof verdict === "string" ? forbidden(kind, name, verdict) : verdict;
+    return found instanceof Promise ? found.then(toStatus) : toStatus(found);
+  };
+  const admitToken = async (request: AdmissionRequest): Promise<Outcome<KubeObject>> => {
+    const status = await refusalOf(request);
+    return status === undefined ? unchanged(request) : { ok: false, status };
+  };
   return {
     name: "NodeRestriction",
-    validate: (request) => {
-      const { kind, name, user } = request;
-      const node = nodeNameOf(user) ?? podNetworkNodeOf(user);
-      // CONNECT requests store nothing and are left to the authorizer.
-      if (node === undefined || request.operation === "CONNECT") return undefined;
-      if (node === "") return forbidden(kind, name, `could not determine node from user ${JSON.stringify(user.name)}`);
-      const check = checks.get(`${kind.resource}.${kind.group}`);
-      const found = check?.(request, { node, who: `node ${JSON.stringify(node)}`, lookup, authorizer });
-      const toStatus = (verdict: Awaited<typeof found>) =>
-        typeof verdict === "string" ? forbidden(kind, name, verdict) : verdict;
-      return found instanceof Promise ? found.then(toStatus) : toStatus(found);
-    },
+    // A TokenRequest is checked as the node sent it. The validating phase sees it with the server's default audiences.
+    mutate: (request) => (request.subresource === "token" ? admitToken(request) : unchanged(request)),
+    validate: (request) => (request.subresource === "token" ? undefined : refusalOf(request)),
   };
 }
 

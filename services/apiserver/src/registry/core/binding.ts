@@ -2,13 +2,16 @@
 import { type KindTable, pathNotFound } from "@keelson/api";
 import { answerFailure } from "../../request/answer.ts";
 import type { KindHandlers } from "../../rest/kind-hooks.ts";
-import { bind, type BindingParts } from "./pod/binding.ts";
+import { binding, type BindingParts } from "./pod/binding.ts";
 
 export const bindingHandlers: KindHandlers<BindingParts & { readonly kinds: () => KindTable }> = {
-  verbs: {
-    create: async (parts, context) => {
-      const pods = parts.kinds().byResource("", "v1", "pods");
-      return pods === undefined ? answerFailure(pathNotFound()) : bind(parts, context, pods);
+  actions: {
+    "": {
+      complete: binding.complete,
+      run: async (parts, admitted) => {
+        const pods = parts.kinds().byResource("", "v1", "pods");
+        return pods === undefined ? answerFailure(pathNotFound()) : binding.run(parts, { ...admitted, kind: pods });
+      },
     },
   },
 };

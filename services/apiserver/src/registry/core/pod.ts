@@ -9,9 +9,10 @@ import { get, type GetParts, readObjectOf } from "../../rest/get.ts";
 import type { Handler, KindHandlers, KindHooks } from "../../rest/kind-hooks.ts";
 import { type Backend, backendAt } from "../../rest/proxy-backend.ts";
 import { proxyHandler, type ProxyParts } from "../../rest/proxy.ts";
-import { bind, type BindingParts } from "./pod/binding.ts";
-import { evict, type EvictionParts } from "./pod/eviction.ts";
+import { binding, type BindingParts } from "./pod/binding.ts";
+import { eviction, type EvictionParts } from "./pod/eviction.ts";
 import { type LogParts, sendLogs } from "./pod/log.ts";
+import { checkLogOptions } from "./pod/log-options.ts";
 import { redactionFor } from "./pod/redaction.ts";
 import { connectStreams, type StreamsParts } from "./pod/streams.ts";
 
@@ -26,10 +27,11 @@ export const podHandlers: KindHandlers<BindingParts & EvictionParts & ProxyParts
       return (isNotFound(answer) ? await outlineForKubectlLogs(parts, context) : undefined) ?? answer;
     },
   },
+  actions: { binding, eviction },
   subresources: {
-    binding: bind,
-    eviction: evict,
     log: async (parts, context, kind) => {
+      const refused = checkLogOptions(context.query, context.info.name);
+      if (refused !== undefined) return answerFailure(refused);
       const answer = await withPod(sendLogs)(parts, context, kind);
       if (!isNotFound(answer) || answer.status.details?.kind !== "pods") return answer;
       const wanted = { uid: "", container: first(context.query, "container"), reason: "the pod has been deleted" };

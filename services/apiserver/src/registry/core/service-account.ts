@@ -8,88 +8,91 @@ import {
   formatTime,
   invalid,
   type JsonObject,
-  type Kind,
+  type KubeObject,
   notFound,
   numberAt,
   stringAt,
   stringsAt,
 } from "@keelson/api";
-import { parseWriteOptions, withField } from "@keelson/rest";
+import { withField, withMeta } from "@keelson/rest";
 import { nodeNameOf } from "../../auth/node-authorizer.ts";
 import type { BoundObject, TokenAuthenticator } from "../../auth/service-account-tokens.ts";
 import { tokenSecondsMax, tokenSecondsMin } from "../../limits.ts";
 import type { Outcome } from "../../outcome.ts";
 import { type Answer, answerFailure, answerObject } from "../../request/answer.ts";
-import { readObject } from "../../request/body.ts";
-import type { RequestContext } from "../../request/request-context.ts";
-import { admitOther, type AdmitOtherParts } from "../../rest/admit-other.ts";
+import type { ActionRequest } from "../../rest/action.ts";
 import { type GetParts, readObjectOf } from "../../rest/get.ts";
 import type { KindHandlers } from "../../rest/kind-hooks.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";
 import type { ApiserverWorld } from "../../world.ts";
 
-export type ServiceAccountParts = AdmitOtherParts &
-  GetParts & {
-    readonly config: { readonly apiAudiences: readonly string[]; readonly tokenSecondsMax: number };
-    readonly objects: ObjectStore;
-    readonly tokens: TokenAuthenticator;
-    readonly world: Pick<ApiserverWorld, "clock">;
-  };
+export type ServiceAccountParts = GetParts & {
+  readonly config: { readonly apiAudiences: readonly string[]; readonly tokenSecondsMax: number };
+  readonly objects: ObjectStore;
+  readonly tokens: TokenAuthenticator;
+  readonly world: Pick<ApiserverWorld, "clock">;
+};
 
 const boundResources: Readonly<Record<string, string>> = { Pod: "pods", Secret: "secrets", Node: "minions" };
 
-export const serviceAccountHandlers: KindHandlers<ServiceAccountParts> = { subresources: { token: requestToken } };
+const tokenRequests = { group: "authentication.k8s.io", kind: "TokenRequest" };
+const defaultTokenSeconds = 3600;
 
-async function requestToken(parts: ServiceAccountParts, context: RequestContext, accounts: Kind): Promise<Answer> {
-  const options = parseWriteOptions(context.query, "CreateOptions", false);
-  if (!options.ok) return answerFailure(options.status);
-  const expected = {
-    group: "authentication.k8s.io",
-    version: "v1",
-    kind: "TokenRequest",
-    definition: "authentication.v1.TokenRequest",
-  };
-  const body = await readObject(context, expected, options.value.fieldValidation);
-  if (!body.ok) return answerFailure(body.status);
-  const other = { operation: "CREATE" as const, subresource: "token", object: body.value };
-  const admitted = await admitOther(parts, context, accounts, other, options.value);
-  if (!admitted.ok) return answerFailure(admitted.status);
-  const account = await readObjectOf(parts, context, accounts);
-  if (!account.ok) return answerFailure(account.status);
-  const spec = childAt(body.value, "spec");
-  const requested = numberAt(spec, "expirationSeconds") ?? 3600;
-  const problem = lifetimeProblem(requested);
-  if (problem !== undefined)
-    return answerFailure(invalid({ group: "authentication.k8s.io", kind: "TokenRequest" }, "", [problem]));
+export const serviceAccountHandlers: KindHandlers<ServiceAccountParts> = {
+  actions: { token: { defaults: withLifetime, complete: completeRequest, run: issueToken } },
+};
+
+function withLifetime(request: KubeObject): KubeObject {
+  const expirationSeconds = numberAt(request, "spec", "expirationSeconds") ?? defaultTokenSeconds;
+  return withField(request, "spec", { ...childAt(request, "spec"), expirationSeconds });
+}
+
+/** Gives the request the name and uid of its ServiceAccount, and the audiences that the token will have. */
+async function completeRequest(
+  parts: ServiceAccountParts,
+  { context, kind, object }: ActionRequest,
+): Promise<Outcome<KubeObject>> {
+  const { name, namespace } = context.info;
+  if ((object.metadata.name || name) !== name) {
+    const message = `Invalid value: ${JSON.stringify(object.metadata.name)}: must match the service account name if specified`;
+    return {
+      ok: false,
+      status: invalid(tokenRequests, name, [{ type: "FieldValueInvalid", field: "metadata.name", message }]),
+    };
+  }
+  const account = await readObjectOf(parts, context, kind);
+  if (!account.ok) return account;
+  const { uid = "" } = account.value.metadata;
+  if ((object.metadata.uid || uid) !== uid) {
+    const why = `the UID in the token request (${object.metadata.uid}) does not match the UID of the service account (${uid})`;
+    return { ok: false, status: conflict({ group: tokenRequests.group, resource: tokenRequests.kind }, name, why) };
+  }
+  const spec = childAt(object, "spec");
+  const problem = lifetimeProblem(numberAt(spec, "expirationSeconds") ?? 0);
+  if (problem !== undefined) return { ok: false, status: invalid(tokenRequests, "", [problem]) };
+  const audiences = stringsAt(spec, "audiences").length > 0 ? stringsAt(spec, "audiences") : parts.config.apiAudiences;
+  const named = withMeta(object, { name, namespace, uid, creationTimestamp: formatTime(parts.world.clock.wallMs()) });
+  return { ok: true, value: withField(named, "spec", { ...spec, audiences }) };
+}
+
+async function issueToken(parts: ServiceAccountParts, { context, kind, object }: ActionRequest): Promise<Answer> {
+  const { name = "", namespace = "", uid = "" } = object.metadata;
+  const spec = childAt(object, "spec");
+  const requested = numberAt(spec, "expirationSeconds") ?? 0;
   const seconds = Math.min(requested, parts.config.tokenSecondsMax);
   if (seconds < requested)
     context.warnings.push(`requested expiration of ${requested} seconds shortened to ${seconds} seconds`);
-  const namespace = context.info.namespace;
-  const owner = { namespace, account: context.info.name };
-  const bound = await boundObjectOf(parts, owner, childAt(spec, "boundObjectRef"));
+  const bound = await boundObjectOf(parts, { namespace, account: name }, childAt(spec, "boundObjectRef"));
   if (!bound.ok) return answerFailure(bound.status);
   const node = nodeNameOf(context.user);
   const own = bound.value.bound?.kind === "Pod" && bound.value.node?.name === node;
   if (node !== undefined && (!own || stringAt(spec, "boundObjectRef", "uid") === ""))
-    return answerFailure(forbidden(accounts, context.info.name, "node requested token not bound to a pod on it"));
-  const audiences = stringsAt(spec, "audiences").length > 0 ? stringsAt(spec, "audiences") : parts.config.apiAudiences;
-  const { name = "", uid = "" } = account.value.metadata;
+    return answerFailure(forbidden(kind, name, "node requested token not bound to a pod on it"));
+  const audiences = stringsAt(spec, "audiences");
   const issued = await parts.tokens.issue({ namespace, account: { name, uid }, audiences, seconds, ...bound.value });
-  const answer = withField(
-    withField(body.value, "spec", { ...spec, audiences, expirationSeconds: seconds }),
-    "status",
-    {
-      token: issued.token,
-      expirationTimestamp: formatTime(issued.expirationMs),
-    },
-  );
-  return answerObject(
-    {
-      ...answer,
-      metadata: { ...answer.metadata, name, namespace, creationTimestamp: formatTime(parts.world.clock.wallMs()) },
-    },
-    201,
-  );
+  context.annotations.set("authentication.kubernetes.io/issued-credential-id", `JTI=${issued.id}`);
+  const status = { token: issued.token, expirationTimestamp: formatTime(issued.expirationMs) };
+  return answerObject({ ...object, spec: { ...spec, expirationSeconds: seconds }, status }, 201);
 }
 
 function lifetimeProblem(seconds: number): FieldProblem | undefined {
@@ -123,7 +126,7 @@ async function boundObjectOf(
   const kind = stringAt(ref, "kind");
   const name = stringAt(ref, "name");
   const resource = boundResources[kind];
-  if (resource === undefined)
+  if (resource === undefined || stringAt(ref, "apiVersion").includes("/"))
     return { ok: false, status: badRequest(`cannot bind token for serviceaccount to object of type ${kind}`) };
   const key = kind === "Node" ? `/registry/minions/${name}` : `/registry/${resource}/${namespace}/${name}`;
   const found = parts.objects.cached(key) ?? (await parts.objects.fresh(key));

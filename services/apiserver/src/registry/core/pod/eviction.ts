@@ -4,9 +4,11 @@ import {
   badRequest,
   childAt,
   type FailureStatus,
+  forbidden,
   formatTime,
   internalError,
-  type Kind,
+  invalid,
+  type JsonObject,
   type KubeObject,
   type LabelSelector,
   numberAt,
@@ -15,35 +17,50 @@ import {
   selectorMatches,
   selectorOf,
   stringAt,
+  stringsAt,
   successStatus,
   tooManyRequests,
 } from "@keelson/api";
-import { parseDeleteOptions, parseWriteOptions, withField } from "@keelson/rest";
+import { parseDeleteOptions, withField } from "@keelson/rest";
+import type { Outcome } from "../../../outcome.ts";
 import { type Answer, answerFailure, answerObject } from "../../../request/answer.ts";
-import { readObject } from "../../../request/body.ts";
-import type { RequestContext } from "../../../request/request-context.ts";
-import { admitOther, type AdmitOtherParts } from "../../../rest/admit-other.ts";
+import type { Action, ActionRequest } from "../../../rest/action.ts";
 import { type DeleteParts, removeObject } from "../../../rest/delete.ts";
 import { targetOf } from "../../../rest/target.ts";
 import type { Transaction } from "../../../storage/transaction.ts";
 
-export type EvictionParts = AdmitOtherParts & DeleteParts;
+export type EvictionParts = DeleteParts;
 
-export async function evict(parts: EvictionParts, context: RequestContext, pods: Kind): Promise<Answer> {
-  const options = parseWriteOptions(context.query, "CreateOptions", false);
-  if (!options.ok) return answerFailure(options.status);
-  const expected = { group: "policy", version: "v1", kind: "Eviction", definition: "policy.v1.Eviction" };
-  const body = await readObject(context, expected, options.value.fieldValidation);
-  if (!body.ok) return answerFailure(body.status);
-  if (body.value.metadata.name !== context.info.name)
-    return answerFailure(badRequest("name in URL does not match name in Eviction object"));
-  const deletion = parseDeleteOptions(context.query, objectAt(body.value, "deleteOptions"));
+/** Evictions that a budget's controller has not seen yet, beyond which no more are allowed. */
+const disruptedPodsMax = 2_000;
+
+export const eviction: Action<EvictionParts> = { complete: completeEviction, run: evict };
+
+function completeEviction(_parts: EvictionParts, { context, object, options }: ActionRequest): Outcome<KubeObject> {
+  const { name } = context.info;
+  if (object.metadata.name !== name)
+    return { ok: false, status: badRequest("name in URL does not match name in Eviction object") };
+  const deleteOptions = childAt(object, "deleteOptions");
+  const unsafe = "ignoreStoreReadErrorWithClusterBreakingPotential";
+  if (deleteOptions?.[unsafe] === true) {
+    const message = "Invalid value: true: can not be set for pod eviction, try after removing the option";
+    const problem = { type: "FieldValueInvalid", field: `deleteOptions.${unsafe}`, message } as const;
+    return { ok: false, status: invalid({ group: "policy", kind: "Eviction" }, name, [problem]) };
+  }
+  const isDryRunAdded =
+    options.dryRun && deleteOptions !== undefined && stringsAt(deleteOptions, "dryRun").length === 0;
+  return {
+    ok: true,
+    value: isDryRunAdded ? withField(object, "deleteOptions", { ...deleteOptions, dryRun: ["All"] }) : object,
+  };
+}
+
+async function evict(parts: EvictionParts, { context, kind: pods, object, options }: ActionRequest): Promise<Answer> {
+  const deletion = parseDeleteOptions(context.query, objectAt(object, "deleteOptions"));
   if (!deletion.ok) return answerFailure(deletion.status);
-  const other = { operation: "CREATE" as const, subresource: "eviction", object: body.value };
-  const admitted = await admitOther(parts, context, pods, other, options.value);
-  if (!admitted.ok) return answerFailure(admitted.status);
-  const removal = { ...deletion.value, dryRun: options.value.dryRun || deletion.value.dryRun };
+  const removal = { ...deletion.value, dryRun: options.dryRun || deletion.value.dryRun };
   const removed = await removeObject(parts, context, targetOf(context, pods), removal, {
+    isAdmitted: true,
     check: async ({ object: pod }, transaction) => {
       const refused = canIgnoreBudget(pod) ? undefined : await takeFromBudget(parts, pod, transaction);
       if (refused !== undefined) return { ok: false, status: refused };
@@ -116,16 +133,31 @@ async function takeFromBudget(
   const always = stringAt(budget, "spec", "unhealthyPodEvictionPolicy") === "AlwaysAllow";
   if (!isReady(pod) && (always || (desired > 0 && healthy >= desired))) return undefined;
   if ((numberAt(status, "observedGeneration") ?? 0) < generation) return notReady(name);
-  if (allowed < 1) return wouldViolate(name, desired, healthy);
-  const disruptedPods = {
-    ...childAt(status, "disruptedPods"),
-    [pod.metadata.name ?? ""]: formatTime(world.clock.wallMs()),
+  const disruptedPods = objectAt(status, "disruptedPods");
+  if (allowed < 0)
+    return outOfOrder(name, "pdb disruptions allowed is negative", "pdb disruptions allowed is negative");
+  if (Object.keys(disruptedPods).length > disruptedPodsMax) {
+    const problem = "DisruptedPods map too big - too many evictions not confirmed by PDB controller";
+    return outOfOrder(name, problem, "too many pending evictions not confirmed by PDB controller");
+  }
+  if (allowed === 0) return wouldViolate(name, desired, healthy);
+  const now = formatTime(world.clock.wallMs());
+  const charged = {
+    ...status,
+    disruptionsAllowed: allowed - 1,
+    disruptedPods: { ...disruptedPods, [pod.metadata.name ?? ""]: now },
   };
-  transaction.put(
-    prefix + name,
-    withField(budget, "status", { ...status, disruptionsAllowed: allowed - 1, disruptedPods }),
-  );
+  transaction.put(prefix + name, withField(budget, "status", allowed === 1 ? exhausted(charged, now) : charged));
   return undefined;
+}
+
+/** A budget's status once it allows no further disruption. */
+function exhausted(status: JsonObject, now: string): JsonObject {
+  const type = "DisruptionAllowed";
+  const others = objectsAt(status, "conditions").filter((one) => stringAt(one, "type") !== type);
+  const observedGeneration = numberAt(status, "observedGeneration") ?? 0;
+  const condition = { type, status: "False", reason: "InsufficientPods", message: "", lastTransitionTime: now };
+  return { ...status, conditions: [...others, { ...condition, observedGeneration }] };
 }
 
 function selects(budget: KubeObject, pod: KubeObject): boolean {
@@ -137,6 +169,12 @@ function wouldViolate(name: string, desired: number, current: number): FailureSt
   const status = tooManyRequests("Cannot evict pod as it would violate the pod's disruption budget.", 0);
   const message = `The disruption budget ${name} needs ${desired} healthy pods and has ${current} currently`;
   return { ...status, details: { causes: [{ reason: "DisruptionBudget", message }] } };
+}
+
+function outOfOrder(name: string, problem: string, cause: string): FailureStatus {
+  const status = forbidden({ group: "policy", resource: "poddisruptionbudget" }, name, problem);
+  const message = `The disruption budget ${name} does not allow evicting pods currently: ${cause}`;
+  return { ...status, details: { ...status.details, causes: [{ reason: "DisruptionBudget", message }] } };
 }
 
 function notReady(name: string): FailureStatus {
