@@ -1,7 +1,14 @@
 // LimitRanger: applies the namespace's default requests and limits to containers, and rejects values outside its
 // ranges.
 import { claimRangeProblems, podRangeProblems, withDefaultResources } from "@keelson/admission";
-import { forbidden, type KubeObject, type LimitRange, type PersistentVolumeClaim, type Pod } from "@keelson/api";
+import {
+  forbidden,
+  type KubeObject,
+  type LimitRange,
+  type PersistentVolumeClaim,
+  type Pod,
+  strategyOf,
+} from "@keelson/api";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore, unchanged } from "./admission.ts";
 
@@ -12,7 +19,13 @@ export function limitRanger(objects: Pick<ObjectStore, "cachedBelow">): Admissio
     name: "LimitRanger",
     mutate: (request) => {
       if (!setsPodResources(request)) return unchanged(request);
-      return { ok: true, value: withDefaultResources(request.object as Pod, rangesFor(request)) as KubeObject };
+      const pod = withDefaultResources(request.object as Pod, rangesFor(request));
+      // The defaults of pod-level requests depend on those of the containers.
+      const isOutdated = pod !== request.object && pod.spec?.resources !== undefined;
+      return {
+        ok: true,
+        value: isOutdated ? strategyOf(request.kind).defaults(pod as KubeObject) : (pod as KubeObject),
+      };
     },
     validate: (request) => {
       // A claim outside the range must still be able to lose its finalizers.

@@ -43,7 +43,14 @@ export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlug
         return old !== undefined && isInScopes(quota, kind, old) ? increase : usage;
       };
       if (quotas.every((quota) => deltaFor(quota).size === 0)) return undefined;
-      const charge: Charge = { prefix, deltaFor, isOfQuota, refusal: (problem) => forbidden(kind, name, problem) };
+      const mayExceed = request.subresource === "status";
+      const charge: Charge = {
+        prefix,
+        deltaFor,
+        isOfQuota,
+        mayExceed,
+        refusal: (problem) => forbidden(kind, name, problem),
+      };
       if (dryRun) return charger.check(charge);
       must(request.transaction, "a counted request stores an object").sendThrough((send) =>
         charger.commit(charge, send),

@@ -21,6 +21,8 @@ export type Charge = {
   readonly deltaFor: (quota: ResourceQuota) => Amounts;
   /** The written object is itself a quota. */
   readonly isOfQuota: boolean;
+  /** The write reports usage that already exists, so it is charged but never refused. */
+  readonly mayExceed: boolean;
   /** Builds the response from the text that names the exceeded quota. */
   readonly refusal: (problem: string) => FailureStatus;
 };
@@ -160,10 +162,10 @@ export class QuotaCharger {
     return undefined;
   }
 
-  #charge(before: Quotas, { deltaFor, refusal }: Charge): Charged {
+  #charge(before: Quotas, { deltaFor, mayExceed, refusal }: Charge): Charged {
     const quotas: Expected[] = [];
     for (const { quota, condition } of before.values()) {
-      const charged = charge(quota, deltaFor(quota), () => countFor(this.#parts, quota));
+      const charged = charge(quota, deltaFor(quota), () => countFor(this.#parts, quota), mayExceed);
       if (!charged.ok) return { ok: false, status: refusal(charged.problem) };
       if (charged.used !== undefined)
         quotas.push({ quota: { ...quota, status: { hard: quota.spec?.hard, used: charged.used } }, condition });

@@ -166,11 +166,13 @@ async function prepare(
     if (!allocated.ok) return allocated;
     const target = { kind, namespace: request.namespace, name };
     const finished = finishCreate(withoutRepeatedOwners(allocated.value, context), target, strategyOf(kind), fields);
-    return finished.ok ? { ok: true, value: finished } : finished;
+    if (!finished.ok) return finished;
+    context.warnings.push(...strategyOf(kind).warningsOnCreate(finished.object));
+    return { ok: true, value: finished };
   });
   if (!admitted.ok) return admitted;
   const { object } = admitted.value;
   const idle = effectWarning(kind);
-  context.warnings.push(...strategyOf(kind).warningsOnCreate(object), ...(idle === undefined ? [] : [idle]));
+  if (idle !== undefined) context.warnings.push(idle);
   return { ok: true, value: (await hooks.completeCreate?.(object)) ?? object };
 }

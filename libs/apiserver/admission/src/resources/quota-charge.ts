@@ -14,8 +14,11 @@ export type ChargeResult =
   | { readonly ok: true; readonly used: Readonly<Record<string, string>> | undefined }
   | { readonly ok: false; readonly problem: string };
 
-/** Adds `delta` to the quota's usage. `counted` provides the current usage of resources missing from its status. */
-export function charge(quota: ResourceQuota, delta: Amounts, counted: () => Amounts): ChargeResult {
+/**
+ * Adds `delta` to the quota's usage. `counted` provides the current usage of resources missing from its status. With
+ * `mayExceed`, the usage is recorded although it does not fit.
+ */
+export function charge(quota: ResourceQuota, delta: Amounts, counted: () => Amounts, mayExceed = false): ChargeResult {
   const hard = amountsOf(quota.spec?.hard);
   const asked = new Map([...delta].filter(([name, amount]) => hard.has(name) && amount.nanos !== 0n));
   if (asked.size === 0) return { ok: true, used: undefined };
@@ -29,7 +32,7 @@ export function charge(quota: ResourceQuota, delta: Amounts, counted: () => Amou
     const [wanted, most] = [next.get(name), hard.get(name)];
     return amount.nanos > 0n && wanted !== undefined && most !== undefined && compareQuantity(wanted, most) > 0;
   });
-  if (over.length === 0) return { ok: true, used: textsOf(next) };
+  if (over.length === 0 || mayExceed) return { ok: true, used: textsOf(next) };
   const show = (amounts: Amounts): string =>
     over
       .map(([name]) => name)

@@ -85,11 +85,16 @@ const limited: ReadonlySet<string> = new Set(["cpu", "memory", "ephemeral-storag
 function addPod(usage: Usage, pod: Pod): void {
   usage.set("pods", one);
   for (const [name, amount] of podAmounts(pod.spec, "requests", pod.status)) {
-    if (limited.has(name) || name.startsWith("hugepages-")) usage.set(name, amount);
-    usage.set(`requests.${name}`, amount);
+    const isBuiltIn = limited.has(name) || name.startsWith("hugepages-");
+    if (isBuiltIn) usage.set(name, amount);
+    if (isBuiltIn || isExtended(name)) usage.set(`requests.${name}`, amount);
   }
   for (const [name, amount] of podAmounts(pod.spec, "limits", pod.status))
     if (limited.has(name)) usage.set(`limits.${name}`, amount);
+}
+
+function isExtended(name: string): boolean {
+  return name.startsWith("deviceclass.resource.kubernetes.io/") || !name.includes("kubernetes.io/");
 }
 
 function addService(usage: Usage, { spec }: Service): void {
