@@ -58,6 +58,19 @@ const ofKubectl = {
   ),
   "shop/worker-r2-a/logs.txt": marked("worker-r2-a", line),
 };
+
+/** A value as Go printed kubectl's internal types. */
+function internalOf(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(internalOf);
+  if (typeof value !== "object" || value === null) return value;
+  const fields = Object.entries(value).flatMap(([key, inner]): [string, unknown][] =>
+    key === "metadata"
+      ? Object.entries(inner as object)
+      : [[key.replace(/^./, (first) => first.toUpperCase()), key === "selector" ? inner : internalOf(inner)]],
+  );
+  return Object.fromEntries(fields);
+}
+
 const tarOf = (files: Files): Buffer => execFileSync("tar", ["-cf", "-", "-C", folderOf(files), "."]);
 
 test.for<readonly [string, () => string]>([
@@ -66,6 +79,33 @@ test.for<readonly [string, () => string]>([
   [
     "the same from PowerShell",
     () => fileOf(Buffer.from(`\uFEFF${Object.values(ofKubectl).join("").replaceAll("\n", "\r\n")}`, "utf16le")),
+  ],
+  [
+    "with kubectl's closing line",
+    () => fileOf(`${marked("worker-r2-a", line)}${JSON.stringify(listOf())}\nCluster info dumped to standard output\n`),
+  ],
+  [
+    "an old kubectl's internal types",
+    () => {
+      const lists = [...Map.groupBy(objects, ({ ref }) => ref.resource)].map(([resource, own]) => ({
+        selfLink: `/api/v1/namespaces/shop/${resource}`,
+        Items: own.map(({ object }) => internalOf({ ...object, apiVersion: undefined, kind: undefined })),
+      }));
+      return fileOf(`${lists.map((list) => JSON.stringify(list)).join("\n")}\n${marked("worker-r2-a", line)}`);
+    },
+  ],
+  [
+    "the workloads of the group extensions",
+    () => fileOf(Object.values(ofKubectl).join("").replaceAll("apps/v1", "extensions/v1beta1")),
+  ],
+  [
+    "istioctl's bug report",
+    () =>
+      folderOf({
+        "cluster/k8s-resources": yaml(listOf()),
+        "cluster/events": "NAMESPACE   LAST SEEN\n",
+        "proxies/shop/worker-r2-a/app.log": line,
+      }),
   ],
   ["a compressed archive", () => fileOf(gzipSync(tarOf(ofKubectl)))],
   [
@@ -132,6 +172,37 @@ test("an object is missing only if a whole list lacks it, and no value of a Secr
     { ...listOf([other]), kind: undefined },
   ])
     expect(await reasonWith(part)).toBe("NotStarted");
+});
+
+test("manifests beside a dump are not known, and neither fail nor hide what the cluster has", async () => {
+  const manifestsOf = (some: readonly StoredObject[]): string =>
+    yaml({
+      ...listOf([]),
+      items: some.map(({ ref, object }) => ({
+        ...object,
+        metadata: { name: ref.name, namespace: "shop" },
+        status: {},
+      })),
+    });
+  const unapplied = manifestsOf([...application("web"), stored("v1 PersistentVolumeClaim", "data")]);
+  const services = manifestsOf(application("other").slice(-1));
+  for (const dump of [{}, { "dump.yaml": yaml(listOf([...surroundings(), ...application("web")])) }]) {
+    const { health, unknownTexts } = await reportOf(folderOf({ "app.yaml": unapplied, "b.yaml": services, ...dump }));
+    expect(health).toBe("unknown");
+    expect(unknownTexts.join()).toMatch(/a manifest without a status in \S*app.yaml and 6 more/);
+  }
+  const shadowed = await reportOf(folderOf({ "a.yaml": manifestsOf(crashing("worker")), "b.yaml": yaml(listOf()) }));
+  expect(shadowed.problems).toMatchObject([{ reason: "ContainerExited", owner: { resource: "deployments" } }]);
+});
+
+test("a YAML sequence is a list", async () => {
+  expect((await reportOf(fileOf(yaml(listOf().items)))).health).toBe("problems");
+});
+
+test("what a kubelet writes in place of a log is no log", async () => {
+  const list = JSON.stringify(listOf([...surroundings(), ...application("web")]));
+  const log = marked("web-r2-a", "unable to retrieve container logs for containerd://4f1c");
+  expect((await reportOf(fileOf(`${list}\n${log}`))).unknownTexts.join()).toContain("the logs of pod/web-r2-a");
 });
 
 test("excerpts without a name are judged if they have a status", async () => {

@@ -11,7 +11,7 @@ import type { ObjectRef } from "./cluster/object-ref.ts";
  * - `latent`: it works now, and fails at the next start of a pod, the next request or the next deletion.
  * - `progressing`: it has not reached its goal, and nothing shows that it will not, such as a young rollout.
  * - `intended`: a state that was set on purpose, such as a cordoned node, and from which no problem follows.
- * - `over`: a run that failed and ended long ago, such as an old Job.
+ * - `over`: a run that failed long ago or has been superseded, such as an old Job, or a past restart of a node.
  */
 export type Severity = "failing" | "latent" | "progressing" | "intended" | "over";
 

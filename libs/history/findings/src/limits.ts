@@ -31,7 +31,7 @@ export const scaleUpGraceMs = 600_000;
 export const reconcileGraceMs = 1_800_000;
 /** A warning that has not recurred for this long has stopped. controller-runtime retries after at most 1,000 s. */
 export const warningGapMaxMs = 1_200_000;
-/** A run that failed and ended this long ago is over. */
+/** A run that failed and ended this long ago is over, unless it is the latest of a series. */
 export const overAfterMs = 86_400_000;
 /** A problem that has lasted this long is chronic, and ranks below newer ones. */
 export const chronicAfterMs = 7 * 86_400_000;
@@ -39,6 +39,11 @@ export const chronicAfterMs = 7 * 86_400_000;
 export const deletionGraceMs = 60_000;
 /** A container that runs again after failing counts as recovered after this long at the latest. */
 export const relapseWindowMaxMs = 3_600_000;
+/** Containers of this many workloads that end within this time of one another have ended together. A shutdown takes 90 s. */
+export const sharedEndWorkloadsMin = 3;
+export const sameEndMs = 120_000;
+/** A container that has run for this long was in no loop of restarts. */
+export const settledRunMs = 600_000;
 /** An evicted pod belongs to the present for this long. */
 export const evictionWindowMs = 600_000;
 /** A change is offered as a trace of a problem if it was made at most this long before the problem began. */

@@ -1,5 +1,5 @@
 // Proves the mechanisms that work on any kind: references, an object's own words, comparison, and time.
-import type { JsonObject } from "@keelson/api";
+import { type JsonObject, objectsAt } from "@keelson/api";
 import { describe, expect, test } from "vitest";
 import { type Case, inputOf, type Parts, rootsOf } from "../testing/cases.ts";
 import {
@@ -12,6 +12,7 @@ import {
   node,
   object,
   ownedBy,
+  podStatus,
   repeated,
   states,
   warning,
@@ -48,6 +49,28 @@ describe("one cause is one problem", () => {
       notReady("base"),
     ],
     ["two that have nothing in common", [unready("a"), unready("b", "a timeout")], notReady("a"), notReady("b")],
+    [
+      "a field that is named after the end of a kind",
+      [
+        crd("BackupStorageLocation"),
+        custom("BackupStorageLocation", "default", { status: { phase: "Unavailable" } }),
+        times(7, (index) => unready(`w${index}`, "no such bucket", { spec: { storageLocation: "default" } })),
+      ],
+      "ConditionUnmet backupstoragelocations.example.com/default reports phase: Unavailable",
+    ],
+    ...[{ persistentVolumeClaim: { claimName: "web-1-0-data" } }, { ephemeral: {} }].map((source): Case => [
+      `a claim without its driver, as ${Object.keys(source).join()}`,
+      [
+        app("web", {
+          spec: { volumes: [{ name: "data", ...source }] },
+          status: states.unschedulable('running PreBind plugin "VolumeBinding": binding volumes: timed out'),
+        }),
+        object("PersistentVolumeClaim", "web-1-0-data", {
+          metadata: { annotations: { "volume.kubernetes.io/storage-provisioner": "csi.example.com" } },
+        }),
+      ],
+      "ClaimUnbound persistentvolumeclaim/web-1-0-data is not bound",
+    ]),
     ["a name in a message", [unready("a", "dependency 'shop/base' is not ready"), unready("base")], notReady("base")],
     [
       "a dependent that names its owner",
@@ -145,9 +168,14 @@ describe("an object speaks", () => {
   ])("%s", ([, parts, ...roots]) => expect(rootsOf([kinds, ...parts])).toEqual(roots));
 
   const ready = { status: { ...condition("Ready", "True"), observedGeneration: 1 } };
+  const unreplicated = { type: "Replicated", status: "False" };
   test.for<readonly [string, Parts]>([
     ["a status that is not understood", [custom("Widget", "w", { status: { phase: "Simmering" } })]],
     ["a spec that its controller has not seen", [custom("Widget", "w", { ...ready, metadata: { generation: 2 } })]],
+    [
+      "seems to work, but is not Replicated",
+      [custom("Widget", "w", { status: { conditions: [...objectsAt(ready.status, "conditions"), unreplicated] } })],
+    ],
     ["no status, unlike others", [custom("Widget", "w"), custom("Widget", "other", ready)]],
     ["is not configured", [unready("w", "no bucket is specified", { metadata: written(day, {}, "operator") })]],
     ["keeps getting a warning: no subnet", [app("web"), again("Deployment/web")]],
@@ -228,6 +256,140 @@ describe("time", () => {
   test("an old Job is explained when it is named", () => {
     expect(rootsOf([job(195 * day)], { type: "object", ref: job(0).ref })).toEqual(["JobFailed job/run has failed"]);
   });
+});
+
+describe("the latest run of a series says how it is now", () => {
+  const run = (name: string, days: number, phase: string, metadata: JsonObject = {}) =>
+    custom("Gadget", name, {
+      metadata: { creationTimestamp: ago(days * day + 60), ...metadata },
+      status: { phase, ...(phase !== "InProgress" && { completionTimestamp: ago(days * day) }) },
+    });
+  const dated = (days: number, phase: string, stem = "weekly") => run(`${stem}-${20300000 - days}0100`, days, phase);
+  const failed = (name: string): string => `ConditionUnmet gadgets.example.com/${name} reports phase: Failed`;
+  const labelled = { labels: { "example.com/schedule-name": "weekly" } };
+  const [latest, earlier] = [failed("weekly-202999980100"), `(over) ${failed("weekly-202999910100")}`];
+  const job = (name: string, days: number, type: string) =>
+    object("Job", name, {
+      metadata: { creationTimestamp: ago(days * day) },
+      status: condition(type, "True", { lastTransitionTime: ago(days * day) }),
+    });
+  test.for<Case>([
+    ["all have failed", [dated(9, "Failed"), dated(2, "Failed")], latest, earlier],
+    ["the latest has succeeded", [dated(9, "Failed"), dated(2, "Completed")], earlier],
+    ["a cancelled run is no result", [dated(9, "Completed"), dated(2, "Failed"), dated(1, "Cancelled")], latest],
+    ["nor is another schedule's", [dated(9, "Completed"), dated(2, "Failed"), dated(1, "Completed", "daily")], latest],
+    ["a single run with a date is no series", [dated(9, "Failed")], earlier],
+    ["a schedule's first run is one", [run("b-x7k2q", 3, "Failed", labelled)], failed("b-x7k2q")],
+    [
+      "a success ends an hour-old failure",
+      [run("b-x7k2q", 0.1, "Failed", labelled), run("b-bcdfg", 0.05, "Completed", labelled)],
+      `(over) ${failed("b-x7k2q")}`,
+    ],
+    [
+      "one part of a run does not excuse another",
+      [run("b-20291230-bcdfg", 2.1, "Failed"), run("b-20291230-x7k2q", 2, "Completed")],
+      failed("b-20291230-bcdfg"),
+    ],
+    [
+      "objects that are no runs",
+      ["disk-1", "disk-2"].map((name) => custom("Gadget", name, { metadata: labelled, status: { phase: "Failed" } })),
+      failed("disk-1"),
+      failed("disk-2"),
+    ],
+    [
+      "Jobs without their CronJob",
+      [job("dump-31550000", 9, "Complete"), job("dump-31560000", 2, "Failed")],
+      "JobFailed job/dump-31560000 has failed",
+    ],
+  ])("%s", ([, parts, ...roots]) => expect(rootsOf([kinds, ...parts])).toEqual(roots));
+
+  test("a schedule is not healthy while its latest run has failed", () => {
+    const schedule = custom("Schedule", "weekly", { status: { phase: "Enabled" } });
+    const findingsWith = (phase: string) => {
+      const input = inputOf([kinds, crd("Schedule"), schedule, run("b-1", 3, phase, labelled)]);
+      return diagnose(input, { type: "object", ref: schedule.ref }).findings.map(({ ref }) => ref.name);
+    };
+    expect([findingsWith("Failed"), findingsWith("Completed")]).toEqual([["b-1", "weekly"], []]);
+  });
+
+  test("a CronJob whose last run lies in the future will not run until then", () => {
+    const cronJob = (seconds: number) =>
+      object("CronJob", "tick", { spec: { schedule: "* * * * *" }, status: { lastScheduleTime: ago(seconds) } });
+    expect(rootsOf([cronJob(-2 * day)])).toEqual([expect.stringContaining(`will not run until ${ago(-2 * day)}`)]);
+    expect(answerOf(cronJob(-1_200))).toMatchObject({ findings: [], unknown: [{ ref: { name: "tick" } }] });
+    expect(answerOf(cronJob(-30))).toMatchObject({ findings: [], unknown: [] });
+  });
+});
+
+describe("containers that ended together are one event of their node", () => {
+  const restarted = (name: string, endedAgo = 2_100, lasted = day) => {
+    const terminated = { exitCode: 255, reason: "Error", startedAt: ago(endedAgo + lasted), finishedAt: ago(endedAgo) };
+    const state = { running: { startedAt: ago(endedAgo - 40) } };
+    return app(name, { status: podStatus({ ready: true, restartCount: 4, state, lastState: { terminated } }) });
+  };
+  const all = times(13, (index) => restarted(`a${index}`, 2_100 + index));
+  const together = (count: string): string => `node/n1 had the containers of ${count} end together`;
+  const relapsed = (name: string): string => `ContainerExited pod/${name}-1-0 container main exited with code 255`;
+  const returned = node("n1", { status: condition("Ready", "True", { lastTransitionTime: ago(2_070) }) });
+  test.for<Case>([
+    [
+      "a restart",
+      [...all, app("web", crashing)],
+      exited("web-1-0"),
+      `(over) NodeRestarted ${together("13 workloads")}`,
+    ],
+    [
+      "a later crash",
+      [...all, restarted("b", 600, 1_400)],
+      relapsed("b"),
+      `(over) NodeRestarted ${together("13 workloads")}`,
+    ],
+    [
+      "one workload on a node that came back",
+      [returned, restarted("a")],
+      `(over) NodeRestarted ${together("1 workload")}`,
+    ],
+    ["others kept running", [...all, app("web")], `NodeSuspected ${together("13 workloads")}`],
+    [
+      "at different times",
+      [restarted("a", 600), restarted("b", 1_200), restarted("c")],
+      ...["a", "b", "c"].map(relapsed),
+    ],
+  ])("%s", ([, parts, ...roots]) => expect(rootsOf(parts)).toEqual(roots));
+
+  test("a loop of short runs is not over", () => {
+    const looping = times(3, (index) => restarted(`a${index}`, 100, 120));
+    expect(rootsOf(looping)).toEqual([`NodeSuspected ${together("3 workloads")}`]);
+  });
+});
+
+describe("what is absent supports no finding", () => {
+  const stopped = (lasted: number) =>
+    states.crashing({ exitCode: 0, reason: "Completed", startedAt: ago(60 + lasted) });
+  const livenessProbe = { httpGet: { port: 8080 } };
+  const ended = "ContainerExited pod/web-1-0 container main exited with code 0 (CrashLoopBackOff)";
+  const command = ["nginx"];
+  test.for<Case>([
+    ["no command", [app("web", { status: stopped(1) })], ended],
+    [
+      "a probe may have stopped it",
+      [app("web", { status: stopped(30), container: { command, livenessProbe } })],
+      ended,
+    ],
+    [
+      "the probe had no time",
+      [app("web", { status: stopped(1), container: { command, livenessProbe } })],
+      "SettingInvalid deployment/web runs a command in container main that ends, where it must keep running",
+    ],
+  ])("%s", ([, parts, ...roots]) => expect(rootsOf(parts)).toEqual(roots));
+
+  test.for([[["unable to retrieve container logs for containerd://4f1c"]], [[]]])(
+    "the current log explains a crash if the previous one is %j",
+    ([previous = []]) => {
+      const logs = [log("web", previous, true), log("web", ["fatal: no licence"])];
+      expect(answerOf(app("web", crashing), ...logs).findings[0]?.detail).toBe("fatal: no licence");
+    },
+  );
 });
 
 test("a StatefulSet's pod gets the advice of the out-of-service taint only if its node does not answer", () => {

@@ -66,6 +66,7 @@ export type Reason =
   | "NodeUnderPressure"
   | "NodeUnreachable"
   | "NodeSuspected"
+  | "NodeRestarted"
   | "Cordoned"
   | "KubeletStopped"
   | "RuntimeDown"

@@ -2,6 +2,7 @@
 // `report.ts` turns the resulting graph into findings.
 import type { Cluster } from "./cluster/cluster.ts";
 import { type Found, type ObjectRef, resourceName } from "./cluster/object-ref.ts";
+import { isSuperseded } from "./cluster/series.ts";
 import type { Evidence, Facts, Field, Severity, Unknown } from "./finding.ts";
 import { causesMax, clockSkewMaxMs, overAfterMs } from "./limits.ts";
 import type { Reason } from "./reasons.ts";
@@ -76,9 +77,10 @@ export function weightiest(problems: readonly Problem[]): readonly Problem[] {
   return problems.toSorted((a, b) => rank(a) - rank(b)).slice(0, causesMax);
 }
 
-/** Whether a problem is that of a run which ended long ago. */
-export function isOver({ cluster }: Context, { endedMs }: Problem): boolean {
-  return endedMs !== undefined && cluster.nowMs - endedMs > overAfterMs;
+/** Whether a problem is that of a run which a later one has superseded, or which is no part of a series and ended long ago. */
+export function isOver({ cluster }: Context, { ref, reason, endedMs }: Problem): boolean {
+  const run = reason === "ConditionUnmet" || reason === "JobFailed" ? cluster.peek(ref) : undefined;
+  return (run && isSuperseded(cluster, run)) ?? (endedMs !== undefined && cluster.nowMs - endedMs > overAfterMs);
 }
 
 /** How much a problem matters, before what follows from it is taken into account. */

@@ -3,9 +3,11 @@ import { controllerReference, isTerminating, objectAt, textAt } from "@keelson/a
 import { hasWorkloadOwner } from "./cluster/cluster.ts";
 import { builtinRef, displayName, type Found, isCustom, resourceName } from "./cluster/object-ref.ts";
 import { isFinished } from "./cluster/pods.ts";
+import { createdMs } from "./cluster/times.ts";
 import { topWorkloadsIn, workloadResources } from "./cluster/workloads.ts";
 import type { Scope } from "./input.ts";
 import { podProblems } from "./needs/pods.ts";
+import { nodeRestarts } from "./needs/shared-ends.ts";
 import { doubtWarnings } from "./needs/warnings.ts";
 import { type Context, ifMissing, isOver, type Problem, problemsAt, severityOf } from "./rule.ts";
 import { checkOf, checks, isJudgedByConditions } from "./rules.ts";
@@ -41,9 +43,13 @@ export function problemsIn(context: Context, scope: Scope): readonly Problem[] {
     ),
     ...otherObjectsIn(context, namespace).flatMap(examine),
   ];
-  return problems
-    .filter((problem) => severityOf(problem) !== "intended")
-    .map((problem) => (isOver(context, problem) ? { ...problem, severity: "over", causes: [] } : problem));
+  const asOver = (problem: Problem): Problem => {
+    const sinceMs = problem.sinceMs ?? createdMs(cluster.peek(problem.ref)?.object);
+    return { ...problem, severity: "over", causes: [], sinceMs };
+  };
+  const unintended = problems.filter((problem) => severityOf(problem) !== "intended");
+  const present = unintended.map((problem) => (isOver(context, problem) ? asOver(problem) : problem));
+  return [...present, ...nodeRestarts(context, namespace)];
 }
 
 /** Pods that no built-in workload controls. Those of one controller are one group, except for a node's static pods. */

@@ -1,5 +1,6 @@
 // The references that are recognized by their shape, in an object of any kind. They follow the API conventions of
-// Kubernetes: `fooRef`, `fooRefs` and `fooName` name a Foo, unless a `kind` says otherwise.
+// Kubernetes: `fooRef`, `fooRefs` and `fooName` name a Foo, unless a `kind` says otherwise. In a custom object, so
+// does `spec.foo`, if its own API group has a kind whose name ends in Foo.
 import { isJsonObject, isList, type JsonValue, objectsAt, parseApiVersion, stringAt } from "@keelson/api";
 import type { Cluster } from "../cluster/cluster.ts";
 import { type Found, isCustom, type ObjectRef, refKey } from "../cluster/object-ref.ts";
@@ -39,14 +40,15 @@ export function fieldReferencesOf(cluster: Cluster, found: Found): readonly Fiel
 }
 
 function targetsOf(cluster: Cluster, { ref }: Found, member: Member): readonly ObjectRef[] {
-  const { key, value } = member;
+  const { key, path, value } = member;
   const isBareName = typeof value === "string" && (key === "dependsOn" || referenceSuffix.test(key));
-  const given = isBareName ? value : stringAt(value, "name");
+  const isPlain = !isBareName && isCustom(ref) && path === `spec.${key}` && mayBeName(key, value);
+  const given = isBareName || isPlain ? stringAt(value) : stringAt(value, "name");
   if (given === "") return [];
   const [, prefix, name] = /^(?:([a-z0-9-]{1,63})\/)?(\w[\w.:-]{0,252})$/.exec(given) ?? [];
   if (name === undefined) return [];
   const namespace = prefix ?? (stringAt(value, "namespace") || ref.namespace);
-  return kindsMeantBy(cluster, ref, member)
+  return (isPlain ? kindsEndingIn(cluster, ref.group, key) : kindsMeantBy(cluster, ref, member))
     .filter(({ namespaced }) => !namespaced || namespace !== "")
     .map(({ group, resource, namespaced }) => ({ group, resource, namespace: namespaced ? namespace : "", name }));
 }
@@ -64,6 +66,22 @@ function kindsMeantBy(cluster: Cluster, from: ObjectRef, { key, value }: Member)
   if (group !== "") return kinds.filter((kind) => kind.group === group);
   const near = kinds.filter((kind) => kind.group === from.group || !isCustom(kind));
   return near.length > 0 ? near : kinds;
+}
+
+/** Whether a field of a spec may hold an object's name, although its key does not say so. */
+function mayBeName(key: string, value: JsonValue): boolean {
+  const isCredential = /pass|pwd|secret|token|key|credential|auth/i.test(key);
+  return typeof value === "string" && /^[a-z\d][a-z\d.-]{0,252}$/.test(value) && !isCredential;
+}
+
+/** `storageLocation` names a StorageLocation of the same API group, or else a BackupStorageLocation. */
+function kindsEndingIn(cluster: Cluster, group: string, key: string): readonly ServedKind[] {
+  return cluster.once(kindsEndingIn, `${group} ${key}`, () => {
+    const ending = key.charAt(0).toUpperCase() + key.slice(1);
+    const kinds = cluster.kinds.filter((one) => one.group === group && one.kind.endsWith(ending));
+    const exact = kinds.filter(({ kind }) => kind === ending);
+    return exact.length > 0 ? exact : kinds;
+  });
 }
 
 function groupOf(reference: JsonValue): string {
@@ -85,6 +103,7 @@ export function ownersOf(cluster: Cluster, { ref: { namespace }, object }: Found
 
 /** A value without what cannot be part of a reference, or undefined if nothing is left. `key` is its field's name. */
 export function onlyReferences(value: JsonValue, key = "", depth = 0): JsonValue | undefined {
+  if (depth === 1 && mayBeName(key, value)) return value;
   if (typeof value === "string")
     return referenceSuffix.test(key) || /^(?:name|namespace|kind|group|apiGroup|apiVersion|dependsOn)$/.test(key)
       ? value

@@ -50,6 +50,14 @@ function levelOf(text: string): Line["level"] {
   return /\b(?:error|err|exception|failed|cannot|unable|invalid)\b|^E\d{4} /i.test(text) ? "error" : "none";
 }
 
+/** Whether the lines are only what a kubelet or kubectl writes in place of a log that it cannot get. */
+export function isMissingLog(lines: readonly string[]): boolean {
+  return lines.length === 1 && logFailure.test(lines[0] ?? "");
+}
+
+const logFailure =
+  /^(?:\S+ )?(?:unable to retrieve container logs for |failed to (?:try resolving symlinks|open log file|get parse function)|Request log error: |Error from server \()/;
+
 /** The lines of one run of a container, or undefined if its log was not given. */
 export function linesOf(
   cluster: Cluster,
@@ -57,7 +65,9 @@ export function linesOf(
   { container, isPrevious }: { readonly container: string; readonly isPrevious: boolean },
 ): readonly Line[] | undefined {
   const log = cluster.logsOf(pod).find((one) => one.container === container && one.isPrevious === isPrevious);
-  return log && cluster.once(log, "lines", () => parseLines(log.lines));
+  return log === undefined || isMissingLog(log.lines)
+    ? undefined
+    : cluster.once(log, "lines", () => parseLines(log.lines));
 }
 
 /** The pods of a namespace in whose logs there is an error of this kind. */

@@ -1,12 +1,20 @@
 // An object of any other kind is judged by what it says about itself. `related.ts` finds the causes.
 import { conditionOf, fieldAt, type JsonObject, objectAt, objectsAt, textAt } from "@keelson/api";
 import { displayName, type Found, isCustom, resourceName } from "../cluster/object-ref.ts";
-import { createdMs, timeAt } from "../cluster/times.ts";
+import { endOf } from "../cluster/series.ts";
+import { createdMs } from "../cluster/times.ts";
 import { reconcileGraceMs, startGraceMs } from "../limits.ts";
 import { type Context, isYoung, type Problem, type Rule, severityOf } from "../rule.ts";
 import { isTrouble, type Statement, statementOf } from "../status/statement.ts";
 import { operatorProblems } from "./operator.ts";
-import { definitionOf, dependencyProblems, failingControllerOf, partProblems, statementAbout } from "./related.ts";
+import {
+  definitionOf,
+  dependencyProblems,
+  failingControllerOf,
+  partProblems,
+  runProblems,
+  statementAbout,
+} from "./related.ts";
 import { warningProblems } from "./warnings.ts";
 
 /** What an object says about itself. */
@@ -29,6 +37,9 @@ export const conditionProblems: Rule = (context, found) => {
   if (causes.length > 0) return [{ ref, reason: "DependencyStuck", summary: "owns objects that are stuck", causes }];
   if (statement?.tone === "idle") return [{ ref, reason: "Suspended", severity: "intended", ...wordsOf(statement) }];
   if (!isCustom(ref)) return [];
+  const runs = runProblems(context, found);
+  if (runs.length > 0)
+    return [{ ref, reason: "DependencyStuck", summary: "has a problem with its latest run", causes: runs }];
   const warnings = statement === undefined ? warningProblems(context, found) : [];
   if (warnings.length === 0) doubtStatus(context, found, statement);
   return warnings;
@@ -63,7 +74,7 @@ function troubleProblem(context: Context, found: Found, statement: Statement): P
     tone === "busy" && warning === undefined && (sinceMs === undefined || isYoung(context, sinceMs, reconcileGraceMs));
   const isNew =
     tone === "unmet" && isYoung(context, Math.min(createdMs(object) ?? 0, sinceMs ?? Infinity), startGraceMs);
-  const endedMs = endFields.map((name) => timeAt(object, "status", name)).find((atMs = 0) => atMs > 0);
+  const endedMs = endOf(found);
   const failingController = failingControllerOf(context, found);
   const isSettling = (isAtWork || isNew) && causes.every((cause) => severityOf(cause) === "progressing");
   return {
@@ -71,6 +82,7 @@ function troubleProblem(context: Context, found: Found, statement: Statement): P
     reason: "ConditionUnmet",
     severity: isSettling ? "progressing" : "failing",
     ...wordsOf(statement),
+    sinceMs: sinceMs ?? endedMs,
     evidence: warning?.evidence ?? [],
     facts: failingController === undefined ? {} : { failingController },
     // A condition that changed after the end shows that the object is still in use.
@@ -79,16 +91,14 @@ function troubleProblem(context: Context, found: Found, statement: Statement): P
   };
 }
 
-/** An object with one of these in its status stands for one run, such as a backup or a pipeline's. */
-const endFields = ["completionTime", "completionTimestamp", "completedAt", "finishedAt", "stoppedAt", "endTime"];
-
 /** An object that reports no trouble is healthy only if it says so about its present spec, or if its kind has no state. */
 function doubtStatus(context: Context, { ref, object }: Found, statement: Statement | undefined): void {
   const { cluster, doubt } = context;
   const name = displayName(ref);
   const hasStatus = (one: JsonObject): boolean =>
     Object.keys(objectAt(one, "status")).some((field) => field !== "observedGeneration");
-  if (statement === undefined && hasStatus(object))
+  if (statement?.tone === "unclear") doubt(ref, `${name} seems to work, but ${statement.summary}`, "NotReported");
+  else if (statement === undefined && hasStatus(object))
     doubt(ref, `${name} has a status that is not understood`, "NotReported");
   else if (statement === undefined) {
     const othersReport = cluster.once(doubtStatus, resourceName(ref), () =>

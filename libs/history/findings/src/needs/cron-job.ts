@@ -1,11 +1,12 @@
 // A CronJob needs its latest Job to work, and needs to get its next one.
-import { conditionOf, type CronTimes, fieldAt, listAt, parseCron, textAt } from "@keelson/api";
+import { type CronTimes, fieldAt, listAt, parseCron, textAt } from "@keelson/api";
 import { warningsOf } from "../cluster/events.ts";
-import type { Found } from "../cluster/object-ref.ts";
+import { displayName, type Found } from "../cluster/object-ref.ts";
+import { presentRuns } from "../cluster/series.ts";
 import { createdMs, timeAt, writtenMs } from "../cluster/times.ts";
 import { ownedBy } from "../cluster/workloads.ts";
-import { startGraceMs } from "../limits.ts";
-import { type Context, type Problem, problemsOf, type Rule, severityOf } from "../rule.ts";
+import { clockSkewMaxMs, startGraceMs } from "../limits.ts";
+import { type Context, type Problem, problemsOf, type Rule } from "../rule.ts";
 import { rejectersOf } from "./admission.ts";
 import { suspension } from "./workload.ts";
 
@@ -17,21 +18,24 @@ const dayMs = 24 * hourMs;
 export const cronJobProblems: Rule = (context, found) => {
   const { ref, object } = found;
   if (fieldAt(object, "spec", "suspend") === true) return [suspension(found)];
-  const jobs = ownedBy(context.cluster, found, "jobs.batch").toSorted(
-    (a, b) => (createdMs(a.object) ?? 0) - (createdMs(b.object) ?? 0),
-  );
-  // A Job that has only begun does not show yet whether it will fail like the one before.
-  const ended = jobs.findLast((job) =>
-    ["Complete", "Failed"].some((type) => textAt(conditionOf(job.object, type), "status") === "True"),
-  );
-  const latest = problemsOf(context, jobs.slice(-1));
-  const causes =
-    latest.some((problem) => severityOf(problem) === "failing") || ended === undefined || ended === jobs.at(-1)
-      ? latest
-      : [...context.examine(ended), ...latest];
-  if (causes.length === 0) return missedSchedule(context, found);
+  const causes = problemsOf(context, presentRuns(ownedBy(context.cluster, found, "jobs.batch")).toReversed());
+  if (causes.length === 0) return [...postponedSchedule(context, found), ...missedSchedule(context, found)];
   return [{ ref, reason: "DependencyStuck", summary: "has a problem with its latest Job", causes }];
 };
+
+/** The controller starts no Job before the last scheduled time, even if a wrong clock has put that in the future. */
+function postponedSchedule({ cluster, doubt }: Context, { ref, object }: Found): readonly Problem[] {
+  const hasRun = timeAt(object, "status", "lastScheduleTime") !== undefined;
+  const path = hasRun ? ["status", "lastScheduleTime"] : ["metadata", "creationTimestamp"];
+  const aheadMs = (timeAt(object, ...path) ?? 0) - cluster.nowMs;
+  if (aheadMs <= clockSkewMaxMs) return [];
+  const field = { ref, path: path.join("."), value: textAt(object, ...path) };
+  const summary = `will not run until ${field.value}, because its ${path[1]} lies in the future`;
+  if (aheadMs > hourMs) return [{ ref, reason: "ScheduleMissed", part: "future", summary, field }];
+  // The time of a dump can be wrong by as long as its collection took.
+  doubt(ref, `${displayName(ref)} has a ${path[1]} that lies in the future`);
+  return [];
+}
 
 function missedSchedule(context: Context, found: Found): readonly Problem[] {
   const { ref, object } = found;

@@ -358,7 +358,7 @@ test.for<Case>([
   ["evictions of last week", [app("web"), evicted(1, 600_000), evicted(2, 600_000)]],
   [
     "a command that ends",
-    [app("web", { status: states.crashing({ exitCode: 0, reason: "Completed" }) })],
+    [app("web", { container: { command: ["true"] }, status: states.crashing({ exitCode: 0, reason: "Completed" }) })],
     "SettingInvalid deployment/web runs a command in container main that ends, where it must keep running",
   ],
   [

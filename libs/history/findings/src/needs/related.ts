@@ -11,6 +11,7 @@ import {
   refKey,
   resourceName,
 } from "../cluster/object-ref.ts";
+import { isSuperseded, schedulesOf, scheduleWords } from "../cluster/series.ts";
 import { ownedBy } from "../cluster/workloads.ts";
 import { fieldReferencesOf, ownersOf } from "../graph/field-references.ts";
 import { hasName } from "../graph/mentions.ts";
@@ -95,16 +96,32 @@ export function failingControllerOf(context: Context, found: Found): string | un
   return controller !== undefined && isTrouble(statementAbout(context, controller)) ? uid : undefined;
 }
 
+/** The problems of the present runs of a custom object that is a schedule. */
+export function runProblems(context: Context, schedule: Found): readonly Problem[] {
+  const { cluster } = context;
+  const { namespace, name } = schedule.ref;
+  if (!scheduleWords.test(textAt(schedule.object, "kind"))) return [];
+  const runs = relatedResources(context, schedule)
+    .flatMap((resource) => cluster.list(resource, namespace))
+    .filter((run) => run !== schedule && schedulesOf(run).includes(name) && isSuperseded(cluster, run) === false);
+  return problemsOf(context, runs).filter((problem) => severityOf(problem) === "failing");
+}
+
 /** The custom objects that an object owns. An operator's own kinds are read for that, and others count if they are at hand. */
 function customDependentsOf(context: Context, owner: Found): readonly Found[] {
-  const { cluster } = context;
   if (!isCustom(owner.ref)) return [];
-  const related = cluster.kinds.filter(
-    ({ group, namespaced }) =>
-      `.${group}`.endsWith(`.${owner.ref.group}`) && namespaced === (owner.ref.namespace !== ""),
-  );
-  const resources = new Set([...related.slice(0, relatedKindsMax).map(resourceName), ...customResources(context)]);
-  return [...resources].flatMap((resource) => ownedBy(cluster, owner, resource));
+  const resources = new Set([
+    ...relatedResources(context, owner).slice(0, relatedKindsMax),
+    ...customResources(context),
+  ]);
+  return [...resources].flatMap((resource) => ownedBy(context.cluster, owner, resource));
+}
+
+/** The resources in the API group of a custom object, and in the groups below that. */
+function relatedResources({ cluster }: Context, { ref }: Found): readonly string[] {
+  return cluster.kinds
+    .filter(({ group, namespaced }) => `.${group}`.endsWith(`.${ref.group}`) && namespaced === (ref.namespace !== ""))
+    .map(resourceName);
 }
 
 function customResources({ cluster }: Context): readonly string[] {

@@ -15,6 +15,7 @@ import { staleSecrets } from "./credentials.ts";
 import { loggedProblems } from "./logged-errors.ts";
 import { memoryProblems } from "./memory.ts";
 import { probeMismatches, probeTimingProblems } from "./probe.ts";
+import { sharedEndOf } from "./shared-ends.ts";
 import { commandProblems } from "./start.ts";
 
 /** The problem of a container that has run. `status` is its status in the pod. */
@@ -29,9 +30,11 @@ export function runProblem(context: Context, pod: Found, status: JsonObject): Pr
   const error = failure.facts?.error ?? "";
   const isAboutProbe = failure.facts?.failure !== "exited";
   const mismatches = isAboutProbe ? probeMismatches(context, pod, { container, error }) : [];
-  const log =
-    linesOf(context.cluster, pod.ref, { container, isPrevious }) ??
-    (isRunning ? undefined : linesOf(context.cluster, pod.ref, { container, isPrevious: !isPrevious }));
+  // A container that is not ready may repeat in this run what it said in the last, whose log is often gone.
+  const hasOtherRun = isPrevious ? fieldAt(status, "ready") !== true : !isRunning;
+  const log = [isPrevious, ...(hasOtherRun ? [!isPrevious] : [])]
+    .map((one) => linesOf(context.cluster, pod.ref, { container, isPrevious: one }))
+    .find((some = []) => some.length > 0);
   // The termination message may be the end of the log, and the output of an exec probe reads like one too.
   const isOwnOutput = !isAboutProbe || hasExecProbe(pod, container, error);
   const lines = [...(log ?? []), ...(isOwnOutput ? parseLines(error.split("\n")) : [])];
@@ -144,7 +147,7 @@ function isStillStarting(context: Context, pod: Found, status: JsonObject): bool
 export function relapseProblems(context: Context, pod: Found, status: JsonObject): readonly Problem[] {
   const restarts = numberAt(status, "restartCount") ?? 0;
   const exit = restarts === 0 ? undefined : fieldAt(status, "lastState", "terminated");
-  // The reason is Unknown after a restart of the node.
+  // The reason is Unknown if the runtime has lost the container, as in a restart of the node.
   if (exit === undefined || textAt(exit, "reason") === "Unknown") return [];
   const endedMs = timeAt(exit, "finishedAt") ?? 0;
   const lastedMs = endedMs - (timeAt(exit, "startedAt") ?? endedMs);
@@ -159,7 +162,11 @@ export function relapseProblems(context: Context, pod: Found, status: JsonObject
   const isPlanned = problem.facts?.failure === "exited" && textAt(exit, "exitCode") === "0";
   const restartsMin = isOutOfMemory || hasMismatch ? 1 : problem.facts?.failure === "killed-by-probe" ? 2 : 3;
   if (isPlanned || restarts < restartsMin) return [];
+  const shared = sharedEndOf(context, pod, endedMs);
+  if (shared?.severity === "over") return [];
+  const { causes: own = [] } = problem;
+  const causes = own.length > 0 || shared === undefined ? own : [shared];
   const text = `it is ready now, and has been restarted ${counted(restarts, "time")}`;
   const evidence = [...(problem.evidence ?? []), { source: "status", ref: pod.ref, text } as const];
-  return [{ ...problem, evidence, sinceMs: endedMs }];
+  return [{ ...problem, evidence, sinceMs: endedMs, causes }];
 }

@@ -1,8 +1,8 @@
 // A pod needs a scheduler, and a node that fits.
-import { conditionOf, listAt, textAt } from "@keelson/api";
+import { conditionOf, listAt, objectsAt, textAt } from "@keelson/api";
 import { eventsOf } from "../cluster/events.ts";
-import { type Found, isResource } from "../cluster/object-ref.ts";
-import { startNeedsOf } from "../cluster/references.ts";
+import { builtinRef, type Found, isResource } from "../cluster/object-ref.ts";
+import { type Need, startNeedsOf } from "../cluster/references.ts";
 import { createdMs, timeAt } from "../cluster/times.ts";
 import { templateField } from "../cluster/workloads.ts";
 import { leaselessGraceMs, reactionGraceMs, scaleUpGraceMs } from "../limits.ts";
@@ -24,15 +24,31 @@ export function schedulingProblem(context: Context, pod: Found): Problem {
   const detail = textAt(condition, "message");
   const isAboutClaims = detail === "" || /persistentvolume|persistent volume/i.test(detail);
   const needs = startNeedsOf(object).filter((need) => isResource(need.ref, "persistentvolumeclaims"));
-  const claims = isAboutClaims ? unmetNeeds(context, pod, { needs }) : [];
+  // A claim that is stuck keeps its pod off every node, whatever words the scheduler has for that.
+  const claims = unmetNeeds(context, pod, { needs: [...needs, ...ephemeralClaimsOf(context, pod)] }).filter(
+    (claim) => isAboutClaims || severityOf(claim) === "failing",
+  );
   if (detail === "") return awaitingScheduler(context, pod, claims);
   const sinceMs = timeAt(condition, "lastTransitionTime");
   const own = { ref, reason: "Unschedulable", summary: "cannot be scheduled", detail, sinceMs } as const;
   const scaleUp = eventsOf(cluster, pod).find(({ reason }) => ["TriggeredScaleUp", "Nominated"].includes(reason));
   if (scaleUp !== undefined && isYoung(context, sinceMs, scaleUpGraceMs))
     return { ...own, severity: "progressing", evidence: [{ source: "event", ref, text: scaleUp.message }] };
-  const causes = claims.length > 0 ? claims : placementProblems(context, pod, detail);
+  const causes = [...claims, ...(isAboutClaims && claims.length > 0 ? [] : placementProblems(context, pod, detail))];
   return { ...own, severity: "failing", facts: { error: detail }, causes };
+}
+
+/** The claims that Kubernetes has created from the templates in a pod's volumes. */
+function ephemeralClaimsOf({ cluster }: Context, { ref, object }: Found): readonly Need[] {
+  return objectsAt(object, "spec", "volumes")
+    .filter((volume) => volume["ephemeral"] !== undefined)
+    .map((volume) => textAt(volume, "name"))
+    .map((name) => ({
+      ref: builtinRef("persistentvolumeclaims", ref.namespace, `${ref.name}-${name}`),
+      key: "",
+      path: `volumes[${name}]`,
+    }))
+    .filter((need) => cluster.get(need.ref) !== undefined);
 }
 
 /** The problem of a pod at which no scheduler has looked. */

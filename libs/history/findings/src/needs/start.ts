@@ -1,8 +1,10 @@
 // To start, a container needs its volumes mounted, a sandbox on its node, and a command that can be run.
-import { type JsonObject, objectsAt, stringsAt, textAt } from "@keelson/api";
+import { childAt, fieldAt, type JsonObject, numberAt, objectsAt, stringsAt, textAt } from "@keelson/api";
 import { builtinRef, type Found } from "../cluster/object-ref.ts";
 import { containerIn, containerPath, lastExitOf } from "../cluster/pods.ts";
+import { timeAt } from "../cluster/times.ts";
 import { templateField } from "../cluster/workloads.ts";
+import type { Field } from "../finding.ts";
 import type { Context, Problem } from "../rule.ts";
 import { sharedClaimProblems } from "./files.ts";
 import { memoryProblems } from "./memory.ts";
@@ -15,17 +17,20 @@ export type Failure = { readonly container: string; readonly error: string };
 export function startProblems(context: Context, pod: Found, { container, error }: Failure): readonly Problem[] {
   const workload = context.cluster.workloadOf(pod);
   const own = { ref: workload.ref, part: container, detail: error, facts: { container } };
-  const field = (path: string, value: string) =>
-    templateField(workload, `${containerPath(pod.object, container)}.${path}`, value);
+  const spec = containerIn(pod.object, container);
+  const path = containerPath(pod.object, container);
   if (/OOM-killed|memory limit too low/.test(error)) return memoryProblems(context, pod, container);
   if (/\bexec: .*(?:not found|no such file|permission denied|is a directory)/.test(error)) {
-    const command = stringsAt(containerIn(pod.object, container), "command")[0] ?? "";
+    const field =
+      commandField(workload, pod, container) ?? templateField(workload, `${path}.image`, textAt(spec, "image"));
     const summary = `has a command that the image of container ${container} cannot run`;
-    return [{ ...own, reason: "CommandNotRunnable", summary, field: field("command", command) }];
+    return [{ ...own, reason: "CommandNotRunnable", summary, field }];
   }
   if (error.includes("runAsNonRoot")) {
     const summary = `forbids container ${container} to run as root, and gives it no other numeric user`;
-    return [{ ...own, reason: "SettingInvalid", summary, field: field("securityContext.runAsNonRoot", "true") }];
+    const holder = fieldAt(spec, "securityContext", "runAsNonRoot") === true ? `${path}.` : "";
+    const field = templateField(workload, `${holder}securityContext.runAsNonRoot`, "true");
+    return [{ ...own, reason: "SettingInvalid", summary, field }];
   }
   if (/MountVolume|AttachVolume|Multi-Attach|attach or mount|error mounting|subPath/.test(error))
     return [
@@ -48,7 +53,7 @@ function mountProblem(workload: Found, pod: Found, error: string): Problem {
     part: name,
     summary: `has ${name === "" ? "a volume that" : `the volume ${name}, which`} ${obstacle}`,
     detail: error,
-    field: templateField(workload, isOwn ? `volumes[${name}]` : "volumes", ""),
+    field: isOwn ? templateField(workload, `volumes[${name}]`, "") : undefined,
   };
 }
 
@@ -56,20 +61,38 @@ function mountProblem(workload: Found, pod: Found, error: string): Problem {
 export function commandProblems({ cluster }: Context, pod: Found, status: JsonObject): readonly Problem[] {
   const container = textAt(status, "name");
   const code = textAt(lastExitOf(status), "exitCode");
-  if (!["0", "126", "127"].includes(code)) return [];
   const workload = cluster.workloadOf(pod);
-  const field = templateField(workload, `${containerPath(pod.object, container)}.command`, "");
+  const field = commandField(workload, pod, container);
+  if (field === undefined) return [];
   const own = { ref: workload.ref, part: container, field, facts: { container }, isInferred: true };
-  if (code !== "0")
-    return [
-      {
-        ...own,
-        reason: "CommandNotRunnable",
-        summary: `has a command that the image of container ${container} cannot run`,
-      },
-    ];
+  if (code === "126" || code === "127") {
+    const summary = `has a command that the image of container ${container} cannot run`;
+    return [{ ...own, reason: "CommandNotRunnable", summary }];
+  }
+  const isLooping = textAt(status, "state", "waiting", "reason") === "CrashLoopBackOff";
+  if (code !== "0" || !isLooping || mayHaveBeenKilled(pod, status)) return [];
   const summary = `runs a command in container ${container} that ends, where it must keep running`;
-  return textAt(status, "state", "waiting", "reason") === "CrashLoopBackOff"
-    ? [{ ...own, reason: "SettingInvalid", summary }]
-    : [];
+  return [{ ...own, reason: "SettingInvalid", summary }];
+}
+
+/** The `command` of a container, or else its `args`. Without either, the image decides what runs. */
+function commandField(workload: Found, pod: Found, container: string): Field | undefined {
+  const spec = containerIn(pod.object, container);
+  const name = ["command", "args"].find((one) => stringsAt(spec, one).length > 0);
+  const path = `${containerPath(pod.object, container)}.${name}`;
+  return name === undefined ? undefined : templateField(workload, path, stringsAt(spec, name)[0] ?? "");
+}
+
+/** A server that a probe stops exits with 0 too, and the Event of that may be gone. So this asks whether a probe had the time. */
+function mayHaveBeenKilled(pod: Found, status: JsonObject): boolean {
+  const exit = lastExitOf(status);
+  const lastedMs = (timeAt(exit, "finishedAt") ?? Infinity) - (timeAt(exit, "startedAt") ?? 0);
+  return ["livenessProbe", "startupProbe"].some((name) => {
+    const probe = childAt(containerIn(pod.object, textAt(status, "name")), name);
+    const failingSeconds = ((numberAt(probe, "failureThreshold") ?? 3) - 1) * (numberAt(probe, "periodSeconds") ?? 10);
+    // Times have whole seconds.
+    return (
+      probe !== undefined && lastedMs >= 1_000 * ((numberAt(probe, "initialDelaySeconds") ?? 0) + failingSeconds - 1)
+    );
+  });
 }

@@ -22,6 +22,7 @@ import { toneOf } from "./tone.ts";
  * - `idle`: the object was paused or stopped.
  * - `unmet`: a condition that should be true is not, and does not say that this will pass.
  * - `busy`: the controller is at work.
+ * - `unclear`: the object works, but a condition of a part is not true, and its words do not tell whether that matters.
  * - `good`: the object works.
  */
 export type Statement = {
@@ -32,12 +33,15 @@ export type Statement = {
   readonly sinceMs: number | undefined;
 };
 
-const precedence = ["bad", "idle", "unmet", "busy", "good"] as const;
+const precedence = ["bad", "idle", "unmet", "busy", "unclear", "good"] as const;
 
 /** These conditions are about the whole object. Any other may be about a part that it does not need. */
 const overall =
   /^(?:Ready|Available|Healthy|Succeeded|Synced|Reconciled|Established|Accepted|Admitted|Programmed|ResolvedRefs|Valid|AbleToScale|ScalingActive)$/i;
-const ofPart = /(?:Ready|Healthy|Synced|Succeeded|Success|Reconciled|(?<!(?:Update|Upgrade|Version)s?)Available)$/;
+const ofPart = /(?:Ready|Healthy|Synced|Succeeded|Success|Reconciled|Available)$/;
+/** These conditions tell of an event or a load, and are false most of the time. */
+const usuallyFalse =
+  /Pressure|Limited|Warning|Deprecat|Drift|Fallback|Required|Needed|Detected|Outdated|Changed|Reached|Exceeded|Maintenance|Upgradeable|(?:Update|Upgrade|Version)s?Available|^Active$|^Delet/;
 const stateField = /^(?:phase|state|status(?:es)?|health|result)$|[a-z](?:Phase|State|Status|Health)$/;
 const errorField = /^(?:errors?|(?:error|failure)(?:Message|Reason)|\w+Errors?)$/;
 /** Such a field tells what was or what should be. */
@@ -49,18 +53,19 @@ export function statementOf(object: JsonObject, definition?: JsonObject): Statem
   const ofConditions = conditionGroupsOf(status).flatMap(conditionStatements);
   const ofFields = fieldStatements(status, definition);
   const said = [...ofConditions, ...ofFields];
-  const all = said.length > 0 ? said : impliedStatements(status);
+  const all = said.some(({ tone }) => tone !== "unclear") ? said : [...said, ...impliedStatements(status)];
   const has = (tone: Statement["tone"], some = all): boolean => some.some((statement) => statement.tone === tone);
   // A controller that is at work on a ready object is routine.
   const isWorking = has("good") && !has("busy", ofConditions);
   const tone = precedence.find((one) => has(one) && !(one === "busy" && isWorking));
+  if (tone === "unclear" && !has("good")) return undefined;
   if (tone === "unmet" && fieldAt(object, "spec", "replicas") === 0)
     return { tone: "idle", summary: "is scaled to zero", detail: "", sinceMs: undefined };
   if (tone === "good" && hasUnknownPhase(status) && !isReadyBy(objectsAt(status, "conditions"))) return undefined;
   if (isContradicted(all.filter(isTrouble), object)) return undefined;
   const same = all.filter((statement) => statement.tone === tone);
   const best = same.find(({ detail }) => detail !== "") ?? same[0];
-  const other = all.find((one) => one.tone !== "good" && one.detail !== "");
+  const other = all.find((one) => one.tone !== "good" && one.tone !== "unclear" && one.detail !== "");
   return best && { ...best, detail: best.detail || (other?.detail ?? ""), sinceMs: best.sinceMs ?? other?.sinceMs };
 }
 
@@ -106,7 +111,7 @@ function impliedStatements(status: JsonObject): readonly Statement[] {
 
 /** Whether a statement says that the object does not work, or not yet. */
 export function isTrouble(statement: Statement | undefined): boolean {
-  return statement !== undefined && statement.tone !== "good" && statement.tone !== "idle";
+  return statement?.tone === "bad" || statement?.tone === "unmet" || statement?.tone === "busy";
 }
 
 /** The object's own conditions, and those that it has for each parent, listener or other part. */
@@ -180,10 +185,12 @@ function toneIfNotTrue(condition: JsonObject, isReady: boolean): Statement["tone
     /^(?:error|failed|unable to|cannot|could not)\b/i.test(stringAt(condition, "message"));
   if (!overall.test(type)) {
     const own = toneOf(type);
-    if (own === "bad" || own === "idle" || said === "idle" || stringAt(condition, "status") === "Unknown")
-      return undefined;
-    if (isReady) return type === "Progressing" && isFailure ? "bad" : undefined;
-    if (!ofPart.test(type)) return isFailure ? "bad" : undefined;
+    if (own === "bad" || own === "idle" || said === "idle" || usuallyFalse.test(type)) return undefined;
+    const otherwise = own === "busy" || said === "good" || reason === "AsExpected" ? undefined : "unclear";
+    if (stringAt(condition, "status") === "Unknown") return otherwise;
+    // Beside a ready object, a reason such as `NoBackupFound` may be about a feature that is not used.
+    const isOutright = isFailure && (type === "Progressing" || !/^Not?[A-Z]|Not[A-Z]|Missing/.test(reason));
+    if (isReady || !ofPart.test(type)) return (isReady ? isOutright : isFailure) ? "bad" : otherwise;
   }
   if (isFailure) return "bad";
   if (said === "idle" || said === "busy") return said;

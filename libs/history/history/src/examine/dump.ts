@@ -28,7 +28,7 @@ export type Dump = {
   /** When it was made, in Unix milliseconds. */
   readonly atMs: number;
   readonly isTimeAssumed: boolean;
-  /** A sentence for each file that could not be read. */
+  /** A sentence for each part that could not be read or judged. */
   readonly failures: readonly string[];
   /** Returns the last lines of a log, or undefined if the dump lacks it. */
   readonly readLog: (request: LogRequest) => Promise<readonly string[] | undefined>;
@@ -79,6 +79,7 @@ export async function examineDump(
 
 /** A dump has no context, so an object without a namespace is looked for in all. */
 function scopeIn({ kinds, objects }: Dump, { object, namespace }: Question): Report["scope"] {
+  if (object === undefined && namespace === "") return { type: "all" };
   const served = { kinds, unavailable: [] };
   const [word = "", name] = object?.split("/") ?? [];
   const kind = kindNamed(served, word);

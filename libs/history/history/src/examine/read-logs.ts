@@ -2,6 +2,7 @@
 import { utf8 } from "@keelson/base";
 import { inParallel, withQuery } from "@keelson/control";
 import type { Log, LogRequest, Unknown } from "@keelson/findings";
+import { isMissingLog, presentable } from "@keelson/findings/internal";
 import { builtinRef, type ObjectRef } from "../object-ref.ts";
 import { getsAtOnce, logMsMax } from "./limits.ts";
 import type { Answer, Requests } from "./requests.ts";
@@ -40,6 +41,7 @@ export async function readLogs(requests: Requests, wanted: readonly LogRequest[]
 }
 
 function whyIncomplete({ isPrevious, limitBytes }: LogRequest, answer: Answer<string>): string | undefined {
+  if (answer.ok && !isPrevious && isMissingLog(linesOf(answer.body))) return presentable(answer.body.trim());
   if (answer.ok)
     return utf8(answer.body).length < limitBytes ? undefined : `the last lines lie beyond ${limitBytes} bytes`;
   if (answer.status === 403) return "you may not get pods/log";

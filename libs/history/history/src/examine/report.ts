@@ -41,7 +41,7 @@ export type Report = {
   readonly unknown: readonly Unknown[];
   /** The workloads and other objects that have not reached their goal yet, each as a sentence without a full stop. */
   readonly underway: readonly string[];
-  /** The runs that failed and ended long ago, as sentences without a full stop. They are no problems. */
+  /** The runs that failed long ago or were superseded, and the restarts of nodes, as sentences without a full stop. They are no problems. */
   readonly over: readonly string[];
   /** The ready pods whose logs lay beyond the limit. Their objects were checked, and `health` does not depend on them. */
   readonly skippedLogs: readonly ObjectRef[];

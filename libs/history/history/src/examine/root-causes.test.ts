@@ -64,7 +64,7 @@ test.each([
   expect(combineReads(reads, ({ namespace }: Read) => failed.includes(namespace))).toHaveLength(expected);
 });
 
-test("objects with the same long message are one problem, and those with the same short one are not", () => {
+test("objects with the same long message are one problem, and so are those of one kind with equal findings", () => {
   const countWith = (...details: readonly string[]): number => {
     const findings = findingsOf(
       ...details.map(
@@ -76,5 +76,7 @@ test("objects with the same long message are one problem, and those with the sam
   const long = "the node is not ready, ".repeat(4);
   expect(countWith(long, long, `no quorum; ${long}`)).toBe(1);
   expect(countWith(`${long}a`, `${long}a`, `${long}b`)).toBe(2);
-  expect(countWith("timeout", "timeout")).toBe(2);
+  expect(countWith("timeout", "timeout")).toBe(1);
+  expect(countWith("no disk for w0", "no disk for w1", "no disk for w1")).toBe(2);
+  expect(countWith("timeout", "refused")).toBe(2);
 });

@@ -2,7 +2,7 @@
 import { type Evidence, type Finding, isProblem } from "@keelson/findings";
 import type { Change } from "../change.ts";
 import type { Verdict } from "../diagnosis/verdict.ts";
-import { displayName, keyOfRef } from "../object-ref.ts";
+import { displayName, isCustom, keyOfRef, resourceName } from "../object-ref.ts";
 import type { Effect, RootCause } from "./report.ts";
 
 /** A root cause, and all findings that follow from it, the nearest first. */
@@ -86,10 +86,10 @@ function tellingMessagesOf(chains: readonly Chain[]): readonly string[] {
 
 /**
  * Objects that one change has broken in the same way are one problem. So are nodes in the same state, the users of one
- * image that cannot be pulled, and objects that report the same long message.
+ * image that cannot be pulled, objects that report the same long message, and objects of one kind with equal findings.
  */
 function storyOf({ root, history }: JudgedChain, messages: readonly string[]): string {
-  const { id, ref, reason, summary, detail } = root;
+  const { ref, reason, summary, detail } = root;
   if (history?.change !== undefined) return `${reason} ${history.change.revision}`;
   if (ref.resource === "nodes" || /^(?:ImageNotFound|RegistryUn)/.test(reason)) return `${reason} ${summary}`;
   // A message may join several, and then be cut short within the last.
@@ -97,7 +97,19 @@ function storyOf({ root, history }: JudgedChain, messages: readonly string[]): s
     const start = detail.indexOf(message.slice(0, tellingLength));
     return start >= 0 && message.startsWith(detail.slice(start, start + message.length).replace(/…$/, ""));
   };
-  return (reason === "ConditionUnmet" ? messages.find(repeats) : undefined) ?? id;
+  return (reason === "ConditionUnmet" ? messages.find(repeats) : undefined) ?? likenessOf(root, history);
+}
+
+/** A text that is equal for findings which differ only in their object's name. */
+function likenessOf(root: Finding, history: Verdict | undefined): string {
+  const { id, ref, reason, severity, summary, detail, field, evidence, facts } = root;
+  // That an object is missing, or that a container exits, says too little. And each object keeps its own suspects.
+  const isOfContainer = facts.failure !== undefined;
+  const isTelling = isOfContainer ? evidence.some(({ source }) => source === "log") : detail !== "" || isCustom(ref);
+  if (!isTelling || reason === "NotFound" || (history?.suspects.length ?? 0) > 0) return id;
+  const place = detail === "" ? ref.namespace : "";
+  const words = detail.split(/([^\w.-]+)/).map((word) => (word === ref.name && /[\d.-]/.test(word) ? "" : word));
+  return JSON.stringify([resourceName(ref), place, reason, severity, summary, words, field?.path, field?.value]);
 }
 
 /** Operators wait for some minutes before they report a failure, and not all equally long. */

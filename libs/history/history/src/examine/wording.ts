@@ -54,14 +54,15 @@ export function underwayTexts(findings: readonly Finding[]): readonly string[] {
     .map(({ object, summary }) => `${object} ${summary}`);
 }
 
-/** One sentence for the runs of each kind and namespace that failed long ago, about the latest of them. */
+/** One sentence for the past failures of each kind and namespace, about the latest of them. */
 export function overTexts(findings: readonly Finding[], nowMs: number): readonly string[] {
   const over = findings.filter(({ severity }) => severity === "over");
   return [...Map.groupBy(over, ({ ref }) => keyOfRef({ ...ref, name: "" })).values()].flatMap(([first, ...others]) => {
     if (first === undefined) return [];
-    const { object, ref, sinceMs } = first;
+    const { object, ref, reason, summary, sinceMs } = first;
     const when = sinceMs === undefined ? "more than a day" : humanAge(nowMs - sinceMs);
-    return `${object}${ref.namespace === "" ? "" : ` in ${ref.namespace}`} failed ${when} ago${likeMore(others.length)}`;
+    const event = reason === "NodeRestarted" ? summary : "failed";
+    return `${object}${ref.namespace === "" ? "" : ` in ${ref.namespace}`} ${event} ${when} ago${likeMore(others.length)}`;
   });
 }
 

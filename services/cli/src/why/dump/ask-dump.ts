@@ -1,12 +1,20 @@
 // The answer of `keelson why --from`. It reads files and opens no connection.
+import { getHeapStatistics } from "node:v8";
 import { AppError, documentText, messageOf } from "@keelson/base";
 import type { LogRequest } from "@keelson/findings";
-import { logBytesMax } from "@keelson/findings/internal";
+import { isMissingLog, logBytesMax } from "@keelson/findings/internal";
 import type { LogOptions, Question, Report } from "@keelson/history/examine";
 import { type Dump, examineDump } from "@keelson/history/internal";
 import { documentsIn, splitLogs } from "./documents.ts";
 import { type DumpFile, type DumpFiles, openDump, tooLarge } from "./files.ts";
-import { dumpBytesMax, dumpObjectsMax, fileBytesMax } from "./limits.ts";
+import {
+  dumpBytesMax,
+  dumpObjectsMax,
+  fileBytesMax,
+  fileShareOfMemoryMax,
+  heapShareMax,
+  sniffedBytes,
+} from "./limits.ts";
 import { logAt, logKey, stampedLines } from "./logs.ts";
 import { DumpObjects } from "./objects.ts";
 
@@ -29,36 +37,50 @@ export async function askDump(
 /** What the files have given so far. A log is a file that is read on demand, or the end of a text. */
 type Contents = { readonly objects: DumpObjects; readonly logs: Map<string, DumpFile | Buffer> };
 
-/** macOS adds a file `._NAME` to an archive for each file with attributes. */
-const documentFile = /(?:^|\/)(?!\._)(?:[^/]+\.(?:json|ya?ml)|logs\.txt)$/i;
+/** A limit of the whole dump was reached, so that no further file is read. */
+class DumpTooLarge extends Error {}
 
 async function readDump({ files, isSingle }: DumpFiles, bytesMax: number): Promise<Dump> {
   const contents: Contents = { objects: new DumpObjects(), logs: new Map() };
+  const documents: DumpFile[] = [];
   for (const file of files) {
     const source = logAt(file.path);
     if (source !== undefined) contents.logs.set(logKey(source), file);
+    if (isSingle || (source === undefined && (await mayHaveObjects(file)))) documents.push(file);
   }
-  const documents = files.filter(({ path }) => isSingle || documentFile.test(path));
   if (documents.reduce((sum, { size }) => sum + size, 0) > bytesMax) throw tooLarge(bytesMax);
   const failures: string[] = [];
-  for (const file of documents) {
+  for (const file of documents)
     await addFile(contents, file).catch((error: unknown) => {
+      if (error instanceof DumpTooLarge) throw error;
       failures.push(`${file.path} could not be read: ${messageOf(error)}`);
     });
-    if (contents.objects.isFull) throw new AppError("cli.dump", `it has more than ${dumpObjectsMax} objects`);
-  }
-  const found = contents.objects.contents();
-  if (found.objects.length === 0)
+  const { manifests, ...found } = contents.objects.contents();
+  if (found.objects.length + manifests.length === 0)
     throw new AppError("cli.dump", failures[0] ?? "it has no Kubernetes objects in JSON or YAML");
+  const more = manifests.length > 1 ? ` and ${manifests.length - 1} more` : "";
+  if (manifests.length > 0) failures.push(`a manifest without a status in ${manifests[0]}${more} could not be judged`);
   const time = contents.objects.clock.read(Date.now());
   const readLog = async (request: LogRequest): Promise<readonly string[] | undefined> => {
     const log = contents.logs.get(logKey(request));
     const text = (log === undefined || Buffer.isBuffer(log) ? log : await endOf(log))?.toString();
-    // kubectl writes this in place of a log that it did not get.
-    if (text === undefined || /^\s*Request log error: /.test(text)) return undefined;
-    return stampedLines(text, time.atMs).slice(-request.tailLines);
+    const lines = text === undefined ? undefined : stampedLines(text, time.atMs).slice(-request.tailLines);
+    return lines === undefined || isMissingLog(lines) ? undefined : lines;
   };
   return { ...found, ...time, failures, readLog };
+}
+
+/** How kubectl's output begins, in YAML or JSON. */
+const objectsStart =
+  /^(?:(?:#.*|---|Warning: .*)?\r?\n)*(?:(?:apiVersion|kind|items):\s|[[\s]*\{\s*"(?:apiVersion|kind|items|metadata|selfLink)")/;
+
+/** A file whose name does not tell is judged by its beginning. macOS adds a file `._NAME` for each file with attributes. */
+async function mayHaveObjects({ path, size, read }: DumpFile): Promise<boolean> {
+  if (/(?:^|\/)(?:\._[^/]*$|\.git\/)/.test(path)) return false;
+  if (/\.(?:json|ya?ml)$|(?:^|\/)logs\.txt$/i.test(path)) return true;
+  // A file that cannot be read is tried again, and then reported.
+  const start = await read(0, Math.min(size, sniffedBytes)).catch(() => undefined);
+  return start === undefined || objectsStart.test(documentText(start) ?? start.toString());
 }
 
 /** A log that cannot be read is reported like one that the dump lacks. */
@@ -68,18 +90,41 @@ function endOf({ size, read }: DumpFile): Promise<Buffer | undefined> {
 }
 
 async function addFile({ objects, logs }: Contents, { path, size, read }: DumpFile): Promise<void> {
-  if (size > fileBytesMax) throw new AppError("cli.dump", `it has more than ${fileBytesMax / 2 ** 20} MiB`);
-  const bytes = await read(0, size);
-  // The logs between the documents may have any bytes.
-  const { logs: marked, rest } = splitLogs((documentText(bytes) ?? bytes.toString()).replaceAll("\r\n", "\n"));
+  const bytesMax = Math.min(fileBytesMax, (process.constrainedMemory() || Infinity) * fileShareOfMemoryMax);
+  if (size > bytesMax) throw new AppError("cli.dump", `it has more than ${Math.floor(bytesMax / 2 ** 20)} MiB`);
+  const { logs: marked, rest } = splitLogs(normalized(await read(0, size)).toString("latin1"));
   for (const { text, ...source } of marked)
-    logs.set(logKey({ ...source, isPrevious: false }), Buffer.from(text.slice(-logBytesMax)));
-  if (rest.includes("\0")) throw new AppError("cli.dump", "it is neither UTF-8 nor UTF-16 with a byte order mark");
+    logs.set(logKey({ ...source, isPrevious: false }), Buffer.from(text.slice(-logBytesMax), "latin1"));
+  // The logs between the documents may have any bytes.
+  if (rest.some((text) => text.includes("\0")))
+    throw new AppError("cli.dump", "it is neither UTF-8 nor UTF-16 with a byte order mark");
+  const checked = <Item>(item: Item): Item => {
+    checkRoom(objects);
+    return item;
+  };
   let isValid = true;
-  for (const document of documentsIn(rest)) {
-    if (document === undefined) isValid = false;
-    else objects.add(document, path);
-  }
+  for (const { value, items } of rest.values().flatMap(documentsIn).map(checked))
+    if (!objects.add({ value, ...(items && { items: Iterator.from(items).map(checked) }) }, path)) isValid = false;
   // A parser's message would quote the text, which may be a Secret's.
   if (!isValid) throw new AppError("cli.dump", "a document in it is too long, or is neither JSON nor YAML");
+}
+
+/** The text in UTF-8, without a byte order mark, and with LF at the ends of its lines. It may reuse the buffer. */
+function normalized(given: Buffer): Buffer {
+  const isUtf16 = given[0] === 0xff || given[0] === 0xfe;
+  const hasMark = given.subarray(0, 3).equals(Buffer.from("\uFEFF"));
+  const bytes = isUtf16 ? Buffer.from(documentText(given) ?? "\0") : given.subarray(hasMark ? 3 : 0);
+  if (!bytes.includes("\r\n")) return bytes;
+  let length = 0;
+  for (let at = 0; at < bytes.length; at++)
+    if (bytes[at] !== 0x0d || bytes[at + 1] !== 0x0a) bytes[length++] = bytes[at] ?? 0;
+  return bytes.subarray(0, length);
+}
+
+/** V8 would end the process with a stack dump once its heap is full. */
+function checkRoom(objects: DumpObjects): void {
+  if (objects.isFull) throw new DumpTooLarge(`it has more than ${dumpObjectsMax} objects`);
+  const { used_heap_size: used, total_available_size: free } = getHeapStatistics();
+  if (used > (used + free) * heapShareMax)
+    throw new DumpTooLarge("its objects need more memory than this process has; name one of its folders instead");
 }

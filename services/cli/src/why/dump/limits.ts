@@ -8,6 +8,12 @@ export const dumpFilesMax = 100_000;
 export const dumpObjectsMax = 500_000;
 /** A larger file of objects is reported as not read. */
 export const fileBytesMax = 256 * 2 ** 20;
+/** So is one that takes more than this share of a container's memory. Its bytes are held twice while it is read. */
+export const fileShareOfMemoryMax = 0.25;
+/** A dump is rejected once its objects fill this share of the heap. The rules need the rest. */
+export const heapShareMax = 0.6;
+/** This much of a file is read to tell whether it has objects, if its name does not. */
+export const sniffedBytes = 1_024;
 /** A longer YAML document is reported as not read. The items of a list count one by one. */
 export const yamlLengthMax = 8 * 2 ** 20;
 /** An object whose fields are nested deeper is reported as not read. */

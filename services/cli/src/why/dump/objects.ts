@@ -10,20 +10,24 @@ import {
   type JsonValue,
   listAt,
   objectAt,
+  objectsAt,
   parseApiVersion,
   stringAt,
   stringsAt,
 } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { type Read, type SharedValues, strip } from "@keelson/findings";
+import { type Read, type SharedValues, strip, templatePathOf } from "@keelson/findings";
 import type { Dump } from "@keelson/history/internal";
 import { DumpClock } from "./clock.ts";
+import type { Document } from "./documents.ts";
+import { fromInternalType } from "./internal-types.ts";
 import { dumpObjectsMax, objectDepthMax } from "./limits.ts";
 
 type Kind = Dump["kinds"][number];
 
 /** The objects of one kind, and the namespaces for which they are all there. */
-type Collection = { kind: Kind; readonly objects: JsonObject[]; readonly listedIn: Set<string> };
+type Collection = { kind: Kind; readonly entries: Entry[]; readonly listedIn: Set<string> };
+type Entry = { readonly object: JsonObject; readonly doubtfulPath: string | undefined };
 
 /** These repeat other objects, or are computed on request. */
 const ignored = /^(?:(?:events|metrics)\.k8s\.io|extensions)\/|^\/ComponentStatus$/;
@@ -40,6 +44,9 @@ export class DumpObjects {
   readonly #collections = new Map<string, Collection>();
   readonly #emptyLists: { readonly collection: Collection; readonly path: string }[] = [];
   readonly #shared: SharedValues = new Map();
+  /** The files with objects that come from a cluster, and the file of each object that is only a manifest. */
+  readonly #storedPaths = new Set<string>();
+  readonly #manifests: string[] = [];
   #count = 0;
 
   constructor() {
@@ -54,40 +61,62 @@ export class DumpObjects {
     return this.#count > dumpObjectsMax;
   }
 
-  /** Adds the object or the list that a document is, and ignores any other document. Throws AppError `cli.dump`. */
-  add(document: JsonValue, path: string): void {
-    const isAList =
-      isList(document) || (fieldAt(document, "items") !== undefined && stringAt(document, "metadata", "name") === "");
-    const items = isList(document)
-      ? document
-      : isAList
-        ? listAt(document, "items")
-        : [withName(document, this.#count + 1)];
-    const ofList = isAList
-      ? (this.#statedBy(document, stringAt(document, "kind").replace(/List$/, "")) ?? this.#namedBy(path))
-      : undefined;
-    // kubectl prints a list's kind after its items, so a file that was cut short has only the apiVersion.
-    const isCut = stringAt(document, "apiVersion") !== "" && stringAt(document, "kind") === "";
-    const isComplete = isAList && !isCut && ["", "null"].includes(stringAt(document, "metadata", "continue"));
-    if (isComplete && items.length === 0 && ofList !== undefined) this.#emptyLists.push({ collection: ofList, path });
+  /**
+   * Adds the object or the list that a document is, and ignores any other document. Returns whether all of it could be
+   * parsed. Throws AppError `cli.dump`.
+   */
+  add({ value: document, items: listed }: Document, path: string): boolean {
+    if (document === undefined) return false;
+    // Of kubectl's internal types, only the list's link tells the kind.
+    const link = fieldAt(document, "Items") === undefined ? "" : stringAt(document, "selfLink");
+    const hasItems = fieldAt(document, "items") !== undefined && stringAt(document, "metadata", "name") === "";
+    const isAList = isList(document) || hasItems || link !== "";
+    const items = isAList
+      ? (listed ?? listAt(isList(document) ? document : fieldAt(document, "items")))
+      : [withName(document, this.#count + 1)];
+    const stated = isAList ? this.#statedBy(document, stringAt(document, "kind").replace(/List$/, "")) : undefined;
+    const ofList = stated ?? (isAList ? this.#namedBy(link.split("/").at(-1) || path) : undefined);
     // Rancher's support bundles have the text "null" for every empty value.
     const hasNullTexts = /(?:^|\/)yamls\/(?:cluster|namespaced)\//.test(path);
-    const objects = items
-      .filter((item) => stringAt(item, "metadata", "name") !== "")
-      .map((item) => withoutNulls(item, hasNullTexts));
-    for (const object of objects.filter(isJsonObject)) {
+    const covered = new Map<Collection, Set<string>>();
+    const partial = new Set<Collection>();
+    const seen = { isAny: false, isDamaged: false, isStored: false };
+    for (const item of items) {
+      seen.isAny = true;
+      seen.isDamaged ||= item === undefined;
+      if (!isJsonObject(item) || stringAt(link === "" ? item["metadata"] : item, "name") === "") continue;
+      const own = objectAt(withoutNulls(item, hasNullTexts));
+      const object = link === "" ? own : fromInternalType(own);
       const collection = this.#statedBy(object, stringAt(object, "kind")) ?? ofList;
       if (collection === undefined) continue;
-      this.#keep(collection, object);
-      if (isComplete) collection.listedIn.add(stringAt(object, "metadata", "namespace"));
+      const origin = originOf(collection.kind, object);
+      seen.isStored ||= origin === "stored";
+      if (origin === "manifest") partial.add(collection);
+      if (origin === "stored") this.#storedPaths.add(path);
+      if (origin === "manifest") this.#manifests.push(path);
+      else this.#keep(collection, object, origin === "stored" ? undefined : path);
+      covered.set(
+        collection,
+        (covered.get(collection) ?? new Set<string>()).add(stringAt(object, "metadata", "namespace")),
+      );
     }
+    // kubectl prints a list's kind after its items, so a file that was cut short has only the apiVersion.
+    const isCut = stringAt(document, "apiVersion") !== "" && stringAt(document, "kind") === "";
+    const hasMore = !["", "null"].includes(stringAt(document, "metadata", "continue"));
+    if (!isAList || isCut || hasMore || seen.isDamaged) return !seen.isDamaged;
+    if (!seen.isAny && ofList !== undefined) this.#emptyLists.push({ collection: ofList, path: link || path });
+    for (const [collection, namespaces] of covered)
+      if (seen.isStored && !partial.has(collection)) for (const one of namespaces) collection.listedIn.add(one);
+    return true;
   }
 
-  #keep(collection: Collection, object: JsonObject): void {
+  /** With a `doubtfulPath`, the object counts only if that file turns out to have others that are stored. */
+  #keep(collection: Collection, given: JsonObject, doubtfulPath: string | undefined): void {
     const { kind } = collection;
+    const object = withPresentOwners(given);
     this.#count++;
     this.clock.see(kind.kind, object);
-    collection.objects.push(strip(kind, { ...object, kind: kind.kind }, this.#shared));
+    collection.entries.push({ object: strip(kind, { ...object, kind: kind.kind }, this.#shared), doubtfulPath });
     if (kind.version === "" && stringAt(object, "metadata", "namespace") !== "")
       collection.kind = { ...kind, namespaced: true };
     if (kind.kind !== "CustomResourceDefinition") return;
@@ -103,13 +132,13 @@ export class DumpObjects {
 
   #collectionOf(kind: Kind): Collection {
     const key = `${kind.group}/${kind.kind}`;
-    const collection = this.#collections.get(key) ?? { kind, objects: [], listedIn: new Set() };
+    const collection = this.#collections.get(key) ?? { kind, entries: [], listedIn: new Set() };
     if (!ignored.test(key)) this.#collections.set(key, collection);
     return collection;
   }
 
   #statedBy(document: JsonValue, kind: string): Collection | undefined {
-    const group = parseApiVersion(stringAt(document, "apiVersion"))?.group;
+    const group = parseApiVersion(presentVersionOf(stringAt(document, "apiVersion"), kind))?.group;
     return kind === "" || group === undefined ? undefined : this.#collectionOf(guessedKind(group, kind));
   }
 
@@ -126,11 +155,15 @@ export class DumpObjects {
     )[0];
   }
 
-  /** The objects and kinds, and the lists that the dump answers. */
-  contents(): Pick<Dump, "objects" | "kinds" | "reads"> {
+  /** The objects and kinds, the lists that the dump answers, and for each manifest that is left out its file. */
+  contents(): Pick<Dump, "objects" | "kinds" | "reads"> & { readonly manifests: readonly string[] } {
     const collections = [...this.#collections.values()];
-    const objects = collections.flatMap(({ kind: { group, resource }, objects: own }) =>
-      own.map((object) => ({
+    const isKept = ({ doubtfulPath }: Entry): boolean =>
+      doubtfulPath === undefined || this.#storedPaths.has(doubtfulPath);
+    const leftOut = collections.flatMap(({ entries }) => entries.filter((one) => !isKept(one)));
+    const manifests = [...this.#manifests, ...leftOut.map(({ doubtfulPath = "" }) => doubtfulPath)];
+    const objects = collections.flatMap(({ kind: { group, resource }, entries }) =>
+      entries.filter(isKept).map(({ object }) => ({
         ref: {
           group,
           resource,
@@ -152,8 +185,45 @@ export class DumpObjects {
         knowsNamespaces && listedIn.size > 0 && namespaces.values().every((name) => listedIn.has(name));
       return (isEverywhere ? [""] : [...listedIn]).map((namespace) => ({ group, resource, namespace, name: "" }));
     });
-    return { objects, reads, kinds: collections.map(({ kind }) => kind) };
+    return { objects, reads, kinds: collections.map(({ kind }) => kind), manifests };
   }
+}
+
+/**
+ * Whether an object comes from a cluster. A manifest says nothing about one: it may never have been applied. An object of a
+ * kind that needs no status may be either, if its UID has been removed.
+ */
+function originOf(kind: Kind, object: JsonObject): "stored" | "manifest" | "either" {
+  if (hasValue(object["status"]) || kind.kind === "Event") return "stored";
+  const isStamped = ["uid", "resourceVersion", "creationTimestamp"].some(
+    (one) => stringAt(object, "metadata", one) !== "",
+  );
+  const needsStatus = templatePathOf(kind) !== undefined || /^(?:nodes|persistentvolumeclaims)$/.test(kind.resource);
+  // The rules themselves say that a pod has no status.
+  if (!needsStatus || (isStamped && kind.kind === "Pod")) return isStamped ? "stored" : "either";
+  return isStamped && object["status"] !== undefined ? "stored" : "manifest";
+}
+
+/** Generators of manifests write a status of zeros and empty values. */
+function hasValue(value: JsonValue | undefined): boolean {
+  return typeof value === "object" && value !== null
+    ? Object.values(value).some(hasValue)
+    : ![undefined, null, "", 0].includes(value as never);
+}
+
+/** Until Kubernetes 1.15, kubectl read these workloads from the group `extensions`. */
+function presentVersionOf(apiVersion: string, kind: string): string {
+  return apiVersion === "extensions/v1beta1" && /^(?:Deployment|DaemonSet|ReplicaSet)$/.test(kind)
+    ? "apps/v1"
+    : apiVersion;
+}
+
+function withPresentOwners(object: JsonObject): JsonObject {
+  const ownerReferences = objectsAt(object, "metadata", "ownerReferences").map((owner) => ({
+    ...owner,
+    apiVersion: presentVersionOf(stringAt(owner, "apiVersion"), stringAt(owner, "kind")),
+  }));
+  return { ...object, metadata: { ...objectAt(object, "metadata"), ownerReferences } };
 }
 
 /** An excerpt that someone has shortened may lack its name. If it has a status to judge, it gets a number. */

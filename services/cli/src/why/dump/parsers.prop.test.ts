@@ -1,4 +1,5 @@
 // Proves that documents come back as they were written, and that a damaged zip archive never gives other bytes.
+import { objectAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -7,7 +8,9 @@ import { documentsIn, splitLogs } from "./documents.ts";
 import { zipMembers } from "./zip-members.ts";
 
 const runs = { seed: 1, numRuns: 100 };
-const text = fc.array(fc.constantFrom("a", "\n", "- ", "}", "{", "---", "items:", '"')).map((parts) => parts.join(""));
+const text = fc
+  .array(fc.constantFrom("a", "\n", "- ", "}", "{", "---", "items:", '"', "\\", ",", "]", "é…"))
+  .map((parts) => parts.join(""));
 const list = fc.record({ items: fc.array(fc.record({ data: text }), { maxLength: 3 }), kind: fc.constant("List") });
 
 test("lists and the logs between them are told apart, whatever their texts", () => {
@@ -17,9 +20,11 @@ test("lists and the logs between them are told apart, whatever their texts", () 
       const written = lists.map((one) =>
         isJson ? `${JSON.stringify(one, null, 2)}\n` : `---\n${stringify(one, { indentSeq: false })}`,
       );
-      const { logs, rest } = splitLogs(written.join(marked));
-      expect([...documentsIn(rest)].filter((one) => one !== null)).toEqual(lists);
-      expect(logs.map((one) => one.text)).toEqual(lists.slice(1).map(() => `\n${log}`));
+      const { logs, rest } = splitLogs(Buffer.from(written.join(marked)).toString("latin1"));
+      const documents = rest.flatMap((one) => [...documentsIn(one)]).filter(({ value }) => value !== null);
+      const whole = documents.map(({ value, items }) => ({ ...objectAt(value), ...(items && { items: [...items] }) }));
+      expect(whole).toEqual(lists);
+      expect(logs.map((one) => one.text)).toEqual(lists.slice(1).map(() => Buffer.from(`\n${log}`).toString("latin1")));
     }),
     runs,
   );
