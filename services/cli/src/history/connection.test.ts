@@ -156,3 +156,19 @@ test("an expired ID token is renewed, and the next refresh token is saved", asyn
   });
   expect(existsSync(`${kubeconfig}.lock`)).toBe(false);
 });
+
+test("two commands that renew at once use the refresh token once, and both get the new ID token", async () => {
+  const used: (string | null)[] = [];
+  const { connect, url } = await serve(async (request, response) => {
+    if (request.url === "/") return echoIdentity(request, response);
+    if (request.method === "GET")
+      return response.end(JSON.stringify({ token_endpoint: `https://${request.headers.host}/token` }));
+    used.push(new URLSearchParams(await text(request)).get("refresh_token"));
+    return response.end(JSON.stringify({ id_token: validToken, refresh_token: "second" }));
+  });
+  const provider = { "idp-issuer-url": url, "idp-certificate-authority-data": btoa(ca.certificate) };
+  const user = oidc({ ...provider, "id-token": jwt(1), "refresh-token": "first" });
+  for (const api of await Promise.all([connect(user), connect(user)]))
+    expect(await api.call("GET", "/")).toMatchObject({ authorization: [`Bearer ${validToken}`] });
+  expect(used).toEqual(["first"]);
+});

@@ -6,7 +6,7 @@ import { type Entry, invalid, setting } from "./kubeconfig-files.ts";
 import { credentialsMarginMs } from "./limits.ts";
 
 export type OidcRenewal = {
-  /** The program and its arguments. It gets the kubeconfig's path and the provider's `config` in KEELSON_OIDC, as JSON. */
+  /** The program and its arguments. It gets the kubeconfig's path, the user's name and the provider's `config` in KEELSON_OIDC, as JSON. */
   readonly command: readonly string[];
   readonly nowMs: number;
 };
@@ -26,7 +26,8 @@ export function withoutAuthProvider(user: Entry, renewal: OidcRenewal | undefine
   const canRenew = renewal !== undefined && setting(config, "refresh-token") !== undefined;
   if (canRenew && expiryMsOf(token ?? "") - credentialsMarginMs <= renewal.nowMs) {
     const [command, ...args] = renewal.command;
-    const env = [{ name: "KEELSON_OIDC", value: JSON.stringify({ path: user.file.path, config }) }];
+    const [entry] = user.file.user.entries().find(([, fields]) => fields === user.fields) ?? [];
+    const env = [{ name: "KEELSON_OIDC", value: JSON.stringify({ path: user.file.path, user: entry, config }) }];
     const installHint = `It was to renew the id-token of ${user.title}: log in again`;
     return withFields({ exec: { command, args, env, installHint, interactiveMode: "Never" } });
   }

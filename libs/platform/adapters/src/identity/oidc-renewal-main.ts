@@ -4,20 +4,32 @@ import { accessSync, constants, readFileSync, rmSync, truncateSync, writeFileSyn
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf, utf8 } from "@keelson/base";
 import type { HttpClientRequest } from "@keelson/ports";
+import { parseYaml } from "@keelson/process/yaml";
 import { createNodeHttpClient } from "../http/client.ts";
 import { readTextFile } from "../node/text-file.ts";
 
 type Fields = Readonly<Record<string, string | undefined>>;
 
-/** The value of KEELSON_OIDC. */
-export type OidcRenewalRequest = { readonly path: string; readonly config: Fields };
+/** The value of KEELSON_OIDC. `config` is the provider's as the command read it, and `user` the name of its entry. */
+export type OidcRenewalRequest = { readonly path: string; readonly config: Fields; readonly user?: string };
+
+type Kubeconfig = {
+  readonly users?: readonly {
+    readonly name?: string;
+    readonly user?: { readonly "auth-provider"?: { readonly config?: Fields } };
+  }[];
+};
 
 const timeoutMs = 60_000;
 const lockPollMs = 100;
 const lockPollsMax = 100;
 const responseBytesMax = 1024 * 1024;
 
-const { path, config } = JSON.parse(process.env["KEELSON_OIDC"] ?? "") as OidcRenewalRequest;
+/** An ID token that another command has saved is used if it is valid for this long. */
+const validMsMin = 30_000;
+
+const { path, user, config: given } = JSON.parse(process.env["KEELSON_OIDC"] ?? "") as OidcRenewalRequest;
+const config = { ...given };
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => fail("it was interrupted"));
 setTimeout(() => fail("the provider does not answer"), timeoutMs).unref();
@@ -25,10 +37,14 @@ await renew().catch((error: unknown) => fail(messageOf(error)));
 
 async function renew(): Promise<void> {
   await lockKubeconfig();
-  accessSync(path, constants.W_OK);
   let contents = readTextFile(path);
+  // Another command, or an earlier run for this one, may have used up the refresh token since the file was read.
+  Object.assign(config, savedTokensIn(contents));
+  const saved = config["id-token"] ?? "";
+  if (saved !== given["id-token"] && expiryMsOf(saved) > Date.now() + validMsMin) return printToken(saved);
+  accessSync(path, constants.W_OK);
   if (!settingPattern("refresh-token").test(contents))
-    throw new Error(`its refresh-token is no longer on a line of ${path}; another program may just have renewed it`);
+    throw new Error(`its refresh-token is no longer on a line of ${path}`);
   const tokens = await requestTokens();
   const renewed = { "refresh-token": tokens["refresh_token"], "id-token": tokens["id_token"] };
   for (const [name, value] of Object.entries(renewed))
@@ -37,7 +53,28 @@ async function renew(): Promise<void> {
   writeFileSync(path, contents, { flag: "r+", flush: true });
   truncateSync(path, Buffer.byteLength(contents));
   if (!renewed["id-token"]) throw new Error("the provider's response has no id_token");
-  process.stdout.write(JSON.stringify({ kind: "ExecCredential", status: { token: renewed["id-token"] } }));
+  printToken(renewed["id-token"]);
+}
+
+function printToken(token: string): void {
+  process.stdout.write(JSON.stringify({ kind: "ExecCredential", status: { token } }));
+}
+
+/** The user's tokens as the file has them now, unless the entry has become another provider's. */
+function savedTokensIn(contents: string): Fields {
+  let kubeconfig: Kubeconfig | null;
+  try {
+    kubeconfig = parseYaml(contents) as Kubeconfig | null;
+  } catch {
+    return {}; // the parser's message would quote what may be a token
+  }
+  const saved = kubeconfig?.users?.find(({ name }) => name === user)?.user?.["auth-provider"]?.config;
+  if (saved === undefined || ["idp-issuer-url", "client-id"].some((name) => saved[name] !== given[name])) return {};
+  return { "id-token": saved["id-token"], "refresh-token": saved["refresh-token"] };
+}
+
+function expiryMsOf(token: string): number {
+  return 1000 * Number(parseFields(Buffer.from(token.split(".")[1] ?? "", "base64url").toString())["exp"]);
 }
 
 /** Finds a setting with its old value in YAML or JSON. Only that text is replaced, so comments and layout stay. */
