@@ -11,6 +11,7 @@ import { responseOf } from "@keelson/plan/testing";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { sourceFor } from "../../services/cli/src/plan/helm/chart-sources.ts";
 import { chartsFrom } from "../../services/cli/src/plan/helm/charts.ts";
+import { splitTemplateOutput } from "../../services/cli/src/plan/helm/template.ts";
 
 test("an address is allowed only if it is the source, or plainly below a registry's", () => {
   const sources = ["oci://r.invalid/team", "https://c.invalid"].map((url) => ({ url, folder: undefined }));
@@ -22,6 +23,34 @@ test("an address is allowed only if it is the source, or plainly below a registr
     "https://c.invalid/x",
   ];
   expect([...allowed, ...others].filter((url) => sourceFor(sources, url))).toEqual(allowed);
+});
+
+test("a folder stands for its repository in every spelling, and a download is allowed in only one", () => {
+  const spellings = [
+    "git@git.invalid:Team/deploy.git",
+    "ssh://git@git.invalid:2222/team/deploy",
+    "http://git.invalid/team/deploy/",
+  ];
+  const others = ["git@git.invalid:team/deploy2", "https://git.invalid@other.invalid/team/deploy"];
+  const matching = (folder?: string) =>
+    [...spellings, ...others].filter((url) => sourceFor([{ url: "https://git.invalid/team/deploy", folder }], url));
+  expect([matching("."), matching()]).toEqual([spellings, []]);
+});
+
+test("only a crds folder holds definitions, and not a chart of that name", async () => {
+  const files = [
+    "crds/templates",
+    "a/charts/crds/templates",
+    "a/templates/crds",
+    "crds/crds",
+    "a/charts/crds/crds",
+    "a/crds/templates",
+  ];
+  const output = files.map(
+    (path, at) => `---\n# Source: ${path}/x.yaml\napiVersion: v1\nkind: X\nmetadata: {name: n${at}}\n`,
+  );
+  const { definitions } = await splitTemplateOutput(output.join(""));
+  expect(definitions.map(({ metadata }) => metadata.name)).toEqual(["n3", "n4", "n5"]);
 });
 
 describe.skipIf(["helm", "kubectl"].some((name) => spawnSync(name, ["help"]).error))(
@@ -103,6 +132,22 @@ describe.skipIf(["helm", "kubectl"].some((name) => spawnSync(name, ["help"]).err
         { objects: [{ data: { a: "file", b: "inline", c: "1,2", d: "patch" } }] },
         [],
       ]);
+    });
+
+    test("a folder gives the names of its files and Argo CD's overrides, and a source that is not asked for is unused", async () => {
+      const send = async () => responseOf(200, {});
+      const charts = await chartsFrom([`${git}=${home}/git`, url], { send, env: {} });
+      writeFileSync(join(home, "git/.argocd-source.yaml"), "helm: {}");
+      expect(await charts.readFolder?.({ url: git, path: "." })).toEqual(
+        new Map([
+          [".argocd-source.yaml", "helm: {}"],
+          ["link.yaml", ""],
+          ["prod.yaml", ""],
+        ]),
+      );
+      symlinkSync(join(home, "index.yaml"), join(home, "git/.argocd-source-a.yaml"));
+      expect(await charts.readFolder?.({ url: git, path: "." })).toMatchObject({ hasFailed: true });
+      expect(charts.unused?.()).toEqual([{ url, isLocal: false }]);
     });
 
     test.for(["../index.yaml", "link.yaml", ".git/config"])("the values cannot be %s", async (path) => {

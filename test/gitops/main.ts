@@ -1,4 +1,4 @@
-// `node test/gitops/main.ts FOLDER [--only=flux,argocd,cert-manager]`: compares plans with what the real controllers do on
+// `node test/gitops/main.ts FOLDER [--only=flux,argocd,argocd-layouts,cert-manager]`: compares plans with what the real controllers do on
 // upstream's control plane. README.md has the details.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -9,6 +9,7 @@ import { temporaryDirectory } from "../e2e/local-cluster.ts";
 import { runIsolated, withUpstream } from "../helm/upstream.ts";
 import { compareCertificates } from "./certificates.ts";
 import { Environment, type Outcome } from "./environment.ts";
+import { compareLayouts } from "./layouts.ts";
 import { compareSyncs } from "./syncs.ts";
 import { tools } from "./tools.ts";
 
@@ -21,6 +22,7 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 const comparisons = new Map<string, (environment: Environment) => AsyncGenerator<Outcome>>([
   ...tools.map((tool) => [tool.name, (environment: Environment) => compareSyncs(environment, tool)] as const),
+  ["argocd-layouts", compareLayouts],
   ["cert-manager", compareCertificates],
 ]);
 
@@ -32,7 +34,7 @@ async function compare(name: string): Promise<boolean> {
   const matches: boolean[] = [];
   await withUpstream(async (upstream) => {
     await using environment = new Environment(upstream, directory);
-    await environment.kubectl("create", "-f", join(definitions, name));
+    await environment.kubectl("create", "-f", join(definitions, name.replace(/-layouts$/, "")));
     await upstream.rest();
     for await (const { title, problems } of comparison(environment)) {
       print([`${problems.length === 0 ? "match" : "MISS "} ${title}`, ...problems].join("\n    "));

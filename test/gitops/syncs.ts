@@ -58,7 +58,7 @@ export async function* compareSyncs(environment: Environment, tool: Tool): Async
 }
 
 /** `differences` takes a recreated object for an updated one, and leaves out hooks, such as the chart's Job. */
-function expectedFacts(report: Report): readonly string[] {
+export function expectedFacts(report: Report): readonly string[] {
   const facts = predicted(report).filter((fact) => !fact.startsWith("Job chart/migrate "));
   const byObject = Map.groupBy(facts, (fact) => fact.replace(/ (?:created|deleted)$/, ""));
   return [...byObject].flatMap(([object, own]) => (own.length > 1 ? `${object} updated` : own));

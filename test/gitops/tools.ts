@@ -89,7 +89,8 @@ const flux: Tool = {
     }),
 };
 
-function application(name: string, { namespace, source }: { namespace: string; source: JsonObject }): Manifest {
+/** Returns an Application that syncs and prunes by itself. */
+export function application(name: string, { namespace, source }: { namespace: string; source: JsonObject }): Manifest {
   return manifest("argoproj.io/v1alpha1 Application", name, {
     metadata: { namespace: "argocd", finalizers: ["resources-finalizer.argocd.argoproj.io"] },
     spec: {
@@ -101,7 +102,8 @@ function application(name: string, { namespace, source }: { namespace: string; s
   });
 }
 
-const argoCd: Tool = {
+/** Argo CD's controller and repo server, with their Redis. */
+export const argoCd: Tool = {
   name: "argocd",
   start: async (environment) => {
     const metadata = { labels: { "app.kubernetes.io/part-of": "argocd" } };

@@ -36,6 +36,10 @@ export type Sync = {
   readonly objects: readonly ManifestObject[];
   /** True if the sync prunes although the application's own policy does not. */
   readonly isPruneRequested: boolean;
+  /** Set if the objects were read from a folder without the options of the source. `overrides` names Argo CD's files there. */
+  readonly folder?:
+    | { readonly tool: "kustomize" | "directory"; readonly isRecursive: boolean; readonly overrides: readonly string[] }
+    | undefined;
 };
 
 /** One operation of Helm on a release, with the manifests as Helm renders and stores them. */

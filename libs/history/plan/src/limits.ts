@@ -74,3 +74,6 @@ export const delaySecondsMax = 900;
 
 /** A claim never shrinks again. Growth by more than this factor is probably a wrong unit, and is not harmless. */
 export const claimGrowthMax = 100;
+
+/** A plan renders the charts of this many applications. Charts can contain applications without end. */
+export const renderedApplicationsMax = 2_000;

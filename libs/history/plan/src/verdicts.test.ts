@@ -347,3 +347,22 @@ describe("a gate", async () => {
     ]).toEqual([3, 0, 0]);
   });
 });
+
+test("a claim that no container mounts any more is abandoned, although the pod still lists it", async () => {
+  const { pod, container } = make.mounting({ persistentVolumeClaim: { claimName: "files" } });
+  const plan = await planner([
+    ...nodes,
+    make.storageClass("disk"),
+    make.claim("files", "disk"),
+    deployment("files", 1, { pod, container }),
+    make.statefulSet("db", 1, "disk", { container }),
+  ]);
+  const harmsOf = async (object: Manifest) =>
+    (await plan({ apply: [object] })).consequences
+      .filter(({ grade }) => grade === "outage")
+      .map(({ reason }) => reason);
+  expect(await harmsOf(deployment("files", 1, { pod }))).toEqual(["claim-abandoned"]);
+  expect(await harmsOf(make.statefulSet("db", 1, "disk"))).toEqual(["claim-abandoned"]);
+  const elsewhere = { volumeMounts: [{ name: "data", mountPath: "/srv" }] };
+  expect(await harmsOf(deployment("files", 1, { pod, container: elsewhere }))).toEqual([]);
+});

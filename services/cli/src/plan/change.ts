@@ -1,8 +1,9 @@
 // Turns the command line of `keelson plan` into the change that it describes. `helm/` does that for Helm.
+import { readdir } from "node:fs/promises";
 import { type JsonObject, objectAt, parseSelector, type Selector, selectorMatches, textAt } from "@keelson/api";
 import type { Change, Prune, Target } from "@keelson/plan";
 import { allowOnly, type PlanRun, usageError } from "./flags.ts";
-import { buildKustomization, type Input, invalid, readManifests } from "./manifest-files.ts";
+import { buildKustomization, type Input, invalid, overrideFile, readManifests } from "./manifest-files.ts";
 
 const inputFlags = ["filename", "recursive", "kustomize"] as const;
 
@@ -94,7 +95,19 @@ async function syncOf(run: PlanRun): Promise<Change> {
     throw invalid(
       "the input has no objects. If its rendering did not fail, and the application is to lose them all, add --allow-empty",
     );
-  return { kind: "sync", tool, application: { namespace, name }, objects, isPruneRequested: values.prune };
+  const folder = await folderOf(values);
+  return { kind: "sync", tool, application: { namespace, name }, objects, isPruneRequested: values.prune, folder };
+}
+
+async function folderOf({
+  kustomize,
+  filename,
+  recursive,
+}: PlanRun["values"]): Promise<Extract<Change, { kind: "sync" }>["folder"]> {
+  const lists = await Promise.all([kustomize ?? filename].flat().map((path) => readdir(path).catch(() => undefined)));
+  if (lists.every((names) => names === undefined)) return undefined;
+  const overrides = lists.flatMap((names = []) => names.filter((name) => overrideFile.test(name)));
+  return { tool: kustomize === undefined ? "directory" : "kustomize", isRecursive: recursive, overrides };
 }
 
 function namespaceOf({ values, connection }: PlanRun): {

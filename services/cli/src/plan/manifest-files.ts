@@ -15,6 +15,8 @@ export type Input = { readonly objects: readonly ManifestObject[]; readonly isFr
 export type ReadOptions = { readonly isRecursive?: boolean; readonly isLenient?: boolean };
 
 const kustomizationFile = /^(?:kustomization\.ya?ml|Kustomization)$/;
+/** Argo CD merges these files of a folder into the source of an Application. */
+export const overrideFile = /^\.argocd-source(?:-.+)?\.yaml$/;
 const useHelm = "use keelson plan helm upgrade RELEASE CHART, with the flags that you give to helm";
 
 /** Reads the paths in their order, and a folder's files by name. Throws AppError `plan.invalid`. */
@@ -24,6 +26,7 @@ export async function readManifests(paths: readonly string[], options: ReadOptio
   for (const path of paths) {
     if (/^https?:\/\//i.test(path)) throw invalid(`${path}: URLs are not fetched; pipe the file into -f -`);
     for (const file of path === "-" ? [path] : await orUnreadable(filesAt(path, options.isRecursive === true))) {
+      if (options.isLenient === true && overrideFile.test(basename(file))) continue;
       const bytes = await readInput(file);
       objects.push(await parseObjects(bytes, { ...options, source: file === "-" ? "standard input" : file }));
       isFromHelm ||= isHelmOutput(documentText(bytes) ?? "");

@@ -194,7 +194,8 @@ export class Cluster {
     if (owner === undefined) return undefined;
     // The pods of a workload mostly share one reference, as an object.
     return this.once(owner, namespace, () => {
-      const group = parseApiVersion(textAt(owner, "apiVersion"))?.group ?? "";
+      // The workloads of old clusters name their owners in the group `extensions`.
+      const group = parseApiVersion(textAt(owner, "apiVersion"))?.group.replace(/^extensions$/, "apps") ?? "";
       const ownerRef = this.refOfKind({ group, kind: textAt(owner, "kind"), namespace, name: textAt(owner, "name") });
       return ownerRef && this.get(ownerRef);
     });
@@ -229,7 +230,10 @@ export class Cluster {
 /** Whether a built-in workload controls the object. A static pod's controller is its node. */
 export function hasWorkloadOwner(object: JsonObject): boolean {
   const owner = controllerReference(object);
-  return /^(?:apps|batch)\//.test(textAt(owner, "apiVersion")) || textAt(owner, "kind") === "ReplicationController";
+  return (
+    /^(?:apps|batch|extensions)\//.test(textAt(owner, "apiVersion")) ||
+    textAt(owner, "kind") === "ReplicationController"
+  );
 }
 
 function readKey(read: Read): string {

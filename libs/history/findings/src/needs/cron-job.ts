@@ -3,7 +3,7 @@ import { type CronTimes, fieldAt, listAt, parseCron, textAt } from "@keelson/api
 import { warningsOf } from "../cluster/events.ts";
 import { displayName, type Found } from "../cluster/object-ref.ts";
 import { presentRuns } from "../cluster/series.ts";
-import { createdMs, timeAt, writtenMs } from "../cluster/times.ts";
+import { timeAt, writtenMs } from "../cluster/times.ts";
 import { ownedBy } from "../cluster/workloads.ts";
 import { clockSkewMaxMs, startGraceMs } from "../limits.ts";
 import { type Context, type Problem, problemsOf, type Rule } from "../rule.ts";

@@ -1,12 +1,13 @@
 // Finds a workload's last healthy pod, among its current and its deleted ones, and the beginning of its failure.
 import { isTerminating, type JsonObject, textAt } from "@keelson/api";
+import { isReady } from "@keelson/findings/internal";
 import { relatedObjectsMax } from "../limits.ts";
 import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { dependencyRowsMax, pastPodsMax, podNamesMax, podRowsMax, settledMs, stableMs } from "./limits.ts";
-import { type Failure, isReady, lifeOf, type PodLife, tellingRows } from "./pod-life.ts";
+import { type Failure, lifeOf, type PodLife, tellingRows } from "./pod-life.ts";
 import type { HealthyMoment } from "./verdict.ts";
 import { nowOf } from "./what-if.ts";
 import { belongsTo, createdMs, type Subject } from "./workload.ts";

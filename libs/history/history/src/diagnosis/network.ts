@@ -1,6 +1,7 @@
 // Asks the model's rules for NetworkPolicies about a state of the cluster, and collects the changes of the policies.
-import { type JsonObject, type Labels, labelsMatch, type NetworkPolicy, objectAt, textAt } from "@keelson/api";
+import { type JsonObject, labelsMatch, type NetworkPolicy, textAt } from "@keelson/api";
 import { type Connection, denyingPolicies } from "@keelson/findings";
+import { labelsOf } from "@keelson/findings/internal";
 import { builtinRef } from "../object-ref.ts";
 import { labelsOfNamespace } from "./admission.ts";
 import { touches } from "./edits.ts";
@@ -37,10 +38,6 @@ export function networkPoliciesOf(namespace: string, pods?: readonly JsonObject[
     weigh: (edit, { before, after }) =>
       touches(edit, "spec") && (selectsOne(before) || selectsOne(after)) ? lead : undefined,
   };
-}
-
-function labelsOf(pod: JsonObject): Labels {
-  return objectAt(pod, "metadata", "labels") as Labels;
 }
 
 export function namespaceOf(pod: JsonObject): string {

@@ -1,6 +1,7 @@
 // What the changes of one pod say about its health: whether it worked, for how long, and when it began to fail.
 import { conditionOf, isTerminating, type JsonObject, type JsonValue, objectAt, textAt } from "@keelson/api";
 import { containerStatusesOf } from "@keelson/findings";
+import { isReady } from "@keelson/findings/internal";
 import type { LoadedChange } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { loopPeriodsMin, settledMs, stableMs } from "./limits.ts";
@@ -115,10 +116,6 @@ export function startedAtOf(status: JsonValue | undefined): string {
     textAt(status, "state", "terminated", "startedAt") ||
     textAt(status, "lastState", "terminated", "startedAt")
   );
-}
-
-export function isReady(pod: JsonObject | undefined): boolean {
-  return textAt(conditionOf(pod ?? {}, "Ready"), "status") === "True";
 }
 
 function readyFor(pod: JsonObject | undefined, untilMs: number): number {

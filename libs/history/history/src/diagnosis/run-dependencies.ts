@@ -1,13 +1,13 @@
 // A running container's own template and settings, and how well an edit of each fits the way in which it fails.
 import { compareQuantity, type JsonObject, type JsonValue, parseQuantity, textAt } from "@keelson/api";
 import { type Reference, referencesOf } from "@keelson/findings";
+import { rootCertificates } from "@keelson/findings/internal";
 import { displayName, isResource, keyOfRef } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
 import { isRestart } from "./admission.ts";
 import { type Edit, isCreation, isDeletion, touches } from "./edits.ts";
 import { referencesMax } from "./limits.ts";
 import type { Dependency, Lead } from "./steps.ts";
-import { rootCertificates } from "./upstreams.ts";
 import type { PodEdit } from "./workload.ts";
 
 export type RunFailure = {

@@ -1,15 +1,8 @@
 // The counterfactual tests for a Service that leads nowhere. Pods come and go, so its selector is tried on the
 // workloads' templates.
-import {
-  controllerReference,
-  isTerminating,
-  type JsonObject,
-  type JsonValue,
-  listAt,
-  objectAt,
-  textAt,
-} from "@keelson/api";
-import { hasTargetPort, isFinished, replicasOf, selects, templatePathOf } from "@keelson/findings";
+import { controllerReference, isTerminating, type JsonValue, listAt, textAt } from "@keelson/api";
+import { hasTargetPort, isFinished, replicasOf, selects } from "@keelson/findings";
+import { templateOf } from "@keelson/findings/internal";
 import { waitsPerObjectMax } from "../limits.ts";
 import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
@@ -45,10 +38,6 @@ export async function selectedPods(state: WhatIf, { ref, object }: Found): Promi
 export async function serversBehind(state: WhatIf, service: Found): Promise<readonly Found[]> {
   const pods = (await selectedPods(state, service)).toSorted((a, b) => createdMs(a) - createdMs(b));
   return [...new Map(pods.map((pod) => [keyOfRef(workloadOf(pod)), pod])).values().take(serversMax)];
-}
-
-function templateOf({ ref, object }: Found): JsonObject {
-  return objectAt(object, ...(templatePathOf(ref) ?? []));
 }
 
 /** The Service's selector and ports, and the labels, ports, replicas and existence of the namespace's workloads. */

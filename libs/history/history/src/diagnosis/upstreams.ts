@@ -1,6 +1,7 @@
 // The Services that a pod may call: those that its settings or its error name, and then the others of its namespace.
 import { type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
 import { containersOf, referencesOf, selects } from "@keelson/findings";
+import { rootCertificates } from "@keelson/findings/internal";
 import { builtinRef, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
 import { referencesMax, settingsLengthMax, upstreamsMax } from "./limits.ts";
@@ -80,6 +81,3 @@ async function settingsOf({ present }: DiagnosisContext, pod: JsonObject): Promi
   }
   return texts.map((text) => textAt(text)).join("\n");
 }
-
-/** The ConfigMap that every pod mounts. */
-export const rootCertificates = "kube-root-ca.crt";

@@ -11,16 +11,8 @@ export type Quote = {
 };
 
 /** The field that does not fit, the words of whoever noticed, and the traces of a change. Each text appears once. */
-export function quotesOf({
-  field,
-  detail,
-  evidence,
-  ref,
-  owner,
-  title,
-  symptom,
-  history,
-}: RootCause): readonly Quote[] {
+export function quotesOf(problem: RootCause): readonly Quote[] {
+  const { field, detail, evidence, ref, owner, title, symptom, history } = problem;
   const of = (other: ObjectRef): string =>
     [ref, owner].some((own) => keyOfRef(own) === keyOfRef(other)) ? "" : displayName(other);
   const said = evidence.flatMap(({ source, ref: from, text }) =>

@@ -34,8 +34,7 @@ export function rootCausesOf(
   verdicts: readonly (Verdict | undefined)[],
 ): readonly RootCause[] {
   const judged = chains.map((chain, index) => ({ ...chain, history: verdicts[index] }));
-  const messages = tellingMessagesOf(chains);
-  const stories = [...Map.groupBy(judged, (chain) => storyOf(chain, messages)).values()];
+  const stories = [...Map.groupBy(judged, storyOf).values()];
   return withSiblingsJoined(stories).flatMap((joined) => {
     const [first, ...others] = joined.flat();
     if (first === undefined) return [];
@@ -68,36 +67,16 @@ export function rootCausesOf(
 
 /** A message that is this long is too specific to have two causes. */
 const tellingLength = 80;
-/** A message is compared with this many others. */
-const comparedMessagesMax = 200;
-
-/** The long messages with which several objects report their own trouble. */
-function tellingMessagesOf(chains: readonly Chain[]): readonly string[] {
-  const details = chains.filter(({ root }) => root.reason === "ConditionUnmet").map(({ root }) => root.detail);
-  const repeated = Map.groupBy(
-    details.filter(({ length }) => length >= tellingLength),
-    (detail) => detail,
-  );
-  return [...repeated]
-    .filter(([, same]) => same.length > 1)
-    .slice(0, comparedMessagesMax)
-    .map(([detail]) => detail);
-}
 
 /**
  * Objects that one change has broken in the same way are one problem. So are nodes in the same state, the users of one
  * image that cannot be pulled, objects that report the same long message, and objects of one kind with equal findings.
  */
-function storyOf({ root, history }: JudgedChain, messages: readonly string[]): string {
+function storyOf({ root, history }: JudgedChain): string {
   const { ref, reason, summary, detail } = root;
   if (history?.change !== undefined) return `${reason} ${history.change.revision}`;
   if (ref.resource === "nodes" || /^(?:ImageNotFound|RegistryUn)/.test(reason)) return `${reason} ${summary}`;
-  // A message may join several, and then be cut short within the last.
-  const repeats = (message: string): boolean => {
-    const start = detail.indexOf(message.slice(0, tellingLength));
-    return start >= 0 && message.startsWith(detail.slice(start, start + message.length).replace(/…$/, ""));
-  };
-  return (reason === "ConditionUnmet" ? messages.find(repeats) : undefined) ?? likenessOf(root, history);
+  return reason === "ConditionUnmet" && detail.length >= tellingLength ? detail : likenessOf(root, history);
 }
 
 /** A text that is equal for findings which differ only in their object's name. */

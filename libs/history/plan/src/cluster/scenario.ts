@@ -79,7 +79,7 @@ export async function readScenario(access: ClusterAccess, change: Change): Promi
     list: objectLister(send, clock),
   };
   const own = await writesOf(cluster, change);
-  const { rendered, ...direct } = await withChartWrites(cluster, own, access.charts);
+  const { rendered, ...direct } = await withChartWrites(cluster, own, { charts: access.charts, change });
   const { writes, caveats } = await withCascades(cluster, direct);
   const named = writes.map(({ type, namespace, name }) => (resourceId(type) === "namespaces" ? name : namespace));
   const namespaces = [...new Set(named)].filter((name) => name !== "");

@@ -1,12 +1,12 @@
 // Leads a harm back to the objects of the change, so that a report can show the edit before what follows from it.
-import { objectKey, resources } from "@keelson/api";
+import { type JsonObject, objectKey, resources } from "@keelson/api";
+import { selects } from "@keelson/findings";
 import type { Workload } from "../findings/workloads.ts";
 import { idOf } from "../names.ts";
 import type { Findings, ObjectRef } from "../report.ts";
 import type { Simulation } from "../simulation/simulate.ts";
 import { reportRef } from "./new-findings.ts";
 import type { Difference } from "./rule.ts";
-import { selectsPod } from "./users.ts";
 
 /** The result returns the written objects among those that a difference involves, and among the workloads behind its Services. */
 export function causeFinder(
@@ -23,7 +23,7 @@ export function causeFinder(
     const service = simulation.before.state.of(resources.services).get(objectKey(namespace, name));
     if (resource !== "services" || service === undefined) return [];
     return (edited.get(namespace) ?? [])
-      .filter(({ before }) => before.some((pod) => selectsPod(service, pod)))
+      .filter(({ before }) => before.some((pod) => selects(service as JsonObject, pod as JsonObject)))
       .map(({ object }) => object);
   };
   return (difference) => {

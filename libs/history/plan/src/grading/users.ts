@@ -1,6 +1,5 @@
 // Who uses an object: what the graph of references says, and the pods whose rights let them reach it through the API.
 import {
-  hasLabels,
   type JsonObject,
   type KubeObject,
   objectsAt,
@@ -11,7 +10,7 @@ import {
   stringAt,
   stringsAt,
 } from "@keelson/api";
-import { accountOf, containersOf, referencesOf, type ResourceRef, rulesOfRole } from "@keelson/findings";
+import { accountOf, containersOf, type ResourceRef, rulesOfRole, selects } from "@keelson/findings";
 import { displayName, type Use } from "@keelson/findings/internal";
 import { type Binding, type PolicyRule, type RbacSource, ruleAllows, rulesFor, type Subject } from "@keelson/rest";
 import { isBuiltIn } from "../cluster/snapshot.ts";
@@ -55,18 +54,14 @@ export function wordsInSettings(pod: Pod): readonly string[] {
 
 /** Returns the Services that select a pod or template. */
 export function servicesOf(moment: Moment, pod: Pod): readonly Service[] {
-  return moment.list<Service>("services", pod.metadata.namespace).filter((service) => selectsPod(service, pod));
+  return moment
+    .list<Service>("services", pod.metadata.namespace)
+    .filter((service) => selects(service as JsonObject, pod as JsonObject));
 }
 
 /** Returns the running pods that a Service selects, with one for each template. */
 export function podsBehind(moment: Moment, service: Service): readonly Pod[] {
-  return moment.pods(service.metadata.namespace).filter((pod) => selectsPod(service, pod));
-}
-
-/** Returns whether a Service selects a pod of its namespace. */
-export function selectsPod({ spec }: Service, pod: Pod): boolean {
-  const selector = spec?.selector ?? {};
-  return Object.keys(selector).length > 0 && hasLabels(pod.metadata.labels, selector);
+  return moment.pods(service.metadata.namespace).filter((pod) => selects(service as JsonObject, pod as JsonObject));
 }
 
 /** Returns the rules that RBAC grants to a pod's account in a namespace, without those that every account has. */
@@ -129,15 +124,29 @@ export function instructingTypes(moment: Moment, rights: readonly PolicyRule[]):
     );
 }
 
-/** Returns the name of a bound claim that one of the pods mounted, and that stays while nothing uses it any more. */
+/** Returns the name of a bound claim that one of the pods mounted, and that stays while nothing mounts it any more. */
 export function abandonedClaim(pods: readonly Pod[], { after }: { readonly after: Moment }): string | undefined {
-  const claims = pods
-    .flatMap((pod) => referencesOf(pod as JsonObject))
-    .filter(({ ref }) => ref.resource === "persistentvolumeclaims");
-  return claims.find(({ ref }) => {
-    const isBound = stringAt(after.get(ref.resource, ref.namespace, ref.name), "spec", "volumeName") !== "";
-    return isBound && !isUsed(after, { ...ref, kind: "PersistentVolumeClaim" });
-  })?.ref.name;
+  const namespace = pods[0]?.metadata.namespace ?? "";
+  const later = after.list<Pod>("pods", namespace);
+  const isIn = (name: string, isMounted: boolean) => later.some((pod) => claimsOf(pod, { isMounted }).includes(name));
+  return pods
+    .flatMap((pod) => claimsOf(pod, { isMounted: true }))
+    .find((name) => {
+      const ref = { resource: "persistentvolumeclaims", kind: "PersistentVolumeClaim", namespace, name };
+      const isBound = stringAt(after.get(ref.resource, namespace, name), "spec", "volumeName") !== "";
+      const isOnlyListed = isIn(name, false) && !isIn(name, true);
+      return isBound && (isOnlyListed || !isUsed(after, ref));
+    });
+}
+
+function claimsOf(pod: Pod, { isMounted }: { readonly isMounted: boolean }): readonly string[] {
+  const uses = containersOf(pod as JsonObject).flatMap((one) => [
+    ...objectsAt(one, "volumeMounts"),
+    ...objectsAt(one, "volumeDevices"),
+  ]);
+  return (pod.spec?.volumes ?? [])
+    .filter(({ name }) => uses.some((use) => use["name"] === name) === isMounted)
+    .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 }
 
 /** Returns whether a namespace has custom resources. Their operators may find any object there by a label or a convention. */

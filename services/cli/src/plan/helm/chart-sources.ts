@@ -30,7 +30,16 @@ export function sourceFor(sources: readonly ChartSource[], address: string): Cha
     source.url.startsWith("oci://") &&
     url.startsWith(source.url) &&
     /^(?:\/[a-z\d][\w.-]*)+$/.test(url.slice(source.url.length));
-  return sources.find((source) => source.url === url) ?? sources.find(isBelow);
+  // Nothing is fetched for a folder, so another spelling of its repository cannot lead elsewhere.
+  const isSameRepository = (source: ChartSource): boolean =>
+    source.folder !== undefined && repositoryOf(source.url) === repositoryOf(url);
+  return sources.find((source) => source.url === url) ?? sources.find(isBelow) ?? sources.find(isSameRepository);
+}
+
+/** The host and path of a repository, which are the same in `https://host/path` and `git@host:path`. */
+function repositoryOf(url: string): string {
+  const place = url.replace(/^(?:[a-z+]+:\/\/)?(?:[^@/]+@)?/i, "");
+  return (url.includes("://") ? place.replace(/^([^/]+):\d+/, "$1") : place.replace(/:\/?/, "/")).toLowerCase();
 }
 
 /** Returns where a path leads, or undefined if that does not exist. Throws AppError `plan.invalid` if it leaves the folder. */

@@ -2,12 +2,12 @@
 import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type JsonObject, listAt, objectsAt } from "@keelson/api";
-import { AppError, must } from "@keelson/base";
+import { AppError, documentText, must } from "@keelson/base";
 import { formatApiJson } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import type { Send } from "@keelson/plan";
 import type { ChartRequest, Charts, PublishedChart, RenderedChart, Unrendered } from "@keelson/plan/internal";
-import { buildKustomization, invalid, readInput } from "../manifest-files.ts";
+import { buildKustomization, invalid, overrideFile, readInput } from "../manifest-files.ts";
 import { type Environment, runProgram, temporaryFolder } from "../programs.ts";
 import { rejectEscapingLinks } from "./chart-files.ts";
 import { type ChartSource, parseChartSource, pathWithin, sourceFor, withoutSuffix } from "./chart-sources.ts";
@@ -27,10 +27,40 @@ export async function chartsFrom(
   const sources = await Promise.all(allowed.map(parseChartSource));
   let flags: Promise<readonly string[]> | undefined;
   const renderer = { sources, env, capabilities: () => (flags ??= capabilityFlags(send)) };
-  return {
-    isLocal: (url) => sourceFor(sources, url)?.folder !== undefined,
-    render: async (request) => whyNotAllowed(sources, request) ?? renderChart(renderer, request).catch(asUnrendered),
+  const used = new Set<ChartSource | undefined>();
+  const use = (url: string): ChartSource | undefined => {
+    const source = sourceFor(sources, url);
+    used.add(source);
+    return source;
   };
+  return {
+    isLocal: (url) => use(url)?.folder !== undefined,
+    hasFolders: sources.some(({ folder }) => folder !== undefined),
+    render: async (request) => {
+      for (const part of [request.chart, ...request.values]) if ("url" in part) use(part.url);
+      return whyNotAllowed(sources, request) ?? renderChart(renderer, request).catch(asUnrendered);
+    },
+    readFolder: ({ url, path }) =>
+      readFolder(must(use(url)?.folder, "the repository is local"), path).catch(asUnrendered),
+    unused: () =>
+      sources.filter((one) => !used.has(one)).map(({ url, folder }) => ({ url, isLocal: folder !== undefined })),
+  };
+}
+
+/** Argo CD's files of overrides are the only hidden ones that are read, and a link in their place is not followed. */
+async function readFolder(root: string, path: string): Promise<ReadonlyMap<string, string>> {
+  const folder = await pathWithin(root, path);
+  const entries =
+    folder === undefined ? undefined : await readdir(folder, { withFileTypes: true }).catch(() => undefined);
+  if (entries === undefined) throw invalid(`the folder of --chart-source has no folder ${path}`);
+  const files = new Map<string, string>();
+  for (const entry of entries.filter((one) => !one.isDirectory())) {
+    const isOverride = overrideFile.test(entry.name);
+    if (isOverride && !entry.isFile()) throw invalid(`${join(path, entry.name)} is not a regular file`);
+    const bytes = isOverride ? await readInput(join(entry.parentPath, entry.name)) : new Uint8Array();
+    files.set(entry.name, documentText(bytes) ?? "\0");
+  }
+  return files;
 }
 
 function whyNotAllowed(sources: readonly ChartSource[], { chart, values }: ChartRequest): Unrendered | undefined {

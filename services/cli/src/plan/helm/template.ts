@@ -16,11 +16,14 @@ export async function capabilityFlags(send: Send): Promise<readonly string[]> {
   return [`--kube-version=${version}`, ...[...new Set(served)].map((one) => `--api-versions=${one}`)];
 }
 
+/** A chart or a subchart may itself be named `crds`, so it is the templates that are recognized. */
+const templateSource = /^---\n# Source: [^/\n]+(?:\/charts\/[^/\n]+)*\/templates\/|^---\n(?!# Source: )/;
+
 /** Separates what `--include-crds` has added from what the templates have made. */
 export async function splitTemplateOutput(output: string): Promise<RenderedChart> {
   const { crds = [], templates = [] } = Object.groupBy(
     output.split(/^(?=---\n# Source: )/m).filter((file) => file.startsWith("---")),
-    (file) => (/^---\n# Source: (?:[^/\n]+(?:\/charts\/[^/\n]+)*\/)?crds\//.test(file) ? "crds" : "templates"),
+    (file) => (templateSource.test(file) ? "templates" : "crds"),
   );
   return { definitions: await objectsOf(crds.join("\n")), objects: await objectsOf(templates.join("\n")) };
 }

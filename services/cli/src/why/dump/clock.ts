@@ -43,11 +43,8 @@ export class DumpClock {
     let latestMs = 0;
     for (const holder of holders)
       for (const field of pastFields) latestMs = Math.max(latestMs, Date.parse(stringAt(holder, field)) || 0);
-    this.#latestMs = Math.max(
-      this.#latestMs,
-      latestMs,
-      Date.parse(stringAt(object, "status", "lastScheduleTime")) || 0,
-    );
+    const scheduledMs = Date.parse(stringAt(object, "status", "lastScheduleTime")) || 0;
+    this.#latestMs = Math.max(this.#latestMs, latestMs, scheduledMs);
     if (["Lease", "Node", "Event", "Pod"].includes(kind)) this.#liveMs = Math.max(this.#liveMs, latestMs);
     this.#hasHeartbeats ||= latestMs > 0 && ["Lease", "Node", "Event"].includes(kind);
     const namespace = stringAt(object, "metadata", "namespace");

@@ -10,7 +10,6 @@ import {
   type JsonValue,
   listAt,
   objectAt,
-  objectsAt,
   parseApiVersion,
   stringAt,
   stringsAt,
@@ -78,7 +77,7 @@ export class DumpObjects {
     const ofList = stated ?? (isAList ? this.#namedBy(link.split("/").at(-1) || path) : undefined);
     // Rancher's support bundles have the text "null" for every empty value.
     const hasNullTexts = /(?:^|\/)yamls\/(?:cluster|namespaced)\//.test(path);
-    const covered = new Map<Collection, Set<string>>();
+    const covered: (readonly [Collection, namespace: string])[] = [];
     const partial = new Set<Collection>();
     const seen = { isAny: false, isDamaged: false, isStored: false };
     for (const item of items) {
@@ -95,25 +94,21 @@ export class DumpObjects {
       if (origin === "stored") this.#storedPaths.add(path);
       if (origin === "manifest") this.#manifests.push(path);
       else this.#keep(collection, object, origin === "stored" ? undefined : path);
-      covered.set(
-        collection,
-        (covered.get(collection) ?? new Set<string>()).add(stringAt(object, "metadata", "namespace")),
-      );
+      covered.push([collection, stringAt(object, "metadata", "namespace")]);
     }
     // kubectl prints a list's kind after its items, so a file that was cut short has only the apiVersion.
     const isCut = stringAt(document, "apiVersion") !== "" && stringAt(document, "kind") === "";
     const hasMore = !["", "null"].includes(stringAt(document, "metadata", "continue"));
     if (!isAList || isCut || hasMore || seen.isDamaged) return !seen.isDamaged;
     if (!seen.isAny && ofList !== undefined) this.#emptyLists.push({ collection: ofList, path: link || path });
-    for (const [collection, namespaces] of covered)
-      if (seen.isStored && !partial.has(collection)) for (const one of namespaces) collection.listedIn.add(one);
+    for (const [collection, namespace] of covered)
+      if (seen.isStored && !partial.has(collection)) collection.listedIn.add(namespace);
     return true;
   }
 
   /** With a `doubtfulPath`, the object counts only if that file turns out to have others that are stored. */
-  #keep(collection: Collection, given: JsonObject, doubtfulPath: string | undefined): void {
+  #keep(collection: Collection, object: JsonObject, doubtfulPath: string | undefined): void {
     const { kind } = collection;
-    const object = withPresentOwners(given);
     this.#count++;
     this.clock.see(kind.kind, object);
     collection.entries.push({ object: strip(kind, { ...object, kind: kind.kind }, this.#shared), doubtfulPath });
@@ -138,7 +133,9 @@ export class DumpObjects {
   }
 
   #statedBy(document: JsonValue, kind: string): Collection | undefined {
-    const group = parseApiVersion(presentVersionOf(stringAt(document, "apiVersion"), kind))?.group;
+    const stated = parseApiVersion(stringAt(document, "apiVersion"))?.group;
+    // Until Kubernetes 1.15, kubectl read these workloads from the group `extensions`.
+    const group = stated === "extensions" && /^(?:Deployment|DaemonSet|ReplicaSet)$/.test(kind) ? "apps" : stated;
     return kind === "" || group === undefined ? undefined : this.#collectionOf(guessedKind(group, kind));
   }
 
@@ -195,9 +192,7 @@ export class DumpObjects {
  */
 function originOf(kind: Kind, object: JsonObject): "stored" | "manifest" | "either" {
   if (hasValue(object["status"]) || kind.kind === "Event") return "stored";
-  const isStamped = ["uid", "resourceVersion", "creationTimestamp"].some(
-    (one) => stringAt(object, "metadata", one) !== "",
-  );
+  const isStamped = ["uid", "creationTimestamp"].some((field) => stringAt(object, "metadata", field) !== "");
   const needsStatus = templatePathOf(kind) !== undefined || /^(?:nodes|persistentvolumeclaims)$/.test(kind.resource);
   // The rules themselves say that a pod has no status.
   if (!needsStatus || (isStamped && kind.kind === "Pod")) return isStamped ? "stored" : "either";
@@ -206,24 +201,7 @@ function originOf(kind: Kind, object: JsonObject): "stored" | "manifest" | "eith
 
 /** Generators of manifests write a status of zeros and empty values. */
 function hasValue(value: JsonValue | undefined): boolean {
-  return typeof value === "object" && value !== null
-    ? Object.values(value).some(hasValue)
-    : ![undefined, null, "", 0].includes(value as never);
-}
-
-/** Until Kubernetes 1.15, kubectl read these workloads from the group `extensions`. */
-function presentVersionOf(apiVersion: string, kind: string): string {
-  return apiVersion === "extensions/v1beta1" && /^(?:Deployment|DaemonSet|ReplicaSet)$/.test(kind)
-    ? "apps/v1"
-    : apiVersion;
-}
-
-function withPresentOwners(object: JsonObject): JsonObject {
-  const ownerReferences = objectsAt(object, "metadata", "ownerReferences").map((owner) => ({
-    ...owner,
-    apiVersion: presentVersionOf(stringAt(owner, "apiVersion"), stringAt(owner, "kind")),
-  }));
-  return { ...object, metadata: { ...objectAt(object, "metadata"), ownerReferences } };
+  return typeof value === "object" && value !== null ? Object.values(value).some(hasValue) : value === false || !!value;
 }
 
 /** An excerpt that someone has shortened may lack its name. If it has a status to judge, it gets a number. */

@@ -3,7 +3,9 @@ import {
   childAt,
   jsonEqual,
   type JsonObject,
+  type JsonValue,
   type KubeObject,
+  mergePatch,
   objectAt,
   objectsAt,
   stringsAt,
@@ -11,68 +13,97 @@ import {
 } from "@keelson/api";
 import type { ManifestObject } from "@keelson/control/manifests";
 import type { Write } from "../dry-runs.ts";
-import type { Application } from "../tools/application.ts";
+import { type Application, isSet, otherFields } from "../tools/application.ts";
+import { overrideFilesOf, sourcesOf } from "../tools/argo-cd-settings.ts";
 import { argoCd } from "../tools/argo-cd.ts";
-import { type ChartRequest, parseValues, type Unrendered } from "./chart.ts";
+import { type ChartRequest, type Charts, parseValues, type Unrendered } from "./chart.ts";
 import { type ChartOutcome, editOf, type Outlook } from "./outlook.ts";
 
-const sourceFields = ["repoURL", "chart", "path", "targetRevision", "helm", "ref", "name"];
-const helmFields = [
-  "releaseName",
-  "values",
-  "valuesObject",
-  "valueFiles",
-  "ignoreMissingValueFiles",
-  "parameters",
-  "skipCrds",
-  "skipTests",
-  "passCredentials",
-  "version",
-];
+const sourceFields = "repoURL chart path targetRevision helm ref name";
+const helmFields = `releaseName values valuesObject valueFiles ignoreMissingValueFiles parameters skipCrds skipTests
+  skipSchemaValidation passCredentials version`;
 
-/** Returns undefined if the Application has no chart, or if the change leaves that alone. */
+/** Returns undefined if the change leaves the Application's sources alone, or if none is a chart or in a local folder. */
 export async function applicationOutcome(outlook: Outlook, write: Write): Promise<ChartOutcome | undefined> {
   const { cluster, charts } = outlook;
   const { type, namespace, name, live, wanted } = write;
-  const sources = sourcesOf(wanted);
-  const isLocal = gitRevisionsOf(wanted).some(({ url }) => charts.isLocal(url));
+  const application = { namespace, name, object: { ...(wanted as JsonObject), status: objectAt(live, "status") } };
+  const sources = sourcesOf(application.object);
+  const isLocal = repositoriesIn(objectAt(wanted, "spec")).filter(charts.isLocal).length > 0;
   const isEdited = editOf(outlook, { ...type, namespace, name }) !== undefined;
   const hasChart = sources.some((source) => (source["chart"] ?? source["helm"]) !== undefined);
-  if (!hasChart || !(isEdited || isLocal)) return undefined;
-  const application = { namespace, name, object: { ...(wanted as JsonObject), status: objectAt(live, "status") } };
+  if (!isLocal && !(isEdited && hasChart)) return undefined;
   if (argoCd.isRemote(application)) return { unrendered: { problem: "it deploys to another cluster" } };
+  if (objectAt(wanted, "spec")["sourceHydrator"]) return { unrendered: { problem: "sourceHydrator is not supported" } };
   if (live !== undefined && !jsonEqual(gitRevisionsOf(live), gitRevisionsOf(wanted)))
     return { unrendered: { problem: "it moves to another git revision, for which no local folder can stand" } };
+  // A plug-in of the repo server can claim any source, and only the status shows that.
+  const types = [textAt(live, "status", "sourceType"), ...stringsAt(live, "status", "sourceTypes")];
+  if (types.includes("Plugin")) return { unrendered: { problem: "a plug-in of Argo CD renders it" } };
   const objects: ManifestObject[] = [];
-  for (const source of sources.filter(
-    (one) => (one["chart"] ?? one["path"] ?? one["helm"]) !== undefined || one["ref"] === undefined,
-  )) {
-    const request = requestOf(application, source);
+  for (const stated of sources.filter((one) => isSet([one["chart"] ?? "", one["path"] ?? ""]) || !isSet(one["ref"]))) {
+    const found = await asHelmSource(charts, application, stated);
+    if ("problem" in found) return { unrendered: found };
+    const request = requestOf(application, found.source);
     const rendered = "problem" in request ? request : await charts.render(request);
     if ("problem" in rendered) return { unrendered: rendered };
-    objects.push(...(objectAt(source, "helm")["skipCrds"] === true ? [] : rendered.definitions), ...rendered.objects);
+    const skipsCrds = objectAt(found.source, "helm")["skipCrds"] === true;
+    objects.push(...(skipsCrds ? [] : rendered.definitions), ...rendered.objects);
   }
   return argoCd.sync(cluster, application, { objects, isPruneRequested: false });
 }
 
-function sourcesOf(application: KubeObject | JsonObject | undefined): readonly JsonObject[] {
-  const sources = objectsAt(application, "spec", "sources");
-  return sources.length > 0 ? sources : [objectAt(application, "spec", "source")];
+/** Returns the addresses of all repositories in the spec of an Application or an ApplicationSet. */
+export function repositoriesIn(value: JsonValue | undefined): readonly string[] {
+  if (typeof value !== "object" || value === null) return [];
+  return [textAt(value, "repoURL") || [], ...Object.values(value).map(repositoriesIn)].flat();
 }
 
-function gitRevisionsOf(
-  application: KubeObject | undefined,
-): readonly { readonly url: string; readonly revision: string }[] {
-  return sourcesOf(application)
-    .filter((one) => one["chart"] === undefined)
-    .map((one) => ({ url: textAt(one, "repoURL"), revision: textAt(one, "targetRevision") }));
+function gitRevisionsOf(application: KubeObject | undefined): readonly string[] {
+  return sourcesOf(application as JsonObject | undefined)
+    .filter((one) => !isSet(one["chart"]))
+    .map((one) => `${textAt(one, "repoURL")} ${textAt(one, "targetRevision")}`);
+}
+
+/**
+ * Returns the source with the overrides in its folder, if Argo CD renders it with Helm. The options of a tool choose that
+ * tool. Without any, the files do, and a kustomization counts before a chart.
+ */
+async function asHelmSource(
+  charts: Charts,
+  application: Application,
+  stated: JsonObject,
+): Promise<{ readonly source: JsonObject } | Unrendered> {
+  if (isSet(stated["chart"])) return { source: stated };
+  const folder = { url: textAt(stated, "repoURL"), path: textAt(stated, "path") };
+  const files = charts.isLocal(folder.url) ? await charts.readFolder?.(folder) : undefined;
+  if (files === undefined) return { problem: `--chart-source gives no folder for ${folder.url}` };
+  if ("problem" in files) return files;
+  const [general = "", ...specific] = overrideFilesOf(application).map((file) => (files.has(file) ? file : ""));
+  // Which of the two names counts depends on the namespace in which Argo CD runs.
+  const home = textAt(application.object, "status", "controllerNamespace");
+  if (home === "" && specific.some(Boolean))
+    return { problem: `it is not known whether ${specific.find(Boolean)} applies` };
+  let source = stated;
+  for (const file of [general, specific[home === application.namespace ? 0 : 1] ?? ""].filter(Boolean)) {
+    const parsed = parseValues(files.get(file) ?? "");
+    if ("problem" in parsed) return { ...parsed, problem: `${file} is not a YAML map` };
+    const { chart: _chart, path: _path, repoURL: _url, targetRevision: _revision, ...options } = parsed.inline;
+    source = objectAt(mergePatch(source, options));
+  }
+  const hasKustomization = ["kustomization.yaml", "kustomization.yml", "Kustomization"].some((file) => files.has(file));
+  const detected = hasKustomization ? "kustomize" : files.has("Chart.yaml") ? "helm" : "directory";
+  const chosen = ["kustomize", "directory", "helm"].find((tool) => isSet(source[tool]));
+  const tool = source["plugin"] ? "plugin" : (chosen ?? detected);
+  const command = `--argocd ${application.namespace}/${application.name}`;
+  return tool === "helm"
+    ? { source }
+    : { problem: `its source ${folder.path} is of the type ${tool}; plan that with ${command}` };
 }
 
 function requestOf({ name, object }: Application, source: JsonObject): ChartRequest | Unrendered {
   const helm = objectAt(source, "helm");
-  const stray =
-    Object.keys(source).find((field) => !sourceFields.includes(field)) ??
-    Object.keys(helm).find((field) => !helmFields.includes(field));
+  const [stray] = [...otherFields(source, sourceFields), ...otherFields(helm, helmFields)];
   if (stray !== undefined) return { problem: `${stray} is not supported` };
   const url = textAt(source, "repoURL");
   // Argo CD writes an OCI registry without a scheme.
@@ -86,7 +117,7 @@ function requestOf({ name, object }: Application, source: JsonObject): ChartRequ
   for (const file of stringsAt(helm, "valueFiles")) {
     const [, ref, path = file] = /^\$([\w-]+)\/(.*)$/.exec(file) ?? [];
     const home = ref === undefined ? source : sourcesOf(object).find((one) => one["ref"] === ref);
-    if (home === undefined || home["chart"] !== undefined || /[:*$]/.test(path))
+    if (home === undefined || home["chart"] !== undefined || /[:*?[$]/.test(path))
       return { problem: `the values in ${file} are not a file in a git repository` };
     const folder = ref === undefined && !path.startsWith("/") ? textAt(source, "path") : "";
     files.push({

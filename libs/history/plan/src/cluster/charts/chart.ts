@@ -36,6 +36,12 @@ export type Charts = {
   /** Returns whether a local folder stands for the git repository, whose files may then be part of the change. */
   readonly isLocal: (url: string) => boolean;
   readonly render: (request: ChartRequest) => Promise<RenderedChart | Unrendered>;
+  /** Whether any repository is local. */
+  readonly hasFolders?: boolean;
+  /** Returns the names of the files in a folder of a local repository, each with its text if it holds overrides for Argo CD. */
+  readonly readFolder?: (folder: GitPath) => Promise<ReadonlyMap<string, string> | Unrendered>;
+  /** Returns the allowed sources that nothing has asked for. */
+  readonly unused?: () => readonly { readonly url: string; readonly isLocal: boolean }[];
 };
 
 /** Parses a document of values, which may be empty. */

@@ -4,7 +4,7 @@ import { fieldAt, jsonEqual, type JsonObject, objectAt, objectsAt, textAt } from
 import { inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { lastOfEach, readLive, tryWrite, type Write } from "../dry-runs.ts";
-import type { Application } from "../tools/application.ts";
+import { type Application, otherFields } from "../tools/application.ts";
 import { isSuspended } from "../tools/flux.ts";
 import { fluxHelmReleases, releaseOf } from "../tools/helm-release.ts";
 import { helmHooks, ofRelease } from "../tools/helm.ts";
@@ -28,6 +28,21 @@ import { type ChartOutcome, editOf, type Outlook } from "./outlook.ts";
 const fieldManager = "helm-controller";
 const applying = { kind: "server-side", isForced: true, fieldManager, takesOver: /^helm(?:-controller)?$/ } as const;
 
+const actionFields = `timeout strategy remediation disableWait disableWaitForJobs disableHooks disableOpenAPIValidation
+  disableSchemaValidation crds serverSideApply`;
+/** The fields of a HelmRelease that the plan follows, or that do not change which objects a successful release has. */
+const accountedFields: readonly (readonly [path: readonly string[], known: string])[] = [
+  [
+    [],
+    `chart chartRef interval releaseName targetNamespace storageNamespace dependsOn timeout maxHistory serviceAccountName
+      persistentClient driftDetection install upgrade test rollback uninstall valuesFrom values commonMetadata postRenderers
+      waitStrategy healthCheckExprs`,
+  ],
+  [["chart", "spec"], "chart version sourceRef interval reconcileStrategy ignoreMissingValuesFiles verify"],
+  [["install"], `${actionFields} replace skipCRDs createNamespace`],
+  [["upgrade"], `${actionFields} force cleanupOnFail chartNameChangeStrategy`],
+];
+
 /** A HelmRelease before and after the change. A new one has no `old`. */
 type Release = { readonly old: Application | undefined; readonly now: Application };
 
@@ -40,7 +55,9 @@ export async function helmReleaseOutcome(outlook: Outlook, write: Write): Promis
   const isEdited = [{ ...type, namespace, name }, ...inputsOf(write)].some((one) => editOf(outlook, one));
   if (!isEdited && inputsOf(write)[0]?.kind !== "GitRepository") return undefined;
   const chart = await chartOf(outlook, write);
-  if (!isEdited && !("path" in chart && charts.isLocal(chart.url) && !isSuspended(now.object))) return undefined;
+  // If the GitRepository cannot be used, a local folder may still be meant for it.
+  const mayBeLocal = "problem" in chart ? charts.hasFolders === true : charts.isLocal(chart.url);
+  if (!isEdited && (!mayBeLocal || isSuspended(now.object))) return undefined;
   if (isSuspended(now.object)) return { unrendered: { problem: "it is suspended" } };
   if (fluxHelmReleases.isRemote(now)) return { unrendered: { problem: "it deploys to another cluster" } };
   if (old !== undefined && !jsonEqual(identityOf(old), identityOf(now)))
@@ -49,6 +66,8 @@ export async function helmReleaseOutcome(outlook: Outlook, write: Write): Promis
       unrendered: { problem: "it becomes another release, and only the uninstall of the old one is planned" },
     };
   if ("problem" in chart) return { unrendered: chart };
+  const [stray] = accountedFields.flatMap(([path, known]) => otherFields(objectAt(wanted, "spec", ...path), known));
+  if (stray !== undefined) return { unrendered: { problem: `${stray} is not supported` } };
   const values = await valuesOf(outlook, write);
   if ("problem" in values) return { unrendered: values };
   const postRenderers = objectsAt(wanted, "spec", "postRenderers").map((one) => objectAt(one, "kustomize"));

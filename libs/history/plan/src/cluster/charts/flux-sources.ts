@@ -1,6 +1,7 @@
 // Finds the chart and the values of a HelmRelease in the objects that it refers to.
-import { childAt, fieldAt, type JsonObject, listAt, objectAt, objectsAt, textAt } from "@keelson/api";
+import { childAt, fieldAt, type JsonObject, objectAt, objectsAt, textAt } from "@keelson/api";
 import type { Write } from "../dry-runs.ts";
+import { isSet, otherFields } from "../tools/application.ts";
 import type { Listed } from "../tools/tool.ts";
 import { type ChartRequest, parseValues, type Unrendered } from "./chart.ts";
 import { editOf, futureOf, type Outlook } from "./outlook.ts";
@@ -16,9 +17,12 @@ export function inputsOf(release: Write): readonly Listed[] {
   ];
 }
 
-function sourceOf(release: Write): Listed {
-  const spec = objectAt(release.wanted, "spec");
-  return referred(childAt(spec, "chartRef") ?? objectAt(spec, "chart", "spec", "sourceRef"), sourceGroup, release);
+/** Returns the source of a HelmRelease or a Kustomization. */
+export function sourceOf(application: Write): Listed {
+  const spec = objectAt(application.wanted, "spec");
+  const reference =
+    childAt(spec, "chartRef") ?? childAt(spec, "sourceRef") ?? objectAt(spec, "chart", "spec", "sourceRef");
+  return referred(reference, sourceGroup, application);
 }
 
 function referred(reference: JsonObject, group: string, { namespace }: Write): Listed {
@@ -37,6 +41,11 @@ export async function chartOf(outlook: Outlook, release: Write): Promise<ChartRe
   if (typeof source === "string") return { problem: `its source ${entry.kind} ${entry.name} is ${source}` };
   const url = textAt(source, "spec", "url").replace(/\/$/, "");
   const spec = objectAt(release.wanted, "spec", "chart", "spec");
+  if (
+    entry.kind === "GitRepository" &&
+    isSet([fieldAt(source, "spec", "include") ?? "", textAt(source, "spec", "ignore")])
+  )
+    return { problem: "its GitRepository includes or ignores files" };
   if (entry.kind === "GitRepository")
     return editOf(outlook, entry)?.live === undefined
       ? { url, path: textAt(spec, "chart") }
@@ -54,13 +63,12 @@ export async function chartOf(outlook: Outlook, release: Write): Promise<ChartRe
 /** Returns the values in their order. A Secret is never read for them, because a chart could print it in any encoding. */
 export async function valuesOf(outlook: Outlook, release: Write): Promise<ChartRequest["values"] | Unrendered> {
   const spec = objectAt(release.wanted, "spec");
-  if (listAt(spec, "chart", "spec", "valuesFiles").length > 0) return { problem: "valuesFiles is not supported" };
-  if (fieldAt(spec, "upgrade", "preserveValues") === true) return { problem: "preserveValues is not supported" };
   const values = [];
   for (const reference of objectsAt(spec, "valuesFrom")) {
     const entry = referred(reference, "", release);
     if (entry.kind !== "ConfigMap") return { problem: `it takes values from the ${entry.kind} ${entry.name}` };
-    if (textAt(reference, "targetPath") !== "") return { problem: "targetPath is not supported" };
+    const [stray] = otherFields(reference, "kind name valuesKey optional");
+    if (stray !== undefined) return { problem: `${stray} is not supported` };
     const object = await futureOf(outlook, entry);
     if (object === "missing" && reference["optional"] === true) continue;
     if (typeof object === "string") return { problem: `the ConfigMap ${entry.name} with its values is ${object}` };

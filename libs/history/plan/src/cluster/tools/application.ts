@@ -1,5 +1,5 @@
 // What a plan needs to know about a GitOps controller and its applications.
-import type { JsonObject } from "@keelson/api";
+import type { JsonObject, JsonValue } from "@keelson/api";
 import type { Sync } from "../../change.ts";
 import type { Caveat } from "../../report.ts";
 import type { Subject } from "../dry-runs.ts";
@@ -34,12 +34,29 @@ export type GitOpsController = {
 };
 
 /** What an application is synced to. */
-export type Source = Pick<Sync, "objects" | "isPruneRequested">;
+export type Source = Pick<Sync, "objects" | "isPruneRequested" | "folder">;
 
 /** A controller whose sync can be planned from the files of its source. */
 export type SyncingController = GitOpsController & {
   readonly sync: (cluster: ToolCluster, application: Application, source: Source) => Promise<ToolWrites>;
 };
+
+/** Returns the fields of an object that are set and are not among the `known` ones, which are separated by white space. */
+export function otherFields(object: JsonObject, known: string): readonly string[] {
+  const names = known.split(/\s+/);
+  return Object.keys(object).filter((field) => !names.includes(field) && isSet(object[field]));
+}
+
+/** Returns whether a value says anything. Go's controllers take an empty one for none. */
+export function isSet(value: JsonValue | undefined): boolean {
+  return typeof value === "object" && value !== null ? Object.values(value).some(isSet) : Boolean(value);
+}
+
+/** Returns the caveat that names the settings of an application which may change a sync, and which the plan does not follow. */
+export function notFollowed({ namespace, name }: Application, settings: readonly string[]): readonly Caveat[] {
+  const message = `The sync of ${namespace}/${name} may differ, because the plan does not follow ${[...new Set(settings)].join(", ")}.`;
+  return settings.length === 0 ? [] : [{ topic: "input", message, isUnknown: true }];
+}
 
 /** Returns the caveat for objects that stay only if the controller is recent enough. */
 export function doubtsAbout(kept: readonly Subject[], { isKeepingInDoubt }: Application): readonly Caveat[] {

@@ -1,5 +1,5 @@
 // The writes of Argo CD, by its manual's pages on sync options, phases and waves, and resource tracking.
-import { childAt, type JsonObject, objectsAt, resources, stringsAt, textAt } from "@keelson/api";
+import { childAt, fieldAt, type JsonObject, objectsAt, resources, stringsAt, textAt } from "@keelson/api";
 import { inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { inventories, withField } from "@keelson/history";
@@ -14,7 +14,15 @@ import {
   type Write,
 } from "../dry-runs.ts";
 import type { WriteMethod } from "../write-methods.ts";
-import { type Application, doubtsAbout, type Source, type SyncingController } from "./application.ts";
+import {
+  type Application,
+  doubtsAbout,
+  isSet,
+  notFollowed,
+  type Source,
+  type SyncingController,
+} from "./application.ts";
+import { optionsAnnotation, unappliedOptions, unfollowedSettings } from "./argo-cd-settings.ts";
 import { helmHooks, policyAnnotation } from "./helm.ts";
 import { type Hook, HookRunner } from "./hooks.ts";
 import {
@@ -92,7 +100,7 @@ function isUntrackedCrd(live: JsonObject, { name }: Application): boolean {
 async function sync(
   cluster: ToolCluster,
   stored: Application,
-  { objects, isPruneRequested }: Source,
+  { objects, isPruneRequested, folder }: Source,
 ): Promise<ToolWrites> {
   const application = await asUnderstood(cluster, stored);
   const namespace = textAt(application.object, "spec", "destination", "namespace") || "default";
@@ -118,6 +126,18 @@ async function sync(
   const { writes: pruned, kept } = await tryRemovals(cluster, dropped, isKept);
   const after = await runner.run([...hooksOf(all, "Sync"), ...hooksOf(all, "PostSync")]);
   const leftBehind = prunes ? "Argo CD does not prune" : "Only a sync with pruning, which --prune plans, deletes";
+  const managesNamespace = isSet(fieldAt(application.object, "spec", "syncPolicy", "managedNamespaceMetadata"));
+  const home = { type: resources.namespaces, namespace: "", name: namespace };
+  const unfollowed = unfollowedSettings(application, {
+    objects: [...objects, ...[...applied.flat(), ...pruned].map(({ live }) => live)],
+    prunes: pruned.length > 0,
+    adopts: applied.flat().some((one) => one.live !== undefined && !known.has(subjectKey(one))),
+    recreates: applied.some((writes) => writes.length > 1),
+    namespace: managesNamespace ? ((await readLive(cluster.send, home)).live as JsonObject | undefined) : undefined,
+  });
+  // An automated sync does not prune the last objects, though one that is asked for does.
+  const isRefused =
+    lasting.length === 0 && pruned.length > 0 && !isPruneRequested && automated?.["allowEmpty"] !== true;
   return {
     writes: [...created, ...before, ...applied.flat(), ...asPruned(pruned), ...after],
     caveats: [
@@ -128,7 +148,11 @@ async function sync(
         { isUnknown: !prunes },
       ),
       ...doubtsAbout(kept, application),
-      ...ignoredDifferences(application),
+      ...notFollowed(application, [
+        ...unappliedOptions(application, folder),
+        ...unfollowed,
+        ...(isRefused ? ["allowEmpty: false"] : []),
+      ]),
     ],
   };
 }
@@ -136,7 +160,7 @@ async function sync(
 /** An object's own annotation overrides the application's sync options. */
 function optionOf(name: string, object: object | undefined, application: Application): string | undefined {
   const options = [
-    ...annotationItems(object, "argocd.argoproj.io/sync-options"),
+    ...annotationItems(object, optionsAnnotation),
     ...stringsAt(application.object, "spec", "syncPolicy", "syncOptions"),
   ];
   return options.find((option) => option.startsWith(`${name}=`))?.slice(name.length + 1);
@@ -173,7 +197,11 @@ async function apply(
   { manifest, isManaged, ...subject }: Placed & { readonly isManaged: boolean },
 ): Promise<readonly Write[]> {
   const read = await readLive(cluster.send, subject);
-  const option = (name: string): string | undefined => optionOf(name, manifest, application);
+  // Unlike for pruning, no place overrides another. `Force` is no option of an Application.
+  const own = annotationItems(manifest, optionsAnnotation);
+  const common = stringsAt(application.object, "spec", "syncPolicy", "syncOptions");
+  const stated = [...own, ...common];
+  const annotated = [...own, ...annotationItems(read.live, optionsAnnotation)];
   // The files lack the marks that Argo CD adds, and an apply without them would remove them.
   const labels = trackingLabels.map((name) => [name, labelOf(manifest, name) || labelOf(read.live, name)] as const);
   const labelled = withMetadata(manifest, "labels", Object.fromEntries(labels));
@@ -181,29 +209,22 @@ async function apply(
   const tracked = withMetadata(labelled, "annotations", {
     [trackingAnnotation]: isAdopted ? trackingIdOf(subject, application) : annotationOf(read.live, trackingAnnotation),
   });
-  const common = { fieldManager, isLenient: option("Validate") === "false" };
+  const base = { fieldManager, isLenient: stated.includes("Validate=false") };
+  const takesOver = common.includes("ClientSideApplyMigration=false") ? undefined : /^kubectl-client-side-apply$/;
   const applying: WriteMethod =
-    option("ServerSideApply") === "true"
-      ? { ...common, kind: "server-side", isForced: true }
-      : { ...common, kind: "client-side" };
-  const method: WriteMethod = option("Replace") === "true" ? { ...common, kind: "replace" } : applying;
-  const attempt = { manifest: tracked, method };
-  if (option("Force") !== "true" || read.live === undefined) return [await tryWrite(cluster, read, attempt)];
-  return (method.kind === "replace" ? tryRecreation : tryWriteOrRecreation)(cluster, read, attempt);
+    stated.includes("ServerSideApply=true") && !own.includes("ServerSideApply=false")
+      ? { ...base, kind: "server-side", isForced: true, takesOver }
+      : { ...base, kind: "client-side" };
+  const isReplaced = [...annotated, ...common].includes("Replace=true");
+  const attempt = { manifest: tracked, method: isReplaced ? ({ ...base, kind: "replace" } as const) : applying };
+  // Argo CD only updates these kinds, because their deletion would take others along.
+  const isSpared = isReplaced && ["Namespace", "CustomResourceDefinition"].includes(subject.type.kind);
+  if (!annotated.includes("Force=true") || isSpared || read.live === undefined)
+    return [await tryWrite(cluster, read, attempt)];
+  return (isReplaced ? tryRecreation : tryWriteOrRecreation)(cluster, read, attempt);
 }
 
 function trackingIdOf({ type, namespace, name }: Subject, application: Application): string {
   const home = namespace || textAt(application.object, "spec", "destination", "namespace");
   return `${application.name}:${type.group}/${type.kind}:${home}/${name}`;
-}
-
-function ignoredDifferences(application: Application): ToolWrites["caveats"] {
-  const isRespected = optionOf("RespectIgnoreDifferences", undefined, application) === "true";
-  if (!isRespected || objectsAt(application.object, "spec", "ignoreDifferences").length === 0) return [];
-  return [
-    {
-      topic: "input",
-      message: "The Application's ignoreDifferences are not followed: the plan also writes those fields.",
-    },
-  ];
 }

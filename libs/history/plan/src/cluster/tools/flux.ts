@@ -1,11 +1,11 @@
 // The writes of Flux, by its manual's pages on Kustomizations.
-import { fieldAt, type JsonObject, objectsAt, resources, textAt } from "@keelson/api";
+import { fieldAt, type JsonObject, objectAt, objectsAt, resources, textAt } from "@keelson/api";
 import { inParallel } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { inventories } from "@keelson/history";
 import type { Caveat } from "../../report.ts";
 import { lastOfEach, readLive, tryWrite, tryWriteOrRecreation, type Write } from "../dry-runs.ts";
-import type { Application, Source, SyncingController } from "./application.ts";
+import { type Application, notFollowed, otherFields, type Source, type SyncingController } from "./application.ts";
 import { encryptedWrites, isEncrypted } from "./sops.ts";
 import {
   annotationOf,
@@ -36,7 +36,11 @@ const transformations = [
   "images",
   "components",
   "postBuild",
+  "buildMetadata",
 ];
+/** The plan follows these settings too, or they do not change what a sync writes. */
+const accountedFields = `${transformations.join(" ")} path sourceRef prune force deletionPolicy decryption dependsOn interval
+  retryInterval timeout wait healthChecks healthCheckExprs serviceAccountName ignoreMissingComponents`;
 
 /** Before it applies an object, Flux makes the fields of these managers its own. */
 const replacedManagers = /^(?:kubectl|before-first-apply|kustomize-controller)/;
@@ -100,7 +104,12 @@ async function sync(
   return {
     writes: [...namespaces, ...secrets.writes, ...others, ...asPruned(pruned)],
     substituted: await substitutedSecrets(cluster, application),
-    caveats: [...untransformed(application, objects), ...secrets.caveats, ...caveatAbout(kept, "Flux does not prune")],
+    caveats: [
+      ...untransformed(application, objects),
+      ...secrets.caveats,
+      ...caveatAbout(kept, "Flux does not prune"),
+      ...notFollowed(application, otherFields(objectAt(application.object, "spec"), accountedFields)),
+    ],
   };
 }
 
@@ -128,7 +137,9 @@ async function apply(
   const takesOver = [manifest, read.live].some((one) => hasPolicy(one, "ssa", "merge")) ? undefined : replacedManagers;
   const method = { kind: "server-side", isForced: true, takesOver, fieldManager: "kustomize-controller" } as const;
   const attempt = { manifest: withMetadata(manifest, "labels", labels), method };
-  const isForced = fieldAt(application.object, "spec", "force") === true || hasPolicy(manifest, "force", "enabled");
+  const isForced =
+    fieldAt(application.object, "spec", "force") === true ||
+    [manifest, read.live].some((one) => hasPolicy(one, "force", "enabled"));
   return isForced ? tryWriteOrRecreation(cluster, read, attempt) : [await tryWrite(cluster, read, attempt)];
 }
 

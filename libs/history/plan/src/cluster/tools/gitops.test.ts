@@ -1,15 +1,17 @@
 // Proves the plans of what Flux and Argo CD do beyond an apply: takeovers, cascades, encrypted and substituted Secrets, and charts.
-import { type JsonObject, resources, textAt } from "@keelson/api";
+import { type JsonObject, objectAt, objectsAt, resources, textAt } from "@keelson/api";
 import { describe, expect, test } from "vitest";
 import { gitOpsBase, helmRelease, ociRepository, rawCharts } from "../../../testing/gitops.ts";
 import * as make from "../../../testing/mod.ts";
 import { deployment, type Manifest, manifest, patched } from "../../../testing/mod.ts";
 import { forbidding } from "../../../testing/responses.ts";
-import type { Change } from "../../change.ts";
+import type { Change, Sync } from "../../change.ts";
 import { planChange, type PlanOptions, scenarioOf } from "../../plan.ts";
 import { verdictText } from "../../sections.ts";
+import type { Charts } from "../charts/chart.ts";
 import { write } from "../requests.ts";
 import { readPath } from "../retries.ts";
+import { optionsAnnotation } from "./argo-cd-settings.ts";
 import { ofRelease } from "./helm.ts";
 import { isDeletion } from "./tool.ts";
 
@@ -176,4 +178,100 @@ test("Argo CD marks an object that it adopts, and leaves its own unchanged", asy
   expect((await plan(change)).objects).toMatchObject([
     { object: { name: "web" }, fields: [{ after: '"member:apps/Deployment:default/web"' }] },
   ]);
+});
+
+describe("a plan accounts for its whole input", async () => {
+  const git = "https://git.invalid/deploy";
+  const inGit = (name: string, source: JsonObject = {}, spec: JsonObject = {}): Manifest => {
+    const own = application(name);
+    const status = { resources: [{ kind: "PersistentVolumeClaim", namespace: "default", name: "argo" }] };
+    const sources = { source: { repoURL: git, path: "app", ...source }, ...spec };
+    return {
+      ...own,
+      spec: { ...objectAt(own, "spec"), ...sources },
+      status: { ...status, controllerNamespace: "default" },
+    } as Manifest;
+  };
+  const plain = inGit("plain");
+  await cluster.create([
+    plain,
+    patched(claim("forced"), { metadata: { annotations: { [optionsAnnotation]: "Force=true,Replace=true" } } }),
+  ]);
+  /** The folder has these files. Its chart has only a ConfigMap, and the `objects` of its values. */
+  const local = (files: Readonly<Record<string, string>>): Charts => ({
+    isLocal: (url) => url === git,
+    readFolder: async () => new Map(Object.entries(files)),
+    render: async ({ values }) => ({
+      definitions: [],
+      objects: [
+        manifest("v1 ConfigMap", "settings"),
+        ...values.flatMap((one) => ("inline" in one ? (objectsAt(one.inline, "objects") as Manifest[]) : [])),
+      ],
+    }),
+  });
+  const chart = { "Chart.yaml": "" };
+  const keeping = JSON.stringify({ helm: { valuesObject: { objects: [claim("argo")] } } });
+
+  test.for<readonly [Readonly<Record<string, string>>, RegExp]>([
+    [chart, /^Data lost/],
+    [{ ...chart, ".argocd-source.yaml": keeping }, /^Harmless/],
+    [{ ...chart, ".argocd-source-other.yaml": keeping }, /^Data lost/],
+    [{ ...chart, ".argocd-source.yaml": keeping, ".argocd-source-plain.yaml": "helm: null" }, /^Data lost/],
+    [{ ...chart, ".argocd-source.yaml": "helm: {kubeVersion: v1}" }, /^Not known: .*kubeVersion is not supported/],
+    [{ ...chart, ".argocd-source.yaml": "plugin: {}" }, /^Not known: .*type plugin/],
+    [{ ...chart, "kustomization.yaml": "" }, /^Not known: .*type kustomize; plan that with --argocd default\/plain/],
+    [{ "all.yaml": "" }, /^Not known: .*type directory/],
+  ])("an unchanged Application whose folder has %j", async ([files, verdict]) => {
+    expect(verdictText(await plan(apply(plain), { charts: local(files) }))).toMatch(verdict);
+  });
+
+  test("an Application within a chart is rendered in turn, and an ApplicationSet is not known", async () => {
+    const parent = inGit("parent", { helm: { valuesObject: { objects: [plain] } } });
+    expect((await plan(apply(parent), { charts: local(chart) })).grade).toBe("data-lost");
+    const set = manifest("argoproj.io/v1 ApplicationSet", "set", {
+      spec: { template: { spec: objectAt(plain, "spec") } },
+    });
+    expect(JSON.stringify(await plan(apply(set), { charts: local(chart) }))).toContain("template of an ApplicationSet");
+  });
+
+  test.for([
+    [true, /^Not known: --chart-source https:..typo.invalid was not used/],
+    [false, /^Nothing changes/],
+  ] as const)("an unused source is reported, and is not known if it is a folder: %s", async ([isLocal, verdict]) => {
+    const charts = { ...rawCharts, unused: () => [{ url: "https://typo.invalid", isLocal }] };
+    const report = await plan(apply(plain), { charts });
+    expect(verdictText(report)).toMatch(verdict);
+    expect(JSON.stringify(report.notSimulated)).toContain("typo.invalid");
+  });
+
+  test("Force and Replace count on the object in the cluster too", async () => {
+    const change = { ...sync("argocd", "plain"), objects: [claim("argo"), claim("forced")] } as Change;
+    expect((await plan(change)).grade).toBe("data-lost");
+  });
+
+  const kustomized = { tool: "kustomize", isRecursive: false, overrides: [] } as const;
+  test.for<readonly [string, JsonObject, JsonObject, Sync["folder"]?]>([
+    ["Prune=soon", {}, { syncPolicy: { syncOptions: ["PruneLast=true", "Prune=soon"] } }],
+    ["hydration", {}, { hydration: "dry" }],
+    ["managedNamespaceMetadata", {}, { syncPolicy: { managedNamespaceMetadata: { labels: { team: "a" } } } }],
+    ["kustomize.namePrefix", { kustomize: { namePrefix: "a-" } }, {}, kustomized],
+    [".argocd-source.yaml", {}, {}, { ...kustomized, overrides: [".argocd-source.yaml", ".argocd-source-x.yaml"] }],
+    ["directory.exclude", { directory: { exclude: "a*" } }, {}, { ...kustomized, tool: "directory" }],
+  ])("a sync does not follow %s, and says so", async ([setting, source, spec, folder]) => {
+    const name = `with${setting.toLowerCase().replaceAll(/\W/g, "")}`;
+    await cluster.create([inGit(name, source, spec)]);
+    const change = { ...sync("argocd", name), objects: [claim("argo")], folder } as Change;
+    expect(verdictText(await plan(change))).toBe(
+      `Not known: The sync of default/${name} may differ, because the plan does not follow ${setting}.`,
+    );
+  });
+
+  test("the settings of Flux that are not followed are named", async () => {
+    await cluster.create([
+      manifest("kustomize.toolkit.fluxcd.io/v1 Kustomization", "paused", { spec: { suspend: true } }),
+    ]);
+    expect(verdictText(await plan(sync("flux", "paused", manifest("v1 ConfigMap", "a"))))).toMatch(/follow suspend/);
+    const release = helmRelease("shop", [], { upgrade: { disableTakeOwnership: true } });
+    expect(verdictText(await plan(apply(release)))).toMatch(/^Not known: .*disableTakeOwnership/);
+  });
 });

@@ -97,9 +97,10 @@ export const workloadRules: readonly Rule[] = [
     grade: "outage",
     type: "field",
     kinds: workloadKinds,
-    pattern: /^pod\.spec\.volumes\b/,
-    claim: ({ resourceType, before }, context) => {
-      const claim = abandonedClaim([templateOf(resourceType, before)], context);
+    pattern: /^pod\.spec\.(?:volumes\b|(?:initC|c)ontainers(?:\[\])?(?:$|\.volume(?:Mounts|Devices)\b))/,
+    claim: ({ ref, resourceType, before }, context) => {
+      const pods = [templateOf(resourceType, before), ...(context.workloadOf(ref)?.before ?? [])];
+      const claim = abandonedClaim(pods, context);
       return (
         claim !== undefined &&
         `goes on without the data in persistentvolumeclaim/${claim}, which no pod mounts any more`
