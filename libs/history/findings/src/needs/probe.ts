@@ -29,7 +29,9 @@ function failingProbe({ cluster }: Context, pod: Found, { container, error }: Fa
     detail: error,
     field: templateField(
       workload,
-      [containerPath(pod.object, container), name, ...path].join("."),
+      [containerPath(pod.object, container), name, ...(fieldAt(spec, name, ...path) === undefined ? [] : path)].join(
+        ".",
+      ),
       textAt(spec, name, ...path),
     ),
     facts: { container },

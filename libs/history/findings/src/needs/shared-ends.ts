@@ -32,6 +32,10 @@ export function sharedEndOf(context: Context, pod: Found, endedMs: number): Prob
 }
 
 function eventAt(context: Context, node: string, atMs: number): Problem | undefined {
+  return context.cluster.once(eventAt, `${node} ${atMs}`, () => findEvent(context, node, atMs));
+}
+
+function findEvent(context: Context, node: string, atMs: number): Problem | undefined {
   const { cluster } = context;
   const ref = builtinRef("nodes", "", node);
   const runs = runsByNode(context).get(node) ?? [];
