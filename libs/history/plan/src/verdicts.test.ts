@@ -349,7 +349,7 @@ describe("a gate", async () => {
 });
 
 test("a claim that no container mounts any more is abandoned, although the pod still lists it", async () => {
-  const { pod, container } = make.mounting({ persistentVolumeClaim: { claimName: "files" } });
+  const { pod = {}, container = {} } = make.mounting({ persistentVolumeClaim: { claimName: "files" } });
   const plan = await planner([
     ...nodes,
     make.storageClass("disk"),

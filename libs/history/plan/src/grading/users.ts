@@ -128,25 +128,25 @@ export function instructingTypes(moment: Moment, rights: readonly PolicyRule[]):
 export function abandonedClaim(pods: readonly Pod[], { after }: { readonly after: Moment }): string | undefined {
   const namespace = pods[0]?.metadata.namespace ?? "";
   const later = after.list<Pod>("pods", namespace);
-  const isIn = (name: string, isMounted: boolean) => later.some((pod) => claimsOf(pod, { isMounted }).includes(name));
-  return pods
-    .flatMap((pod) => claimsOf(pod, { isMounted: true }))
-    .find((name) => {
-      const ref = { resource: "persistentvolumeclaims", kind: "PersistentVolumeClaim", namespace, name };
-      const isBound = stringAt(after.get(ref.resource, namespace, name), "spec", "volumeName") !== "";
-      const isOnlyListed = isIn(name, false) && !isIn(name, true);
-      return isBound && (isOnlyListed || !isUsed(after, ref));
-    });
+  const mounts = (some: readonly Pod[], name: string) => some.some((pod) => mountedClaimsOf(pod).includes(name));
+  const lists = (name: string) => later.some((pod) => claimsOf(pod.spec?.volumes).includes(name));
+  const claims = pods.flatMap((pod) => claimsOf(pod.spec?.volumes));
+  return claims.find((name) => {
+    const ref = { resource: "persistentvolumeclaims", kind: "PersistentVolumeClaim", namespace, name };
+    const isBound = stringAt(after.get(ref.resource, namespace, name), "spec", "volumeName") !== "";
+    const isOnlyListed = mounts(pods, name) && !mounts(later, name) && lists(name);
+    return isBound && (isOnlyListed || !isUsed(after, ref));
+  });
 }
 
-function claimsOf(pod: Pod, { isMounted }: { readonly isMounted: boolean }): readonly string[] {
-  const uses = containersOf(pod as JsonObject).flatMap((one) => [
-    ...objectsAt(one, "volumeMounts"),
-    ...objectsAt(one, "volumeDevices"),
-  ]);
-  return (pod.spec?.volumes ?? [])
-    .filter(({ name }) => uses.some((use) => use["name"] === name) === isMounted)
-    .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+function claimsOf(volumes: NonNullable<Pod["spec"]>["volumes"] = []): readonly string[] {
+  return volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+}
+
+function mountedClaimsOf(pod: Pod): readonly string[] {
+  const usesOf = (one: JsonObject) => [...objectsAt(one, "volumeMounts"), ...objectsAt(one, "volumeDevices")];
+  const uses = containersOf(pod as JsonObject).flatMap(usesOf);
+  return claimsOf(pod.spec?.volumes?.filter(({ name }) => uses.some((use) => use["name"] === name)));
 }
 
 /** Returns whether a namespace has custom resources. Their operators may find any object there by a label or a convention. */

@@ -89,7 +89,7 @@ async function asHelmSource(
     const parsed = parseValues(files.get(file) ?? "");
     if ("problem" in parsed) return { ...parsed, problem: `${file} is not a YAML map` };
     const { chart: _chart, path: _path, repoURL: _url, targetRevision: _revision, ...options } = parsed.inline;
-    source = objectAt(mergePatch(source, options));
+    source = mergePatch(source, options) as JsonObject;
   }
   const hasKustomization = ["kustomization.yaml", "kustomization.yml", "Kustomization"].some((file) => files.has(file));
   const detected = hasKustomization ? "kustomize" : files.has("Chart.yaml") ? "helm" : "directory";
