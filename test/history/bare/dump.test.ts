@@ -1,5 +1,5 @@
 // Tests `keelson why --from` on the layouts of kubectl, Troubleshoot, Rancher and must-gather, and on damaged dumps.
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -265,4 +265,14 @@ test.for<readonly [string, () => readonly string[]]>([
   ["no history", () => [root, "deploy/worker", "image"]],
 ])("it is an error: %s", async ([words, args]) => {
   await expect(runWhy(["--from", ...args()])).rejects.toThrow(words);
+});
+
+test("a dump whose objects do not fit in the heap is rejected, and does not crash", { timeout: 120_000 }, () => {
+  const items = Array.from({ length: 4_000 }, (_, index) =>
+    stored("v1 ConfigMap", `c${index}`, { data: { text: "x".repeat(16_000) } }),
+  );
+  const main = join(import.meta.dirname, "../../../services/cli/src/main.ts");
+  const words = ["--max-old-space-size=64", main, "why", "--from", fileOf(JSON.stringify(listOf(items)))];
+  const { status, stderr } = spawnSync(process.execPath, words, { encoding: "utf8" });
+  expect([status, stderr]).toEqual([1, expect.stringContaining("need more memory than this process has")]);
 });

@@ -1,5 +1,5 @@
 // The answer of `keelson why --from`. It reads files and opens no connection.
-import { getHeapStatistics } from "node:v8";
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { AppError, documentText, messageOf } from "@keelson/base";
 import type { LogRequest } from "@keelson/findings";
 import { isMissingLog, logBytesMax } from "@keelson/findings/internal";
@@ -7,14 +7,7 @@ import type { LogOptions, Question, Report } from "@keelson/history/examine";
 import { type Dump, examineDump } from "@keelson/history/internal";
 import { documentsIn, splitLogs } from "./documents.ts";
 import { type DumpFile, type DumpFiles, openDump, tooLarge } from "./files.ts";
-import {
-  dumpBytesMax,
-  dumpObjectsMax,
-  fileBytesMax,
-  fileShareOfMemoryMax,
-  heapShareMax,
-  sniffedBytes,
-} from "./limits.ts";
+import * as limits from "./limits.ts";
 import { logAt, logKey, stampedLines } from "./logs.ts";
 import { DumpObjects } from "./objects.ts";
 
@@ -22,7 +15,7 @@ import { DumpObjects } from "./objects.ts";
 export async function askDump(
   path: string,
   question: Question,
-  { bytesMax = dumpBytesMax, ...logOptions }: LogOptions & { readonly bytesMax?: number },
+  { bytesMax = limits.dumpBytesMax, ...logOptions }: LogOptions & { readonly bytesMax?: number },
 ): Promise<Report> {
   try {
     await using files = await openDump(path, bytesMax);
@@ -36,6 +29,8 @@ export async function askDump(
 
 /** What the files have given so far. A log is a file that is read on demand, or the end of a text. */
 type Contents = { readonly objects: DumpObjects; readonly logs: Map<string, DumpFile | Buffer> };
+
+const memoryBytes = process.constrainedMemory() || Infinity;
 
 /** A limit of the whole dump was reached, so that no further file is read. */
 class DumpTooLarge extends Error {}
@@ -79,7 +74,7 @@ async function mayHaveObjects({ path, size, read }: DumpFile): Promise<boolean> 
   if (/(?:^|\/)(?:\._[^/]*$|\.git\/)/.test(path)) return false;
   if (/\.(?:json|ya?ml)$|(?:^|\/)logs\.txt$/i.test(path)) return true;
   // A file that cannot be read is tried again, and then reported.
-  const start = await read(0, Math.min(size, sniffedBytes)).catch(() => undefined);
+  const start = await read(0, Math.min(size, limits.sniffedBytes)).catch(() => undefined);
   return start === undefined || objectsStart.test(documentText(start) ?? start.toString());
 }
 
@@ -90,7 +85,7 @@ function endOf({ size, read }: DumpFile): Promise<Buffer | undefined> {
 }
 
 async function addFile({ objects, logs }: Contents, { path, size, read }: DumpFile): Promise<void> {
-  const bytesMax = Math.min(fileBytesMax, (process.constrainedMemory() || Infinity) * fileShareOfMemoryMax);
+  const bytesMax = Math.min(limits.fileBytesMax, memoryBytes * limits.fileShareOfMemoryMax);
   if (size > bytesMax) throw new AppError("cli.dump", `it has more than ${Math.floor(bytesMax / 2 ** 20)} MiB`);
   const { logs: marked, rest } = splitLogs(normalized(await read(0, size)).toString("latin1"));
   for (const { text, ...source } of marked)
@@ -98,10 +93,7 @@ async function addFile({ objects, logs }: Contents, { path, size, read }: DumpFi
   // The logs between the documents may have any bytes.
   if (rest.some((text) => text.includes("\0")))
     throw new AppError("cli.dump", "it is neither UTF-8 nor UTF-16 with a byte order mark");
-  const checked = <Item>(item: Item): Item => {
-    checkRoom(objects);
-    return item;
-  };
+  const checked = <Part>(part: Part): Part => withRoom(objects, part);
   let isValid = true;
   for (const { value, items } of rest.values().flatMap(documentsIn).map(checked))
     if (!objects.add({ value, ...(items && { items: Iterator.from(items).map(checked) }) }, path)) isValid = false;
@@ -121,10 +113,12 @@ function normalized(given: Buffer): Buffer {
   return bytes.subarray(0, length);
 }
 
-/** V8 would end the process with a stack dump once its heap is full. */
-function checkRoom(objects: DumpObjects): void {
-  if (objects.isFull) throw new DumpTooLarge(`it has more than ${dumpObjectsMax} objects`);
-  const { used_heap_size: used, total_available_size: free } = getHeapStatistics();
-  if (used > (used + free) * heapShareMax)
-    throw new DumpTooLarge("its objects need more memory than this process has; name one of its folders instead");
+/** Returns the part of a file that is read next, if there is room. V8 would end the process once its heap is full. */
+function withRoom<Part>(objects: DumpObjects, part: Part): Part {
+  if (objects.isFull) throw new DumpTooLarge(`it has more than ${limits.dumpObjectsMax} objects`);
+  // The heap's limit includes the young generation, which holds no lasting object.
+  const bytesMax = getHeapStatistics().heap_size_limit - Math.min(limits.youngBytesMax, memoryBytes / 16);
+  const old = getHeapSpaceStatistics().filter((space) => !space.space_name.startsWith("new_"));
+  if (old.reduce((sum, space) => sum + space.space_used_size, 0) <= bytesMax * limits.heapShareMax) return part;
+  throw new DumpTooLarge("its objects need more memory than this process has; name one of its folders instead");
 }

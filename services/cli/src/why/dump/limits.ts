@@ -12,6 +12,8 @@ export const fileBytesMax = 256 * 2 ** 20;
 export const fileShareOfMemoryMax = 0.25;
 /** A dump is rejected once its objects fill this share of the heap. The rules need the rest. */
 export const heapShareMax = 0.6;
+/** V8's young generation has at most this size. */
+export const youngBytesMax = 192 * 2 ** 20;
 /** This much of a file is read to tell whether it has objects, if its name does not. */
 export const sniffedBytes = 1_024;
 /** A longer YAML document is reported as not read. The items of a list count one by one. */
