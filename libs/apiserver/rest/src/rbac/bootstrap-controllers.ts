@@ -215,11 +215,6 @@ export const controllerRoles: readonly BootstrapRole[] = [
     on("get patch update", "admissionregistration.k8s.io", "validatingadmissionpolicies/status"),
   ),
   controller(
-    "volumeattributesclass-protection-controller",
-    on("get list update watch", "storage.k8s.io", "volumeattributesclasses"),
-    on("get list watch", "core", "persistentvolumeclaims persistentvolumes"),
-  ),
-  controller(
     "certificate-controller",
     on("delete get list watch", "certificates.k8s.io", "certificatesigningrequests"),
     on("update", "certificates.k8s.io", "certificatesigningrequests/approval certificatesigningrequests/status"),
