@@ -33,3 +33,17 @@ export const podWritesMax = 32;
 /** Initial and maximum backoff after a failed write. */
 export const retryMinMs = 100;
 export const retryMaxMs = 10_000;
+
+/** Bytes in all files of a container. */
+export const fileBytesPerContainerMax = 16 * 1024 * 1024;
+/** Bytes of an archive that `kubectl cp` sends: the files, and their headers. */
+export const tarBytesMax = fileBytesPerContainerMax + 4 * 1024 * 1024;
+/** Bytes of a long name in such an archive. */
+export const tarNameBytesMax = 8_192;
+/** Standard input that a program has not read yet; further input is dropped. It exceeds `tarBytesMax`, so `tar` notices. */
+export const pendingInputBytesMax = 2 * tarBytesMax;
+/** A program whose client reads slowly tries again after this time. */
+export const slowClientRetryMs = 20;
+/** Streaming URLs that were handed out and not used yet, and how long each is valid. Both are upstream's. */
+export const pendingStreamsMax = 1_000;
+export const streamUrlLifeMs = 60_000;

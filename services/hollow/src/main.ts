@@ -9,8 +9,11 @@ await runMain({
   help: hollowHelp,
   parse: parseHollowConfig,
   create: async (world, config) => {
-    if (config.fleet === undefined)
-      return createHollowService({ ...world, rpcServer: createGrpcServer({ logger: world.telemetry.logger }) }, config);
+    if (config.fleet === undefined) {
+      const rpcServer = createGrpcServer({ logger: world.telemetry.logger });
+      const httpServer = async () => (await import("@keelson/adapters/http")).createNodeHttpServer();
+      return createHollowService({ ...world, rpcServer, httpServer }, config);
+    }
     // Imported lazily: the simulated runtime uses no API client, and starts faster without it.
     const { createNodeHttpClient } = await import("@keelson/adapters/http");
     const { followKubeconfig } = await import("@keelson/control");

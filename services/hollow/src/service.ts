@@ -1,12 +1,13 @@
 // The hollow runtime as a service: one CRI server per node, all in one process.
 import { toHex } from "@keelson/base";
-import type { Clock, Disk, Entropy, OwnedScope, RpcListener, RpcServer, Telemetry } from "@keelson/ports";
+import type { Clock, Disk, Entropy, HttpServer, OwnedScope, RpcListener, RpcServer, Telemetry } from "@keelson/ports";
 import type { Service } from "@keelson/process";
 import type { HollowConfig, HollowNodeConfig } from "./config.ts";
 import { requestBytesMax } from "./limits.ts";
 import { LogWriter } from "./log-writer.ts";
 import { NodeServer } from "./rpc/node-server.ts";
 import { HollowRuntime } from "./runtime/hollow-runtime.ts";
+import { StreamServer } from "./streams/stream-server.ts";
 
 export type HollowWorld = {
   readonly clock: Clock;
@@ -15,6 +16,8 @@ export type HollowWorld = {
   readonly telemetry: Telemetry;
   readonly rpcServer: RpcServer;
   readonly disk: Disk;
+  /** Loads the server for `exec` and `attach`; absent: both are refused. */
+  readonly httpServer?: () => Promise<HttpServer>;
 };
 
 /** Serves CRI v1 for every configured node. */
@@ -22,6 +25,8 @@ export function createHollowService(world: HollowWorld, config: HollowConfig): S
   const listeners: RpcListener[] = [];
   const { logger, metrics } = world.telemetry;
   const logs = config.writeLogs ? new LogWriter(world.disk, logger) : undefined;
+  const { httpServer } = world;
+  const streams = httpServer === undefined ? undefined : new StreamServer({ ...world, httpServer });
   const runtimes: HollowRuntime[] = [];
   const containers = metrics.gauge(
     "hollow_containers",
@@ -49,6 +54,7 @@ export function createHollowService(world: HollowWorld, config: HollowConfig): S
       sandboxDelayMs: config.sandboxDelayMs,
       startDelayMs: config.startDelayMs,
       writeLogs: logs === undefined ? undefined : (lines) => logs.append(lines),
+      offerStream: streams === undefined ? undefined : (request) => streams.offer(request),
     });
     const listen = { address: node.address, tls: undefined, maxRequestBytes: requestBytesMax };
     listeners.push(await world.rpcServer.listen(listen, server.registrations()));
@@ -62,6 +68,7 @@ export function createHollowService(world: HollowWorld, config: HollowConfig): S
     stop: async () => {
       const stopped = world.scope.stop();
       await Promise.all(listeners.map((listener) => listener.close(500)));
+      await streams?.close();
       await stopped;
       await logs?.flushed();
     },

@@ -4,7 +4,9 @@ import { podNameLabel } from "@keelson/pods";
 import { type HttpClient, type HttpClientRequest, RpcError, rpcStatus, unary } from "@keelson/ports";
 import { type HollowContainer, type HollowOptions, HollowRuntime } from "@keelson/service-hollow";
 import { criv1 } from "@keelson/wire";
+import type { Program } from "../../../services/hollow/src/program/program.ts";
 import { digestOf, missingImageMessage, normalizeImage } from "../../../services/hollow/src/runtime/images.ts";
+import { SimulatedProcess } from "../../../services/hollow/src/runtime/process.ts";
 import type { Cluster, ClusterSetup } from "../cluster.ts";
 import { password, registry, serverPort, type Shape, webhookCa } from "./application.ts";
 import { storedObject } from "./operator.ts";
@@ -61,8 +63,7 @@ class ServerRuntime extends HollowRuntime {
     const pod = storedObject(cluster, "Pod", labels[podNameLabel] ?? "") ?? {};
     const server = { cluster, pod, args, image: image?.userSpecifiedImage ?? "", env: container.world.variables };
     this.#servers.set(id, server);
-    container.program = this.#run(container, server);
-    container.resumeMs = nowMs;
+    container.process = new SimulatedProcess(this.#run(container, server), { nowMs, hasInput: false });
     if (command[0] === "/server") return;
     const message = `failed to create containerd task: exec: "${command[0]}": no such file or directory`;
     this.stopContainer(id, 0, nowMs);
@@ -88,7 +89,7 @@ class ServerRuntime extends HollowRuntime {
     return { stdout: "", exitCode: isUp ? 0 : 1 };
   }
 
-  *#run({ id }: HollowContainer, server: Server): NonNullable<HollowContainer["program"]> {
+  *#run({ id }: HollowContainer, server: Server): Program {
     const { exitsOnError, hasReadinessProbe } = this.#setting.shape;
     const exit = (message: string): number => {
       this.#errors.set(id, message);

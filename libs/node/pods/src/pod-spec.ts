@@ -52,8 +52,13 @@ export function policyOf(pod: Pod, container: Container): string {
 /** Whether the pod, or its Job, can only proceed once the container has exited. */
 export function runsToCompletion(pod: Pod, container: Container): boolean {
   if (initContainers(pod).includes(container)) return !isSidecar(container);
+  const isHook = hookAnnotations.some((key) => pod.metadata?.annotations?.[key] !== undefined);
+  if (isHook && pod.spec?.restartPolicy !== "Always") return true;
   return pod.metadata?.ownerReferences?.some(({ kind }) => kind === "Job") === true;
 }
+
+/** Helm and Argo CD wait until a pod with one of these annotations has ended. */
+const hookAnnotations = ["helm.sh/hook", "argocd.argoproj.io/hook"];
 
 export function isTerminating(pod: Pod): boolean {
   return typeof pod.metadata?.deletionTimestamp === "string";

@@ -34,6 +34,8 @@ export type ProxyRequest = {
   /** As in {@link HttpClientRequest}. */
   readonly repeated?: HttpClientRequest["repeated"];
   readonly clock: Clock;
+  /** Answers the client if the server does not switch protocols, and returns the status. Default: `proxyResponse`. */
+  readonly onRefusal?: (refusal: HttpClientResponse, response: HttpResponse) => Promise<number>;
 };
 
 /** How long to wait for the backend to accept the upgrade. */
@@ -45,7 +47,7 @@ export async function proxyUpgrade(proxied: ProxyRequest): Promise<number> {
   const headers = { ...proxied.headers, ...only(request.headers, upgradeHeaders) };
   const sent = { method: request.method, target, headers, ...(repeated === undefined ? {} : { repeated }) };
   const answer = await origin.upgrade({ ...sent, timeoutMs: upgradeTimeoutMs });
-  if (!answer.switched) return await proxyResponse(answer.response, response);
+  if (!answer.switched) return await (proxied.onRefusal ?? proxyResponse)(answer.response, response);
   const client = response.switchProtocols?.(only(answer.headers, upgradeHeaders));
   if (client === undefined) answer.stream.cut();
   else await relay(client, answer.stream, clock);

@@ -141,7 +141,7 @@ export function admissionPlugins({
     certificateRequestChecks(authorizer, world),
     expressionCheck,
     endpointAddresses(config),
-    fieldEffects,
+    fieldEffects(lookup),
   ];
   return [...always, ...all.filter((plugin) => config.admission.plugins.has(plugin.name))];
 }

@@ -1,5 +1,6 @@
 // Resolves a node's kubelet address, and the container that a request refers to.
 import {
+  badRequest,
   childAt,
   type JsonObject,
   type KubeObject,
@@ -9,6 +10,7 @@ import {
   serviceUnavailable,
   stringAt,
 } from "@keelson/api";
+import { isSimulatedNode, realContainersHint } from "@keelson/api/internal";
 import type { Outcome } from "../outcome.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 
@@ -23,7 +25,12 @@ export function kubeletOf(objects: ObjectStore, nodeName: string): Outcome<strin
   const wanted = ["InternalIP", "Hostname", "ExternalIP"];
   const found = wanted.flatMap((type) => addresses.filter((address) => stringAt(address, "type") === type))[0];
   if (found === undefined) return { ok: false, status: serviceUnavailable(`node ${nodeName} has no address`) };
-  const port = numberAt(status, "daemonEndpoints", "kubeletEndpoint", "Port") || kubeletPort;
+  const declaredPort = numberAt(status, "daemonEndpoints", "kubeletEndpoint", "Port");
+  if (!declaredPort && isSimulatedNode(node)) {
+    const problem = `node ${nodeName} is simulated without a kubelet, so it has no logs, exec or port-forward`;
+    return { ok: false, status: badRequest(`${problem}; ${realContainersHint}`) };
+  }
+  const port = declaredPort || kubeletPort;
   const host = stringAt(found, "address");
   return { ok: true, value: `https://${host.includes(":") ? `[${host}]` : host}:${port}` };
 }

@@ -1,5 +1,6 @@
 // The backend of a `/proxy` request, from the address that its kind resolved. Messages follow upstream.
-import { badRequest, internalError, stringAt } from "@keelson/api";
+import { badRequest, internalError } from "@keelson/api";
+import { isSimulatedNode, realContainersHint } from "@keelson/api/internal";
 import type { ClientTls } from "@keelson/ports";
 import { mayProxyTo, type ProxyName } from "@keelson/rest";
 import type { ServiceEndpoint } from "../egress/service-endpoints.ts";
@@ -20,10 +21,12 @@ export function backendAt(
   if (!mayProxyTo(address)) return { ok: false, status: badRequest("address not allowed") };
   if (port !== "" && !/^\d{1,5}$/.test(port)) return { ok: false, status: badRequest(`invalid port "${port}"`) };
   const node = objects.cached(`/registry/minions/${nodeName}`)?.object;
-  const runtime = stringAt(node, "status", "nodeInfo", "containerRuntimeVersion");
   // The IPs of simulated pods are unreachable, or belong to something else.
-  if (runtime.startsWith("hollow:"))
-    return { ok: false, status: internalError(`pods of node ${nodeName} are simulated and cannot be proxied to`) };
+  if (isSimulatedNode(node))
+    return {
+      ok: false,
+      status: internalError(`pods of node ${nodeName} are simulated and cannot be proxied to; ${realContainersHint}`),
+    };
   const host = address.includes(":") ? `[${address}]` : address;
   const url = `${scheme || "http"}://${host}${port === "" ? "" : `:${port}`}`;
   // Pod certificates are arbitrary, so they are not verified.

@@ -89,7 +89,7 @@ export function endOf(pod: Pod, container: Container): End | undefined {
   for (let steps = 0; steps < programStepsPerInstantMax; steps++) {
     const next = program.next();
     if (next.done === true) return { afterMs, exitCode: next.value };
-    if (next.value.kind === "forever") return undefined;
+    if (next.value.kind === "forever" || (next.value.kind === "input" && start.stdin)) return undefined;
     if (next.value.kind === "sleep") afterMs += next.value.ms;
   }
   return undefined;

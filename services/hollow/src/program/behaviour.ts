@@ -1,13 +1,9 @@
 // Determines what a hollow container does: from a pod annotation, an image of the test registry, or its command.
 // Anything else is treated as a server that runs until it is stopped.
-import { parseQuantity, quantityMilliValue, quantityValue, zeroQuantity, type Quantity } from "@keelson/api";
-import { parseDuration } from "@keelson/base";
-import { scriptLengthMax } from "../limits.ts";
-import { parseScript } from "./shell-syntax.ts";
-import { runScript, runWords, unknownProgramMs, type Program, type ProgramEffect, type ProgramWorld } from "./shell.ts";
+import { type Behaviour, behaviourAnnotation, parseBehaviour } from "@keelson/api/internal";
+import { type Program, type ProgramWorld, unknownProgram } from "./program.ts";
+import { readsCommands, runCommandLine } from "./shell.ts";
 
-/** Pod annotation prefix; the rest is a container's name, or `all`. */
-export const behaviourAnnotation = "hollow.keelson.dev/";
 /** Images of this registry are behaviours: `keelson.test/exit:1?after=2s`. */
 export const behaviourRegistry = "keelson.test/";
 
@@ -20,48 +16,6 @@ export type ContainerStart = {
   readonly stdin: boolean;
   readonly annotations: Readonly<Record<string, string>>;
 };
-
-/** Settings parsed from an annotation or an image name. */
-export type Behaviour = {
-  /** Undefined: runs for ever. */
-  readonly exitCode: number | undefined;
-  readonly afterMs: number;
-  readonly ignoresTerm: boolean;
-  readonly startError: string | undefined;
-  /** Exit code of network probes. */
-  readonly probeCode: number;
-  /** Simulated usage while running, in millicores and bytes. */
-  readonly cpuMilli: number;
-  readonly memoryBytes: number;
-};
-
-/** Reads `exit=1,after=2s,ignore-term,probe=fail,start-error=text,cpu=250m,memory=64Mi`; unknown words are ignored. */
-export function parseBehaviour(text: string): Behaviour {
-  let behaviour: Behaviour = {
-    exitCode: undefined,
-    afterMs: 0,
-    ignoresTerm: false,
-    startError: undefined,
-    probeCode: 0,
-    cpuMilli: 0,
-    memoryBytes: 0,
-  };
-  for (const part of text.split(/[,&]/)) {
-    const [name, value = ""] = part.trim().split("=") as [string, string?];
-    if (name === "exit") behaviour = { ...behaviour, exitCode: Number(value) & 0xff };
-    else if (name === "after") behaviour = { ...behaviour, afterMs: parseDuration(value) ?? 0 };
-    else if (name === "ignore-term") behaviour = { ...behaviour, ignoresTerm: true };
-    else if (name === "probe") behaviour = { ...behaviour, probeCode: value === "fail" ? 1 : 0 };
-    else if (name === "cpu") behaviour = { ...behaviour, cpuMilli: quantityMilliValue(amountOf(value)) };
-    else if (name === "memory") behaviour = { ...behaviour, memoryBytes: quantityValue(amountOf(value)) };
-    else if (name === "start-error") behaviour = { ...behaviour, startError: value };
-  }
-  return behaviour;
-}
-
-function amountOf(text: string): Quantity {
-  return parseQuantity(text) ?? zeroQuantity;
-}
 
 /** The behaviour that annotation or image ask for; undefined when the command decides. */
 export function configuredBehaviour(start: ContainerStart): Behaviour | undefined {
@@ -83,25 +37,15 @@ export function programOf(start: ContainerStart, world: ProgramWorld): Program {
     return follow(asked);
   }
   const words = [...start.command, ...start.args];
-  if (words.length === 0 && world.endsByItself)
-    return follow({ ...parseBehaviour("exit=0"), afterMs: unknownProgramMs });
-  if (words.length === 0) return isShellImage(start.image) && !start.stdin ? exits(0) : forever();
-  return runCommandLine(words, world);
+  // Without input a shell would exit at once, but a container that asks for one is meant to stay.
+  if (readsCommands(words) && !start.stdin) return forever();
+  if (words.length > 0) return runCommandLine(words, world);
+  if (world.endsByItself || !isShellImage(start.image)) return unknownProgram("the image's command", world);
+  return runCommandLine(["sh"], { ...world, hasTerminal: start.stdin && world.hasTerminal === true });
 }
 
 /** The command that the kubelet execs in place of network probes, since hollow pods have no network. */
 export const networkProbeCommand = "keelson-probe";
-
-/** Runs a command line: a shell with `-c` is interpreted, anything else is one command. */
-export function runCommandLine(words: readonly string[], world: ProgramWorld): Program {
-  const [program = "", option, script] = words;
-  if (/(^|\/)(sh|bash|ash)$/.test(program)) {
-    if (script === undefined || option?.startsWith("-") !== true || !option.includes("c")) return forever();
-    const node = script.length > scriptLengthMax ? undefined : parseScript(script);
-    return node === undefined ? forever() : runScript(node, world);
-  }
-  return runWords(words, world);
-}
 
 function* follow(behaviour: Behaviour): Program {
   if (behaviour.exitCode === undefined) return yield* forever();
@@ -110,14 +54,8 @@ function* follow(behaviour: Behaviour): Program {
 }
 
 function* forever(): Program {
-  const effect: ProgramEffect = { kind: "forever" };
-  yield effect;
+  yield { kind: "forever" };
   return 0;
-}
-
-// eslint-disable-next-line require-yield -- a program that ends at once is still a program
-function* exits(code: number): Program {
-  return code;
 }
 
 /** Images whose default command is a shell, which ends without a terminal. */

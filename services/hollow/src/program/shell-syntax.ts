@@ -13,7 +13,8 @@ export type ShellNode =
       readonly then: ShellNode;
       readonly otherwise: ShellNode | undefined;
     }
-  | { readonly kind: "command"; readonly words: readonly Word[] };
+  /** With `hasPipe`, `|` or `&` follows, and the rest of the line was dropped. */
+  | { readonly kind: "command"; readonly words: readonly Word[]; readonly hasPipe: boolean };
 
 /** One word; `literal` words came in single quotes and are not expanded. */
 export type Word = { readonly text: string; readonly literal: boolean; readonly quoted: boolean };
@@ -125,11 +126,11 @@ class Parser {
       // Pipes and background jobs: the first command stands for the whole line.
       if (token.kind === "operator") {
         this.#skipLine();
-        break;
+        return { kind: "command", words, hasPipe: true };
       }
       words.push(token.word);
     }
-    return { kind: "command", words };
+    return { kind: "command", words, hasPipe: false };
   }
 
   #skipLine(): void {

@@ -1,49 +1,62 @@
-// Runs parsed scripts as generators that yield their effects: sleeping, output, or running forever. Files are simulated
-// in memory, enough for `touch /tmp/healthy` and a probe that checks it.
-import { filesPerContainerMax, variableLengthMax } from "../limits.ts";
-import type { ShellNode, Word } from "./shell-syntax.ts";
-
-export type ProgramEffect =
-  | { readonly kind: "sleep"; readonly ms: number }
-  | { readonly kind: "output"; readonly text: string }
-  /** Runs until it is stopped. */
-  | { readonly kind: "forever" };
-
-/** Run time of an unknown program that must run to completion. */
-export const unknownProgramMs = 200;
-
-/** Returns the exit code. */
-export type Program = Generator<ProgramEffect, number, undefined>;
-
-/** What a program sees of its container. */
-export type ProgramWorld = {
-  readonly files: Map<string, string>;
-  readonly variables: Map<string, string>;
-  /** What `hostname` prints. */
-  readonly hostname: string;
-  /** Set by `trap`: the program ignores SIGTERM. */
-  ignoresTerm: boolean;
-  /** The container must run to completion, so an unknown program exits with 0 after a short time. */
-  readonly endsByItself: boolean;
-  /** `$?` */
-  lastCode: number;
-};
+// A simulated shell: runs scripts, and reads commands from standard input. commands.ts has the commands themselves.
+import { concatBytes, emptyBytes, text } from "@keelson/base";
+import { scriptLengthMax } from "../limits.ts";
+import { assign, runProgram } from "./commands.ts";
+import { readFile, writeFile } from "./files.ts";
+import { type Effects, output, type Program, type ProgramWorld, skip, unknownProgram } from "./program.ts";
+import { parseScript, type ShellNode, type Word } from "./shell-syntax.ts";
+import { noRoom } from "./tar-command.ts";
 
 /** `exit` ends the script or, with `loop`, only the loop or its current iteration. */
 type Outcome = { readonly code: number; readonly exit: boolean; readonly loop?: "break" | "continue" };
 
-/** Runs a whole script; its exit code is that of `exit` or of the last command. */
-export function* runScript(node: ShellNode, world: ProgramWorld): Program {
-  return (yield* run(node, world)).code;
+/** Where `>` or `>>` sends a command's output. */
+type Redirect = { readonly path: string; readonly appends: boolean };
+
+/** Runs a command line, as in a container's `command` and `args`: a shell, or one command. */
+export function* runCommandLine(words: readonly string[], world: ProgramWorld): Program {
+  const [program = "", ...args] = words;
+  if (!isShell(program)) {
+    const literal = words.map((word) => ({ text: word, literal: true, quoted: true }));
+    return (yield* runCommand(literal, world)).code;
+  }
+  if (readsCommands(words)) return yield* runInteractively(world);
+  const option = args.findIndex((argument) => /^-[a-z]*c[a-z]*$/.test(argument));
+  const script = option < 0 ? undefined : args.slice(option + 1).find((argument) => argument !== "--");
+  const node = script === undefined || script.length > scriptLengthMax ? undefined : parseScript(script);
+  return node === undefined ? yield* unknownProgram("the script", world) : (yield* run(node, world)).code;
 }
 
-/** Runs one command given as words, as in a container's `command` and `args`. */
-export function* runWords(words: readonly string[], world: ProgramWorld): Program {
-  const literal = words.map((text) => ({ text, literal: true, quoted: true }));
-  return (yield* runCommand(literal, world)).code;
+/** Whether the command line starts a shell that reads its commands from standard input. */
+export function readsCommands([program = "", ...args]: readonly string[]): boolean {
+  return isShell(program) && args.every((argument) => argument.startsWith("-"));
 }
 
-function* run(node: ShellNode, world: ProgramWorld): Generator<ProgramEffect, Outcome, undefined> {
+function isShell(program: string): boolean {
+  return /(^|\/)(sh|bash|ash)$/.test(program);
+}
+
+/** Runs each complete command of standard input. Empty input, which stands for Ctrl-C, discards an incomplete one. */
+function* runInteractively(outer: ProgramWorld): Program {
+  const world: ProgramWorld = { ...outer, unsimulated: "fail" };
+  let pending: Uint8Array = emptyBytes;
+  for (;;) {
+    if (world.hasTerminal === true) yield output(pending.length === 0 ? "/ # " : "> ", "stderr");
+    const bytes = yield { kind: "input" };
+    pending = bytes?.length === 0 ? emptyBytes : concatBytes([pending, bytes ?? emptyBytes]);
+    const length = bytes === undefined ? pending.length : pending.lastIndexOf(0x0a) + 1;
+    const isTooLong = pending.length > scriptLengthMax;
+    const node = isTooLong ? undefined : parseScript(text(pending.subarray(0, length)));
+    if (node === undefined && (isTooLong || bytes === undefined)) return yield* skip("the script", world);
+    if (node === undefined) continue;
+    pending = pending.subarray(length);
+    const outcome = yield* run(node, world);
+    if (outcome.exit && outcome.loop === undefined) return outcome.code;
+    if (bytes === undefined) return world.lastCode;
+  }
+}
+
+function* run(node: ShellNode, world: ProgramWorld): Effects<Outcome> {
   switch (node.kind) {
     case "sequence": {
       let last: Outcome = { code: 0, exit: false };
@@ -77,17 +90,15 @@ function* run(node: ShellNode, world: ProgramWorld): Generator<ProgramEffect, Ou
       }
       return { code: 0, exit: false };
     case "command": {
-      const outcome = yield* runCommand(node.words, world);
+      const syntax = world.unsimulated === "fail" ? unknownSyntax(node) : undefined;
+      const outcome = syntax === undefined ? yield* runCommand(node.words, world) : done(yield* skip(syntax, world));
       world.lastCode = outcome.code;
       return outcome;
     }
   }
 }
 
-function* runLoop(
-  node: ShellNode & { readonly kind: "loop" },
-  world: ProgramWorld,
-): Generator<ProgramEffect, Outcome, undefined> {
+function* runLoop(node: ShellNode & { readonly kind: "loop" }, world: ProgramWorld): Effects<Outcome> {
   for (;;) {
     const condition = yield* run(node.condition, world);
     if (condition.exit) return condition;
@@ -102,26 +113,43 @@ function* runLoop(
 
 const done = (code: number): Outcome => ({ code, exit: false });
 
-function* runCommand(words: readonly Word[], world: ProgramWorld): Generator<ProgramEffect, Outcome, undefined> {
-  const { values, output } = splitRedirect(words.map((word) => expand(word, world)));
-  const assignment = /^([A-Za-z_][A-Za-z0-9_]*)=(.*)$/s.exec(values[0] ?? "");
-  if (assignment !== null) {
-    world.variables.set(assignment[1] as string, (assignment[2] as string).slice(0, variableLengthMax));
-    return values.length === 1 ? done(0) : yield* runNamed(values.slice(1), output, world);
-  }
-  return yield* runNamed(values, output, world);
+/** Names the part of a command that a script gets an approximation of, and that a user is told about instead. */
+function unknownSyntax({ words, hasPipe }: ShellNode & { readonly kind: "command" }): string | undefined {
+  if (hasPipe) return "a pipeline or background job";
+  const isUnknown = (word: Word): boolean =>
+    (!word.literal && /\$\((?!hostname\))|`/.test(word.text)) || (!word.quoted && /^[<({]|\*/.test(word.text));
+  const word = words.find(isUnknown);
+  return word === undefined ? undefined : `a command with ${JSON.stringify(word.text)}`;
 }
 
-function* runNamed(
-  values: readonly string[],
-  output: string | undefined,
-  world: ProgramWorld,
-): Generator<ProgramEffect, Outcome, undefined> {
+function* runCommand(words: readonly Word[], world: ProgramWorld): Effects<Outcome> {
+  const { values, redirect } = splitRedirect(words, world);
+  const command = runNamed(assign(values[0] ?? "", world) ? values.slice(1) : values, world);
+  return yield* redirect === undefined ? command : redirected(command, redirect, world);
+}
+
+function* redirected(command: Effects<Outcome>, { path, appends }: Redirect, world: ProgramWorld): Effects<Outcome> {
+  const append = (bytes: Uint8Array): boolean =>
+    writeFile(world.files, path, concatBytes([readFile(world.files, path) ?? emptyBytes, bytes]));
+  let hasRoom = appends ? append(emptyBytes) : writeFile(world.files, path, emptyBytes);
+  let next = command.next();
+  while (next.done !== true) {
+    const effect = next.value;
+    const isWritten = effect.kind === "output" && effect.stream === "stdout";
+    if (isWritten) hasRoom &&= append(effect.bytes);
+    next = command.next(isWritten ? undefined : yield effect);
+  }
+  if (hasRoom || world.unsimulated !== "fail") return next.value;
+  yield output(`sh: ${path}: ${noRoom}\n`, "stderr");
+  return done(1);
+}
+
+function* runNamed(values: readonly string[], world: ProgramWorld): Effects<Outcome> {
   const [path = ":", ...args] = values;
   const name = path.replace(/^.*\//, "");
   switch (name) {
     case "exec":
-      return yield* runNamed(args, output, world);
+      return yield* runNamed(args, world);
     case "exit":
     case "return":
       return { code: Number(args[0] ?? world.lastCode) & 0xff, exit: true };
@@ -129,7 +157,7 @@ function* runNamed(
     case "continue":
       return { code: 0, exit: true, loop: name };
     case "!": {
-      const outcome = yield* runNamed(args, output, world);
+      const outcome = yield* runNamed(args, world);
       return outcome.exit ? outcome : done(outcome.code === 0 ? 1 : 0);
     }
     case "sleep": {
@@ -144,123 +172,37 @@ function* runNamed(
     case "kill":
       return args.includes("1") ? { code: args.includes("-9") ? 137 : 143, exit: true } : done(0);
     case "tail":
-      if (args.includes("-f") || args.includes("-F")) yield { kind: "forever" };
+      if (!args.includes("-f") && !args.includes("-F")) return done(yield* skip("`tail`", world));
+      yield { kind: "forever" };
       return done(0);
-    case "perl":
-      yield { kind: "sleep", ms: 1000 };
-      return done(0);
-    default: {
-      const answer = instantCommand(name, args, world);
-      if (answer === undefined) {
-        yield world.endsByItself ? { kind: "sleep", ms: unknownProgramMs } : { kind: "forever" };
-        return done(0);
-      }
-      if (answer.text !== undefined) {
-        if (output !== undefined) writeFile(world, output, answer.text);
-        else yield { kind: "output", text: answer.text };
-      } else if (output !== undefined) writeFile(world, output, "");
-      return done(answer.code);
+    case "perl": {
+      const code = yield* skip("`perl`", world);
+      if (code === 0) yield { kind: "sleep", ms: 1000 };
+      return done(code);
     }
-  }
-}
-
-type Answer = { readonly code: number; readonly text?: string };
-
-/** Commands that take no time; undefined for other names, which are treated as servers. */
-function instantCommand(name: string, args: readonly string[], world: ProgramWorld): Answer | undefined {
-  switch (name) {
-    case "true":
-    case ":":
-    case "set":
-    case "cd":
-    case "export":
-    case "mkdir":
-    case "chmod":
-    case "chown":
-    case "cp":
-    case "mv":
-    case "sync":
-    case "nslookup":
-    case "wget":
-    case "curl":
-    case "nc":
-      return { code: 0 };
-    case "false":
-      return { code: 1 };
-    case "echo":
-    case "printf":
-      return { code: 0, text: `${args.filter((argument) => !/^-[neE]+$/.test(argument)).join(" ")}\n` };
-    case "hostname":
-      return { code: 0, text: `${world.hostname}\n` };
-    case "whoami":
-      return { code: 0, text: "root\n" };
-    case "date":
-    case "ls":
-    case "ps":
-    case "id":
-    case "uname":
-      return { code: 0, text: "\n" };
-    case "env":
-    case "printenv":
-      return { code: 0, text: [...world.variables].map(([key, value]) => `${key}=${value}\n`).join("") };
-    case "touch":
-      for (const file of args) writeFile(world, file, "");
-      return { code: 0 };
-    case "rm":
-      for (const file of args) world.files.delete(file);
-      return { code: 0 };
-    case "cat":
-      return readFiles(args, world);
-    case "test":
-    case "[":
-      return { code: testCommand(args, world) ? 0 : 1 };
     default:
-      return undefined;
+      return done(yield* runProgram(name, args, world));
   }
 }
 
-function readFiles(names: readonly string[], world: ProgramWorld): Answer {
-  for (const name of names) {
-    if (!world.files.has(name)) return { code: 1, text: `cat: can't open '${name}': No such file or directory\n` };
-  }
-  return { code: 0, text: names.map((name) => world.files.get(name) ?? "").join("") };
-}
-
-function testCommand(args: readonly string[], world: ProgramWorld): boolean {
-  const words = args.filter((word) => word !== "]");
-  const [first, second, third] = words;
-  if (first === "!") return !testCommand(words.slice(1), world);
-  if (first !== undefined && /^-[efsrd]$/.test(first)) return world.files.has(second ?? "");
-  if (first === "-z") return (second ?? "") === "";
-  if (first === "-n") return (second ?? "") !== "";
-  if (second === "=" || second === "==") return first === third;
-  if (second === "!=") return first !== third;
-  if (second === "-lt") return Number(first) < Number(third);
-  if (second === "-gt") return Number(first) > Number(third);
-  return (first ?? "") !== "";
-}
-
-function writeFile(world: ProgramWorld, name: string, contents: string): void {
-  if (name === "/dev/null" || world.files.size >= filesPerContainerMax) return;
-  world.files.set(name, contents);
-}
-
-function splitRedirect(words: readonly string[]): {
-  readonly values: readonly string[];
-  readonly output: string | undefined;
-} {
+function splitRedirect(
+  words: readonly Word[],
+  world: ProgramWorld,
+): { readonly values: readonly string[]; readonly redirect: Redirect | undefined } {
+  const expanded = words.map((word) => expand(word, world));
   const values: string[] = [];
-  let output: string | undefined;
+  let redirect: Redirect | undefined;
   for (let i = 0; i < words.length; i++) {
-    const redirect = /^(\d?)>>?(&?\S*)$/.exec(words[i] as string);
-    if (redirect === null) {
-      values.push(words[i] as string);
+    const value = expanded[i] ?? "";
+    const [, descriptor, operator, attached] = (words[i]?.literal ? null : /^(\d?)(>>?)(&?\S*)$/.exec(value)) ?? [];
+    if (operator === undefined) {
+      values.push(value);
       continue;
     }
-    const target = redirect[2] === "" ? words[++i] : redirect[2];
-    if (redirect[1] !== "2" && target?.startsWith("&") === false) output = target;
+    const path = attached === "" ? expanded[++i] : attached;
+    if (descriptor !== "2" && path?.startsWith("&") === false) redirect = { path, appends: operator === ">>" };
   }
-  return { values, output };
+  return { values, redirect };
 }
 
 function expand(word: Word, world: ProgramWorld): string {
@@ -273,8 +215,8 @@ function expand(word: Word, world: ProgramWorld): string {
 }
 
 /** Milliseconds of `5`, `0.5`, `2m`; undefined for `infinity`. */
-function sleepMs(text: string): number | undefined {
-  const match = /^(\d+(?:\.\d+)?)([smhd]?)$/.exec(text);
+function sleepMs(duration: string): number | undefined {
+  const match = /^(\d+(?:\.\d+)?)([smhd]?)$/.exec(duration);
   if (match === null) return undefined;
   const unit = { "": 1, s: 1, m: 60, h: 3600, d: 86_400 }[match[2] as "" | "s" | "m" | "h" | "d"];
   return Number(match[1]) * unit * 1000;

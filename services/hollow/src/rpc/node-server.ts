@@ -1,5 +1,6 @@
 // Serves one hollow node's CRI services on one socket. Delays are simulated here; state is in HollowRuntime. Every call
 // first advances the runtime to the current time, and afterwards publishes the resulting events and logs.
+import { realContainersHint } from "@keelson/api/internal";
 import { productVersion } from "@keelson/base";
 import type { Clock, Logger, RpcRegistration, RpcSink, Scope, Timer } from "@keelson/ports";
 import { RpcError, rpcStatus, streaming, unary } from "@keelson/ports";
@@ -14,6 +15,8 @@ import {
   normalizeImage,
   repoDigestOf,
 } from "../runtime/images.ts";
+import type { ProcessClient, ProcessConnection, SimulatedProcess } from "../runtime/process.ts";
+import type { StreamRequest } from "../streams/stream-server.ts";
 import {
   containerListItem,
   containerStats,
@@ -34,6 +37,8 @@ export type NodeServerOptions = {
   readonly startDelayMs: number;
   /** Takes lines for log files; absent: they are dropped. */
   readonly writeLogs?: ((lines: readonly LogLine[]) => void) | undefined;
+  /** Returns the URL that serves an `exec` or `attach`; absent: both are refused. */
+  readonly offerStream?: ((request: StreamRequest) => Promise<string>) | undefined;
 };
 
 type Subscriber = { readonly sink: RpcSink<criv1.ContainerEventResponse>; queued: number; readonly end: () => void };
@@ -57,7 +62,13 @@ export class NodeServer {
   }
 
   registrations(): readonly RpcRegistration[] {
-    return [...this.#aboutRuntime(), ...this.#sandboxes(), ...this.#containers(), ...this.#images()];
+    return [
+      ...this.#aboutRuntime(),
+      ...this.#sandboxes(),
+      ...this.#containers(),
+      ...this.#streams(),
+      ...this.#images(),
+    ];
   }
 
   #aboutRuntime(): readonly RpcRegistration[] {
@@ -177,6 +188,65 @@ export class NodeServer {
     ];
   }
 
+  #streams(): readonly RpcRegistration[] {
+    const { RuntimeService } = criv1;
+    const { runtime, offerStream } = this.#options;
+    const offer = async (request: criv1.AttachRequest, connect: StreamRequest["connect"]): Promise<{ url: string }> => {
+      if (offerStream === undefined) throw unsimulated("this simulated runtime has no streaming server");
+      this.#do(() => runtime.running(request.containerId));
+      const { stdin, stdout, stderr, tty } = request;
+      return { url: await offerStream({ stdin, stdout, stderr, tty, connect }) };
+    };
+    return [
+      unary(RuntimeService.Exec, (request) => offer(request, (client) => this.#exec(request, client))),
+      unary(RuntimeService.Attach, (request) => offer(request, (client) => this.#attach(request.containerId, client))),
+      unary(RuntimeService.PortForward, () =>
+        Promise.reject(unsimulated("no program listens on this pod's ports, because its containers are simulated")),
+      ),
+    ];
+  }
+
+  #exec(request: criv1.ExecRequest, client: ProcessClient): ProcessConnection {
+    const { runtime } = this.#options;
+    const container = this.#do(() => runtime.containers.get(request.containerId));
+    if (container?.process === undefined) return ended(client, 137);
+    const process = this.#do((now) => runtime.startExec(request, client, now));
+    return { ...this.#inputOf(process), disconnect: () => void container.execs.delete(process) };
+  }
+
+  #attach(containerId: string, client: ProcessClient): ProcessConnection {
+    const container = this.#do(() => this.#options.runtime.containers.get(containerId));
+    const process = container?.process;
+    if (container === undefined || process === undefined) return ended(client, 0);
+    process.clients.add(client);
+    const { input, interrupt } = this.#inputOf(process);
+    // The container's input outlives a client, unless it has `stdinOnce`.
+    const endsInput = client.hasInput && container.config.stdinOnce;
+    return {
+      input: (bytes) => {
+        if (bytes !== undefined || endsInput) input(bytes);
+        else client.exit(0);
+      },
+      interrupt,
+      disconnect: () => {
+        process.clients.delete(client);
+        if (endsInput) input(undefined);
+      },
+    };
+  }
+
+  #inputOf(process: SimulatedProcess): Omit<ProcessConnection, "disconnect"> {
+    const deliver = (event: (nowMs: number) => void): void =>
+      this.#do((now) => {
+        event(now);
+        this.#options.runtime.advance(now);
+      });
+    return {
+      input: (bytes) => deliver((now) => process.input(bytes, now)),
+      interrupt: () => deliver((now) => process.interrupt(now)),
+    };
+  }
+
   #images(): readonly RpcRegistration[] {
     const { ImageService } = criv1;
     const { runtime } = this.#options;
@@ -273,6 +343,16 @@ export class NodeServer {
   #delay(ms: number): Promise<void> {
     return ms <= 0 ? Promise.resolve() : this.#options.scope.sleep(ms);
   }
+}
+
+function unsimulated(reason: string): RpcError {
+  return new RpcError(rpcStatus.unimplemented, `${reason}; ${realContainersHint}`);
+}
+
+/** The connection of a client whose container ended between the request and its streams. */
+function ended(client: ProcessClient, exitCode: number): ProcessConnection {
+  client.exit(exitCode);
+  return { input: () => undefined, interrupt: () => undefined, disconnect: () => undefined };
 }
 
 function matchesSandbox(item: criv1.PodSandbox, filter: criv1.PodSandboxFilter | undefined): boolean {

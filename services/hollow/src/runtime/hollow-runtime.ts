@@ -1,21 +1,17 @@
 // The hollow runtime's state machine: the sandboxes and containers of one node. It is synchronous: `nowMs` (wall clock)
 // is an argument, and `advance` must be called at `nextWakeMs`. The RPC layer maps its errors to gRPC statuses.
 // Invariant: a container's program runs only while its state is RUNNING.
-import { assert } from "@keelson/base";
+import { type Behaviour, isHelmTest } from "@keelson/api/internal";
+import { text } from "@keelson/base";
 import { runsToEndAnnotation } from "@keelson/pods";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { criv1 } from "@keelson/wire";
 import { containersPerNodeMax, pendingLogLinesMax, programStepsPerInstantMax, sandboxesPerNodeMax } from "../limits.ts";
-import {
-  configuredBehaviour,
-  networkProbeCommand,
-  programOf,
-  runCommandLine,
-  type Behaviour,
-  type ContainerStart,
-} from "../program/behaviour.ts";
-import type { Program, ProgramWorld } from "../program/shell.ts";
+import { configuredBehaviour, type ContainerStart, networkProbeCommand, programOf } from "../program/behaviour.ts";
+import type { ProgramWorld } from "../program/program.ts";
+import { runCommandLine } from "../program/shell.ts";
 import { AddressPool } from "./addresses.ts";
+import { type ProcessClient, SimulatedProcess } from "./process.ts";
 
 export type HollowSandbox = {
   readonly id: string;
@@ -37,9 +33,10 @@ export type HollowContainer = {
   exitCode: number;
   reason: string;
   message: string;
-  program: Program | undefined;
-  /** When the program resumes; infinite if it runs forever. */
-  resumeMs: number;
+  /** The main process, while the container runs. */
+  process: SimulatedProcess | undefined;
+  /** The processes that `kubectl exec` started. */
+  readonly execs: Set<SimulatedProcess>;
   /** When the grace period ends and the container is killed; undefined if no stop was requested. */
   killMs: number | undefined;
 };
@@ -127,11 +124,17 @@ export class HollowRuntime {
       createdMs: nowMs,
       world: {
         files: new Map(),
-        variables: new Map(config.envs.map(({ key, value }) => [key, value])),
+        variables: new Map([
+          ["HOSTNAME", sandbox.config.hostname],
+          ...config.envs.map(({ key, value }) => [key, value] as const),
+        ]),
         hostname: sandbox.config.hostname,
         ignoresTerm: false,
         endsByItself: config.annotations[runsToEndAnnotation] === "true",
         lastCode: 0,
+        // A user reads the output of these two, and could take silence for success.
+        unsimulated: config.stdin || isHelmTest(sandbox.config.annotations) ? "report" : undefined,
+        hasTerminal: config.tty,
       },
       state: criv1.ContainerState.CONTAINER_CREATED,
       startedMs: 0,
@@ -139,8 +142,8 @@ export class HollowRuntime {
       exitCode: 0,
       reason: "",
       message: "",
-      program: undefined,
-      resumeMs: Number.POSITIVE_INFINITY,
+      process: undefined,
+      execs: new Set(),
       killMs: undefined,
     };
     this.containers.set(container.id, container);
@@ -164,8 +167,11 @@ export class HollowRuntime {
     }
     container.state = criv1.ContainerState.CONTAINER_RUNNING;
     container.startedMs = nowMs;
-    container.program = programOf(start, container.world);
-    container.resumeMs = nowMs;
+    container.process = new SimulatedProcess(programOf(start, container.world), {
+      nowMs,
+      hasInput: container.config.stdin,
+      onOutput: (bytes, atMs) => this.#log(container, text(bytes), atMs),
+    });
     this.#emit(criv1.ContainerEventType.CONTAINER_STARTED_EVENT, id, container.sandboxId, nowMs);
     this.#step(container, nowMs);
   }
@@ -198,20 +204,17 @@ export class HollowRuntime {
     command: readonly string[],
     timeoutMs: number,
   ): { readonly stdout: string; readonly exitCode: number } {
-    const container = this.#container(id);
-    if (container.state !== criv1.ContainerState.CONTAINER_RUNNING) {
-      throw new RpcError(rpcStatus.failedPrecondition, `container "${id}" is not running`);
-    }
+    const container = this.running(id);
     if (command[0] === networkProbeCommand) {
       return { stdout: "", exitCode: configuredBehaviour(this.#startOf(container))?.probeCode ?? 0 };
     }
-    const program = runCommandLine(command, { ...container.world, endsByItself: true, lastCode: 0 });
+    const program = runCommandLine(command, execWorld(container));
     let stdout = "";
     let sleptMs = 0;
     for (let steps = 0; steps < programStepsPerInstantMax; steps++) {
       const next = program.next();
       if (next.done === true) return { stdout, exitCode: next.value };
-      if (next.value.kind === "output") stdout += next.value.text;
+      if (next.value.kind === "output") stdout += text(next.value.bytes);
       if (next.value.kind === "sleep") sleptMs += next.value.ms;
       if (next.value.kind === "forever") sleptMs = Number.POSITIVE_INFINITY;
       if (timeoutMs > 0 && sleptMs > timeoutMs) {
@@ -222,11 +225,33 @@ export class HollowRuntime {
     return { stdout, exitCode: 0 };
   }
 
+  /** Starts a user's command in a running container. It takes its first step in the next `advance`. */
+  startExec(
+    request: Pick<criv1.ExecRequest, "containerId" | "cmd" | "tty">,
+    client: ProcessClient,
+    nowMs: number,
+  ): SimulatedProcess {
+    const container = this.running(request.containerId);
+    const world: ProgramWorld = { ...execWorld(container), unsimulated: "fail", hasTerminal: request.tty };
+    const process = new SimulatedProcess(runCommandLine(request.cmd, world), { nowMs, hasInput: client.hasInput });
+    process.clients.add(client);
+    container.execs.add(process);
+    return process;
+  }
+
+  /** Returns the container, or throws unless it is running. */
+  running(id: string): HollowContainer {
+    const container = this.#container(id);
+    if (container.state !== criv1.ContainerState.CONTAINER_RUNNING)
+      throw new RpcError(rpcStatus.failedPrecondition, `container "${id}" is not running`);
+    return container;
+  }
+
   /** Runs every program up to `nowMs`. */
   advance(nowMs: number): void {
     for (const container of this.containers.values()) {
       if (container.state !== criv1.ContainerState.CONTAINER_RUNNING) continue;
-      if (container.resumeMs <= nowMs) this.#step(container, nowMs);
+      this.#step(container, nowMs);
       if (
         container.state === criv1.ContainerState.CONTAINER_RUNNING &&
         (container.killMs ?? Number.POSITIVE_INFINITY) <= nowMs
@@ -241,7 +266,8 @@ export class HollowRuntime {
     let next = Number.POSITIVE_INFINITY;
     for (const container of this.containers.values()) {
       if (container.state !== criv1.ContainerState.CONTAINER_RUNNING) continue;
-      next = Math.min(next, container.resumeMs, container.killMs ?? next);
+      next = Math.min(next, container.process?.resumeMs ?? next, container.killMs ?? next);
+      for (const { resumeMs } of container.execs) next = Math.min(next, resumeMs);
     }
     return Number.isFinite(next) ? next : undefined;
   }
@@ -259,22 +285,15 @@ export class HollowRuntime {
   }
 
   #step(container: HollowContainer, nowMs: number): void {
-    const { program } = container;
-    assert(program !== undefined, "a running container has a program", { id: container.id });
-    for (let steps = 0; steps < programStepsPerInstantMax; steps++) {
-      const next = program.next();
-      if (next.done === true) return this.#exit(container, next.value, nowMs);
-      const effect = next.value;
-      if (effect.kind === "output") this.#log(container, effect.text, nowMs);
-      else if (effect.kind === "forever") {
-        container.resumeMs = Number.POSITIVE_INFINITY;
-        return;
-      } else {
-        container.resumeMs = Math.max(container.resumeMs, container.startedMs) + effect.ms;
-        if (container.resumeMs > nowMs) return;
-      }
+    for (const exec of container.execs) {
+      const code = exec.resumeMs <= nowMs ? exec.step(nowMs) : undefined;
+      if (code === undefined) continue;
+      container.execs.delete(exec);
+      exec.end(code);
     }
-    container.resumeMs = nowMs + 1000;
+    const { process } = container;
+    const code = process !== undefined && process.resumeMs <= nowMs ? process.step(nowMs) : undefined;
+    if (code !== undefined) this.#exit(container, code, nowMs);
   }
 
   #stop(container: HollowContainer, nowMs: number): void {
@@ -295,17 +314,20 @@ export class HollowRuntime {
     container.startedMs = Math.min(container.startedMs === 0 ? nowMs : container.startedMs, nowMs);
     container.reason = why?.reason ?? (code === 0 ? "Completed" : "Error");
     container.message = why?.message ?? "";
-    container.program = undefined;
-    container.resumeMs = Number.POSITIVE_INFINITY;
+    // As with a real runtime, `attach` ends without an error whatever the exit code, and `exec` is killed.
+    container.process?.end(0);
+    container.process = undefined;
+    for (const exec of container.execs) exec.end(137);
+    container.execs.clear();
     container.killMs = undefined;
     this.#emit(criv1.ContainerEventType.CONTAINER_STOPPED_EVENT, container.id, container.sandboxId, nowMs);
   }
 
-  #log(container: HollowContainer, text: string, nowMs: number): void {
+  #log(container: HollowContainer, lines: string, nowMs: number): void {
     const directory = this.sandboxes.get(container.sandboxId)?.config.logDirectory ?? "";
     if (directory === "" || container.config.logPath === "" || this.#logs.length >= pendingLogLinesMax) return;
     const path = `${directory}/${container.config.logPath}`;
-    for (const line of text.replace(/\n$/, "").split("\n")) this.#logs.push({ path, atMs: nowMs, text: line });
+    for (const line of lines.replace(/\n$/, "").split("\n")) this.#logs.push({ path, atMs: nowMs, text: line });
   }
 
   /** The behaviour set by the container's annotation or image. */
@@ -338,6 +360,18 @@ export class HollowRuntime {
   #emit(type: number, containerId: string, sandboxId: string, atMs: number): void {
     this.#events.push({ type, containerId, sandboxId, atMs });
   }
+}
+
+/** A command shares its container's files, but has its own variables. */
+function execWorld({ world }: HollowContainer): ProgramWorld {
+  return {
+    ...world,
+    variables: new Map(world.variables),
+    endsByItself: true,
+    lastCode: 0,
+    unsimulated: undefined,
+    hasTerminal: false,
+  };
 }
 
 function notFound(message: string): RpcError {

@@ -7,7 +7,7 @@ import { currentSandbox, newestContainer, type RuntimePod } from "@keelson/pods"
 import type { Query } from "@keelson/rest";
 import { proxyUpgrade } from "@keelson/relay";
 import { streamsOfKubelet } from "@keelson/streams";
-import { describeFailure, isNotFound } from "../cri/rpc-errors.ts";
+import { describeFailure, isNotFound, isUnimplemented } from "../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 
 export type PodStreamsOptions = {
@@ -37,6 +37,7 @@ export async function servePodStreams(options: PodStreamsOptions, asked: StreamR
   try {
     url = await urlOf(options, asked);
   } catch (error) {
+    if (isUnimplemented(error)) return refuse(response, 501, messageOf(error));
     return refuse(response, isNotFound(error) ? 404 : 500, describeFailure(error));
   }
   if (url === undefined) return refuse(response, 500, missing(asked));

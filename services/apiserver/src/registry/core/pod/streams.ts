@@ -3,9 +3,10 @@
 import { messageOf } from "@keelson/base";
 import { badRequest, internalError, type KubeObject, stringAt } from "@keelson/api";
 import type { ClientTls, HttpUpgrade } from "@keelson/ports";
-import { proxyResponse, proxyUpgrade, translate } from "@keelson/relay";
+import { proxyUpgrade, translate } from "@keelson/relay";
 import { ExecTranslator, kubeletQuery, streamsOfApi, type Translator, TunnelTranslator } from "@keelson/streams";
 import { containerOf, kubeletOf } from "../../../egress/kubelet.ts";
+import { forwardRefusal } from "../../../egress/upgrade-refusal.ts";
 import { type Answer, answerFailure } from "../../../request/answer.ts";
 import type { RequestContext } from "../../../request/request-context.ts";
 import type { ObjectStore } from "../../../storage/object-store.ts";
@@ -38,7 +39,15 @@ export async function connectStreams(
   const { clock } = parts.world;
   try {
     const translator = translatorFor(context, kind);
-    if (translator === undefined) await proxyUpgrade({ origin, target: path.target, request, response, clock });
+    if (translator === undefined)
+      await proxyUpgrade({
+        origin,
+        target: path.target,
+        request,
+        response,
+        clock,
+        onRefusal: (refusal) => forwardRefusal(refusal, response, clock),
+      });
     else {
       const headers = { upgrade: "SPDY/3.1", "x-stream-protocol-version": translator.serverProtocol };
       const answer = await origin.upgrade({ method: "POST", target: path.target, headers, timeoutMs: 30_000 });
@@ -86,7 +95,7 @@ async function speak(
   answer: HttpUpgrade,
   { clientProtocol, create }: TranslatorSpec,
 ): Promise<void> {
-  if (!answer.switched) return void (await proxyResponse(answer.response, response));
+  if (!answer.switched) return void (await forwardRefusal(answer.response, response, parts.world.clock));
   const client = response.switchProtocols?.({ "sec-websocket-protocol": clientProtocol });
   if (client === undefined) return answer.stream.cut();
   await translate({ client, server: answer.stream, translator: create(), clock: parts.world.clock });

@@ -1,0 +1,3 @@
+// Names that only Keelson's own packages share. No release promises them.
+export { type Behaviour, behaviourAnnotation, behaviourWarnings, parseBehaviour } from "./simulation/behaviour.ts";
+export { isHelmTest, isSimulatedNode, realContainersHint } from "./simulation/simulated-nodes.ts";
