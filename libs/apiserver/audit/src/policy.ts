@@ -83,7 +83,7 @@ function resourcesOf(fields: ConfigFields): Resources {
     resources: fields.texts("resources"),
     resourceNames: fields.texts("resourceNames"),
   };
-  const problems = found.group === "" ? [] : dnsSubdomainProblems(found.group);
+  const problems = found.group === "" || found.group === "*" ? [] : dnsSubdomainProblems(found.group);
   if (problems.length > 0)
     fields.refuse("group", `Invalid value: ${JSON.stringify(found.group)}: ${problems.join(",")}`);
   if (found.resourceNames.length > 0 && found.resources.length === 0) {
@@ -124,7 +124,7 @@ function matchesResourceRule(rule: Rule, attributes: Attributes): boolean {
   if (rule.namespaces.length > 0 && !rule.namespaces.includes(attributes.namespace)) return false;
   if (rule.resources.length === 0) return true;
   return rule.resources.some(({ group, resources, resourceNames }) => {
-    if (group !== attributes.group) return false;
+    if (group !== "*" && group !== attributes.group) return false;
     if (resources.length === 0) return true;
     if (resourceNames.length > 0 && !resourceNames.includes(attributes.name)) return false;
     return resources.some((resource) => resourceMatches(resource, attributes));

@@ -23,6 +23,7 @@ export class AuditTrail {
   readonly #request: AuditedRequest;
   readonly #recording: Recording;
   #impersonated: UserInfo | undefined;
+  #constraint: string | undefined;
   #sent: unknown;
   #sentMeta: JsonObject | undefined;
   #status: AuditStatus | undefined;
@@ -35,8 +36,9 @@ export class AuditTrail {
     this.level = recording.level;
   }
 
-  /** Records the impersonated user. */
-  impersonates(user: UserInfo): void {
+  /** Records the impersonated user, and the verb of constrained impersonation that allowed it. */
+  impersonates(user: UserInfo, constraint?: string): void {
+    this.#constraint = constraint;
     this.#impersonated = user;
   }
 
@@ -93,6 +95,9 @@ export class AuditTrail {
       verb: info.verb,
       user: user === undefined ? {} : userOf(user),
       ...(this.#impersonated === undefined ? {} : { impersonatedUser: userOf(this.#impersonated) }),
+      ...(this.#constraint === undefined
+        ? {}
+        : { authenticationMetadata: { impersonationConstraint: this.#constraint } }),
       ...(sourceIps.length === 0 ? {} : { sourceIPs: sourceIps }),
       ...(userAgent === "" ? {} : { userAgent: shortened(userAgent) }),
       ...(info.isResource ? { objectRef: this.#reference() } : {}),

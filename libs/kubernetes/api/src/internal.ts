@@ -1,3 +1,4 @@
 // Names that only Keelson's own packages share. No release promises them.
 export { type Behaviour, behaviourAnnotation, behaviourWarnings, parseBehaviour } from "./simulation/behaviour.ts";
 export { isHelmTest, isSimulatedNode, realContainersHint } from "./simulation/simulated-nodes.ts";
+export { domainPrefixedPathProblems } from "./validation/names.ts";

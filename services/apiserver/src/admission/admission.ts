@@ -25,6 +25,8 @@ const standardPlugins = [
   "ClusterTrustBundleAttest",
   "CertificateSubjectRestriction",
   "DefaultIngressClass",
+  "PodTopologyLabels",
+  "PodResizeValidator",
   "MutatingAdmissionPolicy",
   "MutatingAdmissionWebhook",
   "ValidatingAdmissionPolicy",
@@ -94,6 +96,7 @@ export type AdmissionPlugin = {
     | PluginName
     | "RBACEscalation"
     | "DenyPrivilegedContainers"
+    | "ClaimStatusAuthorization"
     | "DeviceChecks"
     | "CertificateRequestChecks"
     | "ExpressionCheck"

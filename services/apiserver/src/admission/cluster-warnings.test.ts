@@ -90,6 +90,8 @@ it("an Ingress of an unknown class is told the built-in one", async () => {
     });
   const addClass = (name: string, controller: string): Promise<string> =>
     warningOf(`${networking}/ingressclasses`, { metadata: { name }, spec: { controller } });
+  await addNode("simulated", "hollow://1");
+  expect(await ingress("nginx")).toContain('not even the built-in class "keelson", because');
   await addClass("keelson", "keelson.dev/ingress");
   expect(await ingress("nginx")).toMatch(/no IngressClass "nginx".*the built-in class is "keelson"/);
   expect(await ingress("keelson")).toBe("");

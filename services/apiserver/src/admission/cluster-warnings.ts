@@ -34,7 +34,9 @@ function ingressClassWarnings(lookup: Lookup, ingress: KubeObject): readonly str
   const name = inSpec || (ingress.metadata.annotations?.["kubernetes.io/ingress.class"] ?? "");
   const classes = lookup.all("ingressclasses");
   const builtIn = classes.find((known) => stringAt(known, "spec", "controller") === builtInController)?.metadata.name;
-  if (builtIn === undefined || name === "" || classes.some(({ metadata }) => metadata.name === name)) return [];
+  if (builtIn === undefined)
+    return ifSimulated(lookup, 'nothing serves this Ingress, not even the built-in class "keelson"');
+  if (name === "" || classes.some(({ metadata }) => metadata.name === name)) return [];
   const field = inSpec === "" ? "metadata.annotations[kubernetes.io/ingress.class]" : "spec.ingressClassName";
   return [
     `${field}: there is no IngressClass "${name}", so nothing may serve this Ingress; the built-in class is "${builtIn}"`,

@@ -1,25 +1,33 @@
 // The checks of dynamic resource allocation that need more than the object: device selectors must compile, and admin
-// access needs a label on the namespace. What the stored object already has is not checked again.
+// access needs a label on the namespace. What the stored object already has is not checked again. Also dates
+// a DeviceTaintRule's new effect, which needs a clock.
 import { deviceSelectorProblem } from "@keelson/admission";
 import {
   childAt,
   type FieldProblem,
+  formatTime,
   invalid,
   type JsonObject,
   type KubeObject,
   objectsAt,
   stringAt,
 } from "@keelson/api";
+import type { Clock } from "@keelson/ports";
+import { withField } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
-import type { AdmissionPlugin } from "./admission.ts";
+import { type AdmissionPlugin, type AdmissionRequest, unchanged } from "./admission.ts";
 
 const adminAccessLabel = "resource.kubernetes.io/admin-access";
 
 type Located = readonly [path: string, value: JsonObject | undefined];
 
-export function deviceChecks(lookup: Lookup): AdmissionPlugin {
+export function deviceChecks(lookup: Lookup, clock: Clock): AdmissionPlugin {
   return {
     name: "DeviceChecks",
+    mutate: (request) =>
+      request.kind.resource === "devicetaintrules" && request.kind.group === "resource.k8s.io"
+        ? { ok: true, value: withTimeOfEffect(request, clock) }
+        : unchanged(request),
     validate: ({ kind, name, namespace, operation, object, old }) => {
       if (kind.group !== "resource.k8s.io" || operation === "DELETE") return undefined;
       const stored = new Set(expressionsOf(old).map(([, expression]) => expression));
@@ -40,6 +48,18 @@ export function deviceChecks(lookup: Lookup): AdmissionPlugin {
       });
     },
   };
+}
+
+/** Tolerations count from `timeAdded`, so a new effect starts them again, unless the client chose another time. */
+function withTimeOfEffect({ object, old }: AdmissionRequest, clock: Clock): KubeObject {
+  const taint = childAt(object, "spec", "taint");
+  const before = childAt(old, "spec", "taint");
+  if (taint === undefined || before === undefined || taint["effect"] === before["effect"]) return object;
+  if ((taint["timeAdded"] ?? before["timeAdded"]) !== before["timeAdded"]) return object;
+  return withField(object, "spec", {
+    ...childAt(object, "spec"),
+    taint: { ...taint, timeAdded: formatTime(clock.wallMs()) },
+  });
 }
 
 function itemsAt([path, value]: Located, field: string): Located[] {

@@ -33,10 +33,9 @@ export type AdmissionConfig = {
   /** Names of the enabled plugins. */
   readonly plugins: ReadonlySet<string>;
   readonly configFile?: string | undefined;
+  /** Whether the right to update a ResourceClaim's status covers all of it. */
+  readonly allowsAnyClaimStatus?: boolean;
 };
-
-/** Upstream enables it by default, and without its feature gate it does nothing. */
-const idlePlugin = "PodTopologyLabels";
 
 export function admissionConfigOf(
   values: FlagValues<typeof admissionFlags>,
@@ -55,12 +54,9 @@ export function admissionConfigOf(
     );
   for (const flag of ["enable-admission-plugins", "admission-control"] as const) {
     for (const plugin of values[flag].filter((name) => !known.includes(name))) {
-      if (plugin === idlePlugin)
-        warnings.push(`--${flag}: ${plugin} has no effect: pods do not get their node's labels`);
-      else
-        problems.push(
-          `--${flag}: ${plugin} is not implemented, so its checks do not run; available plugins are ${known.join(", ")}`,
-        );
+      problems.push(
+        `--${flag}: ${plugin} is not implemented, so its checks do not run; available plugins are ${known.join(", ")}`,
+      );
     }
   }
   for (const plugin of disabled) {
@@ -71,7 +67,12 @@ export function admissionConfigOf(
   }
   const plugins = new Set(only.length > 0 ? only : pluginsInUse(enabled, disabled));
   if (disabledGates.has("MutatingAdmissionPolicy")) plugins.delete("MutatingAdmissionPolicy");
-  return { plugins, configFile: values["admission-control-config-file"] };
+  if (disabledGates.has("PodTopologyLabelsAdmission")) plugins.delete("PodTopologyLabels");
+  return {
+    plugins,
+    configFile: values["admission-control-config-file"],
+    allowsAnyClaimStatus: disabledGates.has("DRAResourceClaimGranularStatusAuthorization"),
+  };
 }
 
 export function defaultTolerationsOf(values: FlagValues<typeof defaultTolerationFlags>): DefaultTolerations {

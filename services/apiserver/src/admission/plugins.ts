@@ -15,11 +15,13 @@ import type { AdmissionPlugin } from "./admission.ts";
 import { alwaysPullImages } from "./always-pull-images.ts";
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from "./certificate-approval.ts";
 import { certificateRequestChecks, clusterTrustBundleAttest } from "./certificate-signers.ts";
+import { claimStatusAuthorization } from "./claim-status.ts";
 import { readAdmissionFile } from "./config-file.ts";
 import { defaultIngressClass, defaultStorageClass } from "./default-classes.ts";
 import { deviceChecks } from "./device-checks.ts";
 import { expressionCheck } from "./expression-check.ts";
 import { fieldEffects } from "./field-effects.ts";
+import type { AdmissionConfig } from "./flags.ts";
 import { limitRanger } from "./limit-ranger.ts";
 import { mutatingPolicies } from "./mutating-policies.ts";
 import { namespaceLifecycle } from "./namespace-lifecycle.ts";
@@ -33,6 +35,7 @@ import {
   namespaceExists,
 } from "./optional-plugins.ts";
 import { ownerReferences } from "./owner-references.ts";
+import { podResizeValidator, podTopologyLabels } from "./pod-and-node.ts";
 import { defaultTolerationSeconds, type DefaultTolerations, priority, taintNodesByCondition } from "./pod-defaults.ts";
 import { podPreset } from "./pod-preset.ts";
 import { podSecurity } from "./pod-security.ts";
@@ -55,7 +58,7 @@ export type PluginInputs = {
     readonly listenAddress: string;
     readonly defaultTolerations: DefaultTolerations;
     readonly allowPrivileged: boolean;
-    readonly admission: { readonly plugins: ReadonlySet<string>; readonly configFile?: string | undefined };
+    readonly admission: AdmissionConfig;
   };
   readonly lookup: Lookup;
   readonly objects: ObjectStore;
@@ -126,6 +129,8 @@ export function admissionPlugins({
     certificateSubjectRestriction,
     defaultIngressClass(lookup),
     denyServiceExternalIps,
+    podTopologyLabels(lookup),
+    podResizeValidator(lookup),
     mutatingPolicies(policies),
     mutatingWebhooks(webhooks),
     validatingPolicies(policies),
@@ -137,7 +142,8 @@ export function admissionPlugins({
   const always = [
     ...(config.allowPrivileged ? [] : [denyPrivilegedContainers]),
     rbacEscalation(authorizer),
-    deviceChecks(lookup),
+    deviceChecks(lookup, clock),
+    ...(config.admission.allowsAnyClaimStatus === true ? [] : [claimStatusAuthorization(authorizer)]),
     certificateRequestChecks(authorizer, world),
     expressionCheck,
     endpointAddresses(config),

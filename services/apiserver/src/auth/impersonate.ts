@@ -1,60 +1,129 @@
-// Impersonation: the authorizer checks each impersonation header separately.
-import { type FailureStatus, forbidden, internalError } from "@keelson/api";
+// Impersonation. The verb `impersonate` lets a requester do all that the other user may. Constrained impersonation
+// (KEP-5284) needs two permissions instead: `impersonate:MODE` on the identity, and `impersonate-on:MODE:VERB` on the request.
+import { badRequest, dnsSubdomainProblems, forbidden } from "@keelson/api";
+import { domainPrefixedPathProblems } from "@keelson/api/internal";
 import { type Attributes, forbiddenMessage, resourceAttributes, type UserInfo } from "@keelson/rest";
 import type { HttpHeaders } from "@keelson/ports";
 import type { Outcome } from "../outcome.ts";
 import type { Authorizer } from "./authorizer.ts";
+import { associatedNodeOf, serviceAccountOf } from "./service-account-users.ts";
 
-/** The effective user: the impersonated one if every header is authorized, or the original user if there are none. */
+export type Impersonation = {
+  readonly user: UserInfo;
+  /** The verb of constrained impersonation that allowed it, for the audit log. */
+  readonly constraint?: string;
+};
+
+type Mode = "associated-node" | "arbitrary-node" | "serviceaccount" | "user-info";
+
+const authenticationGroup = "authentication.k8s.io";
+
+/** Returns whom `request` acts as; undefined if it has no impersonation headers. */
 export async function impersonate(
-  user: UserInfo,
+  request: Attributes,
   headers: HttpHeaders,
-  authorizer: Authorizer,
-): Promise<Outcome<UserInfo>> {
-  const name = headers["impersonate-user"] ?? "";
-  const groups = split(headers["impersonate-group"]);
-  const uid = headers["impersonate-uid"] ?? "";
-  const extra = extraOf(headers);
-  if (name === "") {
-    if (groups.length === 0 && uid === "" && Object.keys(extra).length === 0) return { ok: true, value: user };
-    return fail(internalError(`requested ${JSON.stringify([...groups, uid])} without impersonating a user`));
+  authorizer: Pick<Authorizer, "ask">,
+): Promise<Outcome<Impersonation | undefined>> {
+  const wanted: UserInfo = {
+    name: headers["impersonate-user"] ?? "",
+    groups: split(headers["impersonate-group"]),
+    uid: headers["impersonate-uid"] ?? "",
+    extra: extraOf(headers),
+  };
+  if (wanted.name === "") {
+    if (hasOnlyName(wanted)) return { ok: true, value: undefined };
+    return { ok: false, status: badRequest("requested groups, a uid or extra without impersonating a user name") };
   }
-  for (const asked of attributesFor(user, { name, groups, uid, extra })) {
-    if (!(await authorizer.ask(asked)).allowed) {
-      return fail(forbidden({ group: asked.group, resource: asked.resource }, asked.name, forbiddenMessage(asked)));
-    }
+  let refused: Attributes | undefined;
+  for (const mode of modesFor(request.user, wanted)) {
+    const checks = constrainedChecks(mode, request, wanted);
+    const denied = await firstDenied(authorizer, checks);
+    if (denied === undefined)
+      return { ok: true, value: { user: withImpliedGroups(wanted, mode), constraint: `impersonate:${mode}` } };
+    // A requester who passed the first check uses this mode, and is told what it lacks there.
+    if (denied !== checks[0]) refused ??= denied;
   }
-  return { ok: true, value: actAs(name, groups, uid, extra) };
+  const denied = await firstDenied(authorizer, identityChecks(request.user, wanted, "impersonate"));
+  if (denied === undefined) return { ok: true, value: { user: withImpliedGroups(wanted) } };
+  refused ??= denied;
+  const resource = { group: refused.group, resource: refused.resource };
+  return { ok: false, status: forbidden(resource, refused.name, forbiddenMessage(refused)) };
 }
 
-function actAs(
-  name: string,
-  groups: readonly string[],
-  uid: string,
-  extra: Record<string, readonly string[]>,
-): UserInfo {
-  const all = [...groups];
-  const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(name);
-  if (account !== null && all.length === 0)
-    all.push("system:serviceaccounts", `system:serviceaccounts:${account[1] ?? ""}`);
-  const marker = name === "system:anonymous" ? "system:unauthenticated" : "system:authenticated";
-  if (!all.includes("system:unauthenticated") && !all.includes(marker)) all.push(marker);
-  return { name, uid, groups: all, extra };
+async function firstDenied(
+  authorizer: Pick<Authorizer, "ask">,
+  checks: readonly Attributes[],
+): Promise<Attributes | undefined> {
+  for (const check of checks) if (!(await authorizer.ask(check)).allowed) return check;
+  return undefined;
 }
 
-function* attributesFor(user: UserInfo, wanted: UserInfo): Iterable<Attributes> {
-  const ask = (asked: Partial<Attributes> & { resource: string }): Attributes =>
-    resourceAttributes({ user, verb: "impersonate", ...asked });
-  const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(wanted.name);
-  yield account === null
-    ? ask({ resource: "users", name: wanted.name })
-    : ask({ resource: "serviceaccounts", namespace: account[1] ?? "", name: account[2] ?? "" });
-  for (const group of wanted.groups) yield ask({ resource: "groups", name: group });
-  const group = "authentication.k8s.io";
-  if (wanted.uid !== "") yield ask({ group, resource: "uids", name: wanted.uid });
-  for (const [key, values] of Object.entries(wanted.extra)) {
-    for (const value of values) yield ask({ group, resource: "userextras", subresource: key, name: value });
+/** The constrained modes that can grant this identity, the narrowest first. */
+function modesFor(requester: UserInfo, wanted: UserInfo): readonly Mode[] {
+  const node = nodeNamedBy(wanted);
+  if (node === undefined && serviceAccountOf(wanted.name) === undefined) {
+    const hasValidExtra = Object.entries(wanted.extra).every(
+      ([key, values]) => domainPrefixedPathProblems(key).length === 0 && key === key.toLowerCase() && values.length > 0,
+    );
+    // The members of system:masters are not authorized at all, so nothing would constrain them.
+    return hasValidExtra && !wanted.groups.includes("system:masters") ? ["user-info"] : [];
   }
+  if (!hasOnlyName(wanted)) return [];
+  if (node === undefined) return ["serviceaccount"];
+  return associatedNodeOf(requester) === node ? ["associated-node", "arbitrary-node"] : ["arbitrary-node"];
+}
+
+function constrainedChecks(mode: Mode, request: Attributes, wanted: UserInfo): readonly Attributes[] {
+  const verb = `impersonate:${mode}`;
+  const onRequest = { ...request, verb: `impersonate-on:${mode}:${request.verb}` };
+  const node = nodeNamedBy(wanted);
+  if (node === undefined) return [onRequest, ...identityChecks(request.user, wanted, verb)];
+  // One rule serves all pods of a DaemonSet, so it cannot name a node.
+  const name = mode === "associated-node" ? "*" : node;
+  const { user } = request;
+  return [
+    onRequest,
+    resourceAttributes({ user, verb, group: authenticationGroup, version: "v1", resource: "nodes", name }),
+  ];
+}
+
+/** One check for the name, and one for each group, uid and extra value. */
+function identityChecks(user: UserInfo, wanted: UserInfo, verb: string): readonly Attributes[] {
+  const check = (group: string, asked: Partial<Attributes> & { resource: string }): Attributes =>
+    resourceAttributes({ user, verb, group, version: "v1", ...asked });
+  const nameGroup = verb === "impersonate" ? "" : authenticationGroup;
+  const account = serviceAccountOf(wanted.name);
+  return [
+    check(
+      nameGroup,
+      account === undefined ? { resource: "users", name: wanted.name } : { resource: "serviceaccounts", ...account },
+    ),
+    ...wanted.groups.map((name) => check(nameGroup, { resource: "groups", name })),
+    ...(wanted.uid === "" ? [] : [check(authenticationGroup, { resource: "uids", name: wanted.uid })]),
+    ...Object.entries(wanted.extra).flatMap(([subresource, values]) =>
+      values.map((name) => check(authenticationGroup, { resource: "userextras", subresource, name })),
+    ),
+  ];
+}
+
+function withImpliedGroups(wanted: UserInfo, mode?: Mode): UserInfo {
+  const groups = [...wanted.groups];
+  const account = serviceAccountOf(wanted.name);
+  if (account !== undefined && groups.length === 0)
+    groups.push("system:serviceaccounts", `system:serviceaccounts:${account.namespace}`);
+  if (mode === "associated-node" || mode === "arbitrary-node") groups.push("system:nodes");
+  const marker = wanted.name === "system:anonymous" ? "system:unauthenticated" : "system:authenticated";
+  if (!groups.includes("system:unauthenticated") && !groups.includes(marker)) groups.push(marker);
+  return { ...wanted, groups };
+}
+
+function nodeNamedBy({ name }: UserInfo): string | undefined {
+  const node = /^system:node:(.+)$/s.exec(name)?.[1];
+  return node !== undefined && dnsSubdomainProblems(node).length === 0 ? node : undefined;
+}
+
+function hasOnlyName({ groups, uid, extra }: UserInfo): boolean {
+  return groups.length === 0 && uid === "" && Object.keys(extra).length === 0;
 }
 
 function extraOf(headers: HttpHeaders): Record<string, readonly string[]> {
@@ -81,8 +150,4 @@ function split(value: string | undefined): string[] {
         .split(",")
         .map((part) => part.trim())
         .filter((part) => part !== "");
-}
-
-function fail(status: FailureStatus): Outcome<UserInfo> {
-  return { ok: false, status };
 }

@@ -5,7 +5,6 @@ export const metricsGroup = "metrics.k8s.io";
 
 const shared = {
   group: metricsGroup,
-  version: "v1beta1",
   shortNames: [],
   categories: [],
   singular: "",
@@ -15,7 +14,7 @@ const shared = {
   keyPrefix: "",
 } as const;
 
-export const metricsKinds: readonly Kind[] = [
-  { ...shared, resource: "nodes", kind: "NodeMetrics", listKind: "NodeMetricsList", namespaced: false },
-  { ...shared, resource: "pods", kind: "PodMetrics", listKind: "PodMetricsList", namespaced: true },
-];
+export const metricsKinds: readonly Kind[] = ["v1", "v1beta1"].flatMap((version) => [
+  { ...shared, version, resource: "nodes", kind: "NodeMetrics", listKind: "NodeMetricsList", namespaced: false },
+  { ...shared, version, resource: "pods", kind: "PodMetrics", listKind: "PodMetricsList", namespaced: true },
+]);

@@ -33,11 +33,12 @@ async function authenticateAndAudit(parts: FilterParts, unknown: RequestContext)
 }
 
 async function actAs(parts: FilterParts, context: RequestContext): Promise<Filtered> {
-  const acting = await impersonate(context.user, context.request.headers, parts.authorizer);
+  const acting = await impersonate(attributesOf(context.info, context.user), context.request.headers, parts.authorizer);
   if (!acting.ok) return { context, refusal: acting.status };
-  if (acting.value === context.user) return { context };
-  context.trail?.impersonates(acting.value);
-  return { context: { ...context, user: acting.value, impersonator: context.user.name } };
+  if (acting.value === undefined) return { context };
+  const { user, constraint } = acting.value;
+  context.trail?.impersonates(user, constraint);
+  return { context: { ...context, user, impersonator: context.user.name } };
 }
 
 /** A forbidden request also waits for a seat, so that Priority and Fairness limits those too. */
@@ -60,14 +61,25 @@ async function authorize(
   context: RequestContext,
   user: UserInfo,
 ): Promise<FailureStatus | undefined> {
-  const asked = attributesOf(context.info, user);
-  const decision = await parts.authorizer.ask(asked);
+  let asked = attributesOf(context.info, user);
+  let decision = await parts.authorizer.ask(asked);
+  if (decision.allowed && context.settings.streamsNeedCreate && opensStreamWithoutPost(context.info)) {
+    asked = { ...asked, verb: "create" };
+    decision = await parts.authorizer.ask(asked);
+  }
   context.annotations.set("authorization.k8s.io/decision", decision.allowed ? "allow" : "forbid");
   context.annotations.set("authorization.k8s.io/reason", decision.reason);
   if (decision.allowed) return undefined;
   const why = decision.reason === "" ? forbiddenMessage(asked) : `${forbiddenMessage(asked)}: ${decision.reason}`;
   return forbidden({ group: asked.group, resource: asked.resource }, asked.name, why);
 }
+
+/** A WebSocket begins with GET, but the right to read pods and their subresources must not include running commands in them. */
+function opensStreamWithoutPost({ verb, group, resource, subresource }: RequestInfo): boolean {
+  return verb !== "create" && group === "" && resource === "pods" && podStreams.has(subresource);
+}
+
+const podStreams: ReadonlySet<string> = new Set(["exec", "attach", "portforward"]);
 
 export function isLongRunning(info: RequestInfo): boolean {
   if (!info.isResource) return false;

@@ -7,6 +7,7 @@ const implementedGates: ReadonlySet<string> = new Set([
   "AnyVolumeDataSource",
   "CRDValidationRatcheting",
   "ClusterTrustBundleProjection",
+  "ConstrainedImpersonation",
   "ContainerRestartRules",
   "CrossNamespaceVolumeDataSource",
   "CustomResourceFieldSelectors",
@@ -47,9 +48,12 @@ const implementedGates: ReadonlySet<string> = new Set([
 /** The gates that are on and can be turned off, with the resources that go with each. */
 const switchableGates: ReadonlyMap<string, readonly string[]> = new Map([
   ["APIResponseCompression", []],
+  ["AuthorizePodWebsocketUpgradeCreatePermission", []],
   ["ClusterTrustBundle", ["clustertrustbundles"]],
+  ["DRAResourceClaimGranularStatusAuthorization", []],
   ["MutatingAdmissionPolicy", ["mutatingadmissionpolicies", "mutatingadmissionpolicybindings"]],
   ["PodCertificateRequest", ["podcertificaterequests"]],
+  ["PodTopologyLabelsAdmission", []],
   ["StorageVersionMigrator", ["storageversionmigrations"]],
   ["WatchList", []],
 ]);

@@ -67,7 +67,12 @@ async function serveMetrics(parts: MetricsApiParts, context: RequestContext, kin
   const summaries = await summariesOf(parts, new Set(objects.map(nodeOf).filter((name) => name !== "")));
   const found = objects.flatMap((object) => metricsOf(kind, object, summaries.get(nodeOf(object))) ?? []);
   if (info.verb === "list")
-    return answerObject({ kind: kind.listKind, apiVersion: "metrics.k8s.io/v1beta1", metadata: {}, items: found });
+    return answerObject({
+      kind: kind.listKind,
+      apiVersion: `${kind.group}/${kind.version}`,
+      metadata: {},
+      items: found,
+    });
   if (objects.length === 0) return answerFailure(notFound(kind, info.name));
   return found[0] === undefined
     ? answerFailure(serviceUnavailable(`no metrics are available yet for ${kind.resource} "${info.name}"`))
@@ -77,7 +82,7 @@ async function serveMetrics(parts: MetricsApiParts, context: RequestContext, kin
 function metricsOf(kind: Kind, object: KubeObject, summary: JsonObject | undefined): object | undefined {
   const { name = "", namespace, labels, creationTimestamp } = object.metadata;
   const metadata = { name, ...(namespace === undefined ? {} : { namespace }), labels, creationTimestamp };
-  const shared = { kind: kind.kind, apiVersion: "metrics.k8s.io/v1beta1", metadata, window: windowText };
+  const shared = { kind: kind.kind, apiVersion: `${kind.group}/${kind.version}`, metadata, window: windowText };
   if (summary === undefined) return undefined;
   if (kind.resource === "nodes") {
     const measured = usageOf(childAt(summary, "node"));

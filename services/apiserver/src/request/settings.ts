@@ -31,6 +31,8 @@ export type RequestSettings = {
   readonly isCompressed: boolean;
   /** The feature gate WatchList. */
   readonly hasWatchList: boolean;
+  /** The feature gate AuthorizePodWebsocketUpgradeCreatePermission. */
+  readonly streamsNeedCreate: boolean;
 };
 
 /** The longest delay of a timer. */
@@ -54,5 +56,6 @@ export function requestSettingsOf(
     strictTransportSecurity: directives.length === 0 ? undefined : directives.join("; "),
     isCompressed: !disabledGates.has("APIResponseCompression"),
     hasWatchList: !disabledGates.has("WatchList"),
+    streamsNeedCreate: !disabledGates.has("AuthorizePodWebsocketUpgradeCreatePermission"),
   };
 }

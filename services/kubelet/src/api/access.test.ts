@@ -9,7 +9,7 @@ import { KubeletAccess } from "./access.ts";
 
 const clock = createVirtualClock(() => Promise.resolve());
 
-/** An API server where `reader` may get the metrics of nodes, and nobody else may do anything. */
+/** An API server where `reader` may get the metrics and pods of nodes, and nobody else may do anything. */
 function createApi() {
   const asked: string[] = [];
   const create = (type: { readonly kind: string }, review: TokenReview & SubjectAccessReview) => {
@@ -19,7 +19,7 @@ function createApi() {
     const status =
       type.kind === "TokenReview"
         ? { authenticated: isOwner, ...(isOwner ? { user: { username: token.slice(3), groups: ["staff"] } } : {}) }
-        : { allowed: user === "reader" && resourceAttributes?.subresource === "metrics" };
+        : { allowed: user === "reader" && ["metrics", "pods"].includes(resourceAttributes?.subresource ?? "") };
     return Promise.resolve({ ok: true, object: { ...review, status } });
   };
   return { asked, client: { create } as unknown as ApiClient };
@@ -53,4 +53,11 @@ test("answers are kept for a moment, not for ever", async () => {
   await clock.advance(accessDeniedTtlMs);
   await access.authorize(withToken("/pods", "invented"));
   expect(asked).toEqual(["TokenReview", "TokenReview"]);
+});
+
+test("nodes/pods lists the pods, and allows nothing that needs nodes/proxy", async () => {
+  const access = new KubeletAccess({ client: createApi().client, clock, nodeName: "n" });
+  expect(await access.authorize(withToken("/pods", "of-reader"))).toEqual({ kind: "allowed" });
+  expect(await access.authorize(withToken("/pods", "of-other"))).toMatchObject({ kind: "forbidden" });
+  expect(await access.authorize(withToken("/exec/pods/b/c", "of-reader"))).toMatchObject({ kind: "forbidden" });
 });

@@ -43,9 +43,13 @@ export class KubeletAccess {
     if (user.groups.includes("system:masters") || user.username === "kube-apiserver-kubelet-client")
       return { kind: "allowed" };
     const verb = verbs[request.method] ?? "get";
-    const subresource = subresources[request.path.split("/")[1] ?? ""] ?? "proxy";
-    const id = JSON.stringify([user, verb, subresource]);
-    if (await this.#rights.get(id, () => this.#mayUse(user, verb, subresource))) return { kind: "allowed" };
+    const [, first = ""] = request.path.split("/");
+    const subresource = subresources[first] ?? "proxy";
+    // `nodes/pods` lists the pods without `nodes/proxy`, which also allows running commands in them.
+    for (const sufficient of first === "pods" ? ["pods", subresource] : [subresource]) {
+      const id = JSON.stringify([user, verb, sufficient]);
+      if (await this.#rights.get(id, () => this.#mayUse(user, verb, sufficient))) return { kind: "allowed" };
+    }
     const message = `Forbidden (user=${user.username}, verb=${verb}, resource=nodes, subresource=${subresource})`;
     return { kind: "forbidden", message };
   }

@@ -38,3 +38,14 @@ differences:
   - aspects: [causes]
     detail: does not contain declared merge key
     reason: Both answer 500 to a strategic merge patch whose item lacks its merge key. Upstream's Status has no reason, Keelson's says Unknown.
+  - aspects: [rejected]
+    detail: "^FieldValueRequired \\S*template.spec.volumes\\[0\\].image.reference: Required value$"
+    reason: Since 1.37 an image volume needs a reference in a pod template too (kubernetes/kubernetes#135989).
+  - aspects: [object]
+    case: ^DeviceTaintRule.* update spec.taint.effect=
+    detail: '^only ours: spec.taint.timeAdded="<now>"$'
+    reason: Since 1.36 a new effect gets a new time (kubernetes/kubernetes#137167).
+  - aspects: [warnings]
+    case: "^Service "
+    detail: '^only ours: (spec.externalIPs is deprecated and may no longer be implemented in some clusters|spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone")$'
+    reason: PreferClose is deprecated since 1.35 (kubernetes/kubernetes#134457), and externalIPs since 1.36 (kubernetes/kubernetes#137293).

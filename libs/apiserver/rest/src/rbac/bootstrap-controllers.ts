@@ -148,6 +148,7 @@ export const controllerRoles: readonly BootstrapRole[] = [
   controller("pv-protection-controller", on("get list update watch", "core", "persistentvolumes")),
   controller(
     "pvc-protection-controller",
+    on("update", "core", "persistentvolumeclaims/status"),
     on("get list update watch", "core", "persistentvolumeclaims"),
     on("get list watch", "core", "pods"),
   ),
@@ -165,7 +166,7 @@ export const controllerRoles: readonly BootstrapRole[] = [
     "resource-claim-controller",
     on("get list watch", "core", "pods"),
     on("create delete get list watch", "resource.k8s.io", "resourceclaims"),
-    on("patch update", "resource.k8s.io", "resourceclaims resourceclaims/status"),
+    on("patch update", "resource.k8s.io", "resourceclaims resourceclaims/binding resourceclaims/status"),
     on("update patch", "core", "pods/finalizers pods/status"),
   ),
   controller("resourcequota-controller", on("list watch", "*", "*"), on("update", "core", "resourcequotas/status")),

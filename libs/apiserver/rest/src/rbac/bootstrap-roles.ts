@@ -314,6 +314,7 @@ const componentRoles: readonly BootstrapRole[] = [
       on(read, "core", "namespaces"),
       on(read, "resource.k8s.io", "deviceclasses resourceslices resourceclaims"),
       on("get list patch update watch", "resource.k8s.io", "resourceclaims resourceclaims/status"),
+      on("patch update", "resource.k8s.io", "resourceclaims/binding"),
       on(read, "resource.k8s.io", "devicetaintrules"),
       on("update", "core", "pods/finalizers"),
       // For the descheduler. The scheduler may delete pods anyway.

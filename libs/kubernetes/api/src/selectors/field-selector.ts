@@ -88,7 +88,7 @@ const fieldsOfKind: Readonly<Record<string, Fields>> = {
   Service: paths("spec.clusterIP", "spec.type"),
   "Job.batch": { "status.successful": at("status.succeeded", "0") },
   "CertificateSigningRequest.certificates.k8s.io": paths("spec.signerName"),
-  "ResourceSlice.resource.k8s.io": paths("spec.driver", "spec.nodeName"),
+  "ResourceSlice.resource.k8s.io": paths("spec.driver", "spec.nodeName", "spec.pool.name"),
   "ClusterTrustBundle.certificates.k8s.io": paths("spec.signerName"),
   "PodCertificateRequest.certificates.k8s.io": paths("spec.signerName", "spec.podName", "spec.nodeName"),
 };

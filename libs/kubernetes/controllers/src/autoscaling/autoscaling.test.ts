@@ -272,3 +272,41 @@ it("after a refused rescale it says so and waits for the next look", () => {
     message: "the HPA controller was unable to update the target scale: quota",
   });
 });
+
+it("says which generation its status and each condition describe", () => {
+  const changed = { ...autoscaler(), metadata: { ...autoscaler().metadata, generation: 3 } };
+  for (const api of [{}, { ...scaleOf(2), ...usage(["85m", "85m"]) }]) {
+    const plan = run([changed, ...pods(2)], api);
+    expect(statusOf(plan)?.observedGeneration).toBe(3);
+    expect(conditionOf(plan, "AbleToScale")).toMatchObject({ observedGeneration: 3 });
+  }
+});
+
+it("wakes a target that it scaled to zero, and not one that a person did", () => {
+  const metrics = [
+    { type: "External", external: { metric: { name: "queue" }, target: { type: "AverageValue", averageValue: "30" } } },
+  ];
+  const queue = (value: string): Api => ({
+    "/apis/external.metrics.k8s.io/v1beta1/namespaces/a/queue": { items: [{ value }] },
+  });
+  const fresh = autoscaler({ minReplicas: 0, metrics });
+  const busy = { ...scaleOf(0), ...queue("60") };
+  expect(conditionOf(run([fresh], busy), "ScalingActive")).toMatchObject({ reason: "ScalingDisabled" });
+
+  const down = run(
+    [fresh, ...pods(1)],
+    { ...scaleOf(1), ...queue("0") },
+    { memory: { recommendations: [], events: [] } },
+  );
+  const [first, second] = down.steps.flat();
+  expect(second).toMatchObject({ subresource: "scale", object: { spec: { replicas: 0 } } });
+  const asleep = (first as { readonly object: HorizontalPodAutoscaler }).object;
+  expect(asleep.status?.conditions).toContainEqual(expect.objectContaining({ type: "ScaledToZero", status: "True" }));
+  const up = run([asleep], busy);
+  expect(replicasOf(up)).toBe(2);
+  expect(conditionOf(up, "ScaledToZero")).toMatchObject({ status: "False" });
+  expect(replicasOf(run([{ ...fresh, status: statusOf(up) }], busy))).toBeUndefined();
+
+  const ofEarlierRelease = { ...fresh, status: { desiredReplicas: 0, lastScaleTime: "2026-01-01T11:00:00Z" } };
+  expect(replicasOf(run([ofEarlierRelease], busy))).toBe(2);
+});

@@ -69,7 +69,7 @@ export function planAutoscaler(
     options,
     autoscaler,
     spec: autoscaler.spec,
-    conditions: new Conditions(context.nowMs, autoscaler.status?.conditions),
+    conditions: new Conditions(context.nowMs, autoscaler),
     reads: new LiveReads(context.answers),
     events: [],
   };
@@ -111,7 +111,8 @@ function planScale(reconcile: Reconcile, target: Target): Plan {
     recommendations: [{ replicas: current, atMs: context.monoMs }],
     events: [],
   };
-  if (current === 0 && min !== 0) {
+  if (current > 0 && conditions.holds("ScaledToZero") === true) noteScaledToZero(conditions, false);
+  if (current === 0 && !hasScaledToZero(reconcile)) {
     const message = "scaling is disabled since the replica count of the target is zero";
     conditions.set("ScalingActive", false, { reason: "ScalingDisabled", message });
     return applyScale(reconcile, { target, replicas: 0, memory, metrics: [], why: message });
@@ -145,6 +146,19 @@ function planScale(reconcile: Reconcile, target: Target): Plan {
   conditions.set("AbleToScale", true, wanted.able).set("ScalingLimited", wanted.limited.holds, wanted.limited);
   const why = proposal.replicas > current ? `${proposal.name} above target` : "All metrics below target";
   return applyScale(reconcile, { target, replicas: wanted.replicas, memory: wanted.memory, metrics, why });
+}
+
+/** A target that a person scaled to zero is paused, and one that the autoscaler scaled to zero can be woken. */
+function hasScaledToZero({ autoscaler: { status }, spec, conditions }: Reconcile): boolean {
+  // Releases before 0.8 scaled to zero without setting the condition.
+  return conditions.holds("ScaledToZero") ?? (spec.minReplicas === 0 && status?.lastScaleTime !== undefined);
+}
+
+function noteScaledToZero(conditions: Conditions, holds: boolean): void {
+  conditions.set("ScaledToZero", holds, {
+    reason: holds ? "ScaledToZero" : "NotScaledToZero",
+    message: `the HPA controller ${holds ? "scaled" : "did not scale"} the workload to zero`,
+  });
 }
 
 type Measured =
@@ -259,6 +273,7 @@ function applyScale(reconcile: Reconcile, { target, replicas, memory, metrics, w
     reason: "SucceededRescale",
     message: `the HPA controller was able to update the target scale to ${replicas}`,
   });
+  noteScaledToZero(conditions, replicas === 0);
   const succeeded = `New size: ${replicas}; reason: ${why}`;
   const failure = { type: "Warning", reason: "FailedRescale", message: `${succeeded}; error: {error}` } as const;
   const scale: Action = {
@@ -271,9 +286,11 @@ function applyScale(reconcile: Reconcile, { target, replicas, memory, metrics, w
   };
   const write = statusOf(reconcile, { ...status, lastScaleTime: formatTime(context.nowMs) });
   const event = { change: replicas - currentReplicas, atMs: context.monoMs };
-  // The status is a separate step, because it is only true once the scale has been written.
+  // The status is a separate step, because it is only true once the scale has been written. A scale to zero comes second
+  // all the same: if the status were lost after it, the target would count as paused and never be scaled up.
+  const steps = write === undefined ? [[scale]] : [[scale], [write]];
   return {
-    steps: write === undefined ? [[scale]] : [[scale], [write]],
+    steps: replicas === 0 ? steps.toReversed() : steps,
     memory: rescaled(memory, event, spec.behavior),
     why: `HorizontalPodAutoscaler ${reconcile.autoscaler.metadata.name ?? ""}: ${why}`,
   };
@@ -303,7 +320,9 @@ function statusOf(
   status: Partial<HorizontalPodAutoscalerStatus>,
 ): Action | undefined {
   const { desiredReplicas = 0 } = status;
-  return statusUpdate(type, autoscaler, { ...status, desiredReplicas, conditions: conditions.list });
+  const { generation } = autoscaler.metadata;
+  const observed = generation === undefined ? {} : { observedGeneration: generation };
+  return statusUpdate(type, autoscaler, { ...status, ...observed, desiredReplicas, conditions: conditions.list });
 }
 
 function warn({ autoscaler, events }: Reconcile, reason: string, message: string): void {

@@ -1,6 +1,7 @@
 // Storage object in use protection: a finalizer keeps a claim Terminating until no scheduled pod uses it, and a volume
-// until its claim is gone.
+// until its claim is gone. A bound claim's condition `Unused` says since when no pod has used it.
 import {
+  formatTime,
   idlePlan,
   keyOf,
   resources,
@@ -9,12 +10,15 @@ import {
   type ObjectKey,
   type ObjectLike,
   type ObjectView,
+  type PersistentVolumeClaim,
   type Plan,
+  type PlanContext,
   type Pod,
   type ResourceType,
 } from "@keelson/api";
 import { claimsOf, podsByClaim } from "../shared/claims.ts";
 import { isTerminating } from "../shared/pods.ts";
+import { statusUpdate, withStatus } from "../shared/status.ts";
 import { updateOf } from "../shared/update.ts";
 
 export const claimProtectionController: ControllerSpec = {
@@ -23,23 +27,46 @@ export const claimProtectionController: ControllerSpec = {
   indexes: [podsByClaim],
   triggers: [
     trigger(resources.persistentvolumeclaims, (change) => [change.key]),
-    trigger(resources.pods, (change) => (change.kind === "added" ? [] : claimsOf(change.previous))),
+    trigger(resources.pods, (change) => claimsOf(change.kind === "added" ? change.object : change.previous)),
   ],
   plan: planClaimProtection,
 };
 
 /** Reconciles one PersistentVolumeClaim. */
-export function planClaimProtection(view: ObjectView, key: ObjectKey): Plan {
+export function planClaimProtection(view: ObjectView, key: ObjectKey, context?: PlanContext): Plan {
   const type = resources.persistentvolumeclaims;
   const claim = view.get(type, key);
   if (claim === undefined) return idlePlan();
-  if (!isTerminating(claim)) return protect(type, claim, "kubernetes.io/pvc-protection");
+  if (!isTerminating(claim)) {
+    const protection = protect(type, claim, "kubernetes.io/pvc-protection");
+    return protection.steps.length > 0 || context === undefined ? protection : planUnused(view, claim, context.nowMs);
+  }
   // Wait for the pod informer to show pods bound before the claim was deleted; later pods are rejected.
   const needsRevision = Number(claim.metadata.resourceVersion ?? 0);
   if (view.revision(resources.pods) < needsRevision) return { steps: [], why: "", needsRevision };
   const user = view.by(resources.pods, "claim", key).find((pod) => holds(pod, key));
   if (user !== undefined) return idlePlan(`is used by ${keyOf(user)}`);
   return allReleases(type, claim, "kubernetes.io/pvc-protection");
+}
+
+/** Waits until the claim is bound, so that its writes do not conflict with those of the volume binder. */
+function planUnused(view: ObjectView, claim: PersistentVolumeClaim, nowMs: number): Plan {
+  if (claim.status?.phase !== "Bound") return idlePlan();
+  const pods = view.by(resources.pods, "claim", keyOf(claim));
+  const isUnused = pods.every((pod) => pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed");
+  const status = isUnused ? "True" : "False";
+  const { conditions = [] } = claim.status;
+  if (conditions.some((condition) => condition.type === "Unused" && condition.status === status)) return idlePlan();
+  const unused = {
+    type: "Unused",
+    status,
+    lastTransitionTime: formatTime(nowMs),
+    reason: isUnused ? "NoPodsUsingPVC" : "PodUsingPVC",
+    message: `${isUnused ? "No pods are" : "A pod is"} currently referencing this PVC`,
+  };
+  const next = { ...claim.status, conditions: [...conditions.filter(({ type }) => type !== "Unused"), unused] };
+  const update = statusUpdate(resources.persistentvolumeclaims, claim, next);
+  return { steps: [], ...withStatus(update), why: isUnused ? "is used by no pod" : "is used by a pod" };
 }
 
 /** A finished pod still holds its volumes; an unscheduled one never had any. */

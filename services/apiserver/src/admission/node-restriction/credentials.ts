@@ -96,5 +96,26 @@ export async function checkPodCertificateRequest(request: AdmissionRequest, cont
     serviceAccountUID: (await lookup.get(`/registry/serviceaccounts/${namespace}/${account}`))?.metadata.uid,
   };
   const [wrong] = Object.entries(actual).find(([name, value]) => field(name) !== value) ?? [];
-  return wrong === undefined ? undefined : `spec.${wrong} differs from that of the running pod ${podName}`;
+  if (wrong !== undefined) return `spec.${wrong} differs from that of the running pod ${podName}`;
+  return checkSigner(request, pod, context);
+}
+
+/** A certificate of another signer would give the node an identity that the pod never asked for. */
+async function checkSigner(request: AdmissionRequest, pod: KubeObject, context: CheckContext): Promise<Verdict> {
+  const { user, namespace, object } = request;
+  const signer = stringAt(object, "spec", "signerName");
+  const sources = objectsAt(pod, "spec", "volumes").flatMap((volume) => objectsAt(volume, "projected", "sources"));
+  if (sources.some((source) => stringAt(source, "podCertificate", "signerName") === signer)) return undefined;
+  const attributes = resourceAttributes({
+    user,
+    verb: "request-serviceaccounts-podcertificate-signer",
+    group: "certificates.k8s.io",
+    version: "v1",
+    // In an RBAC rule, a slash would begin a subresource.
+    resource: signer.replaceAll("/", ":"),
+    namespace,
+    name: stringAt(pod, "spec", "serviceAccountName"),
+  });
+  if ((await context.authorizer.ask(attributes)).allowed) return undefined;
+  return `pod "${namespace}/${pod.metadata.name}" does not mount a podCertificate projected volume for signer ${JSON.stringify(signer)}`;
 }

@@ -36,8 +36,10 @@ beforeAll(async () => {
   });
   await create(`${core}/serviceaccounts`, "default");
   await create("/apis/storage.k8s.io/v1/csidrivers", "disk", { spec: { tokenRequests: [{ audience: "disk" }] } });
+  const podCertificate = { signerName: "example.com/pods", keyType: "ED25519", credentialBundlePath: "b" };
   const volumes = [
     { name: "a", projected: { sources: [{ serviceAccountToken: { audience: "broker", path: "t" } }] } },
+    { name: "c", projected: { sources: [{ podCertificate }] } },
     { name: "b", csi: { driver: "disk" } },
   ];
   for (const name of ["n1", "n2"]) {
@@ -269,6 +271,15 @@ it("a pod certificate is requested only for a pod of the node, as it is", async 
   expect(await requestFor("on-n2")).toEqual(forbiddenFor("is not running on"));
   expect(await requestFor("on-n2", { nodeName: "n2" })).toEqual(forbiddenFor("not the requesting node"));
   expect(await requestFor("on-n1", { serviceAccountName: "boss" })).toEqual(forbiddenFor("serviceAccountName"));
+  expect(await requestFor("on-n1", { signerName: "example.com/banks" })).toEqual(forbiddenFor("does not mount"));
+  const verbs = ["request-serviceaccounts-podcertificate-signer"];
+  const rules = [{ apiGroups: ["certificates.k8s.io"], resources: ["example.com:banks"], verbs }];
+  await create(`${rbac}/clusterroles`, "banks", { rules });
+  await create(`${rbac}/clusterrolebindings`, "banks", {
+    roleRef: { kind: "ClusterRole", name: "banks" },
+    subjects: [{ kind: "Group", name: "system:nodes" }],
+  });
+  expect(await requestFor("on-n1", { signerName: "example.com/banks" })).toBe("admitted");
 });
 
 it("lets a node publish any WireGuard key but that of another node", async () => {

@@ -12,10 +12,9 @@ export function qosClassOf(pod: Pod): string {
 /** The class of the spec. Pod-level resources take precedence over those of the containers. */
 export function computeQosClass({ spec }: Pod): string {
   const { limits, requests } = spec?.resources ?? {};
-  const all =
-    limits !== undefined || requests !== undefined
-      ? [{ limits, requests }]
-      : [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].map(({ resources = {} }) => resources);
+  const all = counted.some((name) => limits?.[name] !== undefined || requests?.[name] !== undefined)
+    ? [{ limits, requests }]
+    : [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].map(({ resources = {} }) => resources);
   if (all.every(isBestEffort)) return "BestEffort";
   return all.every(isGuaranteed) ? "Guaranteed" : "Burstable";
 }

@@ -113,7 +113,8 @@ function validateStaysTerminated(
 function validateUser({ user }: ContainerStatus, { os }: PodSpec, at: Problems): void {
   if (user?.linux === undefined) return;
   if (os?.name === "windows") return at.forbidden("cannot be set for a windows pod");
-  validateId(user.linux.uid, at.at("uid"));
+  // An image may name any unsigned 32-bit user, which a spec cannot.
+  at.at("uid").between(user.linux.uid, 0, 0xffff_ffff);
   validateId(user.linux.gid, at.at("gid"));
   at.at("supplementalGroups").each(user.linux.supplementalGroups, validateId);
 }

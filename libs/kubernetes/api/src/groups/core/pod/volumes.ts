@@ -83,8 +83,8 @@ function validateSource(volume: Volume, pod: Pod | undefined, at: Problems): voi
       name,
       `Total length of <volume name>:<iscsi.targetPortal> must be under ${iscsiNameLengthMax} characters if iscsi.initiatorName is specified.`,
     );
-  if (pod === undefined) return;
   if (source === "image") at.at("image.reference").requiredText(volume.image?.reference);
+  if (pod === undefined) return;
   if (source !== "ephemeral" || pod.metadata.name === undefined || name === "") return;
   const claim = `${pod.metadata.name}-${name}`;
   for (const detail of dnsSubdomainProblems(claim))

@@ -141,6 +141,10 @@ export function serviceWarnings({ metadata, spec = {} }: Service): string[] {
   const warnings: string[] = [];
   if (metadata.annotations?.[topologyHints] !== undefined)
     warnings.push(`annotation ${topologyHints} is deprecated, please use ${topologyMode} instead`);
+  if (spec.externalIPs !== undefined && !isHeadless(spec) && spec.type !== "ExternalName")
+    warnings.push("spec.externalIPs is deprecated and may no longer be implemented in some clusters");
+  if (spec.trafficDistribution === "PreferClose")
+    warnings.push('spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"');
   if (isHeadless(spec)) {
     for (const field of ["loadBalancerIP", "externalIPs"] as const)
       if (spec[field] !== undefined) warnings.push(`spec.${field} is ignored for headless services`);
