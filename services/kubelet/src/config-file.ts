@@ -29,6 +29,7 @@ const flagOf: Readonly<Record<string, string>> = {
   imageGCHighThresholdPercent: "image-gc-high-threshold",
   imageGCLowThresholdPercent: "image-gc-low-threshold",
   imageMaximumGCAge: "image-maximum-gc-age",
+  imagePullCredentialsVerificationPolicy: "image-pull-credentials-verification-policy",
   kubeReservedCgroup: "kube-reserved-cgroup",
   maxPods: "max-pods",
   nodeLeaseDurationSeconds: "node-lease-duration-seconds",

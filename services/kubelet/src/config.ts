@@ -247,6 +247,8 @@ export type KubeletConfig = {
   readonly upkeep?: UpkeepConfig;
   readonly logShipping: LogShippingConfig;
   readonly credentialProviders?: CredentialProviderPaths | undefined;
+  /** Every pod may use an image that another pod pulled with credentials. */
+  readonly sharesPulledImages?: boolean;
   readonly resources?: ResourceConfig;
   /** Empty: no graceful node shutdown. */
   readonly shutdownPeriods?: readonly ShutdownPeriod[];
@@ -353,6 +355,7 @@ export function parseKubeletConfig(
       upkeep,
       logShipping,
       credentialProviders,
+      sharesPulledImages: values["image-pull-credentials-verification-policy"] === "NeverVerify",
       resources,
       shutdownPeriods,
       rootDir: values["root-dir"].replace(/(?<=.)\/+$/, ""),

@@ -169,3 +169,6 @@ export const credentialProviders = {
 
 /** A new volume's annotation competes with the binder's writes. After this many conflicts the mount fails, and is repeated. */
 export const directoryRecordAttemptsMax = 4;
+
+/** Secrets and service accounts that are remembered for one private image. The pods of an older one pull again. */
+export const grantsPerImageMax = 100;

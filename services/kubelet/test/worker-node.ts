@@ -5,6 +5,7 @@ import type { Clock, Telemetry } from "@keelson/ports";
 import {
   containerHashAnnotation,
   noDns,
+  resourcesAnnotation,
   unsupportedReason,
   type ImageUser,
   type RuntimeContainer,
@@ -43,6 +44,8 @@ export class WorkerNode {
   readonly configs: criv1.ContainerConfig[] = [];
   readonly sandboxConfigs: criv1.PodSandboxConfig[] = [];
   readonly mountedImages: string[] = [];
+  /** The reasons of the Events. */
+  readonly events: string[] = [];
   readonly statuses: PodStatus[] = [];
   #worker: PodWorker | undefined;
   #stop: (() => Promise<void>) | undefined;
@@ -81,9 +84,9 @@ export class WorkerNode {
     await this.clock.advance(1_000);
   }
 
-  /** Ends a running container with exit code 1. */
-  async crash(name: string): Promise<void> {
-    this.#exit(this.containers.find((container) => container.name === name)?.id);
+  /** Ends a running container. */
+  async crash(name: string, exitCode: number = 1): Promise<void> {
+    this.#exit(this.containers.find((container) => container.name === name)?.id, exitCode);
     await this.update({});
   }
 
@@ -91,8 +94,8 @@ export class WorkerNode {
     return this.pod.status?.conditions?.find((condition) => condition.type === type)?.status;
   }
 
-  #exit(id: string | undefined): void {
-    this.#change(id, { phase: "exited", exitCode: 1, finishedMs: this.clock.wallMs() });
+  #exit(id: string | undefined, exitCode: number = 1): void {
+    this.#change(id, { phase: "exited", exitCode, finishedMs: this.clock.wallMs() });
   }
 
   #change(id: string | undefined, change: Partial<RuntimeContainer>): void {
@@ -117,8 +120,9 @@ export class WorkerNode {
       createContainer: (sandboxId: string, config: criv1.ContainerConfig) => {
         const { name = "", attempt = 0 } = config.metadata ?? {};
         const created: RuntimeContainer = {
-          id: `${name}-${attempt}`, sandboxId, name, attempt, phase: "created", createdMs: 0, startedMs: 0, finishedMs: 0,
+          id: `${name}-${attempt}`, sandboxId, name, attempt, phase: "created", createdMs: this.clock.wallMs(), startedMs: 0, finishedMs: 0,
           exitCode: 0, reason: "", message: "", image: "", imageId: "", specHash: config.annotations[containerHashAnnotation] ?? "",
+          resources: config.annotations[resourcesAnnotation],
         }; // prettier-ignore
         this.containers = [created, ...this.containers];
         this.configs.push(config);
@@ -128,7 +132,11 @@ export class WorkerNode {
         this.#change(id, { phase: "running", startedMs: this.clock.wallMs() });
         this.history.push(`start ${id}`);
       },
-      stopContainer: (id: string) => this.#exit(id),
+      resizeContainer: (id: string) => this.history.push(`resize ${id}`),
+      stopContainer: async (id: string) => {
+        await new Promise<void>((resolve) => void this.clock.after(1, resolve));
+        this.#exit(id);
+      },
       removeContainer: (id: string) => (this.containers = this.containers.filter((one) => one.id !== id)),
       execSync: async (_id: string, command: readonly string[]) => {
         const exitCode = await this.exec(command.join(" "));
@@ -158,7 +166,7 @@ export class WorkerNode {
       clock: this.clock,
       telemetry: this.#telemetry,
       metrics: new KubeletMetrics(this.#telemetry.metrics, this.clock),
-      events: { record: nothing },
+      events: { record: ({ reason }: { readonly reason: string }) => this.events.push(reason) },
       prng: createPrng(1),
       scope,
       work: this.work,

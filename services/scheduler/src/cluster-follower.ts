@@ -173,6 +173,7 @@ function nodeChangeMatters(before: Node, after: Node): boolean {
     spec?.taints,
     spec?.unschedulable,
     status?.allocatable,
+    status?.declaredFeatures,
   ];
   return !jsonEqual(relevantFields(before), relevantFields(after));
 }

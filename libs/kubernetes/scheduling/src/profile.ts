@@ -5,7 +5,14 @@ import type { FilterPlugin, ScorePlugin } from "./framework.ts";
 import { dynamicResources } from "./devices/claims.ts";
 import { nodeVolumeLimits, volumeZone } from "./filters/csi-filters.ts";
 import { interPodAffinity } from "./filters/inter-pod-affinity.ts";
-import { nodeAffinity, nodeName, nodePorts, nodeUnschedulable, taintToleration } from "./filters/node-filters.ts";
+import {
+  nodeAffinity,
+  nodeDeclaredFeatures,
+  nodeName,
+  nodePorts,
+  nodeUnschedulable,
+  taintToleration,
+} from "./filters/node-filters.ts";
 import { type IgnoredResources, nodeResourcesFit } from "./filters/resources-fit.ts";
 import { podTopologySpread } from "./filters/topology-spread.ts";
 import { volumeBinding, volumeRestrictions } from "./filters/volume-filters.ts";
@@ -71,6 +78,7 @@ export function pluginsWith(args: PluginArgs): Pick<SchedulingProfile, "filters"
       podTopologySpread(defaultConstraints ?? []),
       interPodAffinity,
       dynamicResources,
+      nodeDeclaredFeatures,
     ],
     scores: [
       taintTolerationScore,

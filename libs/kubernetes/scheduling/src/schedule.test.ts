@@ -137,6 +137,17 @@ describe("filters", () => {
       says: "0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) had untolerated taint(s).",
     },
     {
+      what: "a feature that the node does not declare",
+      view: cluster([
+        node("a"),
+        { ...node("b", { spec: { unschedulable: true } }), status: { declaredFeatures: ["Other"] } },
+      ]),
+      pod: pod("p", {
+        spec: { containers: [{ name: "main", restartPolicyRules: [{ action: "RestartAllContainers" }] }] },
+      }),
+      says: "0/2 nodes are available: 1 node(s) didn't match Pod's required features, 1 node(s) were unschedulable.",
+    },
+    {
       what: "a node selector",
       view: cluster([node("a")]),
       pod: pod("p", { spec: { nodeSelector: { disk: "ssd" } } }),

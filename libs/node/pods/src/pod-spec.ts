@@ -34,11 +34,17 @@ export function restartPolicy(pod: Pod): string {
 /** Whether a container restarts after this exit code. The first matching restart rule decides, then its policy. */
 export function restartsAfter(pod: Pod, container: Container, exitCode: number): boolean {
   const policy = policyOf(pod, container);
-  const rule = container.restartPolicyRules?.find(({ exitCodes }) => {
+  return (
+    matchingRule(container, exitCode) !== undefined || policy === "Always" || (policy === "OnFailure" && exitCode !== 0)
+  );
+}
+
+/** The first of the container's restart rules that matches the exit code. */
+export function matchingRule(container: Container, exitCode: number): { readonly action: string } | undefined {
+  return container.restartPolicyRules?.find(({ exitCodes }) => {
     const isNamed = exitCodes?.values?.includes(exitCode) === true;
     return exitCodes !== undefined && isNamed === (exitCodes.operator === "In");
   });
-  return rule !== undefined || policy === "Always" || (policy === "OnFailure" && exitCode !== 0);
 }
 
 /** A container's restart policy: its own or the pod's. In an Always pod, init containers run until they succeed. */

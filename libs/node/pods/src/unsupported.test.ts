@@ -13,8 +13,8 @@ test.each<[Partial<PodSpec>, string | undefined]>([
   [{ containers: [{ ...container, securityContext: { windowsOptions: { hostProcess: false } } }] }, undefined],
   [{ containers: [{ ...container, restartPolicyRules: [{ action: "Restart" }] }] }, undefined],
   [
-    { initContainers: [{ ...container, restartPolicyRules: [{ action: "RestartAllContainers" }] }] },
-    "spec.initContainers[0].restartPolicyRules[0].action: RestartAllContainers",
+    { initContainers: [{ ...container, restartPolicyRules: [{ action: "OfALaterRelease" }] }] },
+    "spec.initContainers[0].restartPolicyRules[0].action: OfALaterRelease",
   ],
 ])("%j", (spec, field) => {
   const refusal = unsupportedReason({ metadata: {}, spec: { containers: [container], ...spec } });

@@ -20,6 +20,6 @@ function unsupportedField(pod: Pod): string | undefined {
 }
 
 function unsupportedInContainer({ restartPolicyRules = [] }: Container): string | undefined {
-  const rule = restartPolicyRules.findIndex(({ action }) => action !== "Restart");
+  const rule = restartPolicyRules.findIndex(({ action }) => action !== "Restart" && action !== "RestartAllContainers");
   return rule < 0 ? undefined : `restartPolicyRules[${rule}].action: ${restartPolicyRules[rule]?.action}`;
 }

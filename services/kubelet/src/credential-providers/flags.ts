@@ -1,4 +1,4 @@
-// The kubelet's flags for image credential providers.
+// The kubelet's flags for the credentials of image pulls.
 import type { FlagSpec, FlagValues } from "@keelson/process";
 
 export const credentialProviderFlags = {
@@ -11,6 +11,12 @@ export const credentialProviderFlags = {
     kind: "string",
     default: undefined,
     help: "directory of the programs that --image-credential-provider-config names",
+  },
+  "image-pull-credentials-verification-policy": {
+    kind: "string",
+    default: "NeverVerifyPreloadedImages",
+    oneOf: ["NeverVerifyPreloadedImages", "NeverVerify"],
+    help: "NeverVerify lets every pod use an image that another pod pulled with credentials",
   },
 } as const satisfies FlagSpec;
 

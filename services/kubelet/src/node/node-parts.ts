@@ -52,6 +52,7 @@ import { setOwnOomScore } from "../host/prepare-host.ts";
 import { UserNamespaces } from "../host/user-namespaces.ts";
 import { PluginRegistry, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { note } from "../pods/pod-events.ts";
+import { PullRecords } from "../pods/pull-records.ts";
 import type { Prober } from "../prober/contract.ts";
 import { createLastClients, type LastClients } from "../prober/drain.ts";
 import { createNetworkProber } from "../prober/network-prober.ts";
@@ -83,6 +84,7 @@ export type NodeParts = {
   readonly unsupportedReason: (pod: Pod, hasUserNamespaces: boolean) => string | undefined;
   /** The host IDs of the user namespace of the pod with this UID; undefined on a simulated node. */
   readonly hostIds: (uid: string) => Promise<IdRange | undefined>;
+  readonly pullRecords?: PullRecords | undefined;
   readonly imageNameProblem: (image: string) => string | undefined;
   readonly features: () => Promise<NodeFeatures>;
   /** Hard eviction thresholds. */
@@ -277,6 +279,10 @@ export function realNode(world: RealNodeWorld): NodeParts {
     claims,
     unsupportedReason,
     hostIds: (uid) => userNamespaces.hostIds(uid),
+    pullRecords:
+      config.sharesPulledImages === true
+        ? undefined
+        : new PullRecords(files, config.rootDir, () => world.runtime.images()),
     imageNameProblem,
     features: nodeFeatures(world),
     thresholds: config.thresholds,

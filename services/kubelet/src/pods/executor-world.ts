@@ -22,6 +22,7 @@ import type { Prober } from "../prober/contract.ts";
 import type { LastClients } from "../prober/drain.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
 import type { UsedObjects } from "../volumes/objects.ts";
+import type { PullRecords } from "./pull-records.ts";
 import type { Semaphore } from "./semaphore.ts";
 
 export type ExecutorWorld = {
@@ -37,6 +38,8 @@ export type ExecutorWorld = {
   readonly restartDelayMaxMs?: number | undefined;
   readonly pulls: Semaphore;
   readonly credentialProviders?: CredentialProviders | undefined;
+  /** Undefined if every pod may use every image of the node. */
+  readonly pullRecords?: PullRecords | undefined;
   /** Limits the pods whose actions run at one time. An action holds a permit. */
   readonly work: Semaphore;
   readonly volumes: PodVolumes;

@@ -197,3 +197,61 @@ test("a container's status has the user that the runtime reports", async () => {
   await node.crash("main");
   expect(node.statuses.map((status) => status.containerStatuses?.[0]?.user)).toContainEqual({ linux: user });
 });
+
+const restartsAll = [{ action: "RestartAllContainers", exitCodes: { operator: "In", values: [1] } }];
+
+test.each([false, true])(
+  "a rule restarts all containers in their sandbox, init containers first (new kubelet: %s)",
+  async (isNew) => {
+    const init: Container = { name: "init", image: "setup:1" };
+    const watcher: Container = { ...sidecar, restartPolicyRules: restartsAll };
+    const node = await nodeWith({ restartPolicy: "Never", initContainers: [init, watcher] }).start();
+    await node.crash("init", 0);
+    for (const round of [1, 2, 3]) {
+      node.history.length = 0;
+      await node.crash("side");
+      if (isNew) await node.start();
+      await node.clock.advance(60_000);
+      expect([node.history, node.condition("Ready")]).toEqual([[`start init-${round}`], "False"]);
+      expect(node.containers.filter(({ phase }) => phase === "running")).toHaveLength(1);
+      await node.crash("init", 0);
+      await node.clock.advance(60_000);
+      expect(node.history).toEqual(["init", "side", "main"].map((name) => `start ${name}-${round}`));
+      expect([node.pod.status?.phase, node.condition("Ready"), node.condition("AllContainersRestarting")]).toEqual([
+        "Running",
+        "True",
+        "False",
+      ]);
+    }
+    const conditions = node.statuses.flatMap((status) => status.conditions ?? []);
+    expect(conditions).toContainEqual(expect.objectContaining({ type: "AllContainersRestarting", status: "True" }));
+    expect(node.statuses.map(({ phase }) => phase)).not.toContain("Failed");
+    expect(node.containers.length).toBeLessThanOrEqual(6);
+    await node.crash("main", 0);
+    expect(node.pod.status?.phase).toBe("Succeeded");
+  },
+);
+
+test("a container that keeps restarting all others backs off", async () => {
+  const node = await nodeWith({
+    restartPolicy: "Never",
+    containers: [{ ...main, restartPolicy: "Never", restartPolicyRules: restartsAll }],
+  }).start();
+  await node.crash("main");
+  await node.crash("main");
+  expect(node.pod.status?.containerStatuses?.[0]?.state?.waiting?.reason).toBe("CrashLoopBackOff");
+  await node.clock.advance(10_000);
+  expect(node.history).toEqual(["run s0", "start main-0", "start main-1", "start main-2"]);
+});
+
+test("a running init container is resized in place, with an Event at the start and at the end", async () => {
+  const sized = (cpu: string): PodSpec => ({
+    containers: [main],
+    initContainers: [{ name: "init", image: "setup:1", resources: { requests: { cpu } } }],
+  });
+  const node = await nodeWith(sized("100m")).start();
+  await node.update({ spec: sized("200m") });
+  expect(node.history).toEqual(["run s0", "start init-0", "resize init-0"]);
+  expect(node.pod.status?.initContainerStatuses?.[0]?.resources).toEqual({ requests: { cpu: "200m" } });
+  expect(node.events.filter((reason) => /^Resize[SC]/.test(reason))).toEqual(["ResizeStarted", "ResizeCompleted"]);
+});

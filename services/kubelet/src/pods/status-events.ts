@@ -1,6 +1,6 @@
-// Events that follow from a pod's status rather than from an action: back-offs, and a passed deadline.
+// Events that follow from a pod's status rather than from an action: back-offs, the stages of a resize, and a passed deadline.
 import type { PodStatus } from "@keelson/api";
-import { initContainers, mainContainers, podLabel } from "@keelson/pods";
+import { initContainers, isTerminalPhase, mainContainers, podLabel } from "@keelson/pods";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { note } from "./pod-events.ts";
 
@@ -9,6 +9,8 @@ export class StatusEvents {
   readonly #host: Pick<ExecutorHost, "pod" | "memory">;
   /** The back-off that was last reported, by container. */
   readonly #reported = new Map<string, string>();
+  /** The status that was last computed, which the API server may not have yet. */
+  #last: PodStatus | undefined;
 
   constructor(world: Pick<ExecutorWorld, "events">, host: Pick<ExecutorHost, "pod" | "memory">) {
     this.#world = world;
@@ -20,6 +22,8 @@ export class StatusEvents {
     const [world, host] = [this.#world, this.#host];
     if (status.reason === "DeadlineExceeded" && before?.reason !== status.reason)
       note(world, host, "Normal", status.reason, status.message ?? "");
+    this.#recordResize(status, this.#last ?? before);
+    this.#last = status;
     for (const { name, state, restartCount } of [
       ...(status.initContainerStatuses ?? []),
       ...(status.containerStatuses ?? []),
@@ -45,5 +49,23 @@ export class StatusEvents {
       note(world, host, "Normal", "BackOff", `Back-off pulling image "${image}"`, { name });
       note(world, host, "Warning", "Failed", "Error: ImagePullBackOff", { name });
     }
+  }
+
+  #recordResize(status: PodStatus, before: PodStatus | undefined): void {
+    const conditionOf = (of: PodStatus | undefined, type: string) => of?.conditions?.find((one) => one.type === type);
+    const pending = conditionOf(status, "PodResizePending");
+    if (pending !== undefined && pending.reason !== conditionOf(before, "PodResizePending")?.reason)
+      note(
+        this.#world,
+        this.#host,
+        "Warning",
+        `Resize${pending.reason}`,
+        `Pod resize ${pending.reason}: ${pending.message}`,
+      );
+    const isInProgress = conditionOf(status, "PodResizeInProgress") !== undefined;
+    const wasInProgress = conditionOf(before, "PodResizeInProgress") !== undefined;
+    if (isInProgress && !wasInProgress) note(this.#world, this.#host, "Normal", "ResizeStarted", "Pod resize started");
+    if (wasInProgress && !isInProgress && !isTerminalPhase(status.phase))
+      note(this.#world, this.#host, "Normal", "ResizeCompleted", "Pod resize completed");
   }
 }

@@ -18,6 +18,7 @@ export type StatusWriterOptions = {
 /** The condition types that the kubelet writes. */
 export const ownConditions: ReadonlySet<string> = new Set([
   "PodReadyToStartContainers",
+  "AllContainersRestarting",
   "Initialized",
   "Ready",
   "ContainersReady",

@@ -55,6 +55,8 @@ export type PodInfo = {
   /** ORed terms; undefined if the pod has no required node affinity. */
   readonly requiredNodeTerms: readonly NodeSelectorTerm[] | undefined;
   readonly preferredNodeTerms: readonly PreferredSchedulingTerm[];
+  /** What a node must have in `status.declaredFeatures`; undefined if nothing. */
+  readonly features?: readonly string[] | undefined;
 };
 
 /** The pod fields that per-node plug-ins may read. Pods that are equal in these form one equivalence class. */
@@ -69,6 +71,7 @@ export type PodNeeds = Pick<
   | "nodeSelector"
   | "requiredNodeTerms"
   | "preferredNodeTerms"
+  | "features"
 >;
 
 /** The key of the pod's equivalence class. */
@@ -83,11 +86,21 @@ export function needsKey(needs: PodNeeds): string {
     needs.nodeSelector,
     needs.requiredNodeTerms,
     needs.preferredNodeTerms,
+    needs.features,
   ]);
 }
 
 function amountsKey({ cpuMilli, memory, ephemeralStorage, scalars }: Amounts): unknown {
   return [cpuMilli, memory, ephemeralStorage, ...scalars];
+}
+
+function requiredFeatures({ spec }: Pod): readonly string[] | undefined {
+  const restartsAll = [spec?.initContainers, spec?.containers].some((containers) =>
+    containers?.some(({ restartPolicyRules }) =>
+      restartPolicyRules?.some(({ action }) => action === "RestartAllContainers"),
+    ),
+  );
+  return restartsAll ? ["RestartAllContainersOnContainerExits"] : undefined;
 }
 
 export function podInfo(pod: Pod): PodInfo {
@@ -99,6 +112,7 @@ export function podInfo(pod: Pod): PodInfo {
   const info: PodInfo = {
     pod,
     key: keyOf(pod),
+    features: requiredFeatures(pod),
     uid: metadata?.uid ?? "",
     namespace: metadata?.namespace ?? "",
     name: metadata?.name ?? "",

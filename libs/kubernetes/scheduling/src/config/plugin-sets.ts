@@ -12,7 +12,7 @@ const allNames = [
   "SchedulingGates", "PrioritySort", "NodeUnschedulable", "NodeName", "TaintToleration", "NodeAffinity", "NodePorts",
   "NodeResourcesFit", "VolumeRestrictions", "NodeVolumeLimits", "VolumeBinding", "VolumeZone", "PodTopologySpread",
   "InterPodAffinity", "DynamicResources", "DefaultPreemption", "NodeResourcesBalancedAllocation", "ImageLocality",
-  "DefaultBinder",
+  "DefaultBinder", "NodeDeclaredFeatures",
 ]; // prettier-ignore
 
 /** Upstream's plug-ins that may be enabled at a point where ours do nothing. */

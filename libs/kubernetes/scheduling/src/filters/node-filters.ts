@@ -29,6 +29,18 @@ export const nodeUnschedulable: FilterPlugin = {
   },
 };
 
+/** Keeps a pod away from kubelets of a release that cannot run it. */
+export const nodeDeclaredFeatures: FilterPlugin = {
+  name: "NodeDeclaredFeatures",
+  helpedBy: ["node-added", "node-changed"],
+  ofNode: ({ features }) => {
+    if (features === undefined) return undefined;
+    const rejection = reject("NodeDeclaredFeatures", "node(s) didn't match Pod's required features", false);
+    return ({ node }) =>
+      features.every((name) => node.status?.declaredFeatures?.includes(name)) ? undefined : rejection;
+  },
+};
+
 /** As upstream, the message does not name the taint: a pod's author may not be allowed to read nodes. */
 const tainted = reject("TaintToleration", "node(s) had untolerated taint(s)", false);
 

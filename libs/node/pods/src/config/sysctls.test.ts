@@ -6,6 +6,8 @@ import { sysctlPatternProblem, sysctlVerdict } from "./sysctls.ts";
 test.each<[string, string[], Partial<PodSpec>, string | undefined]>([
   ["net.ipv4.tcp_syncookies", [], {}, undefined],
   ["net/ipv4/tcp_syncookies", [], {}, undefined],
+  ["net.ipv4.tcp_notsent_lowat", [], {}, undefined],
+  ["net.ipv4.tcp_slow_start_after_idle", [], {}, undefined],
   ["kernel.msgmax", [], {}, '"kernel.msgmax" not allowlisted'],
   ["kernel/msgmax", ["kernel.msgmnb"], {}, '"kernel.msgmax" not allowlisted'],
   ["kernel.msgmax", ["kernel.msg*"], {}, undefined],

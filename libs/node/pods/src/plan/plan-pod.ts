@@ -19,8 +19,10 @@ import {
   specHash,
 } from "../pod-spec.ts";
 import { resizeOf, type ResizeVerdict } from "../resources/resize.ts";
+import { type RestartOfAll, withRestartOfAll } from "../restart-all.ts";
 import { countedEndMs, restartAtMs } from "../restart-backoff.ts";
 import {
+  activeContainers,
   currentSandbox,
   newestContainer,
   type RuntimeContainer,
@@ -62,7 +64,7 @@ export function planPod(input: PlanInput): PodPlan {
   if (verdict !== undefined) return planEnd(input, `the kubelet has failed the pod: ${verdict.reason}`);
   const deadlineMs = activeDeadlineMs(input);
   if (deadlineMs !== undefined && deadlineMs <= nowMs) return planEnd(input, "the pod's active deadline has passed");
-  const plan = planRun(input);
+  const plan = planRun(withRestartOfAll(input));
   return deadlineMs === undefined ? plan : { ...plan, wakeAtMs: Math.min(plan.wakeAtMs ?? deadlineMs, deadlineMs) };
 }
 
@@ -115,22 +117,27 @@ function stopSandboxes({ runtime, memory }: PlanInput): readonly PodAction[] {
 
 type Step = { readonly actions: readonly PodAction[]; readonly wakeAtMs?: number | undefined; readonly why?: string };
 
-function planRun(input: PlanInput): PodPlan {
-  const { pod, runtime, memory, nowMs } = input;
+function planRun(input: PlanInput & { readonly restartOfAll?: RestartOfAll }): PodPlan {
+  const { pod, runtime, memory, nowMs, restartOfAll } = input;
   const sandbox = currentSandbox(runtime);
   if (sandbox === undefined) return planSandbox(input);
+  const superseded = activeContainers(runtime).filter(({ id }) => restartOfAll?.superseded.has(id));
+  // As upstream, they get no grace period, and their preStop hooks do not run.
+  const kills = stopAll({ ...runtime, containers: superseded }, memory, { podGraceSeconds: 0, restarts: () => true });
+  if (kills !== undefined)
+    return { actions: kills, wakeAtMs: undefined, finished: false, why: "a restart rule restarts all containers" };
   if (isFinished(input, sandbox)) {
     // Only sidecars can remain. They are not restarted, and the pod finishes once they have stopped.
     const ending = stopAll(runtime, memory, endingOf(input));
     const why = "all containers have ended";
     return {
-      actions: [...removeDeadContainers(runtime), ...(ending ?? [])],
+      actions: [...removeDeadContainers(runtime, restartOfAll?.evidence), ...(ending ?? [])],
       wakeAtMs: undefined,
       finished: ending === undefined,
       why,
     };
   }
-  const steps: Step[] = [{ actions: removeDeadContainers(runtime) }];
+  const steps: Step[] = [{ actions: removeDeadContainers(runtime, restartOfAll?.evidence) }];
   const initialized = planInit(input, sandbox, steps);
   let isHeld = false;
   for (const container of initialized ? mainContainers(pod) : []) {
@@ -354,13 +361,14 @@ function hasFailedInit({ pod, runtime }: PlanInput, sandboxId: string | undefine
 }
 
 /** Removes exited containers that are no longer needed for the status. */
-function removeDeadContainers(runtime: RuntimePod): readonly PodAction[] {
+function removeDeadContainers(runtime: RuntimePod, kept: readonly RuntimeContainer[] = []): readonly PodAction[] {
   const seen = new Map<string, number>();
   const actions: PodAction[] = [];
   for (const { name, id, phase } of runtime.containers) {
     const rank = seen.get(name) ?? 0;
     seen.set(name, rank + 1);
-    if (rank > deadContainersKept && phase === "exited") actions.push({ kind: "remove-container", containerId: id });
+    if (rank > deadContainersKept && phase === "exited" && !kept.some((run) => run.id === id))
+      actions.push({ kind: "remove-container", containerId: id });
   }
   const old = runtime.sandboxes
     .slice(1)

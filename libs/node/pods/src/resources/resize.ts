@@ -2,7 +2,7 @@
 import type { Container, Pod, ResourceRequirements } from "@keelson/api";
 import { parseQuantity, quantityMilliValue, quantityValue } from "@keelson/api";
 import type { Allocatable } from "../config/resource-value.ts";
-import { initContainers, isSidecar, isTerminalPhase, mainContainers } from "../pod-spec.ts";
+import { initContainers, isTerminalPhase, mainContainers } from "../pod-spec.ts";
 import type { PodMemory } from "../memory.ts";
 import { runningContainer, type RuntimeContainer, type RuntimePod } from "../runtime-view.ts";
 import { amountsOfContainer, amountsOfPod } from "./amounts.ts";
@@ -51,7 +51,7 @@ export function resizeOf(
 
 /** Whether any running container's resources differ from its spec. */
 export function isResizing(pod: Pod, runtime: RuntimePod, memory: PodMemory): boolean {
-  return [...initContainers(pod).filter(isSidecar), ...mainContainers(pod)].some((container) => {
+  return [...initContainers(pod), ...mainContainers(pod)].some((container) => {
     const running = runningContainer(runtime, container.name);
     return running !== undefined && resizeOf(memory, container, running) !== undefined;
   });

@@ -22,6 +22,7 @@ import {
   restartsAfter,
 } from "../pod-spec.ts";
 import { isResizing, type PendingResize, type ResizeVerdict } from "../resources/resize.ts";
+import { type RestartOfAll, withRestartOfAll } from "../restart-all.ts";
 import { currentSandbox, activeContainers, newestContainer, type RuntimePod } from "../runtime-view.ts";
 import { containerStatus, type StatusInput } from "./container-status.ts";
 import { resizeConditions, resizeConditionTypes } from "./resize-conditions.ts";
@@ -43,7 +44,8 @@ export type PodStatusInput = {
 };
 
 /** The status of a pod as this node sees it. */
-export function podStatus(input: PodStatusInput): PodStatus {
+export function podStatus(known: PodStatusInput): PodStatus {
+  const input = withRestartOfAll(known);
   const { pod, runtime, memory, nowMs, hostIps } = input;
   const isLate = (activeDeadlineMs(input) ?? Number.POSITIVE_INFINITY) <= nowMs;
   const isOver = isTerminating(pod) || isTerminalPhase(pod.status?.phase) || isLate || memory.verdict !== undefined;
@@ -176,7 +178,10 @@ type Facts = {
 };
 
 /** Sets the kubelet's conditions and preserves the others (PodScheduled, readiness gates). */
-function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodCondition[] {
+function conditionsOf(
+  input: PodStatusInput & { readonly restartOfAll?: RestartOfAll },
+  facts: Facts,
+): readonly PodCondition[] {
   const { pod, runtime } = input;
   const { verdict } = input.memory;
   const over = isTerminalPhase(facts.phase);
@@ -201,6 +206,7 @@ function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodConditio
     { type: "ContainersReady", ...ready },
     { type: "PodScheduled", status: "True" },
     ...(over ? [] : resizeConditions(input)),
+    ...restartCondition(pod, input.restartOfAll),
     ...(verdict?.isDisruption === true
       ? [
           {
@@ -222,6 +228,23 @@ function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodConditio
     ({ type }) => !resizeConditionTypes.includes(type) && !own.some((one) => one.type === type),
   );
   return [...merged, ...foreign];
+}
+
+/** A pod has this condition from its first restart of all containers on. */
+function restartCondition({ status }: Pod, restart: RestartOfAll | undefined): readonly PodCondition[] {
+  const type = "AllContainersRestarting";
+  if (restart?.hasBegun === false)
+    return [
+      {
+        type,
+        status: "True",
+        reason: "RestartAllContainersStarted",
+        message: "container exited with restart policy rule",
+      },
+    ];
+  const hasRestarted =
+    restart !== undefined || status?.conditions?.some((condition) => condition.type === type) === true;
+  return hasRestarted ? [{ type, status: "False" }] : [];
 }
 
 type Readiness = { readonly status: string; readonly reason?: string; readonly message?: string };

@@ -1,10 +1,12 @@
 // Action: ensures that a container's image is present, according to its pull policy.
-import type { Container, EventNote } from "@keelson/api";
+import { type Container, type EventNote, jsonEqual, type Pod, type Secret } from "@keelson/api";
+import { must } from "@keelson/base";
 import { pullDone, pullFailed, registryCredentials, volumeImageName, type RegistryCredential } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../../cri/runtime-client.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { note, spanOf } from "../pod-events.ts";
+import { type Grant, providerGrant, secretGrant } from "../pull-records.ts";
 import { fetchPullSecrets } from "./references.ts";
 
 export async function pullImage(
@@ -28,7 +30,7 @@ export async function pullImage(
   }
   let failedProviders: readonly string[] = [];
   try {
-    const present = policy === "Always" ? undefined : await world.runtime.imageRef(image);
+    const present = policy === "Always" ? undefined : await usableImage(world, host.pod, image);
     if (present !== undefined) {
       say("Normal", "Pulled", `Container image "${image}" already present on machine`);
       host.setMemory(pullDone(host.memory(), container, present));
@@ -44,9 +46,17 @@ export async function pullImage(
         try {
           const provided = await world.credentialProviders?.lookUp(image, host.pod);
           failedProviders = provided?.failed ?? [];
-          const logins = registryCredentials(image, await fetchPullSecrets(world, host.pod));
+          const secrets = await fetchPullSecrets(world, host.pod);
+          const logins: readonly Login[] = [
+            ...registryCredentials(image, secrets).map((credential) => ({
+              credential,
+              grant: grantOf(credential, image, secrets),
+            })),
+            ...(provided?.logins ?? []).map((credential) => ({ credential, grant: providerGrant(host.pod) })),
+          ];
+          const pull = () => pullWithCredentials(world.runtime, image, logins);
           return {
-            pulled: await pullWithCredentials(world.runtime, image, [...logins, ...(provided?.logins ?? [])]),
+            pulled: await (world.pullRecords?.recording({ image, hasCredentials: logins.length > 0 }, pull) ?? pull()),
             tookMs: world.clock.monoMs() - startedMs,
           };
         } finally {
@@ -71,14 +81,30 @@ export async function pullImage(
   host.wake();
 }
 
+/** The ID of the image if the node has it and the pod may use it without a pull. */
+async function usableImage(world: ExecutorWorld, pod: Pod, image: string): Promise<string | undefined> {
+  const imageRef = await world.runtime.imageRef(image);
+  if (imageRef === undefined || world.pullRecords === undefined) return imageRef;
+  const grants = async () => [providerGrant(pod), ...(await fetchPullSecrets(world, pod)).map(secretGrant)];
+  return (await world.pullRecords.allows(image, imageRef, grants)) ? imageRef : undefined;
+}
+
+type Login = { readonly credential: RegistryCredential; readonly grant: string };
+
+function grantOf(credential: RegistryCredential, image: string, secrets: readonly Secret[]): string {
+  const holdsIt = (secret: Secret): boolean =>
+    registryCredentials(image, [secret]).some((own) => jsonEqual(own, credential));
+  return secretGrant(must(secrets.find(holdsIt), "a credential comes from one of the Secrets"));
+}
+
 /** Tries each credential in turn, and reports the last error. */
 async function pullWithCredentials(
   runtime: RuntimeClient,
   image: string,
-  [login, ...others]: readonly RegistryCredential[],
-): Promise<{ readonly imageRef: string; readonly sizeBytes: number }> {
+  [login, ...others]: readonly Login[],
+): Promise<{ readonly imageRef: string; readonly sizeBytes: number; readonly grant: Grant }> {
   try {
-    return await runtime.pull(image, login);
+    return { ...(await runtime.pull(image, login?.credential)), grant: login?.grant };
   } catch (error) {
     if (others.length === 0) throw error;
     return await pullWithCredentials(runtime, image, others);

@@ -1,4 +1,4 @@
-// The `pods/resize` subresource, which changes the CPU and memory of containers and sidecars.
+// The `pods/resize` subresource, which changes the CPU and memory of containers and init containers.
 import { isMirrorPod } from "../../../object/node-pods.ts";
 import type { Container, Pod, ResourceRequirements } from "../../../gen/core-v1.ts";
 import type { SubresourceSpec } from "../../../strategies/strategy.ts";
@@ -6,7 +6,6 @@ import { jsonEqual } from "../../../object/json.ts";
 import type { Problems } from "../../../validation/problems.ts";
 import { computeQosClass, qosClassOf } from "./qos.ts";
 import { emptyPodSpec, validatePod } from "./spec.ts";
-import { isSidecar } from "./well-known.ts";
 
 const lists = ["containers", "initContainers"] as const;
 
@@ -50,9 +49,7 @@ function validateResize(pod: Pod, old: Pod, problems: Problems): void {
       const containerAt = at.at(list).index(index);
       if (container.name !== earlier.name)
         containerAt.at("name").forbidden(`${list} may not be renamed or reordered on resize`);
-      else if (list === "initContainers" && !isSidecar(container)) {
-        if (!jsonEqual(container, earlier)) at.forbidden("resources for non-sidecar init containers are immutable");
-      } else {
+      else {
         validateNothingRemoved(container.resources ?? {}, earlier.resources ?? {}, containerAt.at("resources"));
         if (!jsonEqual(fixedPart(container), fixedPart(earlier)))
           at.forbidden("only cpu and memory resources are mutable");
