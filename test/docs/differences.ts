@@ -1,21 +1,45 @@
-// The section of docs/start/differences.md about workloads, generated from the lists that the comparison with upstream checks.
+// The generated sections of docs/start/differences.md: about workloads, from the lists that the comparison with upstream
+// checks, and about upstream's latest releases, from the table of their changes.
 import { differences } from "../parity/workloads/verdict.ts";
+import { type Change, changes } from "../releases/changes.ts";
 
-const heading = "## Intended differences in pods, workloads and traffic\n";
 const titles: Readonly<Record<keyof typeof differences, string>> = {
   pods: "Kubelet",
   workloads: "Controllers and scheduler",
   traffic: "Services, DNS, network policies and Ingress",
 };
 
-/** The page with that section up to date. */
+/** The page with those sections up to date. */
 export function withDifferences(page: string): string {
-  const [before = "", after = ""] = page.split(heading);
-  const next = after.indexOf("\n## ");
-  return `${before}${heading}\n${section()}${next < 0 ? "" : after.slice(next)}`;
+  const withReleases = withSection(page, "## Changes of Kubernetes 1.35 to 1.37\n", releasesSection());
+  return withSection(withReleases, "## Intended differences in pods, workloads and traffic\n", workloadsSection());
 }
 
-function section(): string {
+function withSection(page: string, heading: string, section: string): string {
+  const [before = "", after = ""] = page.split(heading);
+  const next = after.indexOf("\n## ");
+  return `${before}${heading}\n${section}${next < 0 ? "" : after.slice(next)}`;
+}
+
+function releasesSection(): string {
+  const { built, missing, untested, notApplicable } = changes;
+  const table = (rows: readonly Change[]): string =>
+    rows.map(({ change, source }) => `| ${source.release} | ${change} | ${source.gate ?? ""} |\n`).join("");
+  const head = "| Release | Upstream's behaviour | Feature gate |\n|---|---|---|\n";
+  return `Of the [changes in upstream's release notes](../../test/releases/README.md) that a user can see, and the older features that are on by default,
+${built.length} are built and tested, ${missing.length} are missing, ${untested.length} are not tested, and ${notApplicable.length} do not apply. \`npm run docs\` generates this section.
+
+### Missing
+
+${head}${table(missing)}
+### Not tested
+
+Keelson may or may not behave like this.
+
+${head}${table(untested)}`;
+}
+
+function workloadsSection(): string {
   const lists = Object.entries(titles).flatMap(([area, title]) => {
     const items = differences[area as keyof typeof differences].map(({ reason }) => `- ${reason}\n`);
     return items.length === 0 ? [] : `\n### ${title}\n\n${items.join("")}`;

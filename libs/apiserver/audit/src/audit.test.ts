@@ -118,3 +118,11 @@ it("an event tells who did what to which object, and only as much as its level a
   expect(truncated(whole, size - 1)).not.toHaveProperty("requestObject");
   expect(truncated(whole, 100)).toBeUndefined();
 });
+
+it("the group * stands for every API group", () => {
+  const policy = policyOf(`rules: [{level: Metadata, resources: [{group: "*", resources: [jobs, pods]}]}]`);
+  const levels = ["/api/v1/pods", "/apis/batch/v1/jobs", "/api/v1/nodes"].map(
+    (path) => recordingOf(policy, asked("GET", path)).level,
+  );
+  expect(levels).toEqual(["Metadata", "Metadata", "None"]);
+});

@@ -1,5 +1,5 @@
 // Facts about a pod's spec that planner, status and configuration share.
-import type { Container, Pod } from "@keelson/api";
+import type { Container, ContainerRestartRule, Pod } from "@keelson/api";
 import { fnv32Text } from "@keelson/base";
 import { gracePeriodDefaultSeconds } from "./limits.ts";
 
@@ -40,7 +40,7 @@ export function restartsAfter(pod: Pod, container: Container, exitCode: number):
 }
 
 /** The first of the container's restart rules that matches the exit code. */
-export function matchingRule(container: Container, exitCode: number): { readonly action: string } | undefined {
+export function matchingRule(container: Container, exitCode: number): ContainerRestartRule | undefined {
   return container.restartPolicyRules?.find(({ exitCodes }) => {
     const isNamed = exitCodes?.values?.includes(exitCode) === true;
     return exitCodes !== undefined && isNamed === (exitCodes.operator === "In");

@@ -7,6 +7,11 @@ const execError = (message: string) => ({ code: 1, out: "", err: `error: ${messa
 export const differences: readonly Difference[] = [
   {
     reason:
+      "A resize beyond the node's allocatable resources is refused, as in Kubernetes 1.36 and later. Upstream 1.34 accepts it, and marks it `Infeasible`.",
+    observed: { "a resize beyond the node is infeasible, also when the container restarts": { conditions: [] } },
+  },
+  {
+    reason:
       "A kubelet restart leaves probe results as they were. Upstream 1.34 can mark pods ready or unready for a moment, and run a startup probe again.",
     upstreamVaries: true,
     observed: {

@@ -300,13 +300,32 @@ it("wakes a target that it scaled to zero, and not one that a person did", () =>
   );
   const [first, second] = down.steps.flat();
   expect(second).toMatchObject({ subresource: "scale", object: { spec: { replicas: 0 } } });
-  const asleep = (first as { readonly object: HorizontalPodAutoscaler }).object;
+  const asleep = (first?.verb === "update" ? first.object : fresh) as HorizontalPodAutoscaler;
   expect(asleep.status?.conditions).toContainEqual(expect.objectContaining({ type: "ScaledToZero", status: "True" }));
   const up = run([asleep], busy);
   expect(replicasOf(up)).toBe(2);
   expect(conditionOf(up, "ScaledToZero")).toMatchObject({ status: "False" });
-  expect(replicasOf(run([{ ...fresh, status: statusOf(up) }], busy))).toBeUndefined();
+  const paused: HorizontalPodAutoscaler = { ...fresh, status: statusOf(up) };
+  expect(replicasOf(run([paused], busy))).toBeUndefined();
 
   const ofEarlierRelease = { ...fresh, status: { desiredReplicas: 0, lastScaleTime: "2026-01-01T11:00:00Z" } };
   expect(replicasOf(run([ofEarlierRelease], busy))).toBe(2);
+});
+
+it("has a tolerance of its own", () => {
+  const api = { ...scaleOf(2), ...usage(["85m", "85m"]) };
+  const policies = [{ type: "Pods", value: 4, periodSeconds: 15 }];
+  const behavior = (tolerance: string) => ({ behavior: { scaleUp: { tolerance, policies, selectPolicy: "Max" } } });
+  expect(replicasOf(run([autoscaler(behavior("0.1")), ...pods(2)], api))).toBeUndefined();
+  expect(replicasOf(run([autoscaler(behavior("0.05")), ...pods(2)], api))).toBe(3);
+});
+
+it("is reconciled at once when its spec changes, and not for its own status", () => {
+  const previous = autoscaler();
+  const keysAfter = (object: HorizontalPodAutoscaler) =>
+    controller.triggers.flatMap(({ keys }) => [
+      ...keys({ kind: "updated", key: "a/web", previous, object, revision: 1 }, tableView([])),
+    ]);
+  expect(keysAfter(autoscaler({ maxReplicas: 3 }))).toEqual(["a/web"]);
+  expect(keysAfter({ ...previous, status: { desiredReplicas: 1 } })).toEqual([]);
 });

@@ -150,8 +150,11 @@ export const scenarios: readonly Scenario[] = [
       container: { resources: sized("300m", "64Mi") },
     });
     await t.ready("p");
-    await resize(t, { requests: { cpu: "4000" }, limits: { cpu: "4000", memory: "96Mi" } });
-    const pod = await t.until("Pod", "p", (one) => resizeConditions(one).length > 0);
+    const isAdmitted = await resize(t, { requests: { cpu: "4000" }, limits: { cpu: "4000", memory: "96Mi" } }).then(
+      () => true,
+      (error: unknown) => (String(error).includes("enough allocatable resources") ? false : Promise.reject(error)),
+    );
+    const pod = await t.until("Pod", "p", (one) => !isAdmitted || resizeConditions(one).length > 0);
     t.observe(
       "conditions",
       resizeConditions(pod).map(({ type, status, reason, message }) => [

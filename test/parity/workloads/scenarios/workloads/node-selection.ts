@@ -115,9 +115,15 @@ export const scenarios: readonly Scenario[] = [
       const containers = (cpu: string) => [shell("main", idle, { resources: { requests: { cpu } } })];
       await t.pod("resized", { ...on("node-1"), containers: containers("10m") });
       await t.ready("resized");
-      await t.patch("Pod", "resized/resize", { spec: { containers: containers("1000") } });
-      await t.until("Pod", "resized", ({ status }) =>
-        status?.conditions?.some(({ reason }) => reason === "Infeasible"),
+      // Since 1.36 the API server refuses it.
+      const isAdmitted = await t.patch("Pod", "resized/resize", { spec: { containers: containers("1000") } }).then(
+        () => true,
+        (error: unknown) => (String(error).includes("enough allocatable resources") ? false : Promise.reject(error)),
+      );
+      await t.until(
+        "Pod",
+        "resized",
+        ({ status }) => !isAdmitted || status?.conditions?.some(({ reason }) => reason === "Infeasible"),
       );
       await parkedPod(t, "next", { ...on("node-1"), containers: containers("10m") });
       t.observe("node", await nodeOf(t, "next"));
