@@ -225,3 +225,64 @@ it("tables have the columns of 1.37", async () => {
     Group: "example.com",
   });
 });
+
+it("a status update that omits a pod's claims keeps them", async () => {
+  const resourceClaims = [{ name: "c", resourceClaimTemplateName: "t" }];
+  await server.create(`${core}/pods`, { metadata: { name: "p" }, spec: { containers, resourceClaims } });
+  const resourceClaimStatuses = [{ name: "c", resourceClaimName: "p-c" }];
+  await server.patch(`${core}/pods/p/status`, { status: { resourceClaimStatuses } });
+  const body = { metadata: { name: "p" }, status: { phase: "Running" } };
+  const updated = await server.send({ method: "PUT", path: `${core}/pods/p/status`, body });
+  expect(updated.json()["status"]).toMatchObject({ phase: "Running", resourceClaimStatuses });
+});
+
+it("a mutating policy applies to a pod with duplicate variables", async () => {
+  const registration = "/apis/admissionregistration.k8s.io/v1";
+  const expression = 'Object{metadata: Object.metadata{labels: {"seen": "yes"}}}';
+  await server.create(`${registration}/mutatingadmissionpolicies`, {
+    metadata: { name: "label" },
+    spec: {
+      reinvocationPolicy: "Never",
+      matchConstraints: {
+        resourceRules: [{ operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] }],
+      },
+      mutations: [{ patchType: "ApplyConfiguration", applyConfiguration: { expression } }],
+    },
+  });
+  await server.create(`${registration}/mutatingadmissionpolicybindings`, {
+    metadata: { name: "label" },
+    spec: { policyName: "label" },
+  });
+  const env = [
+    { name: "A", value: "1" },
+    { name: "A", value: "2" },
+  ];
+  const pod = await server.create(`${core}/pods`, {
+    metadata: { name: "p" },
+    spec: { containers: [{ ...containers[0], env }] },
+  });
+  expect(pod).toMatchObject({ metadata: { labels: { seen: "yes" } }, spec: { containers: [{ env }] } });
+});
+
+it("an autoscaler with the average of an object's metric is updated through autoscaling/v1", async () => {
+  const target = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
+  const object = {
+    describedObject: target,
+    metric: { name: "hits" },
+    target: { type: "AverageValue", averageValue: "5" },
+  };
+  const spec = { scaleTargetRef: target, maxReplicas: 3, metrics: [{ type: "Object", object }] };
+  const path = (version: string): string => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`;
+  await server.create(path("v2"), { metadata: { name: "web" }, spec });
+  expect((await server.patch(`${path("v1")}/web`, { spec: { maxReplicas: 4 } })).code).toBe(200);
+  expect((await server.send({ path: `${path("v2")}/web` })).json()["spec"]).toMatchObject({ ...spec, maxReplicas: 4 });
+});
+
+it("an object can be updated after its namespace is gone", async () => {
+  await server.create("/api/v1/namespaces", { metadata: { name: "gone" } });
+  await server.create("/api/v1/namespaces/gone/configmaps", { metadata: { name: "m" } });
+  const namespace = (await server.send({ method: "DELETE", path: "/api/v1/namespaces/gone" })).json();
+  await server.send({ method: "PUT", path: "/api/v1/namespaces/gone/finalize", body: { ...namespace, spec: {} } });
+  expect((await server.send({ path: "/api/v1/namespaces/gone" })).code).toBe(404);
+  expect((await server.patch("/api/v1/namespaces/gone/configmaps/m", { data: { a: "b" } })).code).toBe(200);
+});

@@ -80,6 +80,18 @@ built:
   - change: "the table of ServiceAccounts has no column of Secrets"
     source: {release: "1.35", pulls: [117160]}
     test: [test/releases/api-server.test.ts, "tables have the columns of 1.37"]
+  - change: "a watch that begins with the current objects takes more seats of priority and fairness"
+    source: {release: "1.35", pulls: [134601]}
+    test: [services/apiserver/src/fairness/width.test.ts, "a watch that begins with the current objects weighs as much as a list"]
+  - change: "a generated ResourceClaim does not block the deletion of its pod"
+    source: {release: "1.35", pulls: [134956]}
+    test: [test/scheduler/devices.test.ts, "a generated claim does not block the deletion of its pod"]
+  - change: "a CSIDriver's `preventPodSchedulingIfMissing`"
+    source: {release: "1.35", pulls: [135012, 137343, 140612], gate: VolumeLimitScaling}
+    test: [test/scheduler/csi.test.ts, "a driver can keep pods off nodes that do not have it yet"]
+  - change: "a MutatingAdmissionPolicy applies to an object with duplicate variables"
+    source: {release: "1.35", pulls: [135560]}
+    test: [test/releases/api-server.test.ts, "a mutating policy applies to a pod with duplicate variables"]
   - change: "constrained impersonation"
     source: {release: "1.36", pulls: [137609, 134803], gate: ConstrainedImpersonation}
     test: [test/releases/authorization.test.ts, "needs a permission on the identity, one on the request"]
@@ -158,6 +170,12 @@ built:
   - change: "tables show a node's architecture and the default IngressClass"
     source: {release: "1.36", pulls: [132402, 134422]}
     test: [test/releases/api-server.test.ts, "tables have the columns of 1.37"]
+  - change: "image volumes count in the score for image locality"
+    source: {release: "1.36", pulls: [130231, 138951]}
+    test: [libs/kubernetes/scheduling/src/schedule.test.ts, "a node that has the image of a volume is preferred"]
+  - change: "an autoscaler with an object metric is updated through `autoscaling/v1`"
+    source: {release: "1.36", pulls: [137856]}
+    test: [test/releases/api-server.test.ts, "an autoscaler with the average of an object's metric is updated"]
   - change: "an autoscaler's status and conditions have `observedGeneration`"
     source: {release: "1.37", pulls: [138228, 138653], gate: HPAGeneration}
     test: [libs/kubernetes/controllers/src/autoscaling/autoscaling.test.ts, "says which generation its status and each condition describe"]
@@ -227,6 +245,18 @@ built:
   - change: "an autoscaler is reconciled as soon as its spec changes"
     source: {release: "1.37", pulls: [138294]}
     test: [libs/kubernetes/controllers/src/autoscaling/autoscaling.test.ts, "is reconciled at once when its spec changes"]
+  - change: "the kubelet refuses a static pod that names a Secret or another object"
+    source: {release: "1.37", pulls: [140226], gate: PreventStaticPodAPIReferences}
+    test: [libs/node/pods/src/static-pod.test.ts, "a pod that refers to an API object is refused"]
+  - change: "an update of a pod's status that omits the fields of claims keeps them"
+    source: {release: "1.37", pulls: [139876]}
+    test: [test/releases/api-server.test.ts, "a status update that omits a pod's claims keeps them"]
+  - change: "an object can be updated after its namespace is gone"
+    source: {release: "1.37", pulls: [140661]}
+    test: [test/releases/api-server.test.ts, "an object can be updated after its namespace is gone"]
+  - change: "a suspended Job's placement may change before it has the condition `Suspended`"
+    source: {release: "1.37", pulls: [139287]}
+    test: [test/releases/api-server.test.ts, "a suspended Job's resources and placement may change"]
   - change: "pods are stopped in order before their node shuts down"
     source: {release: earlier, gate: GracefulNodeShutdown}
     test: [services/kubelet/src/shutdown/node-shutdown.test.ts, "critical pods stop last"]
@@ -250,14 +280,10 @@ built:
     test: [services/apiserver/src/api.test.ts, "sendInitialEvents"]
 
 missing:
-  - change: "a watch that begins with the current objects takes more seats of priority and fairness"
-    source: {release: "1.35", pulls: [134601]}
   - change: "nodes score higher for an earlier alternative of `firstAvailable`"
     source: {release: "1.35", pulls: [134711]}
   - change: "a DeviceTaintRule's condition `EvictionInProgress`"
     source: {release: "1.35", pulls: [134152]}
-  - change: "a generated ResourceClaim does not block the deletion of its pod"
-    source: {release: "1.35", pulls: [134956]}
   - change: "the scheduler sets `nominatedNodeName` while a pod waits for its volumes or devices"
     source: {release: "1.35", pulls: [135103, 135007], gate: NominatedNodeNameForExpectation}
   - change: "the Events `Created` and `Started` leave out the name of the container"
@@ -306,8 +332,6 @@ missing:
     source: {release: "1.36", pulls: [136640]}
   - change: "the score for balanced resources compares a node with and without the pod"
     source: {release: "1.36", pulls: [135573]}
-  - change: "image volumes count in the score for image locality"
-    source: {release: "1.36", pulls: [130231, 138951]}
   - change: "flags for the number of workers of the claim, node and disruption controllers"
     source: {release: "1.36", pulls: [134701, 136716, 140014]}
   - change: "audit annotations with the latency of slow requests"
@@ -318,12 +342,8 @@ missing:
     source: {release: "1.37", pulls: [140785, 134037], gate: AllowUnsafeMalformedObjectDeletion}
   - change: "a watch that begins with the current objects is compressed"
     source: {release: "1.37", pulls: [139308, 140140], gate: WatchListCompression}
-  - change: "the kubelet refuses a static pod that names a Secret or another object"
-    source: {release: "1.37", pulls: [140226], gate: PreventStaticPodAPIReferences}
   - change: "`memory.min`, `memory.low` and `memory.high` follow a pod's requests"
     source: {release: "1.37", pulls: [140007, 137719], gate: MemoryQoS}
-  - change: "huge pages do not count as available memory for eviction"
-    source: {release: "1.37", pulls: [138127], gate: HugepageAwareEviction}
   - change: "the kubelet runs in a user namespace"
     source: {release: "1.37", pulls: [134639], gate: KubeletInUserNamespace}
   - change: "the kubelet's gRPC service for its pods"
@@ -364,16 +384,12 @@ missing:
     source: {release: earlier, gate: StructuredAuthenticationConfigurationEgressSelector}
 
 untested:
-  - change: "a CSIDriver's `preventPodSchedulingIfMissing`"
-    source: {release: "1.35", pulls: [135012, 137343, 140612], gate: VolumeLimitScaling}
   - change: "a node's volume limit is read from its CSI driver periodically"
     source: {release: "1.35", pulls: [134647, 136230], gate: MutableCSINodeAllocatableCount}
   - change: "a pod names one claim in several volumes"
     source: {release: "1.35", pulls: [122140]}
   - change: "Events about nodes name the node's API version and UID"
     source: {release: "1.35", pulls: [134545, 139921]}
-  - change: "a MutatingAdmissionPolicy applies to an object with duplicate variables"
-    source: {release: "1.35", pulls: [135560]}
   - change: "a custom resource with a status subresource and no status in its schema"
     source: {release: "1.35", pulls: [133721]}
   - change: "VolumeAttributesClasses"
@@ -392,26 +408,20 @@ untested:
     source: {release: "1.36", pulls: [136450]}
   - change: "field ownership in server-side apply of a status, and of empty lists and maps"
     source: {release: "1.36", pulls: [137689, 137715, 135391, 140294, 140654]}
-  - change: "an autoscaler with an object metric is updated through `autoscaling/v1`"
-    source: {release: "1.36", pulls: [137856]}
   - change: "a Node's `kubeProxyVersion` is empty"
     source: {release: "1.36", pulls: [136673], gate: DisableNodeKubeProxyVersion}
+  - change: "controllers wait until their cache has their own writes"
+    source: {release: "1.36", pulls: [134937, 137210, 137212, 137254, 139025]}
   - change: "the audit annotation of policies has the failures of all bindings"
     source: {release: "1.37", pulls: [140001]}
   - change: "equality and concatenation of set and map lists in CEL, and the estimated cost of names"
     source: {release: "1.37", pulls: [140293, 139573]}
-  - change: "an update of a pod's status that omits the fields of claims keeps them"
-    source: {release: "1.37", pulls: [139876]}
-  - change: "a suspended Job's placement may change before it has the condition `Suspended`"
-    source: {release: "1.37", pulls: [139287]}
   - change: "the configuration in a claim's allocation has no duplicates, and omits `requests` if it is for all"
     source: {release: "1.37", pulls: [139731, 139732]}
   - change: "fractional, extreme and exhausted amounts of a device's capacity"
     source: {release: "1.37", pulls: [140161, 140442, 140666, 139698, 140769, 140600]}
   - change: "a container recovers from a stale `subPath` mount"
     source: {release: "1.37", pulls: [138856, 139275]}
-  - change: "an object can be updated after its namespace is gone"
-    source: {release: "1.37", pulls: [140661]}
   - change: "calls of a webhook are spread over its Service's endpoints"
     source: {release: "1.37", pulls: [139237], gate: WebhookRoundTripLoadBalancing}
   - change: "a UDP flow ends when its Service loses the last endpoint"
@@ -459,9 +469,6 @@ notApplicable:
   - change: "the kubelet, not the API server, translates WebSocket streams"
     source: {release: "1.36", pulls: [136256], gate: ExtendWebSocketsToKubelet}
     because: "clients see no difference"
-  - change: "upstream's controllers wait until their cache has their own writes"
-    source: {release: "1.36", pulls: [134937, 137210, 137212, 137254, 139025]}
-    because: "it repairs upstream's informer caches"
   - change: "how upstream's watch cache is filled"
     source: {release: "1.36", pulls: [135777, 139452, 136915, 140085, 139679], gate: EtcdRangeStream}
     because: "the cache follows the event log"
@@ -474,3 +481,6 @@ notApplicable:
   - change: "the controller manager's `--concurrent-service-syncs` is removed"
     source: {release: "1.37", pulls: [138002]}
     because: "it had no effect"
+  - change: "huge pages do not count as available memory for eviction"
+    source: {release: "1.37", pulls: [138127], gate: HugepageAwareEviction}
+    because: "available memory is the kernel's `MemAvailable`, which never includes them"

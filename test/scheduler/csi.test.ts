@@ -56,3 +56,17 @@ test("a volume is provisioned only where the driver reports room for it", async 
   expect(selected?.metadata.annotations?.["volume.kubernetes.io/selected-node"]).toBe("n2");
   await stop();
 });
+
+test("a driver can keep pods off nodes that do not have it yet", async () => {
+  const { clock, create, placements, stop } = await startTestScheduler();
+  await create(resources.nodes, testNode("n1"));
+  await create(resources.csidrivers, { metadata: { name: driver }, spec: { preventPodSchedulingIfMissing: true } });
+  await create(resources.persistentvolumes, { metadata: { name: "a" }, spec: { csi: { driver, volumeHandle: "a" } } });
+  await create(resources.persistentvolumeclaims, claim("a", { volumeName: "a" }));
+  await create(resources.pods, withClaim("a"));
+  expect(await placements()).toEqual({ a: "" });
+  await create(resources.csinodes, { metadata: { name: "n1" }, spec: { drivers: [{ name: driver, nodeID: "n1" }] } });
+  await clock.advance(15_000);
+  expect(await placements()).toEqual({ a: "n1" });
+  await stop();
+});

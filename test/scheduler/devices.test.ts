@@ -195,3 +195,11 @@ test("a NoExecute rule evicts only the pod that has the device", async () => {
   expect(evicted.map(({ metadata }) => metadata.name)).toEqual(["p2"]);
   await stop();
 });
+
+test("a generated claim does not block the deletion of its pod", async () => {
+  const { create, list, stop } = await start([gpu("a")]);
+  await create(resources.pods, fromTemplate("p"));
+  const [owner] = (await list(resources.resourceclaims))[0]?.metadata.ownerReferences ?? [];
+  expect([owner?.name, owner?.controller, owner?.blockOwnerDeletion]).toEqual(["p", true, undefined]);
+  await stop();
+});

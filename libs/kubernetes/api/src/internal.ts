@@ -2,3 +2,4 @@
 export { type Behaviour, behaviourAnnotation, behaviourWarnings, parseBehaviour } from "./simulation/behaviour.ts";
 export { isHelmTest, isSimulatedNode, realContainersHint } from "./simulation/simulated-nodes.ts";
 export { domainPrefixedPathProblems } from "./validation/names.ts";
+export { referencedResource, uses } from "./object/pod-references.ts";

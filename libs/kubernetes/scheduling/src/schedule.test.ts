@@ -415,3 +415,14 @@ it("a claim for one pod alone keeps others away, unless that pod has to leave", 
   expect(preempt(0).kind).toBe("none");
   expect(preempt(1)).toMatchObject({ kind: "evict", node: "a", victims: [{ name: "first" }] });
 });
+
+it("a node that has the image of a volume is preferred", () => {
+  const images = [{ names: ["model:1"], sizeBytes: 2 ** 31 }];
+  const nodes = ["a", "b", "c"].map((name) => ({
+    ...node(name),
+    status: { ...node(name).status, images: name === "b" ? images : [] },
+  }));
+  const withModel = pod("p", { spec: { volumes: [{ name: "v", image: { reference: "model:1" } }] } });
+  for (const seed of ["1", "2", "3", "4"])
+    expect(messageOf(decide(cluster(nodes), withModel, seed))).toBe("scheduled on b");
+});

@@ -35,3 +35,8 @@ test.each([
   const answer = read(text);
   expect(answer.ok ? "" : answer.problem).toMatch(problem);
 });
+
+test("a pod that refers to an API object is refused", () => {
+  const withSecret = manifest.replace("spec: {", "spec: {imagePullSecrets: [{name: login}], ");
+  expect(read(withSecret)).toEqual({ ok: false, problem: "static pods may not reference secrets" });
+});

@@ -1,6 +1,7 @@
 // Static pods, which a node runs from local manifests with or without an API server. Each is represented in the API by
 // a mirror pod, which is never run and carries the static pod's status.
 import { builtinKinds, decodeBody, formatTime, mirrorAnnotation, type Pod, strategyOf } from "@keelson/api";
+import { referencedResource } from "@keelson/api/internal";
 import { fingerprint } from "./fingerprint.ts";
 
 const sourceAnnotation = "kubernetes.io/config.source";
@@ -51,6 +52,9 @@ export function staticPod({ manifest, path, nodeName, nowMs }: StaticPodInput): 
   };
   const strategy = strategyOf(kind);
   const pod = strategy.defaults(named as Parameters<typeof strategy.defaults>[0]);
+  // NodeRestriction would refuse its mirror pod, so it would run without being visible in the API.
+  const referenced = referencedResource(pod);
+  if (referenced !== undefined) return { ok: false, problem: `static pods may not reference ${referenced}` };
   const [problem] = strategy.validateCreate(pod);
   return problem === undefined
     ? { ok: true, pod: pod as Pod }

@@ -3,6 +3,7 @@
 // ResourceSlices, VolumeAttachments and local volumes.
 import { startsWithBytes, utf8 } from "@keelson/base";
 import { childAt, type KubeObject, localPath, objectsAt, type Pod, resourceClaimsOf, stringAt } from "@keelson/api";
+import { uses } from "@keelson/api/internal";
 import { type Attributes, bootstrapClusterRoles, type Decision, ruleAllows } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
 
@@ -176,38 +177,4 @@ function claimKeysOf(pod: KubeObject): readonly string[] {
 
 function isOn(pod: KubeObject, node: string): boolean {
   return stringAt(pod, "spec", "nodeName") === node;
-}
-
-/** True when the pod refers to the secret, config map or claim; without a name, to any. */
-export function uses(pod: KubeObject, resource: string, name?: string): boolean {
-  const spec = childAt(pod, "spec");
-  const is = (text: string): boolean => (name === undefined ? text !== "" : text === name);
-  for (const volume of objectsAt(spec, "volumes")) {
-    if (resource === "secrets" && is(stringAt(volume, "csi", "nodePublishSecretRef", "name"))) return true;
-    const sources = [volume, ...objectsAt(volume, "projected", "sources")];
-    for (const source of sources) {
-      if (
-        resource === "secrets" &&
-        (is(stringAt(source, "secret", "secretName")) || is(stringAt(source, "secret", "name")))
-      )
-        return true;
-      if (resource === "configmaps" && is(stringAt(source, "configMap", "name"))) return true;
-      if (resource === "persistentvolumeclaims" && is(stringAt(source, "persistentVolumeClaim", "claimName")))
-        return true;
-      const ephemeral =
-        childAt(volume, "ephemeral") !== undefined && is(`${pod.metadata.name ?? ""}-${stringAt(volume, "name")}`);
-      if (resource === "persistentvolumeclaims" && ephemeral) return true;
-    }
-  }
-  if (resource === "secrets" && objectsAt(spec, "imagePullSecrets").some((secret) => is(stringAt(secret, "name"))))
-    return true;
-  const ref = resource === "secrets" ? "secret" : "configMap";
-  for (const list of ["containers", "initContainers", "ephemeralContainers"]) {
-    for (const container of objectsAt(spec, list)) {
-      if (objectsAt(container, "envFrom").some((from) => is(stringAt(from, `${ref}Ref`, "name")))) return true;
-      if (objectsAt(container, "env").some((env) => is(stringAt(env, "valueFrom", `${ref}KeyRef`, "name"))))
-        return true;
-    }
-  }
-  return false;
 }

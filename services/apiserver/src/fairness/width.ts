@@ -14,10 +14,13 @@ export function seatRequestOf(parts: WidthParts, context: RequestContext): SeatR
   const onGone = (callback: () => void): void => response.onClose(callback);
   // A list by name reads one object, and the pods of a node come from an index.
   const isNarrow = info.name !== "" || (info.nodeName !== "" && info.resource === "pods");
-  if (info.verb !== "list" || isNarrow) return { asked, list: undefined, onGone };
+  const startsWithList =
+    info.verb === "watch" &&
+    (first(query, "sendInitialEvents") === "true" || ["", "0"].includes(first(query, "resourceVersion")));
+  if ((info.verb !== "list" && !startsWithList) || isNarrow) return { asked, list: undefined, onGone };
   const kind = parts.kinds().byResource(info.group, info.version, info.resource);
   if (kind === undefined || kind.keyPrefix === "") return { asked, list: undefined, onGone };
   const limit = Number(first(query, "limit"));
-  const isPaged = Number.isSafeInteger(limit) && first(query, "resourceVersion") !== "0";
+  const isPaged = !startsWithList && Number.isSafeInteger(limit) && first(query, "resourceVersion") !== "0";
   return { asked, list: { stored: collectionOf(parts.cache, kind).objects.size, limit: isPaged ? limit : 0 }, onGone };
 }

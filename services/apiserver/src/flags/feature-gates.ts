@@ -54,6 +54,7 @@ const implementedGates: ReadonlySet<string> = new Set([
   "PodReadyToStartContainersCondition",
   "PodSchedulingReadiness",
   "PreferSameTrafficDistribution",
+  "PreventStaticPodAPIReferences",
   "ProcMountType",
   "RelaxedServiceNameValidation",
   "RestartAllContainersOnContainerExits",
@@ -67,6 +68,7 @@ const implementedGates: ReadonlySet<string> = new Set([
   "SupplementalGroupsPolicy",
   "UserNamespacesSupport",
   "VolumeAttributesClass",
+  "VolumeLimitScaling",
 ]);
 
 /** The gates that are on and can be turned off, with the resources that go with each. */

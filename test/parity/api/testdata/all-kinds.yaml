@@ -49,3 +49,7 @@ differences:
     case: "^Service "
     detail: '^only ours: (spec.externalIPs is deprecated and may no longer be implemented in some clusters|spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone")$'
     reason: PreferClose is deprecated since 1.35 (kubernetes/kubernetes#134457), and externalIPs since 1.36 (kubernetes/kubernetes#137293).
+  - aspects: [object]
+    case: "^Pod \\w+: status status(.resourceClaimStatuses(.0)?|.extendedResourceClaimStatus)?( removed|=\\[\\])"
+    detail: "^only (ours: status.*(resourceClaimStatuses|extendedResourceClaimStatus)|upstream: status=)"
+    reason: Since 1.37 a status update that omits the pod's claims keeps them (kubernetes/kubernetes#139876).

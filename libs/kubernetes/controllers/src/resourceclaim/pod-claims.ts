@@ -66,6 +66,8 @@ function claimFrom(
   pod: Pod,
   names: { name: string; claimName: string },
 ): ResourceClaim {
+  // The claim is released only after its pod has gone, so it must not hold up a foreground deletion of that pod.
+  const { blockOwnerDeletion: _blocks, ...owner } = controllerReference(resources.pods, pod);
   return {
     apiVersion: "resource.k8s.io/v1",
     kind: "ResourceClaim",
@@ -74,7 +76,7 @@ function claimFrom(
       namespace: pod.metadata.namespace ?? "",
       ...(spec.metadata?.labels === undefined ? {} : { labels: spec.metadata.labels }),
       annotations: { ...spec.metadata?.annotations, [podClaimAnnotation]: names.name },
-      ownerReferences: [controllerReference(resources.pods, pod)],
+      ownerReferences: [owner],
     },
     spec: spec.spec,
   };

@@ -44,7 +44,9 @@ export const imageLocality: ScorePlugin = {
   ofCluster: ({ pod }, nodes, view) => {
     const names = (pod.spec?.initContainers ?? [])
       .concat(pod.spec?.containers ?? [])
-      .map(({ image }) => withTag(image ?? ""));
+      .map(({ image }) => image ?? "")
+      .concat((pod.spec?.volumes ?? []).flatMap(({ image }) => image?.reference ?? []))
+      .map(withTag);
     const images = names.map((name) => view.nodesWith(name)).filter((image) => image !== undefined);
     if (!images.some((image) => nodes.some((slot) => image.has(slot)))) return undefined;
     const most = imageBytesMaxPerContainer * names.length;

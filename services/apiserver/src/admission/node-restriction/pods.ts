@@ -1,7 +1,7 @@
 // What a node may do to pods: create mirror pods that reference no API objects, and update the status of, evict and
 // delete its own pods.
 import { childAt, jsonEqual, type KubeObject, mirrorAnnotation, notFound, objectsAt, stringAt } from "@keelson/api";
-import { uses } from "../../auth/node-authorizer.ts";
+import { referencedResource } from "@keelson/api/internal";
 import type { AdmissionRequest } from "../admission.ts";
 import type { CheckContext, Verdict } from "./check.ts";
 
@@ -66,34 +66,4 @@ async function checkOwner(pod: KubeObject, { node, who, lookup }: CheckContext):
   if (stored === undefined) return notFound({ group: "", resource: "nodes" }, node);
   const { uid = "" } = stored.metadata;
   return owner.uid === uid ? undefined : `node ${node} UID mismatch: expected ${owner.uid} got ${uid}`;
-}
-
-/** Volume sources and projections that name an API object, beyond those that `uses` finds. */
-const referencingSources: Readonly<Record<string, string>> = {
-  csi: "csidrivers",
-  glusterfs: "endpoints",
-  azureFile: "secrets",
-  serviceAccountToken: "serviceaccounts",
-  clusterTrustBundle: "clustertrustbundles",
-  podCertificate: "podcertificates",
-};
-
-function referencedResource(pod: KubeObject): string | undefined {
-  const spec = childAt(pod, "spec");
-  if (stringAt(spec, "serviceAccountName") !== "") return "serviceaccounts";
-  const used = ["secrets", "configmaps", "persistentvolumeclaims"].find((resource) => uses(pod, resource));
-  if (used !== undefined) return used;
-  if (objectsAt(spec, "resourceClaims").length > 0) return "resourceclaims";
-  const sources = objectsAt(spec, "volumes").flatMap((volume) => [
-    volume,
-    ...objectsAt(volume, "projected", "sources"),
-  ]);
-  for (const source of sources)
-    for (const type of Object.keys(source)) {
-      const settings = childAt(source, type);
-      if (settings === undefined) continue;
-      const resource = childAt(settings, "secretRef") === undefined ? referencingSources[type] : "secrets";
-      if (resource !== undefined) return resource;
-    }
-  return undefined;
 }

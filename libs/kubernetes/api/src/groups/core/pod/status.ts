@@ -35,6 +35,10 @@ export function keepUnsentStatus(pod: Pod, { status: old = {} }: Pod): Pod {
   const status = { ...pod.status };
   if (old.qosClass !== undefined) status.qosClass ??= old.qosClass;
   if (old.observedGeneration !== undefined) status.observedGeneration ??= old.observedGeneration;
+  // A client of an older release drops these, and the pod's claims would then never be released.
+  if (old.resourceClaimStatuses !== undefined) status.resourceClaimStatuses ??= old.resourceClaimStatuses;
+  if (old.extendedResourceClaimStatus !== undefined)
+    status.extendedResourceClaimStatus ??= old.extendedResourceClaimStatus;
   const generations = new Map(old.conditions?.map(({ type, observedGeneration }) => [type, observedGeneration]));
   if (status.conditions !== undefined)
     status.conditions = status.conditions.map((condition) => {
