@@ -51,6 +51,7 @@ import {
   type NodeLifecycleOptions,
   type SigningOptions,
 } from "@keelson/controllers";
+import { attributesClassProtectionController } from "@keelson/controllers/internal";
 import { migratorName } from "./storage-version-migrator.ts";
 
 export type ControllerSettings = {
@@ -96,6 +97,7 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
   "persistentvolume-attach-detach": ({ sha256 }) => (sha256 === undefined ? undefined : attachDetachController(sha256)),
   "persistentvolume-protection": () => volumeProtectionController,
   "persistentvolumeclaim-protection": () => claimProtectionController,
+  "volumeattributesclass-protection": () => attributesClassProtectionController,
   "ephemeral-volume": () => ephemeralVolumeController,
   resourceclaim: () => resourceClaimController,
   "device-taint-eviction": () => deviceTaintEvictionController,

@@ -1,6 +1,14 @@
-// StorageObjectInUseProtection: claims and volumes get a finalizer on creation, so that deletion waits until they are
-// unused. PersistentVolumeClaimResize: a claim can be expanded only if its StorageClass allows it.
-import { classOfClaim, compareQuantity, forbidden, type PersistentVolumeClaim, quantityOf } from "@keelson/api";
+// StorageObjectInUseProtection: claims, volumes and attributes classes get a finalizer on creation, so that deletion waits
+// until they are unused.
+// PersistentVolumeClaimResize: a claim can be expanded only if its StorageClass allows it.
+import {
+  classOfClaim,
+  compareQuantity,
+  forbidden,
+  type PersistentVolumeClaim,
+  qualifiedResource,
+  quantityOf,
+} from "@keelson/api";
 import { withMeta } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
@@ -8,13 +16,14 @@ import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
 const protections: Readonly<Record<string, string>> = {
   persistentvolumeclaims: "kubernetes.io/pvc-protection",
   persistentvolumes: "kubernetes.io/pv-protection",
+  "volumeattributesclasses.storage.k8s.io": "kubernetes.io/vac-protection",
 };
 
 export const storageProtection: AdmissionPlugin = {
   name: "StorageObjectInUseProtection",
   mutate: (request) => {
-    const finalizer = protections[request.kind.resource];
-    if (request.operation !== "CREATE" || finalizer === undefined || !isCore(request, request.kind.resource))
+    const finalizer = protections[qualifiedResource(request.kind)];
+    if (request.operation !== "CREATE" || finalizer === undefined || request.subresource !== "")
       return unchanged(request);
     const finalizers = request.object.metadata.finalizers ?? [];
     if (finalizers.includes(finalizer)) return unchanged(request);
