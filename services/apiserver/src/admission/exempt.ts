@@ -1,4 +1,5 @@
-// Admission configuration objects are never sent to webhooks or policies, so that a broken one can always be fixed.
+// Admission configuration objects are never sent to webhooks, nor policies to policies, so that a broken one can always be
+// fixed.
 import type { Kind } from "@keelson/api";
 
 const exempt: ReadonlySet<string> = new Set([
@@ -12,4 +13,9 @@ const exempt: ReadonlySet<string> = new Set([
 
 export function isExempt({ group, resource }: Kind): boolean {
   return group === "admissionregistration.k8s.io" && exempt.has(resource);
+}
+
+/** Policies do apply to webhook configurations. */
+export function isExemptFromPolicies(kind: Kind): boolean {
+  return isExempt(kind) && !kind.resource.endsWith("webhookconfigurations");
 }

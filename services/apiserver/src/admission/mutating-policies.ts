@@ -11,7 +11,7 @@ import {
 import type { Outcome } from "../outcome.ts";
 import { type AdmissionPlugin, type AdmissionRequest, unchanged } from "./admission.ts";
 import { createAuthorize } from "./authorize-expressions.ts";
-import { isExempt } from "./exempt.ts";
+import { isExemptFromPolicies } from "./exempt.ts";
 import { acceptMutated } from "./mutated.ts";
 import { findParams } from "./params.ts";
 import type { PolicyParts } from "./policies.ts";
@@ -27,7 +27,7 @@ export function mutatingPolicies(parts: PolicyParts): AdmissionPlugin {
   return {
     name: "MutatingAdmissionPolicy",
     mutate: async (request) => {
-      if (isExempt(request.kind) || request.operation === "DELETE") return unchanged(request);
+      if (isExemptFromPolicies(request.kind) || request.operation === "DELETE") return unchanged(request);
       const policies = parts.lookup.all("mutatingadmissionpolicies") as readonly MutatingAdmissionPolicy[];
       if (policies.length === 0) return unchanged(request);
       const bindings = parts.lookup.all("mutatingadmissionpolicybindings") as readonly MutatingAdmissionPolicyBinding[];

@@ -18,7 +18,7 @@ import {
 import type { Outcome } from "../outcome.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 import { createAuthorize } from "./authorize-expressions.ts";
-import { isExempt } from "./exempt.ts";
+import { isExemptFromPolicies } from "./exempt.ts";
 import { findParams, type ParamParts } from "./params.ts";
 import { type ConvertParts, equivalentsOf, namespaceLabelsOf, convertRequest, targetOf } from "./subject.ts";
 
@@ -36,7 +36,7 @@ export function validatingPolicies(parts: PolicyParts): AdmissionPlugin {
   return {
     name: "ValidatingAdmissionPolicy",
     validate: async (request) => {
-      if (isExempt(request.kind)) return undefined;
+      if (isExemptFromPolicies(request.kind)) return undefined;
       const policies = parts.lookup.all("validatingadmissionpolicies") as readonly ValidatingAdmissionPolicy[];
       if (policies.length === 0) return undefined;
       const bindings = parts.lookup.all(

@@ -13,22 +13,34 @@ export type HooksParts = SecretParts & { readonly reservations: Reservations; re
 
 const none: KindHooks = {};
 const returnsDeleted: KindHooks = { returnsDeleted: true };
+const orphanedPodsWarning =
+  "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
 
 export function createHooks(parts: HooksParts): HooksOf {
   const byResource = new Map<string, KindHooks>([
     ["certificatesigningrequests.certificates.k8s.io", certificateSigningRequestHooks],
+    ["csidrivers.storage.k8s.io", returnsDeleted],
     ["csinodes.storage.k8s.io", returnsDeleted],
+    ["deviceclasses.resource.k8s.io", returnsDeleted],
+    ["devicetaintrules.resource.k8s.io", returnsDeleted],
+    ["events", { ignoresPropagation: true }],
+    ["events.events.k8s.io", { ignoresPropagation: true }],
     ["ipaddresses.networking.k8s.io", { sharesRevisions: true }],
+    ["jobs.batch", { defaultPropagationWarning: orphanedPodsWarning }],
     ["persistentvolumeclaims", returnsDeleted],
     ["persistentvolumes", persistentVolumeHooks],
     ["pods", podHooks],
     ["podtemplates", returnsDeleted],
+    ["resourceclaims.resource.k8s.io", returnsDeleted],
+    ["resourceclaimtemplates.resource.k8s.io", returnsDeleted],
     ["resourcequotas", { returnsDeleted: true, sharesRevisions: true }],
+    ["resourceslices.resource.k8s.io", returnsDeleted],
     ["secrets", secretHooks(parts)],
     ["serviceaccounts", returnsDeleted],
     ["services", serviceHooks(parts.services, parts.reservations)],
     ["storageclasses.storage.k8s.io", returnsDeleted],
     ["volumeattachments.storage.k8s.io", returnsDeleted],
+    ["volumeattributesclasses.storage.k8s.io", returnsDeleted],
   ]);
   return (kind) => (kind.custom === undefined ? byResource.get(qualifiedResource(kind)) : undefined) ?? none;
 }

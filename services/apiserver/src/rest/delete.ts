@@ -51,7 +51,7 @@ export type RemovalRules = {
 };
 
 export async function remove(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
-  const options = await optionsOf(context);
+  const options = await optionsOf(parts, context, kind);
   if (!options.ok) return answerFailure(options.status);
   const target = targetOf(context, kind);
   const deleted = await removeObject(parts, context, target, options.value);
@@ -65,7 +65,7 @@ export async function remove(parts: DeleteParts, context: RequestContext, kind: 
 
 /** Deletes the objects that a list with the same query would return, and returns them as a list. */
 export async function removeCollection(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
-  const options = await optionsOf(context);
+  const options = await optionsOf(parts, context, kind);
   if (!options.ok) return answerFailure(options.status);
   const listed = await readRequestedPage(parts, context, kind);
   if (!listed.ok) return answerFailure(listed.status);
@@ -111,10 +111,14 @@ function isStillSelected({ object, revision }: Stored, listed: CachedObject, sel
   );
 }
 
-async function optionsOf(context: RequestContext): Promise<Outcome<DeleteOptions>> {
+async function optionsOf(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Outcome<DeleteOptions>> {
   const body = await readDeleteOptions(context);
   if (!body.ok) return body;
-  return parseDeleteOptions(context.query, body.value);
+  const options = parseDeleteOptions(context.query, body.value);
+  const warning = parts.hooksOf(kind).defaultPropagationWarning;
+  if (options.ok && options.value.propagationPolicy === undefined && warning !== undefined)
+    context.warnings.push(warning);
+  return options;
 }
 
 /** Deletes one object: at once, or by marking it; `gone` says which. */
@@ -126,6 +130,8 @@ export async function removeObject(
   { check, exhausted, isAdmitted = false }: RemovalRules = {},
 ): Promise<Outcome<{ readonly object: KubeObject; readonly gone: boolean }>> {
   const { kind, namespace, name } = target;
+  const hooks = parts.hooksOf(kind);
+  const effective = hooks.ignoresPropagation === true ? { ...options, propagationPolicy: undefined } : options;
   let answer: KubeObject | undefined;
   let isMarkedFirst = false;
   const how = modifyOptions(parts.objects, context, target, options.dryRun);
@@ -142,7 +148,7 @@ export async function removeObject(
       const object = atVersion(current, kind);
       const nowMs = parts.world.clock.wallMs();
       const leaving = strategyOf(kind).prepareForDelete(object, formatTime(nowMs));
-      const decision = decideDelete(leaving, target, options, nowMs);
+      const decision = decideDelete(leaving, target, effective, nowMs);
       if (decision.kind === "refuse") return { kind: "fail", status: decision.status };
       const refused = isAdmitted ? undefined : await admitDelete(parts, context, { ...target, object }, options);
       if (refused !== undefined) return { kind: "fail", status: refused };
@@ -161,7 +167,7 @@ export async function removeObject(
             !options.dryRun &&
             needsMarking(kind, object);
           if (isMarkedFirst) return { kind: "write", object: decision.object };
-          await parts.hooksOf(kind).beforeCommit?.(undefined, object, transaction);
+          await hooks.beforeCommit?.(undefined, object, transaction);
           return { kind: "remove" };
       }
     },

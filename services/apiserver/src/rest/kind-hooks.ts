@@ -31,6 +31,10 @@ export type KindHooks = {
   readonly redactionFor?: (context: RequestContext) => ((object: CachedObject) => CachedObject) | undefined;
   /** One request can change several objects of this kind, which then have the same resource version. */
   readonly sharesRevisions?: boolean;
+  /** The garbage collector does not watch this kind, so a deletion must not leave it a finalizer. */
+  readonly ignoresPropagation?: boolean;
+  /** The warning for a deletion that names no propagation policy. */
+  readonly defaultPropagationWarning?: string;
   /** DELETE returns the deleted object instead of a Status. */
   readonly returnsDeleted?: boolean;
 };

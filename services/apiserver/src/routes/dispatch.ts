@@ -57,7 +57,10 @@ export async function dispatch(parts: DispatchParts, context: RequestContext): P
   if (!scopeFits(kind, context))
     return answerFailure(kind.namespaced && info.name === "" ? verbNotAllowed() : pathNotFound());
   const deprecation = deprecationOf(kind);
-  if (deprecation !== undefined) context.warnings.push(deprecation);
+  if (deprecation !== undefined) {
+    context.warnings.push(deprecation);
+    context.annotations.set("k8s.io/deprecated", "true");
+  }
   if (info.subresource !== "") {
     const subresource = subresourceOf(kind, info.subresource);
     if (subresource === undefined)
