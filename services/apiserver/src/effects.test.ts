@@ -137,3 +137,10 @@ it("a proxy requests the path that a webhook has set", async () => {
   await test.send({ path: `${core}/pods/p:80/proxy/admin?a=b` });
   expect(targets).toEqual(["/other%20page%3F?a=b"]);
 });
+
+it("a request for a token with attestations is told that it gets none", async () => {
+  await create(`${core}/serviceaccounts`, "a", {});
+  const answer = await post(`${core}/serviceaccounts/a/token`, "a", { spec: { attestations: { key: ["value"] } } });
+  expect(answer.headers["warning"]).toContain("spec.attestations");
+  expect(answer.json()["spec"]).not.toHaveProperty("attestations");
+});

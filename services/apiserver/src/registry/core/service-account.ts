@@ -11,6 +11,7 @@ import {
   type KubeObject,
   notFound,
   numberAt,
+  objectAt,
   stringAt,
   stringsAt,
 } from "@keelson/api";
@@ -67,7 +68,9 @@ async function completeRequest(
     const why = `the UID in the token request (${object.metadata.uid}) does not match the UID of the service account (${uid})`;
     return { ok: false, status: conflict({ group: tokenRequests.group, resource: tokenRequests.kind }, name, why) };
   }
-  const spec = childAt(object, "spec");
+  const { attestations, ...spec } = objectAt(object, "spec");
+  if (attestations !== undefined)
+    context.warnings.push("spec.attestations: has no effect in Keelson: the token has none");
   const problem = lifetimeProblem(numberAt(spec, "expirationSeconds") ?? 0);
   if (problem !== undefined) return { ok: false, status: invalid(tokenRequests, "", [problem]) };
   const audiences = stringsAt(spec, "audiences").length > 0 ? stringsAt(spec, "audiences") : parts.config.apiAudiences;
