@@ -125,3 +125,22 @@ it("answers name their flow, and schemas whether their level exists", async () =
   const after = await test.send({ path: "/version", user: eve });
   expect(after.headers["x-kubernetes-pf-flowschema-uid"]).toBe(schema.metadata.uid);
 });
+
+it("a request keeps its seat after its client's timeout, for as long as its work goes on", async () => {
+  const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
+  const binding = { metadata: { name: "eve" }, roleRef, subjects: [{ kind: "User", name: "eve" }] };
+  await test.send({ method: "POST", path: "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", body: binding });
+  test.lag();
+  await test.send({ method: "POST", path: maps, body: { metadata: { name: "m" } } });
+  const sendImpatient = async (path: string): Promise<number> => {
+    const answer = test.send({ path: `${path}?timeout=10ms`, user: eve });
+    await clock.advance(20);
+    return (await answer).code;
+  };
+  expect(await sendImpatient("/version")).toBe(200);
+  for (let seats = 0; seats < 20; seats++) expect(await sendImpatient(maps)).toBe(504);
+  expect(await sendImpatient("/version")).toBe(504);
+  test.catchUp();
+  await clock.advance(5_000);
+  expect(await sendImpatient("/version")).toBe(200);
+});
