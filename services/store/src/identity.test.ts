@@ -63,6 +63,17 @@ describe("the identity of a member", () => {
     });
   });
 
+  test("is refused if --wal-dir is empty while the data directory has the WAL", async () => {
+    const disk = createMemoryDisk();
+    const first = await claimIdentity(disk, config("new"), nobody);
+    for (const directory of ["/m3/wal", "/fast"]) await disk.makeDirectory(directory);
+    await (await disk.open("/m3/wal/1.wal", { create: true })).close();
+    const elsewhere = config("new", [1, 2, 3], "--wal-dir=/fast");
+    await expect(claimIdentity(disk, elsewhere, nobody)).rejects.toThrow("/m3/wal has one: move its files there");
+    await disk.rename("/m3/wal/1.wal", "/fast/1.wal");
+    expect(await claimIdentity(disk, elsewhere, nobody)).toEqual(first);
+  });
+
   test("that has a WAL comes from the data directory, unless the flags name another member of its cluster", async () => {
     const disk = createMemoryDisk();
     const { clusterId, memberId } = await claimIdentity(disk, config("new"), nobody);
