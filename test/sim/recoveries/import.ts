@@ -79,8 +79,12 @@ async function restoreEtcd(deployment: Deployment, site: SimSite, importing: Sim
   deployment.restartEtcdClients();
   site.start(source, { cluster: [source], state: "new" });
   const etcd = deployment.beginHistory([source], await readAll(site, source), history);
-  // The same key again and again leaves the number of keys as it is, so a count does not show the difference.
-  const key = deployment.run.prng.pick([...history.contents.keys()].filter((one) => one !== "lock").concat("a"));
+  // Clients tend to create the same keys again, and then a count does not show the difference.
+  if (deployment.run.prng.chance(0.7)) {
+    for (const key of history.contents.keys()) if (!etcd.contents.has(key)) await etcd.put(source, key);
+    for (const key of etcd.contents.keys()) if (!history.contents.has(key)) await etcd.delete(source, key);
+  }
+  const key = deployment.run.prng.pick([...etcd.contents.keys()]);
   for (let revision = 0; revision <= reached;) revision = await etcd.put(source, key);
   importing.resume();
   await sleep(site, 1_000);
