@@ -14,6 +14,13 @@ add chain ip closed orders { type filter hook forward priority 0; }
 add rule ip closed orders tcp dport 7444 drop
 `;
 
+function onlyAnswers(sender: string): string {
+  return `add table ip answers
+add chain ip answers discovery { type filter hook forward priority 0; }
+add rule ip answers discovery ip saddr ${sender} udp dport 7443 ct direction original drop
+`;
+}
+
 function encryptionWith(...names: readonly string[]): string {
   const keys = names.map((name) => ({ name, secret: btoa(name.padEnd(32, "x")) }));
   const resources = [{ resources: ["secrets"], providers: [{ aesgcm: { keys } }, { identity: {} }] }];
@@ -86,6 +93,8 @@ test.skipIf(whyNoMachine() !== undefined)("machines that were away catch up", { 
   outputOf(await type("standby", "takeover"), []);
   for (const name of ["first", "second"])
     expect(atob(await lab.kubectl("standby", "get", "secret", name, "-o=jsonpath={.data.word}"))).toBe("swordfish");
+  // The new control plane's own calls are dropped, and only its answers pass. So the worker has to ask the standby.
+  await lab.runOutside(["nft", "-f", "-"], onlyAnswers(lab.address("standby")));
   await lab.act("plug", "worker-1");
   await lab.kubectl("standby", "run", "web", "--image=keelson.local/web:1");
   await lab.kubectl("standby", "wait", "pod/web", "--for=condition=Ready", "--timeout=180s");
