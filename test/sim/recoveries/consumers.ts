@@ -84,6 +84,7 @@ export class FeedConsumer extends Consumer {
 
 /** It knows nothing of lineages, so only revisions and compactions can tell it of a recovery. */
 export class Watcher extends Consumer {
+  readonly ambiguousRevisions = new Set<number>();
   /** The change that each revision stood for. The judge writes one key in each. */
   readonly #changes = new Map<number, string>();
 
@@ -149,7 +150,7 @@ export class Watcher extends Consumer {
     const change = isDeleted ? `the deletion of ${text(key)}` : `${text(key)}=${text(value)}`;
     const earlier = this.#changes.get(modRevision) ?? change;
     check(
-      earlier === change,
+      earlier === change || this.ambiguousRevisions.has(modRevision),
       "revisions",
       `${this.name} has seen revision ${modRevision} as ${earlier} and as ${change}`,
     );

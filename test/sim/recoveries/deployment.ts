@@ -185,6 +185,10 @@ export class Deployment {
     for (const watcher of this.#watchers) watcher.forget();
   }
 
+  excuseRevision(revision: number): void {
+    for (const watcher of this.#watchers) watcher.ambiguousRevisions.add(revision);
+  }
+
   /** Before a recovery, which may bring back the keys of the history whose revisions were used again. */
   excuseReusedRevisions(): void {
     if (this.#hasReusedRevisions) for (const watcher of this.#watchers) watcher.forgetChanges();

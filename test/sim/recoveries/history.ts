@@ -144,7 +144,7 @@ export class History {
 
   async #leaseOfLock(machine: number): Promise<bigint | undefined> {
     const { kvs } = await this.#call(machine, KV.Range, { key: utf8(lockKey) });
-    return kvs[0]?.lease;
+    return kvs.find(({ lease }) => lease !== 0n)?.lease;
   }
 
   /** A repetition can only write the same value again, which is the same state. */

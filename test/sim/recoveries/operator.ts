@@ -286,8 +286,12 @@ export class Operator {
     const voters = this.#runningVoters(history);
     if (2 * voters.length > history.voters.length) {
       const machine = prng.pick(voters);
+      const { position } = history;
       await deployment.checkMember(machine);
-      await history.put(machine, "b");
+      const hasDroppedWrite = history.position < position;
+      const revision = await history.put(machine, "b");
+      // A forced member may have kept that write, with the revision that the old store has now given to another.
+      if (hasDroppedWrite) deployment.excuseRevision(revision);
       this.#run.count("an old store ran beside the new one");
     }
     await deployment.work();
