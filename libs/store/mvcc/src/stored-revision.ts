@@ -123,8 +123,8 @@ export class StoredRevision {
 
   /** The events in order, from the position `first` on. */
   events(first = 0): Generator<LoggedEvent, void> {
-    const place = first === 0 ? { sub: 0, at: recordHeadBytes } : this.#indexed().placeBefore(first);
-    return this.#read({ ...place, end: this.eventCount }, first);
+    const { sub, at } = first === 0 ? { sub: 0, at: recordHeadBytes } : this.#indexed().placeBefore(first);
+    return this.#read({ sub, at, end: this.eventCount }, first);
   }
 
   /** The events on the keys of a range, in order. It takes time in proportion to their number. */

@@ -21,16 +21,16 @@ export interface RevisionReader {
 export interface PagedRevision extends Pick<OpenedRevision, "revision" | "cause" | "eventCount" | "keys"> {
   /** 0 in the archive, which keeps none. */
   readonly stateHash: number;
-  /** No page is empty. Each event has its previous key-value, unless it created the key. */
-  pages(options: PageOptions): AsyncGenerator<readonly mvccpb.Event[], void>;
+  /** At least one event, unless `first` is past the last. Each has its previous key-value, unless it created the key. */
+  page(options: PageOptions): Promise<readonly mvccpb.Event[]>;
 }
 
 export interface PageOptions {
   /** The number of events to skip. */
-  readonly first?: number;
+  readonly first: number;
   /** A page ends with the event that reaches this size in memory. */
   readonly bytesMax: number;
-  /** In a revision that exceeds this size, the placeholder stands for each previous value. */
+  /** In a revision of several events that exceeds this size, the placeholder stands for each previous value. */
   readonly omit?: { readonly beyondBytes: number; readonly placeholder: Uint8Array };
 }
 
@@ -39,12 +39,6 @@ export function readerAfter(after: number, state: StoreState, archive: Archive |
   return archive !== undefined && after < state.retainedRevision
     ? archiveReader(archive, state)
     : databaseReader(state, after);
-}
-
-/** The first page, which is empty if `first` is past the last event. */
-export async function firstPage(opened: PagedRevision, options: PageOptions): Promise<readonly mvccpb.Event[]> {
-  for await (const page of opened.pages(options)) return page;
-  return [];
 }
 
 /** The bytes of an event's keys and values. */
@@ -103,16 +97,13 @@ function databaseReader(state: StoreState, after: number): RevisionReader {
 
 function pagedFromDatabase(stored: StoredRevision, requireHeld: () => void): PagedRevision {
   const { revision, cause, eventCount, stateHash } = stored;
-  const pages: PagedRevision["pages"] = async function* ({ first = 0, bytesMax, omit }) {
-    const previousValue = omit !== undefined && stored.exceeds(omit.beyondBytes) ? omit.placeholder : undefined;
-    for (let next = first; next < eventCount;) {
-      requireHeld();
-      const page = stored.readEvents({ first: next, bytesMax, previousValue });
-      next += page.length;
-      yield page.map(eventOf);
-    }
+  const page: PagedRevision["page"] = async ({ first, bytesMax, omit }) => {
+    requireHeld();
+    const omits = omit !== undefined && eventCount > 1 && stored.exceeds(omit.beyondBytes);
+    const previousValue = omits ? omit.placeholder : undefined;
+    return stored.readEvents({ first, bytesMax, previousValue }).map(eventOf);
   };
-  return { revision, cause, eventCount, stateHash, keys: () => keysOf(stored), pages };
+  return { revision, cause, eventCount, stateHash, keys: () => keysOf(stored), page };
 }
 
 function archiveReader(archive: Archive, state: StoreState): RevisionReader {
@@ -121,31 +112,33 @@ function archiveReader(archive: Archive, state: StoreState): RevisionReader {
     last: state.retainedRevision,
     open: async (range) => {
       const opened = await reader.open(range);
-      return opened && { ...opened, stateHash: 0, pages: (options) => archivedPages(opened, options) };
+      return opened && pagedFromArchive(opened);
     },
     scan: (range) => reader.scan(range, { ...archiveScanSize, keysMax: state.stepSize.rows }),
     release,
   };
 }
 
-async function* archivedPages(opened: OpenedRevision, options: PageOptions): ReturnType<PagedRevision["pages"]> {
-  const { first = 0, bytesMax, omit } = options;
-  // The archive does not know a revision's size, so that is estimated from each page.
-  const finished = (page: readonly mvccpb.Event[]): readonly mvccpb.Event[] => {
-    const previousBytes = page.reduce((sum, { prevKv }) => sum + keyValueBytes(prevKv), 0);
-    if (omit === undefined || previousBytes * opened.eventCount <= omit.beyondBytes * page.length) return page;
-    return page.map((event) => ({ ...event, prevKv: event.prevKv && { ...event.prevKv, value: omit.placeholder } }));
+function pagedFromArchive(opened: OpenedRevision): PagedRevision {
+  // Skipping events takes time in proportion to their number, so the next page continues where the last one ended.
+  let cursor: { position: number; readonly events: AsyncIterator<mvccpb.Event> } | undefined;
+  const page: PagedRevision["page"] = async ({ first, bytesMax, omit }) => {
+    if (cursor?.position !== first) cursor = { position: first, events: opened.events(first)[Symbol.asyncIterator]() };
+    const events: mvccpb.Event[] = [];
+    for (let bytes = 0; bytes < bytesMax; cursor.position++) {
+      const next = await cursor.events.next();
+      if (next.done === true) break;
+      events.push(next.value);
+      bytes += decodedEventBytes + bytesOf(next.value);
+    }
+    // The archive does not know a revision's size, so that is estimated from the page.
+    const previousBytes = events.reduce((sum, { prevKv }) => sum + keyValueBytes(prevKv), 0);
+    const revisionBytes = (previousBytes / events.length) * opened.eventCount;
+    const omits = omit !== undefined && opened.eventCount > 1 && revisionBytes > omit.beyondBytes;
+    if (!omits) return events;
+    return events.map((event) => ({ ...event, prevKv: event.prevKv && { ...event.prevKv, value: omit.placeholder } }));
   };
-  const page: mvccpb.Event[] = [];
-  let bytes = 0;
-  for await (const event of opened.events(first)) {
-    page.push(event);
-    bytes += decodedEventBytes + bytesOf(event);
-    if (bytes < bytesMax) continue;
-    bytes = 0;
-    yield finished(page.splice(0));
-  }
-  if (page.length > 0) yield finished(page);
+  return { ...opened, stateHash: 0, page };
 }
 
 function keyValueBytes(kv: mvccpb.KeyValue | undefined): number {

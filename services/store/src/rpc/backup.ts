@@ -7,22 +7,20 @@ import { decodedEventBytes } from "@keelson/mvcc";
 import { unary, type RpcRegistration } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import { BackupMetrics } from "../member/backup-metrics.ts";
-import { bytesOf, firstPage, readerAfter } from "../member/revision-reader.ts";
+import { bytesOf, readerAfter } from "../member/revision-reader.ts";
 import type { StoreNode } from "../member/store-node.ts";
 
 /** What one call reads, so that it delays other requests by only a few milliseconds. */
 const revisionsMax = 4_096;
 const archivedRevisionsMax = 512;
 const bytesMax = 4 * 1024 * 1024;
+const pageBytesMax = 2 * 1024 * 1024;
 
 /**
  * A very large revision, such as the delete of a whole prefix, is sent without the values that it replaced. A restore does
  * not need those, because it replays the log on a snapshot. Only the restored member's history would have shown them.
  */
-const paging = {
-  bytesMax: 2 * 1024 * 1024,
-  omit: { beyondBytes: 32 * 1024 * 1024, placeholder: utf8("keelson: not in the backup") },
-};
+const omit = { beyondBytes: 32 * 1024 * 1024, placeholder: utf8("keelson: not in the backup") };
 
 /** A revision or a page of one. The archive keeps no state hashes, so that of an archived revision is 0. */
 type RevisionPage = storepb.StoredRevision & { readonly stateHash: number; readonly eventsLeft: number };
@@ -98,7 +96,9 @@ async function readRevisions(
       const opened = await reader.open({ after: revision - 1, last: revision });
       if (opened === undefined) break;
       const first = acceptsPages && pages.length === 0 ? Math.max(0, firstEvent) : 0;
-      const events = await firstPage(opened, acceptsPages ? { ...paging, first } : { bytesMax: Infinity });
+      const events = await opened.page(
+        acceptsPages ? { first, bytesMax: pageBytesMax, omit } : { first, bytesMax: Infinity },
+      );
       const isPart = events.length < opened.eventCount;
       left -= events.reduce((sum, event) => sum + decodedEventBytes + bytesOf(event), opened.cause.length);
       if (pages.length > 0 && (isPart || left < 0)) break;

@@ -7,7 +7,7 @@ import { type RpcCallContext, RpcError, RpcPieces, rpcStatus, unary, type RpcReg
 import { type mvccpb, storepb } from "@keelson/wire";
 import { pastState } from "../member/archive/past-state.ts";
 import { archiveStatus } from "../member/archive/status.ts";
-import { bytesOf, firstPage, type PagedRevision, readerAfter, type RevisionReader } from "../member/revision-reader.ts";
+import { bytesOf, type PagedRevision, readerAfter, type RevisionReader } from "../member/revision-reader.ts";
 import { toRpcError } from "../member/store-errors.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { answerInPages } from "./paged-answer.ts";
@@ -118,7 +118,7 @@ async function readFirstPage(
   return reading(sources, revision - 1, async (reader) => {
     const opened = await reader.open({ after: revision - 1, last: revision });
     if (opened === undefined) return undefined;
-    const events = await masked(sources, await firstPage(opened, { bytesMax }));
+    const events = await masked(sources, await opened.page({ first: 0, bytesMax }));
     return { revision, cause: opened.cause, eventCount: opened.eventCount, events };
   });
 }
@@ -129,8 +129,11 @@ function revisionInPages(call: Call, revision: number, remaining: number): Promi
     if (opened === undefined) throw new AppError("state.replaced", "the revision was dropped while it was read");
     const fields = async function* (): AsyncGenerator<Uint8Array> {
       yield StoredRevision.encode({ revision, cause: opened.cause });
-      for await (const page of opened.pages({ bytesMax: call.state.stepSize.bytes }))
+      for (let first = 0; first < opened.eventCount;) {
+        const page = await opened.page({ first, bytesMax: call.state.stepSize.bytes });
+        first += page.length;
         yield StoredRevision.encode({ events: await masked(call, page) });
+      }
     };
     return answerInPages(call.node, call.context, { reader, fields, rest: RevisionsResponse.encode({ remaining }) });
   });
