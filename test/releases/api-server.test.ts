@@ -286,3 +286,8 @@ it("an object can be updated after its namespace is gone", async () => {
   expect((await server.send({ path: "/api/v1/namespaces/gone" })).code).toBe(404);
   expect((await server.patch("/api/v1/namespaces/gone/configmaps/m", { data: { a: "b" } })).code).toBe(200);
 });
+
+it("a token request for an earlier service account of the name is refused", async () => {
+  const path = `${core}/serviceaccounts/default/token`;
+  expect((await server.post(path, { metadata: { uid: "earlier" }, spec: {} })).code).toBe(409);
+});

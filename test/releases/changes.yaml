@@ -92,6 +92,9 @@ built:
   - change: "a MutatingAdmissionPolicy applies to an object with duplicate variables"
     source: {release: "1.35", pulls: [135560]}
     test: [test/releases/api-server.test.ts, "a mutating policy applies to a pod with duplicate variables"]
+  - change: "a quota counts a claim's devices under its class's extended resource"
+    source: {release: "1.35", pulls: [134210, 135434]}
+    test: [services/apiserver/src/effects.test.ts, "requests.deviceclass.resource.kubernetes.io/gpu"]
   - change: "constrained impersonation"
     source: {release: "1.36", pulls: [137609, 134803], gate: ConstrainedImpersonation}
     test: [test/releases/authorization.test.ts, "needs a permission on the identity, one on the request"]
@@ -257,6 +260,12 @@ built:
   - change: "a suspended Job's placement may change before it has the condition `Suspended`"
     source: {release: "1.37", pulls: [139287]}
     test: [test/releases/api-server.test.ts, "a suspended Job's resources and placement may change"]
+  - change: "a forbidden eviction names its cause"
+    source: {release: "1.37", pulls: [138003]}
+    test: [services/apiserver/src/effects.test.ts, "an eviction is forbidden, with a cause"]
+  - change: "a binding's node name is validated"
+    source: {release: "1.37", pulls: [136776]}
+    test: [services/apiserver/src/effects.test.ts, "a binding to a malformed node name is rejected"]
   - change: "pods are stopped in order before their node shuts down"
     source: {release: earlier, gate: GracefulNodeShutdown}
     test: [services/kubelet/src/shutdown/node-shutdown.test.ts, "critical pods stop last"]
@@ -278,6 +287,9 @@ built:
   - change: "a watch can begin with the current objects"
     source: {release: earlier, gate: WatchList}
     test: [services/apiserver/src/api.test.ts, "sendInitialEvents"]
+  - change: "a token request's UID must be that of its service account"
+    source: {release: earlier, gate: TokenRequestServiceAccountUIDValidation}
+    test: [test/releases/api-server.test.ts, "a token request for an earlier service account of the name is refused"]
 
 missing:
   - change: "nodes score higher for an earlier alternative of `firstAvailable`"
@@ -430,8 +442,6 @@ untested:
     source: {release: "1.37", pulls: [138183]}
   - change: "`matchLabelKeys` in topology spread constraints"
     source: {release: earlier, gate: MatchLabelKeysInPodTopologySpread}
-  - change: "a token request's UID must be that of its service account"
-    source: {release: earlier, gate: TokenRequestServiceAccountUIDValidation}
   - change: "HTTP/2 connections of unauthenticated clients are closed"
     source: {release: earlier, gate: UnauthenticatedHTTP2DOSMitigation}
 

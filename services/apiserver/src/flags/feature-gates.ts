@@ -66,6 +66,7 @@ const implementedGates: ReadonlySet<string> = new Set([
   "StructuredAuthenticationConfiguration",
   "StructuredAuthorizationConfiguration",
   "SupplementalGroupsPolicy",
+  "TokenRequestServiceAccountUIDValidation",
   "UserNamespacesSupport",
   "VolumeAttributesClass",
   "VolumeLimitScaling",
