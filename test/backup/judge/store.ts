@@ -88,11 +88,16 @@ export class Store {
     if (lineage?.id === "") this.apply({ lineage: { ...lineage, id: toHex(entropy.bytes(16)) } });
     this.#record();
     const reader = archiveReaderOf(disk);
+    const archive = {
+      hold: () => ({ reader, release: async () => undefined }),
+      // Earlier checkouts use this.
+      read: (use: (from: typeof reader) => Promise<void>) => use(reader),
+    };
     const node = {
       state: this.state,
       barrier: { wait: async () => undefined },
       group: { status: () => ({ leader: 1n, role: "leader" }) },
-      archive: { parts: { archive: { read: (use: (from: typeof reader) => Promise<void>) => use(reader) } } },
+      archive: { parts: { archive } },
       options: { clock, entropy, telemetry: silentTelemetry, raft: { clusterId: disk.clusterId } },
     };
     this.log = {
