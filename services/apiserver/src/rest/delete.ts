@@ -51,7 +51,7 @@ export type RemovalRules = {
 };
 
 export async function remove(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
-  const options = await optionsOf(parts, context, kind);
+  const options = await optionsOf(context);
   if (!options.ok) return answerFailure(options.status);
   const target = targetOf(context, kind);
   const deleted = await removeObject(parts, context, target, options.value);
@@ -65,7 +65,7 @@ export async function remove(parts: DeleteParts, context: RequestContext, kind: 
 
 /** Deletes the objects that a list with the same query would return, and returns them as a list. */
 export async function removeCollection(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
-  const options = await optionsOf(parts, context, kind);
+  const options = await optionsOf(context);
   if (!options.ok) return answerFailure(options.status);
   const listed = await readRequestedPage(parts, context, kind);
   if (!listed.ok) return answerFailure(listed.status);
@@ -111,14 +111,10 @@ function isStillSelected({ object, revision }: Stored, listed: CachedObject, sel
   );
 }
 
-async function optionsOf(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Outcome<DeleteOptions>> {
+async function optionsOf(context: RequestContext): Promise<Outcome<DeleteOptions>> {
   const body = await readDeleteOptions(context);
   if (!body.ok) return body;
-  const options = parseDeleteOptions(context.query, body.value);
-  const warning = parts.hooksOf(kind).defaultPropagationWarning;
-  if (options.ok && options.value.propagationPolicy === undefined && warning !== undefined)
-    context.warnings.push(warning);
-  return options;
+  return parseDeleteOptions(context.query, body.value);
 }
 
 /** Deletes one object: at once, or by marking it; `gone` says which. */
@@ -131,6 +127,8 @@ export async function removeObject(
 ): Promise<Outcome<{ readonly object: KubeObject; readonly gone: boolean }>> {
   const { kind, namespace, name } = target;
   const hooks = parts.hooksOf(kind);
+  const warning = options.propagationPolicy === undefined ? hooks.defaultPropagationWarning : undefined;
+  if (warning !== undefined && !context.warnings.includes(warning)) context.warnings.push(warning);
   const effective = hooks.ignoresPropagation === true ? { ...options, propagationPolicy: undefined } : options;
   let answer: KubeObject | undefined;
   let isMarkedFirst = false;
