@@ -164,7 +164,7 @@ export function isRealWrite({ name, edits }: Case): boolean {
 }
 
 /** Deletes an object, and removes its finalizers because no controller does. */
-async function remove(send: Send, target: Target, name: string): Promise<void> {
+export async function remove(send: Send, target: Target, name: string): Promise<void> {
   const path = pathOf(target, name);
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     await send({ method: "DELETE", path: `${path}?gracePeriodSeconds=0&propagationPolicy=Background` });

@@ -68,7 +68,7 @@ const olderVersions = [
   "resource.k8s.io/v1alpha3",
 ];
 
-const upstreamFlags = {
+export const upstreamFlags = {
   "feature-gates": featureGates.map((gate) => `${gate}=true`).join(),
   "runtime-config": olderVersions.map((version) => `${version}=true`).join(),
   "endpoint-reconciler-type": "none",
@@ -133,7 +133,7 @@ function headersOf({ contentType }: Request): Record<string, string> {
   return { accept: "application/json", ...(contentType === undefined ? {} : { "content-type": contentType }) };
 }
 
-function warningsIn(header: string | readonly string[] | undefined): string[] {
+export function warningsIn(header: string | readonly string[] | undefined): string[] {
   const texts = [
     ...[header ?? []]
       .flat()

@@ -46,7 +46,7 @@ const keyedList = {
   items: { type: "object", required: ["name"], properties: { name: text, value: text } },
 };
 
-const widgetVersion = {
+export const widgetVersion = {
   subresources: { status: {}, scale: { specReplicasPath: ".spec.replicas", statusReplicasPath: ".status.replicas" } },
   schema: {
     openAPIV3Schema: {

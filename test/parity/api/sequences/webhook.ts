@@ -9,7 +9,7 @@ import { createAuthority, issueCertificate } from "@keelson/pki";
 export type Webhook = {
   readonly clientConfig: { readonly url: string; readonly caBundle: string };
   /** Returns the `response` of a review. By default it is allowed; a `patch` is given as a list. */
-  respond: (request: JsonObject) => JsonObject;
+  respond: (request: JsonObject, urlPath: string) => JsonObject;
   readonly stop: () => void;
 };
 
@@ -23,12 +23,14 @@ export async function startWebhook(): Promise<Webhook> {
   const server = createServer({ cert: certificate, key }, (incoming, outgoing) => {
     void json(incoming).then((review) => {
       const { request, ...head } = review as { readonly request: JsonObject };
-      const { patch, ...rest } = webhook.respond(request);
+      const { patch, ...rest } = webhook.respond(request, incoming.url?.split("?")[0] ?? "");
       const encoded = patch === undefined ? {} : { patchType: "JSONPatch", patch: btoa(JSON.stringify(patch)) };
       outgoing.setHeader("content-type", "application/json");
       outgoing.end(JSON.stringify({ ...head, response: { uid: request["uid"], allowed: true, ...rest, ...encoded } }));
     });
   });
+  // The server in this process can be too busy to notice that an idle connection was closed.
+  server.keepAliveTimeout = 0;
   await once(server.listen(0, "127.0.0.1"), "listening");
   const webhook: Webhook = {
     clientConfig: {

@@ -29,7 +29,7 @@ async function register(s: Session, type: "Mutating" | "Validating"): Promise<Ob
   return async (name, verb, path, body) => {
     const { respond } = s.webhook;
     let last: JsonObject = {};
-    s.webhook.respond = (request) => respond((last = request));
+    s.webhook.respond = (request, urlPath) => respond((last = request), urlPath);
     const response = await s.step(name, verb, path, body);
     s.webhook.respond = respond;
     s.record(`${name}: review`, changed(last, { uid: undefined, userInfo: undefined }));
