@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { commandReference } from "./command-reference.ts";
 import { withDifferences } from "./differences.ts";
 import { repository } from "./documents.ts";
+import { withEffects } from "./effects.ts";
 import { flagReference } from "./flag-reference.ts";
 import { withPorts } from "./ports.ts";
 import { unsupportedPage } from "./unsupported.ts";
@@ -14,7 +15,7 @@ const generators: Readonly<Record<string, (page: string) => string | Promise<str
   "docs/reference/flags.md": flagReference,
   "docs/reference/ports.md": withPorts,
   "docs/reference/unsupported.md": unsupportedPage,
-  "docs/start/differences.md": withDifferences,
+  "docs/start/differences.md": (page) => withEffects(withDifferences(page)),
 };
 
 for (const [path, generate] of Object.entries(generators)) {

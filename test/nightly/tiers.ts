@@ -118,10 +118,12 @@ export const nightlyTiers: readonly NightlyTier[] = [
   },
   {
     name: "parity",
-    summary: "the store's answers compared with etcd's, and all workload scenarios with their recordings of upstream",
+    summary:
+      "the store's answers compared with etcd's, and all workload and effects scenarios with their recordings of upstream",
     commands: ({ seed }) => [
       ["test/parity/main.ts", `--seed=${seed}`],
       ["test/parity/main.ts", "workloads", "--replay"],
+      ["test/parity/api/effects/main.ts"],
     ],
   },
   {
