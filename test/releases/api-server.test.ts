@@ -160,6 +160,11 @@ it("the Metrics API is served as v1 and v1beta1", async () => {
     });
 });
 
+it("turning v1beta1 of the Metrics API off turns all of it off, as it did before v1", async () => {
+  const without = await startServer(["--runtime-config=metrics.k8s.io/v1beta1=false"]);
+  expect((await without.send({ path: "/apis" })).text()).not.toContain("metrics.k8s.io");
+});
+
 it("reviews are not sent to webhooks", async () => {
   await server.create("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", {
     metadata: { name: "broken" },

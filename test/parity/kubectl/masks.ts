@@ -6,6 +6,8 @@ const unsetFirst = /^( *- )lastProbeTime: null\n +/gm;
 
 const masks: readonly (readonly [pattern: RegExp, name: string])[] = [
   [/\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/g, "UID"],
+  // Both sides simulate containers, and only Keelson says so.
+  [/^Warning: .*containers are simulated;.*\n/gm, ""],
   [unsetTime, ""],
   [unsetFirst, "$1"],
   [/\/tmp\/(LIVE|MERGED)-\d+/g, "$1"],

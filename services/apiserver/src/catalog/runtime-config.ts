@@ -25,6 +25,9 @@ export function parseRuntimeConfig(entries: readonly string[], { problems, warni
       warnings.push(`--runtime-config: ${given} adds no API: this server serves all that it has by default`);
     else if (!known.has(key)) problems.push(`--runtime-config: unknown key ${given}`);
   }
+  // This entry turned the whole Metrics API off before it had a second version, and clusters rely on that.
+  if (config.get("metrics.k8s.io/v1beta1") === false && !config.has("metrics.k8s.io/v1"))
+    config.set("metrics.k8s.io/v1", false);
   return config;
 }
 
