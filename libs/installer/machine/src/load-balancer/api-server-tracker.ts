@@ -42,7 +42,7 @@ export class ApiServerTracker implements ApiView {
   }
 
   get isUnreachable(): boolean {
-    return this.#isUnreachable;
+    return this.#isUnreachable || this.servers.isCutOff;
   }
 
   /** False when `server` is known already, or the list is full. */

@@ -111,3 +111,17 @@ test("checks back off while a healthy server has nothing to say, and a new reque
   await vi.advanceTimersByTimeAsync(350);
   expect(ask).toHaveBeenCalledTimes(11);
 });
+
+test("the loss of the last server is known although its connections stay open, and so is its return", async () => {
+  const { ask, servers } = serversOnFakeTime();
+  const sockets = { client: new EventEmitter(), upstream: new EventEmitter() };
+  const cut = vi.fn<() => void>();
+  servers.backends()[0]?.onConnection?.({ ...sockets, cut } as unknown as Relayed);
+  ask.mockResolvedValue("gone");
+  sockets.client.emit("data");
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect([servers.isCutOff, cut.mock.calls.length]).toEqual([true, 0]);
+  ask.mockResolvedValue("ready");
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(servers.isCutOff).toBe(false);
+});

@@ -44,6 +44,7 @@ export class ApiServers {
   readonly #servers = new Map<string, KnownServer>();
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
+  #isCutOff = false;
 
   /**
    * `own`: the host of the local API server. It is preferred, so that losing another machine loses no local request.
@@ -56,6 +57,14 @@ export class ApiServers {
 
   get addresses(): readonly string[] {
     return [...this.#servers.keys()];
+  }
+
+  /**
+   * A client waits for a server that is gone, and no other is ready. Its connections then stay open, since there is nothing to
+   * fail over to, so a watch does not notice.
+   */
+  get isCutOff(): boolean {
+    return this.#isCutOff;
   }
 
   /** `host:port` of each server. Existing connections to other servers stay open. */
@@ -104,7 +113,10 @@ export class ApiServers {
       open.backoffMs = silenceMs;
       this.#timer ??= setInterval(() => this.#checkWaiting(), checkEveryMs).unref();
     });
-    upstream.on("data", () => (open.checkAtMs = undefined));
+    upstream.on("data", () => {
+      open.checkAtMs = undefined;
+      this.#isCutOff = false;
+    });
     client.once("close", () => server.connections.delete(open));
   }
 
@@ -131,6 +143,7 @@ export class ApiServers {
     server.isProbing = false;
     if (health === "ready") {
       server.isDown = false;
+      this.#isCutOff = false;
       for (const open of server.connections) postponeCheck(open);
     } else if (health === "gone") {
       server.isDown = true;
@@ -149,7 +162,9 @@ export class ApiServers {
       const soonest = this.#msUntilOneIsReady(others);
       const health = await this.#ask(server);
       if (health === "ready") return health;
-      if ((await soonest) > (health === "gone" ? Number.MAX_VALUE : quickMs)) return "unwell";
+      const soonestMs = await soonest;
+      if (health === "gone") this.#isCutOff = soonestMs === Number.POSITIVE_INFINITY;
+      if (soonestMs > (health === "gone" ? Number.MAX_VALUE : quickMs)) return "unwell";
       if (health === "gone" || probes === probesMax) return "gone";
       await new Promise((resolve) => setTimeout(resolve, probeIntervalMs).unref());
     }
