@@ -2,6 +2,7 @@
 import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { compressGzip, compressGzipPieces, createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
+import { collectingAfter } from "@keelson/adapters/memory/internal";
 import { createJwtKeys, verifyJwt, verifySignature } from "@keelson/adapters/tokens";
 import {
   createNodeNames,
@@ -18,6 +19,7 @@ import { traceStoreClient } from "@keelson/feeds/internal";
 import { watchCertificates } from "@keelson/process";
 import { parseTokenFile } from "./auth/authenticate.ts";
 import type { ApiserverConfig } from "./config.ts";
+import { feedPages } from "./limits.ts";
 import { liveTokenKeys } from "./live-token-keys.ts";
 import { ensureSelfSigned } from "./self-signed.ts";
 import { type ApiserverSecrets, type ApiserverService, createApiserverService } from "./service.ts";
@@ -83,6 +85,7 @@ export async function createNodeApiserver(
       eventBus: nats?.openEventBus(world, eventLog, "apiserver"),
       logStores: nats?.openLogStores(world, logStore),
       tokenKeys,
+      countFeedPage: collectingAfter(feedPages.bytesPerCollection),
       compress: compressGzip,
       compressPieces: compressGzipPieces,
       verifyJwt,

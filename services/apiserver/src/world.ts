@@ -88,6 +88,8 @@ export type ApiserverWorld = {
   readonly verifySignature?: ((request: CertificateRequest) => boolean) | undefined;
   /** Compresses a streamed response body with gzip. */
   readonly compressPieces?: ((pieces: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>) | undefined;
+  /** Counts a large page of the change feed that has been sent, so that its copies are freed early. */
+  readonly countFeedPage?: ((bytes: number) => void) | undefined;
   /** gzip of a response body. */
   readonly compress: (bytes: Uint8Array) => Promise<Uint8Array>;
 };

@@ -4,7 +4,7 @@ import { AppError, utf8 } from "@keelson/base";
 import type { FeedSelection } from "@keelson/history/feed-events";
 import { ClusterScope, clusterView, type FeedLog, readFeed, resumePosition } from "@keelson/history/internal";
 import { first, flag } from "@keelson/rest";
-import { historyWatchMs } from "../limits.ts";
+import { feedPages, historyWatchMs } from "../limits.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { commonHeaders } from "../request/respond.ts";
 import { HistoryRequest } from "./history-request.ts";
@@ -27,7 +27,7 @@ export async function watchFeed(parts: WatchChangesParts, context: RequestContex
     const firstPage = await pages.next();
     context.warnings.push(...warningsOf(parts, scope, selection));
     context.response.head(200, { "content-type": "application/json", ...commonHeaders(context) }, { flush: true });
-    await sendPages(context, { firstPage, pages });
+    await sendPages(parts, context, { firstPage, pages });
   } finally {
     unsubscribe();
   }
@@ -59,14 +59,23 @@ function warningsOf(
 }
 
 type Pages = {
-  readonly firstPage: IteratorResult<readonly string[], void>;
-  readonly pages: AsyncIterator<readonly string[], void>;
+  readonly firstPage: IteratorResult<string[], void>;
+  readonly pages: AsyncIterator<string[], void>;
 };
 
-async function sendPages({ response }: RequestContext, { firstPage, pages }: Pages): Promise<void> {
+async function sendPages(
+  { world }: WatchChangesParts,
+  { response }: RequestContext,
+  { firstPage, pages }: Pages,
+): Promise<void> {
   try {
-    for (let page = firstPage; page.done !== true && !response.closed; page = await pages.next())
-      if (!response.write(utf8(`${page.value.join("\n")}\n`))) await response.drained();
+    for (let page = firstPage; page.done !== true && !response.closed; page = await pages.next()) {
+      // The lines are taken out of the page, so that they are garbage while the client reads.
+      const bytes = utf8(`${page.value.splice(0).join("\n")}\n`);
+      const hasRoom = response.write(bytes);
+      if (bytes.length >= feedPages.largeBytesMin) world.countFeedPage?.(bytes.length);
+      if (!hasRoom) await response.drained();
+    }
   } catch (error) {
     // The headers have been sent. The client gets the error when it resumes.
     if (!(error instanceof AppError)) throw error;

@@ -42,13 +42,14 @@ export type FeedLog = {
   changed(position: Position, timeoutMs: number): Promise<unknown>;
 };
 
-type Page = { readonly lines: readonly string[]; readonly position: Position };
+type Page = { readonly lines: string[]; readonly position: Position };
 
 /**
  * Yields the events after `from` as lines of JSON, a page at a time, until the log closes. The first page never waits for
- * a change. In each line, `before` and `after` come last, so that a relay need not parse them.
+ * a change. In each line, `before` and `after` come last, so that a relay need not parse them. The caller owns
+ * each page.
  */
-export async function* readFeed(log: FeedLog, from: Position | undefined): AsyncGenerator<readonly string[], void> {
+export async function* readFeed(log: FeedLog, from: Position | undefined): AsyncGenerator<string[], void> {
   const { clock } = log;
   let position = from;
   let sentAtMs = -Infinity;
