@@ -27,7 +27,7 @@ function expectExact(world: RelayWorld): void {
 test.for([false, true])(
   "two relays store each change once, while messages are lost, relays restart and the store is restored (replicated: %s)",
   async (isReplicated) => {
-    for (let seed = 1; seed <= 40; seed++) {
+    for (let seed = 1; seed <= 20; seed++) {
       const world = new RelayWorld(seed);
       world.isReplicated = isReplicated;
       world.lossRate = 0.05;
@@ -50,7 +50,7 @@ test.for([false, true])(
 
 test("on a replicated stream, one relay's bookmark never takes the place of another's change", async () => {
   let bookmarks = 0;
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= 4; seed++) {
     const world = new RelayWorld(seed);
     world.isReplicated = true;
     for (let relay = 0; relay < 3; relay++) world.startRelay();

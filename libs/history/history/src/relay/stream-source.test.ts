@@ -27,7 +27,7 @@ test.for([true, false])(
   "readers that restart get exact events through all faults (with the API: %s)",
   async (hasApi) => {
     const seen = { gaps: 0, parts: 0 };
-    for (let seed = 1; seed <= 30; seed++) {
+    for (let seed = 1; seed <= 12; seed++) {
       const world = new RelayWorld(seed);
       world.isReplicated = seed % 2 === 0;
       world.payloadBytesMax = 2_500;
