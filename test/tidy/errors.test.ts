@@ -17,6 +17,7 @@ const notCodes: ReadonlySet<string> = new Set([
   "cluster.json",
   "cluster.local",
   "cluster.log",
+  "control.reset",
   "control.sock",
   "http.paths",
   "kubelet.config",

@@ -100,6 +100,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   // The Raft groups and candidates of their tests.
   "libs/store/replication/test": { layer: 6, libraries: ["vitest"] },
   "libs/kubernetes/control/test": { layer: 6, libraries: ["vitest"] },
+  "libs/history/history/test": { layer: 6, libraries: [] },
   // Certificates for its tests.
   "libs/platform/adapters/test": { layer: 6, libraries: [/^node:/, "@peculiar/x509", "reflect-metadata", "vitest"] },
   "libs/platform/sim": { layer: 4 },

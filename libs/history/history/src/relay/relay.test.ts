@@ -2,7 +2,7 @@
 // and in order between its resets, and each message must name its predecessors.
 import { expect, test } from "vitest";
 import { filtersOf } from "./subjects.ts";
-import { firstDeviation, matches, RelayWorld, resetReasons } from "./testing/relay-world.ts";
+import { firstDeviation, matches, RelayWorld, resetReasons } from "../../test/relay-world.ts";
 
 type Attributes = Readonly<Record<string, string>>;
 

@@ -3,7 +3,7 @@
 import { AppError } from "@keelson/base";
 import { expect, test } from "vitest";
 import type { FeedSource } from "../feed/follow.ts";
-import { firstDeviation, type ModelEvent, RelayWorld, resetReasons } from "./testing/relay-world.ts";
+import { firstDeviation, type ModelEvent, RelayWorld, resetReasons } from "../../test/relay-world.ts";
 
 const faults: readonly ((world: RelayWorld) => unknown)[] = [
   (world) => (world.messages.length -= world.prng.below(world.messages.length + 1)),

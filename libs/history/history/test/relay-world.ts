@@ -3,11 +3,11 @@ import { AppError, createPrng, type Prng, text, utf8 } from "@keelson/base";
 import type { Logger, MessageStream, Scope, StreamExtent, StreamMessage } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createVirtualClock } from "@keelson/sim";
-import { resumePosition } from "../../feed/cursor.ts";
-import { type EntryChange, type FeedView, readFeed } from "../../feed/feed.ts";
-import { type FeedSource, followLines } from "../../feed/follow.ts";
-import { Relay } from "../relay.ts";
-import { streamSource } from "../stream-source.ts";
+import { resumePosition } from "../src/feed/cursor.ts";
+import { type EntryChange, type FeedView, readFeed } from "../src/feed/feed.ts";
+import { type FeedSource, followLines } from "../src/feed/follow.ts";
+import { Relay } from "../src/relay/relay.ts";
+import { streamSource } from "../src/relay/stream-source.ts";
 
 export type ModelEvent = {
   readonly type: string;
