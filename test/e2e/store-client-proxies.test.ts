@@ -122,6 +122,6 @@ for (const name of ["haproxy", "nginx"] as const) {
     const written = rounds.get("counter") ?? 0;
     await eventually("the watch", async () => watched.length >= written, 90_000);
     expect(watched).toEqual(Array.from({ length: written }, (_, i) => i + 1));
-    console.log(`${name}: rounds without a failure:`, Object.fromEntries(rounds));
+    process.stdout.write(`${name}: rounds without a failure: ${JSON.stringify(Object.fromEntries(rounds))}\n`);
   });
 }
