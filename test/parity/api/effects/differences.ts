@@ -56,8 +56,9 @@ export const listedDifferences: readonly ListedDifference[] = [
     [/^Widget.*\/scale (\?force=true|policy labels)/, /./],
   ),
   ...because(
-    "Mutating webhooks are sent a new object without `status`, where upstream sends one with zeros and defaults. They also see a CertificateSigningRequest's user already, and a DaemonSet's template generation not yet.",
+    "If a client sends no `status`, mutating webhooks are sent none, where upstream sends one with zeros and defaults. They also see a CertificateSigningRequest's user already, and a DaemonSet's template generation not yet.",
     [/: (POST|PATCH .* apply, missing)/, /^webhooks, only upstream: (mutating .*|.*\/token): object status=/],
+    [/^PersistentVolumeClaim: PUT/, /^webhooks, only ours: mutating .*: object status removed/],
     [/^PersistentVolumeClaim: (POST|PATCH .* apply, missing)/, /^webhooks, only ours: validating .*: object status=/],
     [/^CertificateSigningRequest/, /^webhooks, only ours: mutating CREATE .*: object spec\.(groups|username)=/],
     [/^DaemonSet/, /^webhooks, only upstream: mutating CREATE .*template\.generation/],
