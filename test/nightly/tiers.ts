@@ -179,7 +179,7 @@ export const nightlyTiers: readonly NightlyTier[] = [
     runsSources: true,
     commands: ({ seed }) => [
       ["test/sim/main.ts", "--world=recoveries", `--seed=${seed}`, "--seeds=2000", "--workers=2", "--once", "--quiet"],
-      ["test/sim/recoveries/processes.ts", `--seed=${seed}`, "--seeds=10"],
+      ["test/sim/recoveries/main.ts", `--seed=${seed}`, "--seeds=10"],
     ],
   },
   {

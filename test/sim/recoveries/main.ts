@@ -1,4 +1,4 @@
-// Runs the judge of recoveries on real processes: `node test/sim/recoveries/processes.ts --seed 1 --seeds 3`. A seed fixes
+// Runs the judge of recoveries on real processes: `node test/sim/recoveries/main.ts --seed 1 --seeds 3`. A seed fixes
 // the operator's choices as far as the timing allows. After a violation the members' files and logs are kept.
 import { rmSync } from "node:fs";
 import { createPrng, messageOf } from "@keelson/base";
