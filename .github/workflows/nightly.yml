@@ -33,6 +33,7 @@ jobs:
             history,
             recording,
             ledger,
+            recoveries,
             planted,
             simulation,
           ]
