@@ -1,4 +1,4 @@
-// What the comparison needs of an API server: requests as any user, the store's changes, and the audit log.
+// What the comparison needs of an API server: requests by different users, the store's changes, and the audit log.
 import type { JsonObject } from "@keelson/api";
 import type { Request, Response } from "../requests.ts";
 
