@@ -125,9 +125,14 @@ export const listedDifferences: readonly ListedDifference[] = [
     ],
     [/^service-updates: .* to headless dual stack$/, /^response, .*: (cause|message)/],
   ),
-  ...because("One update can turn a Service's health check node port into an ordinary node port. Upstream needs two.", [
-    /^service-updates: given health check to (given node port|two protocols, \w+ given)/,
-    /./,
+  ...because(
+    "One update can turn a Service's health check node port into an ordinary node port, or the reverse. Upstream needs two.",
+    [/^service-updates: given health check to (given node port|two protocols, \w+ given)/, /./],
+    [/^service-updates: two protocols, \w+ given to given health check$/, /only ours/],
+  ),
+  ...because("A Service with `externalIPs` gets a warning that they are deprecated, as in later releases.", [
+    /^Service: /,
+    /^response, only ours: warning spec\.externalIPs is deprecated/,
   ]),
   ...because("A quota on `count/events` is enforced. Upstream accepts it and counts nothing.", [
     /^quota-object-counts/,
