@@ -1,4 +1,4 @@
-// Proves that the store's engine reaches the earlier data formats through one file, and tests for a format nowhere else.
+// Proves that the MVCC store reaches the earlier data formats through one file, and tests for a format nowhere else.
 import { expect, test } from "vitest";
 import { isTest, readSources } from "./sources.ts";
 

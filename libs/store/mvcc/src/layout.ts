@@ -1,4 +1,4 @@
-// Where a store keeps its values, its records and its index of past changes. The engine is written for data format 4
+// Where a store keeps its values, its records and its index of past changes. The store is written for data format 4
 // (log/log-layout.ts). Formats 1 to 3 implement the same interface in legacy/, which only store-parts.ts imports.
 import type { HistoryIndex, HistoryIndexKind } from "./history-index.ts";
 import type { EntryLog } from "./log/entry-log.ts";
