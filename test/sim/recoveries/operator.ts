@@ -2,7 +2,7 @@
 // tries commands that do not apply, loses power in the middle, repeats commands, and does what a refusal says.
 import { must } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
-import { callOptions, describeContents, readAll } from "./contents.ts";
+import { callOptions, describeContents, isSame, readAll } from "./contents.ts";
 import type { Backup, Deployment } from "./deployment.ts";
 import type { Copy, History } from "./history.ts";
 import { type Failure, machineNumbers, type RecoveryFlag, type Site, sleep } from "./site.ts";
@@ -249,7 +249,9 @@ export class Operator {
     this.#run.story(`${history.name} begins at revision ${first.revision} with state ${position} of ${parent.name}`);
     if (position < parent.position - 1) this.#run.count("lost writes");
     await history.checkLease(machine);
-    const past = must(parent.states[this.#run.prng.below(position + 1)], "the position is in range");
+    // A put and a delete lead back to the same contents, so the member may have stopped before them.
+    const earliest = parent.states.findIndex(({ contents }) => isSame(contents, first.contents));
+    const past = must(parent.states[this.#run.prng.below(earliest + 1)], "the position is in range");
     if (await history.checkPast(machine, past)) this.#run.count("past states checked");
     return position;
   }
