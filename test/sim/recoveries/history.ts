@@ -32,6 +32,8 @@ export class History {
   readonly voters: number[];
   readonly replicas: number[] = [];
   readonly states: State[];
+  /** An import has continued with its next revision, so what it writes from now on has revisions that are in use. */
+  wasImported = false;
   readonly #site: Site;
   #writes = 0;
 

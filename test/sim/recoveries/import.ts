@@ -38,6 +38,7 @@ export async function importFromEtcd(deployment: Deployment, site: SimSite): Pro
     return deployment.wipe(target);
   }
   const etcd = deployment.current;
+  etcd.wasImported = true;
   await sleep(site, 2_000); // the import closes its listeners
   await site.powerOff(source);
   await site.powerOff(target);

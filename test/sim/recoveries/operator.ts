@@ -293,7 +293,7 @@ export class Operator {
       const hasDroppedWrite = history.position < position;
       const revision = await history.put(machine, "b");
       // A forced member may have kept that write, with the revision that the old store has now given to another.
-      if (hasDroppedWrite) deployment.excuseRevision(revision);
+      if (hasDroppedWrite || history.wasImported) deployment.excuseRevision(revision);
       this.#run.count("an old store ran beside the new one");
     }
     await deployment.work();
