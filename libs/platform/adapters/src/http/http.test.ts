@@ -351,6 +351,11 @@ describe("requests that a handler never sees", () => {
     expect(seen).toBe(0);
   });
 
+  it("are answered without a reset while their client is still sending", async () => {
+    const request = `GET / HTTP/1.1\r\nHost: h\r\nX-A: ${"a".repeat(4 * apiHeaderBytesMax)}\r\n\r\n`;
+    expect(await exchange(await serve(counting), request)).toMatch(/^HTTP\/1\.1 431 /);
+  });
+
   it("because of headers beyond the bound, in either version", async () => {
     seen = 0;
     const url = await serve(counting);

@@ -43,6 +43,8 @@ export const handlersPerSessionMax = 1_000;
 export const responseBytesMax = 128 * 1024;
 /** How long an HTTP/2 stream with a complete response waits for the end of its request. Then it is reset with NO_ERROR. */
 export const earlyResponseLingerMs = 250;
+/** How long the rest of a malformed HTTP/1.1 request is read and discarded, so that its client can get the response. */
+export const malformedRequestLingerMs = 2_000;
 /** Interval of the check for HTTP/1.1 requests that exceed their timeouts. */
 export const slowRequestsEveryMs = 5_000;
 

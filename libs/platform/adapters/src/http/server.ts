@@ -19,6 +19,7 @@ import {
 } from "./limits.ts";
 import { listenOn } from "./listener.ts";
 import { createServer as createHttpServer } from "./node-http.ts";
+import { answerMalformedRequests } from "./malformed-requests.ts";
 import { wrapRequest } from "./request.ts";
 import { wrapResponse } from "./response.ts";
 import { isUpgradeRequest, serveUpgrades } from "./upgrade.ts";
@@ -69,6 +70,7 @@ function http1Server(handler: HttpHandler, uploadTimeoutMs: number | undefined):
     { ...bounds, requireHostHeader: false, shouldUpgradeCallback: isUpgradeRequest },
     serve,
   );
+  answerMalformedRequests(server);
   serveUpgrades(server, handler);
   return server;
 }
