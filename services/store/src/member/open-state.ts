@@ -2,7 +2,7 @@
 import { AppError } from "@keelson/base";
 import { type DataFormat, openStoreState, type StoreState } from "@keelson/etcd";
 import type { HistoryIndexKind, StepSize } from "@keelson/mvcc";
-import type { OrderedStorage, Sha256, Telemetry } from "@keelson/ports";
+import type { Logger, OrderedStorage, Sha256, Telemetry } from "@keelson/ports";
 import { isDiskFull } from "@keelson/replication";
 import { conversionRoomBytesMin } from "./limits.ts";
 
@@ -34,9 +34,13 @@ export async function openState(options: OpenStateOptions): Promise<StoreState> 
     await convert(state, state.reindex(historyIndex), options);
   }
   await dropConvertedPages(state, options);
-  const advice = state.dataFormat < 4 && { toConvert: "start once with --data-format=4, unless you may roll back" };
-  telemetry.logger.log("info", "opened the data directory", { dataFormat: state.dataFormat, ...advice });
   return state;
+}
+
+/** Call it once the WAL has been checked against the state, because a start that is refused prints only its reason. */
+export function logDataFormat({ dataFormat }: StoreState, logger: Logger): void {
+  const advice = dataFormat < 4 && { toConvert: "start once with --data-format=4, unless you may roll back" };
+  logger.log("info", "opened the data directory", { dataFormat, ...advice });
 }
 
 export async function flushIfItFits(storage: OrderedStorage): Promise<void> {

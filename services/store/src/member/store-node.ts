@@ -33,7 +33,7 @@ import { LeaderWatch } from "./leader-watch.ts";
 import { runLeaseLoop } from "./lease-loop.ts";
 import { LeaseRenewals } from "./lease-renewals.ts";
 import { requestTimeoutBaseMs } from "./limits.ts";
-import { flushIfItFits, openState } from "./open-state.ts";
+import { flushIfItFits, logDataFormat, openState } from "./open-state.ts";
 import { Proposer } from "./proposer.ts";
 import { Quota } from "./quota.ts";
 import { ReadBarrier } from "./read-barrier.ts";
@@ -252,6 +252,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     leads,
   });
   runReclaimLoop({ state, scope, storage: options.storage });
+  logDataFormat(state, logger);
   runCorruptionCheck({ scope, logger, metrics, state, group, proposer });
   if (options.autoCompaction !== undefined) {
     const { storage, autoCompaction: policy } = options;
