@@ -65,7 +65,11 @@ describe.skipIf(!onPath("nats-server"))(
       await store.put("/shop/large", "small");
       await store.delete("/shop/old");
       await store.put("/registry/secrets/a/b", "hunter2");
-      const messages = await firstMessages(streams, 9);
+      const all = await firstMessages(streams, 13);
+      // Each of the two large events is preceded by its two parts.
+      const isPart = ({ subject }: Message): boolean => subject.startsWith("acme.db.parts.keys.shop.");
+      expect(all.flatMap((message, index) => (isPart(message) ? [index] : []))).toEqual([5, 6, 8, 9]);
+      const messages = all.filter((message) => !isPart(message));
       const byAda = { author: { user: "ada" }, time: expect.any(String) };
       expect(messages, relay.err).toMatchObject([
         { subject: "acme.db.control.reset", specversion: "1.0", type: "io.keelson.feed.reset" },
@@ -78,7 +82,7 @@ describe.skipIf(!onPath("nats-server"))(
         { subject: "acme.db.keys.shop.delete", data: { ...byAda, before: { value: "größer" } } },
         { data: { after: { isHidden: true } } },
       ]);
-      expect(JSON.stringify(messages)).not.toContain("hunter2");
+      expect(JSON.stringify(all)).not.toContain("hunter2");
 
       const resume = async (): Promise<unknown> => {
         const { out } = await keelson(
