@@ -2,6 +2,7 @@
 import type { Pod } from "@keelson/api";
 import { shell } from "../../manifests.ts";
 import type { Context, Scenario } from "../../scenario.ts";
+import { claimStatus } from "../workloads/volumes.ts";
 import { startDriver, type ScenarioDriver } from "./csi-driver.ts";
 import { createPod, deleted, observeEvent, secret, withVolume } from "./steps.ts";
 
@@ -76,7 +77,7 @@ async function attachAndGrow(t: Context): Promise<void> {
   };
   await t.patch("PersistentVolumeClaim", "data/status", { status: pending });
   const grown = await t.until("PersistentVolumeClaim", "data", ({ status }) => status?.capacity?.["storage"] === "2Mi");
-  t.observe("grown", grown.status);
+  t.observe("grown", claimStatus(grown));
 
   await t.pod("second", { ...setup.spec, nodeName: "node-2", containers: [shell("main", undefined, setup.container)] });
   t.observe("second node", (await t.event("second", "FailedAttachVolume")).message);

@@ -3,7 +3,17 @@ import type { Context, Scenario } from "../../scenario.ts";
 import { unscheduled } from "./idle-pods.ts";
 import { nodeOf, whyPending } from "./placement.ts";
 import { touch } from "./settle.ts";
-import { boundTo, claimSpec, createClaim, createClass, createVolume, using, volumeIn, volumeName } from "./volumes.ts";
+import {
+  boundTo,
+  claimSpec,
+  claimStatus,
+  createClaim,
+  createClass,
+  createVolume,
+  using,
+  volumeIn,
+  volumeName,
+} from "./volumes.ts";
 
 const late = { volumeBindingMode: "WaitForFirstConsumer" };
 const size = (storage: string): object => ({ capacity: { storage } });
@@ -41,8 +51,8 @@ export const scenarios: readonly Scenario[] = [
       ]);
       await createClaim(t, "data", { resources: { requests: { storage: "2Gi" } } });
       t.observe("volume", await boundTo(t, "data"));
-      const { metadata, status } = await t.get("PersistentVolumeClaim", "data");
-      t.observe("claim", [metadata.annotations, metadata.finalizers, status]);
+      const claim = await t.get("PersistentVolumeClaim", "data");
+      t.observe("claim", [claim.metadata.annotations, claim.metadata.finalizers, claimStatus(claim)]);
       const volume = await t.get("PersistentVolume", volumeName(t, "3gi"));
       t.observe("claimRef", [volume.metadata.annotations, volume.spec?.claimRef?.name]);
     },
@@ -57,7 +67,7 @@ export const scenarios: readonly Scenario[] = [
       ]);
       await createClaim(t, "data", { [field]: value });
       t.observe("volume", await boundTo(t, "data"));
-      t.observe("status", (await t.get("PersistentVolumeClaim", "data")).status);
+      t.observe("status", claimStatus(await t.get("PersistentVolumeClaim", "data")));
     },
   })),
   {
@@ -149,7 +159,7 @@ export const scenarios: readonly Scenario[] = [
       t.observe("protected", await volumeIn(t, "disk", "Bound"));
       await t.patch("PersistentVolume", volumeName(t, "disk"), { metadata: { finalizers: null } });
       await observeEvent(t, "data", "ClaimLost");
-      t.observe("status", (await t.get("PersistentVolumeClaim", "data")).status);
+      t.observe("status", claimStatus(await t.get("PersistentVolumeClaim", "data")));
     },
   },
   {

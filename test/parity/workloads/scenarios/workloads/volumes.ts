@@ -79,3 +79,9 @@ export function using(...claims: readonly string[]): Partial<PodSpec> {
     volumes: claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
   };
 }
+
+/** A claim's status without the condition `Unused`, which upstream 1.34 lacks and a controller adds a moment later. */
+export function claimStatus({ status }: PersistentVolumeClaim): object {
+  const conditions = status?.conditions?.filter(({ type }) => type !== "Unused") ?? [];
+  return { ...status, conditions: conditions.length === 0 ? undefined : conditions };
+}
