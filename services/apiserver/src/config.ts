@@ -4,7 +4,13 @@ import { ipFamily } from "@keelson/api";
 import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
-import { type EventLogAccess, eventLogAccessOf, eventLogFlags } from "@keelson/process/internal";
+import {
+  type EventLogAccess,
+  eventLogAccessOf,
+  eventLogFlags,
+  flagTexts,
+  type ComponentDescription,
+} from "@keelson/process/internal";
 import {
   type AdmissionConfig,
   admissionConfigOf,
@@ -272,7 +278,12 @@ export const apiserverHelp = `keelson-apiserver: the Kubernetes API over an etcd
 ${flagsHelp(spec)}`;
 
 export type ApiserverConfigResult =
-  | { readonly ok: true; readonly config: ApiserverConfig; readonly warnings: readonly string[] }
+  | {
+      readonly ok: true;
+      readonly config: ApiserverConfig;
+      readonly warnings: readonly string[];
+      readonly description: ComponentDescription;
+    }
   | { readonly ok: false; readonly problems: readonly string[] };
 
 /** Parses the command line and reports all problems together. */
@@ -330,7 +341,13 @@ export function parseApiserverConfig(
   if (tokenMs !== 0 && (tokenMs < 3_600_000 || tokenMs > tokenSecondsMax * 1000))
     problems.push("--service-account-max-token-expiration must be between 1 hour and 2^32 seconds");
   if (problems.length > 0 || range === undefined || ports === undefined) return { ok: false, problems };
-  return { ok: true, config: { ...configOf(values, range, ports), ...checked }, warnings: findings.warnings };
+  const description = { component: "apiserver", flags: flagTexts(spec, values) };
+  return {
+    ok: true,
+    config: { ...configOf(values, range, ports), ...checked },
+    warnings: findings.warnings,
+    description,
+  };
 }
 
 type Values = Extract<ReturnType<typeof parseFlags<typeof spec>>, { ok: true }>["values"];

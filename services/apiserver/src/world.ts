@@ -16,6 +16,7 @@ import type {
   Scope,
   Telemetry,
 } from "@keelson/ports";
+import type { ZPages } from "@keelson/process/internal";
 import type { RevisionRecord } from "@keelson/wire";
 
 /** Keys of the service-account issuer. */
@@ -58,6 +59,8 @@ export type LocalStore = {
 
 export type ApiserverWorld = {
   readonly build?: Promise<Build> | undefined;
+  /** /statusz and /flagz. */
+  readonly zPages?: ZPages | undefined;
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly scope: Scope;

@@ -1,6 +1,6 @@
 // One bounded GET from a kubelet, a component or the metrics database.
 import { AppError, text } from "@keelson/base";
-import type { ClientTls } from "@keelson/ports";
+import type { ClientTls, HttpHeaders } from "@keelson/ports";
 import { metricsResponseBytesMax, metricsTimeoutMs } from "../limits.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { readResponseBody } from "./response-body.ts";
@@ -10,16 +10,26 @@ export type FetchWorld = Pick<ApiserverWorld, "clock" | "httpClient">;
 export type Fetch = {
   readonly origin: string;
   readonly target: string;
+  readonly headers?: HttpHeaders;
   readonly tls?: ClientTls | undefined;
   readonly timeoutMs?: number;
 };
 
+type Fetched = { readonly status: number; readonly headers: HttpHeaders; readonly body: Uint8Array };
+
 /** The body of a 200 response. Throws AppError for anything else. */
 export async function fetchBytes(world: FetchWorld, fetch: Fetch): Promise<Uint8Array> {
-  const { target, timeoutMs = metricsTimeoutMs } = fetch;
+  const { status, body } = await fetchResponse(world, fetch);
+  if (status !== 200) throw new AppError("metrics.answer", `the response has status ${status}`);
+  return body;
+}
+
+/** A whole response of any status. Throws AppError if there is none. */
+export async function fetchResponse(world: FetchWorld, fetch: Fetch): Promise<Fetched> {
+  const { target, headers = {}, timeoutMs = metricsTimeoutMs } = fetch;
   const origin = world.httpClient.origin(fetch.origin, fetch.tls);
   try {
-    const response = await origin.request({ method: "GET", target, timeoutMs });
+    const response = await origin.request({ method: "GET", target, headers, timeoutMs });
     const body = await readResponseBody(response, world.clock, {
       bytesMax: metricsResponseBytesMax,
       leftMs: timeoutMs,
@@ -27,8 +37,7 @@ export async function fetchBytes(world: FetchWorld, fetch: Fetch): Promise<Uint8
     if (body === "late") throw new AppError("metrics.answer", "timed out reading the response");
     if (body === "too long")
       throw new AppError("metrics.answer", `the response exceeds ${metricsResponseBytesMax} bytes`);
-    if (response.status !== 200) throw new AppError("metrics.answer", `the response has status ${response.status}`);
-    return body;
+    return { status: response.status, headers: response.headers, body };
   } finally {
     origin.close();
   }

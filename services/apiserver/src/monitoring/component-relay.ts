@@ -1,9 +1,9 @@
-// Serves the metrics of the other components on this host, which listen on loopback only. This server already has a
-// certificate and can authorize without a round trip, so they need neither.
+// Serves the metrics, /statusz, /flagz and /configz of the other components on this host, which listen on loopback only.
+// This server already has a certificate and can authorize without a round trip, so they need neither.
 import { pathNotFound, serviceUnavailable } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
-import type { HttpHandler, Scope, TlsMaterial } from "@keelson/ports";
-import { fetchBytes, type FetchWorld } from "../egress/fetch-bytes.ts";
+import type { HttpHandler, HttpRequest, Scope, TlsMaterial } from "@keelson/ports";
+import { fetchBytes, fetchResponse, type FetchWorld } from "../egress/fetch-bytes.ts";
 import { type FilterParts, filters } from "../filters/filters.ts";
 import type { HandlerParts } from "../filters/handler.ts";
 import { openContext } from "../filters/open-context.ts";
@@ -20,7 +20,8 @@ export type RelayParts = FilterParts &
   };
 
 const listenRetryMs = 10_000;
-const paths: ReadonlySet<string> = new Set(["/metrics", "/metrics/slis"]);
+const metricsPaths: ReadonlySet<string> = new Set(["/metrics", "/metrics/slis"]);
+const zPagePaths: ReadonlySet<string> = new Set(["/configz", "/flagz", "/statusz"]);
 
 export type Relay = { readonly component: ComponentMetrics; readonly host: string; readonly tls: TlsMaterial };
 
@@ -52,7 +53,8 @@ function isPublic({ name }: ComponentMetrics): boolean {
 export function relayHandler(parts: RelayParts, component: ComponentMetrics): HttpHandler {
   return async (request, response) => {
     let context: RequestContext = openContext(parts.world, request, response, parts.config.requests);
-    let answer = request.method === "GET" && paths.has(request.path) ? undefined : answerFailure(pathNotFound());
+    const isRelayed = metricsPaths.has(request.path) || (zPagePaths.has(request.path) && !isPublic(component));
+    let answer = request.method === "GET" && isRelayed ? undefined : answerFailure(pathNotFound());
     try {
       for (const filter of isPublic(component) ? [] : filters) {
         if (answer !== undefined) break;
@@ -60,7 +62,7 @@ export function relayHandler(parts: RelayParts, component: ComponentMetrics): Ht
         context = filtered.context;
         if (filtered.refusal !== undefined) answer = answerFailure(filtered.refusal);
       }
-      answer ??= await relay(parts.world, component, request.path);
+      answer ??= await relay(parts.world, component, request);
       await respond(context, answer, parts.world);
     } finally {
       context.span.end();
@@ -70,9 +72,14 @@ export function relayHandler(parts: RelayParts, component: ComponentMetrics): Ht
   };
 }
 
-async function relay(world: FetchWorld, { name, host, port }: ComponentMetrics, target: string): Promise<Answer> {
+async function relay(world: FetchWorld, { name, host, port }: ComponentMetrics, request: HttpRequest): Promise<Answer> {
+  const fetch = { origin: `http://${host}:${port}`, target: request.path };
   try {
-    const bytes = await fetchBytes(world, { origin: `http://${host}:${port}`, target });
+    if (zPagePaths.has(request.path)) {
+      const page = await fetchResponse(world, { ...fetch, headers: { accept: request.headers["accept"] ?? "*/*" } });
+      return { kind: "bytes", code: page.status, contentType: page.headers["content-type"] ?? "", bytes: page.body };
+    }
+    const bytes = await fetchBytes(world, fetch);
     return { kind: "bytes", code: 200, contentType: "text/plain; version=0.0.4; charset=utf-8", bytes };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;

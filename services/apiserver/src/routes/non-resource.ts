@@ -43,8 +43,10 @@ export type NonResourceParts = AggregatedProxyParts &
       readonly jwksUri: string | undefined;
     };
     readonly kinds: () => KindTable;
-    readonly world: Pick<ApiserverWorld, "build" | "telemetry" | "tokenKeys">;
+    readonly world: Pick<ApiserverWorld, "build" | "telemetry" | "tokenKeys" | "zPages">;
   };
+
+const debuggingPaths = ["/healthz", "/livez", "/metrics", "/readyz", "/version"];
 
 export async function servePath(parts: NonResourceParts, context: RequestContext): Promise<Answer> {
   const { info, request } = context;
@@ -85,6 +87,11 @@ export async function servePath(parts: NonResourceParts, context: RequestContext
       return answerObject(issuerDocument(parts));
     default:
       break;
+  }
+  const page = parts.world.zPages?.({ path, accept: request.headers["accept"], otherPaths: debuggingPaths });
+  if (page !== undefined) {
+    const { status: code, headers, body } = page;
+    return { kind: "bytes", code, contentType: headers["content-type"], headers, bytes: utf8(body) };
   }
   if (path.startsWith(imageArchivesPath)) return serveImageArchive(parts, context);
   if (path.startsWith("/openapi/")) return openApi(parts, context, path);
@@ -188,6 +195,7 @@ function rootPaths(kinds: KindTable): string[] {
   for (const endpoint of ["healthz", "livez", "readyz"])
     paths.push(`/${endpoint}`, `/${endpoint}/etcd`, `/${endpoint}/ping`);
   paths.push(
+    "/flagz",
     "/metrics",
     "/metrics/slis",
     "/openapi/v2",
@@ -196,6 +204,7 @@ function rootPaths(kinds: KindTable): string[] {
     "/openid/v1/jwks",
     "/readyz/informer-sync",
     "/readyz/shutdown",
+    "/statusz",
     "/version",
   );
   return paths.sort();

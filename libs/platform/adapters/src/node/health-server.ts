@@ -1,13 +1,16 @@
 // Serves `/livez`, `/readyz`, `/metrics` and `/metrics/slis` over plain HTTP, for probes and Prometheus, and `/lifeline`, a response
-// that stays open as long as the process lives.
+// that stays open as long as the process lives. Clients on loopback also get /statusz, /flagz and /configz.
 import type { ServerResponse } from "node:http";
 import { AppError, messageOf } from "@keelson/base";
 import type { Telemetry } from "@keelson/ports";
 import { healthCheckMetrics } from "@keelson/process";
+import type { ZPages } from "@keelson/process/internal";
 import { createServer } from "../http/node-http.ts";
 
 /** The lifeline's path. It sends the boot id and, with `?beats`, heartbeats. */
 export const lifelinePath = "/lifeline";
+
+const otherPaths = ["/healthz", "/livez", "/metrics", "/readyz"];
 
 /** The lifeline clients that asked for heartbeats. */
 export class LifelineFollowers {
@@ -35,6 +38,7 @@ export async function serveHealth(
   notReady: () => readonly string[],
   boot?: string,
   followers?: LifelineFollowers,
+  zPages?: ZPages,
 ): Promise<void> {
   const server = createServer({ requestTimeout: 5_000, headersTimeout: 5_000 }, (request, response) => {
     const [path, query] = request.url?.split("?") ?? [];
@@ -60,7 +64,13 @@ export async function serveHealth(
       response.writeHead(200, { "content-type": "text/plain; charset=utf-8" });
       response.write(`${boot}\n`);
       if (query === "beats") followers?.add(response);
-    } else reply(404, "not found\n");
+    } else {
+      // This port authenticates no client.
+      const isLocal = /^(::1$|(::ffff:)?127\.)/.test(request.socket.remoteAddress ?? "");
+      const page = isLocal ? zPages?.({ path: path ?? "", accept: request.headers.accept, otherPaths }) : undefined;
+      if (page === undefined) reply(404, "not found\n");
+      else response.writeHead(page.status, page.headers).end(page.body);
+    }
   });
   const [host, port] = splitAddress(address);
   await new Promise<void>((resolve, reject) => {

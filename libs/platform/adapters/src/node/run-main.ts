@@ -4,6 +4,7 @@ import { flushCompileCache } from "node:module";
 import { AppError, AssertionFailure, messageOf, productVersion as version, toHex } from "@keelson/base";
 import type { Clock, Disk, Entropy, Lifeline, LogLevel, OwnedScope } from "@keelson/ports";
 import { createScope, flagsHelp, parseFlags, type FlagSpec, type FlagValues, type Service } from "@keelson/process";
+import { type ComponentDescription, createZPages, flagTexts, type ZPages } from "@keelson/process/internal";
 import { startGcTuning } from "../memory/gc-tuning.ts";
 import { gcTuningVariable, switchGcTuning } from "../memory/v8.ts";
 import { journalPriorities } from "../telemetry/logger.ts";
@@ -32,6 +33,8 @@ export type BaseWorld = {
   readonly instanceName: string | undefined;
   /** False with --gc-tuning=off: the service must not force a garbage collection. */
   readonly tunesGc: boolean;
+  /** /statusz, /flagz and /configz, if the service has a `description`. */
+  readonly zPages?: ZPages | undefined;
   /** Reads a small text file (certificates, kubeconfig); throws AppError `file.unreadable`. */
   readFile(path: string): string;
 };
@@ -43,6 +46,7 @@ export type ParsedConfig<Config> =
       readonly warnings?: readonly string[];
       /** A level from the service's own configuration. --log-level takes precedence. */
       readonly logLevel?: string | undefined;
+      readonly description?: ComponentDescription | undefined;
     }
   | { readonly ok: false; readonly problems: readonly string[] };
 
@@ -115,12 +119,12 @@ export async function runMain<Config>(options: MainOptions<Config>): Promise<voi
     otlpEndpoint,
   });
   for (const warning of parsed.warnings ?? []) telemetry.logger.log("warn", warning);
-  await live(options, parsed.config, telemetry, flags);
+  await live(options, parsed, telemetry, flags);
 }
 
 async function live<Config>(
   options: MainOptions<Config>,
-  config: Config,
+  { config, description }: Extract<ParsedConfig<Config>, { ok: true }>,
   telemetry: NodeTelemetry,
   flags: FlagValues<typeof sharedFlags>,
 ): Promise<void> {
@@ -154,13 +158,17 @@ async function live<Config>(
     disk: createNodeDisk(),
     instanceName: flags["instance-name"],
     tunesGc: flags["gc-tuning"] === "on",
+    zPages:
+      description &&
+      createZPages({ ...description, flags: { ...description.flags, ...flagTexts(sharedFlags, flags) } }, clock),
     readFile: readTextFile,
   };
   try {
     const service = await options.create(world, config);
     let started = false;
     const notReady = (): readonly string[] => (started ? (service.notReady?.() ?? []) : ["starting"]);
-    if (healthAddress !== undefined) await serveHealth(healthAddress, telemetry, notReady, boot, world.followers);
+    if (healthAddress !== undefined)
+      await serveHealth(healthAddress, telemetry, notReady, boot, world.followers, world.zPages);
     let stopping: Promise<void> | undefined;
     const stop = (signal: string): void => {
       if (stopping !== undefined) return;
