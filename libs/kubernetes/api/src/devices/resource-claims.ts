@@ -7,24 +7,43 @@ import type { ObjectKey } from "../plan/resource-type.ts";
 /** Keeps an allocated claim from being deleted. */
 export const claimFinalizer = "resource.kubernetes.io/delete-protection";
 
+/** Is "true" on the claim that the scheduler creates for a pod's extended resources. */
+export const extendedClaimAnnotation = "resource.kubernetes.io/extended-resource-claim";
+
+/** Followed by the name of a DeviceClass, it is an extended resource for that class's devices. */
+export const deviceClassResourcePrefix = "deviceclass.resource.kubernetes.io/";
+
 export type PodResourceClaimRef = {
-  /** The name in the pod's spec. */
+  /** The name in the pod's spec; empty for the claim of its extended resources. */
   readonly name: string;
   /** Undefined until the claim has been created from its template. */
   readonly key: ObjectKey | undefined;
-  /** The claim is made from a template, so the pod must own it. */
+  /** The claim is made for the pod, so the pod must own it. */
   readonly isGenerated: boolean;
 };
 
 /** The claims that the pod needs. A status entry without a claim means that none is needed. */
 export function resourceClaimsOf({ metadata, spec, status }: Pod): readonly PodResourceClaimRef[] {
-  return (spec?.resourceClaims ?? []).flatMap(({ name, resourceClaimName }) => {
+  const listed = (spec?.resourceClaims ?? []).flatMap(({ name, resourceClaimName }) => {
     const generated = status?.resourceClaimStatuses?.find((entry) => entry.name === name);
     const claimName = resourceClaimName ?? generated?.resourceClaimName;
     if (claimName === undefined && generated !== undefined) return [];
     const key = claimName === undefined ? undefined : `${metadata.namespace ?? ""}/${claimName}`;
     return [{ name, key, isGenerated: resourceClaimName === undefined }];
   });
+  const extended = status?.extendedResourceClaimStatus?.resourceClaimName;
+  if (extended === undefined) return listed;
+  return [...listed, { name: "", key: `${metadata.namespace ?? ""}/${extended}`, isGenerated: true }];
+}
+
+/** Whether the pod lists a claim, or has been given one for its extended resources. */
+export function hasResourceClaims({ spec, status }: Pod): boolean {
+  return spec?.resourceClaims !== undefined || status?.extendedResourceClaimStatus !== undefined;
+}
+
+/** Whether the claim says that it stands for the extended resources of the pod that owns it. */
+export function isExtendedResourceClaim({ metadata }: Pick<ResourceClaim, "metadata">): boolean {
+  return metadata.annotations?.[extendedClaimAnnotation] === "true";
 }
 
 export function isReservedFor({ status }: ResourceClaim, podUid: string | undefined): boolean {
