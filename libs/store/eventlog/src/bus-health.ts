@@ -4,6 +4,12 @@ import type { Beacon, Envelope } from "@keelson/wire";
 import type { EventLogLimits } from "./limits.ts";
 
 export class BusHealth {
+  /** The compacted revision, according to the last beacon. */
+  compacted = 0;
+  /** The capture stream, if the publisher knows it. */
+  stream: { readonly base: number; readonly generation: string } | undefined;
+  /** Resource → last revision that touched it, as of some head; undefined before the first. */
+  heads: ReadonlyMap<string, number> | undefined;
   readonly #limits: EventLogLimits;
   readonly #present: boolean;
   /** The time from which a beacon could have been received. */
@@ -11,13 +17,10 @@ export class BusHealth {
   #disconnected = false;
   #maxTerm = 0;
   #maxTermAt = 0;
-  #compacted = 0;
   #beaconAt: number | undefined;
   #head = 0;
   #storeRevision = 0;
   #storeRevisionAt = 0;
-  #stream: { readonly base: number; readonly generation: string } | undefined;
-  #heads: ReadonlyMap<string, number> | undefined;
   #headsAt = 0;
   #turnAt: number;
   #graceUntil = 0;
@@ -34,19 +37,9 @@ export class BusHealth {
     return Math.max(this.#head, this.#storeRevision);
   }
 
-  /** The capture stream, if the publisher knows it. */
-  get stream(): { readonly base: number; readonly generation: string } | undefined {
-    return this.#stream;
-  }
-
   /** Whether the stream, as the publisher knows it, holds this message at `sequence`. */
   isAt({ generation, record }: Envelope, sequence: number): boolean {
-    return generation === this.#stream?.generation && record.revision === this.#stream.base + sequence;
-  }
-
-  /** Resource → last revision that touched it, as of some head; undefined before the first. */
-  get heads(): ReadonlyMap<string, number> | undefined {
-    return this.#heads;
+    return generation === this.stream?.generation && record.revision === this.stream.base + sequence;
   }
 
   /** Records that a leader of this term exists or existed. */
@@ -56,22 +49,17 @@ export class BusHealth {
     this.#maxTermAt = now;
   }
 
-  /** The compacted revision, according to the last beacon. */
-  get compacted(): number {
-    return this.#compacted;
-  }
-
   /** False when the beacon is a deposed leader's. */
   accept(beacon: Beacon, now: number): boolean {
     if (beacon.term < this.#maxTerm && now - this.#maxTermAt < this.#limits.deposedMs) return false;
     this.#maxTerm = beacon.term;
     this.#maxTermAt = now;
-    this.#compacted = beacon.compact;
+    this.compacted = beacon.compact;
     this.#beaconAt = now;
     this.#head = Math.max(this.#head, beacon.head);
-    this.#stream = beacon.base === undefined ? undefined : { base: beacon.base, generation: beacon.generation };
+    this.stream = beacon.base === undefined ? undefined : { base: beacon.base, generation: beacon.generation };
     if (beacon.heads !== undefined) {
-      this.#heads = beacon.heads;
+      this.heads = beacon.heads;
       this.#headsAt = beacon.head;
     }
     return true;
@@ -79,7 +67,7 @@ export class BusHealth {
 
   /** The resource heads as of exactly `head`; undefined when the known ones are for another revision. */
   headsOf(head: number): ReadonlyMap<string, number> | undefined {
-    return this.#headsAt === head ? this.#heads : undefined;
+    return this.#headsAt === head ? this.heads : undefined;
   }
 
   storeIsAt(revision: number, now: number): void {
@@ -132,12 +120,12 @@ export class BusHealth {
   /** Resets all state, because the cluster id changed. */
   forget(): void {
     this.#maxTerm = 0;
-    this.#compacted = 0;
+    this.compacted = 0;
     this.#beaconAt = undefined;
     this.#head = 0;
     this.#storeRevision = 0;
-    this.#stream = undefined;
-    this.#heads = undefined;
+    this.stream = undefined;
+    this.heads = undefined;
     this.#headsAt = 0;
   }
 

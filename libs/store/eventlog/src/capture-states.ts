@@ -1,5 +1,4 @@
-// The states of the capture, its effects, and what it reads from the store.
-import type { RevisionRecord } from "@keelson/wire";
+// The states of the capture, and its effects.
 import type { StreamIdentity } from "./stream-identity.ts";
 
 export type CaptureEffect =
@@ -13,38 +12,18 @@ export type CaptureEffect =
 
 /** Why the stream cannot be continued. */
 export type StreamProblem =
-  | { readonly kind: "missing" | "foreign" | "content" }
-  | { readonly kind: "ahead"; readonly last: number }
-  | { readonly kind: "behind" };
+  | { readonly kind: "missing" | "foreign" | "content" | "behind" }
+  | { readonly kind: "ahead"; readonly last: number };
+
+/** The steps of a resync that wait for the answer to an effect. */
+export type ResyncStep =
+  | { readonly kind: "asking" | "replacing" }
+  | { readonly kind: "reading"; readonly identity: StreamIdentity; readonly last: number }
+  | { readonly kind: "confirming"; readonly problem: StreamProblem };
 
 export type Mode =
   | { readonly kind: "off" }
   | { readonly kind: "waiting"; readonly untilMs: number }
-  | { readonly kind: "asking"; readonly request: number; readonly deadline: number }
-  | {
-      readonly kind: "reading";
-      readonly request: number;
-      readonly deadline: number;
-      readonly identity: StreamIdentity;
-      readonly last: number;
-    }
-  | {
-      readonly kind: "confirming";
-      readonly request: number;
-      readonly deadline: number;
-      readonly problem: StreamProblem;
-    }
-  | { readonly kind: "replacing"; readonly request: number; readonly deadline: number }
+  | (ResyncStep & { readonly request: number; readonly deadline: number })
   | { readonly kind: "filling"; next: number }
   | { readonly kind: "capturing" };
-
-/** A store's random ID, and those of the stores that it was restored from. */
-export type StoreLineage = { readonly id: string; readonly ancestors: readonly string[] };
-
-export interface CaptureSource {
-  readonly clusterId: string;
-  lineage?(): StoreLineage;
-  appliedRevision(): number;
-  compactRevision(): number;
-  readRevision(revision: number): RevisionRecord | undefined;
-}

@@ -7,11 +7,11 @@ import { backoffMs, equalBytes } from "@keelson/base";
 import type { PublishAck, StreamState } from "@keelson/ports";
 import type { Beacon, Envelope, RevisionRecord } from "@keelson/wire";
 import { decodeEnvelope, encodeEnvelope } from "@keelson/wire";
-import type { CaptureEffect, CaptureSource, Mode, StreamProblem } from "./capture-states.ts";
+import type { CaptureEffect, Mode, ResyncStep, StreamProblem } from "./capture-states.ts";
 import type { EventLogLimits } from "./limits.ts";
+import type { PublisherSource } from "./publisher-source.ts";
 import { StreamClaim } from "./stream-claim.ts";
-import type { StreamIdentity } from "./stream-identity.ts";
-import { creatorOf, describeStream, parseStreamDescription } from "./stream-identity.ts";
+import { creatorOf, describeStream, parseStreamDescription, type StreamIdentity } from "./stream-identity.ts";
 
 /** No stream ever has this last sequence. */
 export const unmatchableFence = Number.MAX_SAFE_INTEGER;
@@ -20,10 +20,10 @@ export class Capture {
   readonly counts = {
     resyncs: 0, refused: 0, timeouts: 0, rewinds: 0, generations: 0, filled: 0, purges: 0, misplaced: 0,
   }; // prettier-ignore
-  readonly #source: CaptureSource;
+  readonly #source: PublisherSource;
   readonly #enabled: boolean;
   readonly #limits: EventLogLimits;
-  #effects: CaptureEffect[] = [];
+  readonly #effects: CaptureEffect[] = [];
   #mode: Mode = { kind: "off" };
   #epoch = 0;
   #identity: StreamIdentity | undefined;
@@ -43,7 +43,11 @@ export class Capture {
   /** The generation that this process created last. At a store's first start, its lineage ID may change afterwards. */
   #created: string | undefined;
 
-  constructor(options: { readonly source: CaptureSource; readonly enabled: boolean; readonly limits: EventLogLimits }) {
+  constructor(options: {
+    readonly source: PublisherSource;
+    readonly enabled: boolean;
+    readonly limits: EventLogLimits;
+  }) {
     this.#source = options.source;
     this.#enabled = options.enabled;
     this.#limits = options.limits;
@@ -99,9 +103,7 @@ export class Capture {
   }
 
   takeEffects(): readonly CaptureEffect[] {
-    const taken = this.#effects;
-    if (taken.length > 0) this.#effects = [];
-    return taken;
+    return this.#effects.splice(0);
   }
 
   /** The expected last sequence that stores a revision at its own sequence. */
@@ -121,12 +123,14 @@ export class Capture {
     this.stop();
     if (!this.#enabled) return;
     this.counts.resyncs++;
-    this.#mode = { kind: "waiting", untilMs: now + this.#backoff() };
+    const { streamRetryMinMs, streamRetryMaxMs } = this.#limits;
+    const waitMs = this.#attempts === 0 ? 0 : backoffMs(this.#attempts, streamRetryMinMs, streamRetryMaxMs);
+    this.#mode = { kind: "waiting", untilMs: now + waitMs };
     this.#attempts++;
   }
 
-  tick(now: number, leader: { readonly term: number }): void {
-    this.#term = leader.term;
+  tick(now: number, term: number): void {
+    this.#term = term;
     // After a stall, acknowledgements may be waiting in the socket. Give them time before timing out.
     if (now - this.#turnAt > this.#limits.ownStallMs)
       this.#progressAt = Math.max(this.#progressAt, now - this.#limits.ackTimeoutMs + this.#limits.ownStallGraceMs);
@@ -183,7 +187,7 @@ export class Capture {
   }
 
   /** A message with a fence and a reply subject was handed to the connection. */
-  sent(_revision: number, now: number): void {
+  sent(now: number): void {
     if (this.#outstanding === 0) this.#progressAt = now;
     this.#outstanding++;
     if (this.#outstanding > this.#limits.captureWindow) this.resync(now);
@@ -254,8 +258,7 @@ export class Capture {
       generation: this.#created,
       base: this.#firstReadable() - 1,
     });
-    const replacing = this.#nextRequest++;
-    this.#mode = { kind: "replacing", request: replacing, deadline: now + 2 * this.#limits.streamCreateMs };
+    const replacing = this.#begin({ kind: "replacing" }, now + 2 * this.#limits.streamCreateMs);
     this.#effects.push({ kind: "replace", request: replacing, remove: mode.problem.kind !== "missing", description });
   }
 
@@ -266,15 +269,15 @@ export class Capture {
     else this.resync(now);
   }
 
-  #backoff(): number {
-    if (this.#attempts === 0) return 0;
-    const { streamRetryMinMs, streamRetryMaxMs } = this.#limits;
-    return backoffMs(this.#attempts, streamRetryMinMs, streamRetryMaxMs);
+  /** Returns the number of the request whose answer the step waits for. */
+  #begin(step: ResyncStep, deadline: number): number {
+    const request = this.#nextRequest++;
+    this.#mode = { ...step, request, deadline };
+    return request;
   }
 
   #ask(now: number): void {
-    const request = this.#nextRequest++;
-    this.#mode = { kind: "asking", request, deadline: now + this.#limits.streamTimeoutMs };
+    const request = this.#begin({ kind: "asking" }, now + this.#limits.streamTimeoutMs);
     this.#effects.push({ kind: "ask-stream", request });
   }
 
@@ -297,8 +300,7 @@ export class Capture {
     else if (isBehind) this.#confirm({ kind: "behind" }, now);
     else if (isEmpty) this.#adopt(identity, last);
     else {
-      const request = this.#nextRequest++;
-      this.#mode = { kind: "reading", request, deadline: now + this.#limits.streamTimeoutMs, identity, last };
+      const request = this.#begin({ kind: "reading", identity, last }, now + this.#limits.streamTimeoutMs);
       this.#effects.push({ kind: "read-message", request, sequence: state.lastSequence });
     }
   }
@@ -345,8 +347,7 @@ export class Capture {
   #confirm(problem: StreamProblem, now: number): void {
     this.#claim = undefined;
     this.#isUsersStream = false;
-    const request = this.#nextRequest++;
-    this.#mode = { kind: "confirming", request, deadline: now + this.#limits.streamCreateMs, problem };
+    const request = this.#begin({ kind: "confirming", problem }, now + this.#limits.streamCreateMs);
     this.#effects.push({ kind: "confirm", request });
   }
 

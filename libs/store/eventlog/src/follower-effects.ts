@@ -38,34 +38,20 @@ export interface FollowerOptions {
   readonly limits?: Partial<EventLogLimits>;
 }
 
-export interface FollowerCounts {
-  gaps: number;
-  duplicates: number;
-  undecodable: number;
-  foreign: number;
-  contradictions: number;
-  staleBeacons: number;
-  watches: number;
-  replays: number;
-  failedReplays: number;
-  repairFailures: number;
-  snapshots: number;
-  heldDropped: number;
-}
+/** A follower's counters at its start. Each is also a label of the metric `keelson_eventlog_follower_events`. */
+export const zeroCounts = {
+  gaps: 0,
+  duplicates: 0,
+  undecodable: 0,
+  foreign: 0,
+  contradictions: 0,
+  staleBeacons: 0,
+  watches: 0,
+  replays: 0,
+  failedReplays: 0,
+  repairFailures: 0,
+  snapshots: 0,
+  heldDropped: 0,
+} as const;
 
-export function noFollowerCounts(): FollowerCounts {
-  return {
-    gaps: 0,
-    duplicates: 0,
-    undecodable: 0,
-    foreign: 0,
-    contradictions: 0,
-    staleBeacons: 0,
-    watches: 0,
-    replays: 0,
-    failedReplays: 0,
-    repairFailures: 0,
-    snapshots: 0,
-    heldDropped: 0,
-  };
-}
+export type FollowerCounts = Record<keyof typeof zeroCounts, number>;

@@ -6,15 +6,19 @@ import { assert, backoffMs, must, withJitter } from "@keelson/base";
 import type { Beacon, Envelope, RevisionRecord } from "@keelson/wire";
 import { decodeBeacon, decodeEnvelope, peekRevision } from "@keelson/wire";
 import { BusHealth } from "./bus-health.ts";
-import type { FollowerEffect, FollowerOptions } from "./follower-effects.ts";
-import { noFollowerCounts, wholeLog } from "./follower-effects.ts";
-import type { EventLogLimits } from "./limits.ts";
-import { eventLogLimits } from "./limits.ts";
+import {
+  type FollowerCounts,
+  type FollowerEffect,
+  type FollowerOptions,
+  wholeLog,
+  zeroCounts,
+} from "./follower-effects.ts";
+import { type EventLogLimits, eventLogLimits } from "./limits.ts";
 import { LineageFilter } from "./lineage-filter.ts";
 import { Reader } from "./reader.ts";
 
 export class EventFollower {
-  readonly counts = noFollowerCounts();
+  readonly counts: FollowerCounts = { ...zeroCounts };
   readonly #limits: EventLogLimits;
   readonly #options: FollowerOptions;
   readonly #readers: readonly Reader[];
@@ -22,7 +26,7 @@ export class EventFollower {
   readonly #full: Reader | undefined;
   readonly #bus: BusHealth;
   readonly #lineage: LineageFilter | undefined;
-  #effects: FollowerEffect[] = [];
+  readonly #effects: FollowerEffect[] = [];
   #nextId = 1;
   #isPressed = false;
   #clusterId: string | undefined;
@@ -59,9 +63,9 @@ export class EventFollower {
     return reader?.chain.started === true ? reader.chain.complete : 0;
   }
 
-  /** The least direct way any started chain is fed by. */
+  /** The least direct source of any started chain. */
   get source(): "live" | "js" | "watch" | "none" {
-    const kinds = new Set(this.#readers.filter((r) => r.chain.started).map((reader) => reader.way.kind));
+    const kinds = new Set(this.#readers.filter((r) => r.chain.started).map((reader) => reader.source.kind));
     if (kinds.size === 0 || kinds.has("none")) return "none";
     if (kinds.has("watch") || kinds.has("pause")) return "watch";
     return kinds.has("js") ? "js" : "live";
@@ -85,9 +89,7 @@ export class EventFollower {
   }
 
   takeEffects(): readonly FollowerEffect[] {
-    const taken = this.#effects;
-    if (taken.length > 0) this.#effects = [];
-    return taken;
+    return this.#effects.splice(0);
   }
 
   /** The state of `resource` was read at `revision`; everything later is delivered. */
@@ -96,7 +98,7 @@ export class EventFollower {
     this.#close(reader);
     reader.chain.start(revision);
     reader.everStarted = true;
-    reader.way = { kind: "live" };
+    reader.source = { kind: "live" };
     reader.behindSince = undefined;
     this.#drain(reader);
     this.#supervise(reader, now);
@@ -162,12 +164,12 @@ export class EventFollower {
   /** A record from the watch `id`. */
   repaired(id: number, record: RevisionRecord, now: number): void {
     const reader = this.#fedBy(id);
-    if (reader === undefined || reader.way.kind !== "watch") return;
+    if (reader === undefined || reader.source.kind !== "watch") return;
     if (reader === this.#full && record.revision > reader.chain.last + 1) {
       this.#pause(reader, now); // revisions are consecutive, so this source is faulty
       return;
     }
-    reader.way.progressAt = now;
+    reader.source.progressAt = now;
     reader.failures = 0;
     if (!reader.chain.follow(record.revision)) return;
     const previous = reader === this.#full ? record.revision - 1 : record.prev.get(reader.resource);
@@ -178,9 +180,9 @@ export class EventFollower {
   /** The watch `id` has delivered everything up to `revision`. */
   repairProgress(id: number, revision: number, now: number): void {
     const reader = this.#fedBy(id);
-    if (reader === undefined || reader.way.kind !== "watch") return;
+    if (reader === undefined || reader.source.kind !== "watch") return;
     if (reader === this.#full && revision > reader.chain.last) return; // every revision has a record, so one is missing
-    reader.way.progressAt = now;
+    reader.source.progressAt = now;
     reader.failures = 0;
     if (reader !== this.#full) reader.chain.advance(revision);
     this.#drain(reader);
@@ -204,22 +206,22 @@ export class EventFollower {
     now: number,
   ): void {
     const reader = this.#fedBy(id);
-    if (reader === undefined || reader.way.kind !== "js") return;
+    if (reader === undefined || reader.source.kind !== "js") return;
     const envelope = decodeEnvelope(message.data);
-    const isNext = message.consumerSequence === reader.way.consumerSequence + 1;
+    const isNext = message.consumerSequence === reader.source.consumerSequence + 1;
     const isOurs = envelope?.clusterId === this.#clusterId && this.#lineage?.admits(envelope?.lineage) !== false;
     if (envelope === undefined || !isNext || !isOurs || !this.#bus.isAt(envelope, message.streamSequence)) {
       this.replayFailed(id, now);
       return;
     }
-    reader.way.consumerSequence = message.consumerSequence;
+    reader.source.consumerSequence = message.consumerSequence;
     const { revision } = envelope.record;
     if (revision <= reader.chain.last) return;
     if (envelope.reference || revision > reader.chain.last + 1) {
       this.replayFailed(id, now);
       return;
     }
-    reader.way.progressAt = now;
+    reader.source.progressAt = now;
     reader.chain.follow(revision);
     this.#effects.push({ kind: "deliver", resource: reader.resource, record: envelope.record, previous: revision - 1 });
     this.#drain(reader);
@@ -274,7 +276,7 @@ export class EventFollower {
         this.#want(reader, revision);
         return;
       case "held":
-        if (reader.chain.started && reader.catchUpAt === undefined && reader.way.kind === "live") {
+        if (reader.chain.started && reader.catchUpAt === undefined && reader.source.kind === "live") {
           this.counts.gaps++;
           reader.catchUpAt = now + this.#options.prng.below(this.#limits.catchUpJitterMs + 1);
           this.#isPressed = true;
@@ -309,16 +311,16 @@ export class EventFollower {
   #mark(beacon: Beacon): void {
     const heads = this.#bus.headsOf(beacon.head);
     if (this.#full !== undefined || heads === undefined) return;
-    for (const { chain, resource, wanted, way } of this.#readers) {
-      if (way.kind !== "live") continue; // the repair source is authoritative and detects compaction
+    for (const { chain, resource, wanted, source } of this.#readers) {
+      if (source.kind !== "live") continue; // the repair source is authoritative and detects compaction
       const reached = chain.last >= (heads.get(resource) ?? 0) && chain.last >= wanted;
       if (reached && chain.heldCount === 0) chain.mark(beacon.head);
     }
   }
 
   #supervise(reader: Reader, now: number): void {
-    const { way, chain } = reader;
-    switch (way.kind) {
+    const { source, chain } = reader;
+    switch (source.kind) {
       case "none":
         return;
       case "live":
@@ -326,17 +328,17 @@ export class EventFollower {
         else if (reader.isGapDue(this.#target(reader), now, this.#limits.tailLagMs)) this.#catchUp(reader, now);
         return;
       case "pause":
-        if (this.#canGoLive(reader, now)) reader.way = { kind: "live" };
-        else if (now >= way.untilMs) this.#catchUp(reader, now);
+        if (this.#canGoLive(reader, now)) reader.source = { kind: "live" };
+        else if (now >= source.untilMs) this.#catchUp(reader, now);
         return;
       case "js":
         if (this.#canGoLive(reader, now)) this.#toLive(reader);
-        else if (now - way.progressAt > this.#limits.replayStallMs || this.#bus.down(now))
-          this.replayFailed(way.id, now);
+        else if (now - source.progressAt > this.#limits.replayStallMs || this.#bus.down(now))
+          this.replayFailed(source.id, now);
         return;
       case "watch":
         if (this.#canGoLive(reader, now)) this.#toLive(reader);
-        else if (this.#target(reader) > chain.last && now - way.progressAt > this.#limits.repairStallMs) {
+        else if (this.#target(reader) > chain.last && now - source.progressAt > this.#limits.repairStallMs) {
           this.#pause(reader, now);
         }
     }
@@ -367,7 +369,7 @@ export class EventFollower {
     else {
       const id = this.#nextId++;
       this.counts.replays++;
-      reader.way = { kind: "js", id, progressAt: now, consumerSequence: 0 };
+      reader.source = { kind: "js", id, progressAt: now, consumerSequence: 0 };
       this.#effects.push({ kind: "open-replay", id, sequence });
     }
   }
@@ -377,7 +379,7 @@ export class EventFollower {
     this.counts.watches++;
     reader.catchUpAt = undefined;
     reader.behindSince = undefined;
-    reader.way = { kind: "watch", id, progressAt: now, consumerSequence: 0 };
+    reader.source = { kind: "watch", id, progressAt: now, consumerSequence: 0 };
     // An idle resource's last change may be long compacted, but its watermark is not.
     const after = reader === this.#full ? reader.chain.last : reader.chain.complete;
     this.#effects.push({ kind: "open-watch", id, resource: reader.resource, after });
@@ -388,7 +390,7 @@ export class EventFollower {
     this.counts.repairFailures++;
     const { repairBackoffMinMs, repairBackoffMaxMs } = this.#limits;
     const wait = backoffMs(++reader.failures, repairBackoffMinMs, repairBackoffMaxMs);
-    reader.way = { kind: "pause", untilMs: now + withJitter(wait, this.#options.prng) };
+    reader.source = { kind: "pause", untilMs: now + withJitter(wait, this.#options.prng) };
     this.#isPressed = true;
   }
 
@@ -398,20 +400,20 @@ export class EventFollower {
   }
 
   #close(reader: Reader): void {
-    if (reader.way.kind === "watch" || reader.way.kind === "js")
-      this.#effects.push({ kind: "close", id: reader.way.id });
+    if (reader.source.kind === "watch" || reader.source.kind === "js")
+      this.#effects.push({ kind: "close", id: reader.source.id });
   }
 
   #snapshot(reader: Reader, reason: string): void {
     this.#close(reader);
     reader.chain.suspend();
-    reader.way = { kind: "none" };
+    reader.source = { kind: "none" };
     this.counts.snapshots++;
     this.#effects.push({ kind: "snapshot", resource: reader.resource, reason });
   }
 
   #fedBy(id: number): Reader | undefined {
-    return this.#readers.find(({ way }) => (way.kind === "watch" || way.kind === "js") && way.id === id);
+    return this.#readers.find(({ source }) => (source.kind === "watch" || source.kind === "js") && source.id === id);
   }
 
   /** Drops messages of another cluster and asks the store for the current cluster id, so that histories never mix. */
@@ -435,10 +437,9 @@ export class EventFollower {
     this.#bus.forget();
     this.#foreignDueAt = now + this.#limits.crossCheckMs;
     for (const reader of this.#readers) {
-      const { everStarted } = reader;
       this.#close(reader);
       reader.reset();
-      if (everStarted) this.#snapshot(reader, "the store's cluster changed");
+      if (reader.everStarted) this.#snapshot(reader, "the store's cluster changed");
     }
   }
 }

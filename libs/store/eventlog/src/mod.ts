@@ -7,7 +7,8 @@ export type { FollowerCounts, FollowerEffect, FollowerOptions } from "./follower
 export { wholeLog } from "./follower-effects.ts";
 export type { EventLogLimits } from "./limits.ts";
 export { eventLogLimits } from "./limits.ts";
-export type { Connection, PublishedRevision, PublisherEffect, PublisherOptions, PublisherSource } from "./publisher.ts";
+export type { PublishedRevision, PublisherSource } from "./publisher-source.ts";
+export type { Connection, PublisherEffect, PublisherOptions } from "./publisher.ts";
 export { EventPublisher } from "./publisher.ts";
 export type { StreamIdentity } from "./stream-identity.ts";
 export { describeStream, parseStreamDescription } from "./stream-identity.ts";

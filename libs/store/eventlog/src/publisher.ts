@@ -4,29 +4,12 @@
 // Invariants: only applied revisions are published; a message lands in the stream at its own sequence or nowhere.
 import { assert } from "@keelson/base";
 import type { PublishAck, StreamState } from "@keelson/ports";
-import type { RevisionRecord } from "@keelson/wire";
-import { encodeBeacon, encodeEnvelope } from "@keelson/wire";
-import type { CaptureEffect, StoreLineage } from "./capture-states.ts";
+import { encodeBeacon, encodeEnvelope, type Envelope } from "@keelson/wire";
+import type { CaptureEffect } from "./capture-states.ts";
 import { Capture, unmatchableFence } from "./capture.ts";
-import type { EventLogLimits } from "./limits.ts";
-import { eventLogLimits } from "./limits.ts";
+import { type EventLogLimits, eventLogLimits } from "./limits.ts";
+import type { PublishedRevision, PublisherSource } from "./publisher-source.ts";
 import { fillSubject, isMultiTail, liveSubject, multiTail, subjectTail } from "./subject.ts";
-
-/** A revision to publish. */
-export interface PublishedRevision extends RevisionRecord {
-  /** Set in place of the events where they are too many to read. Every key that they change lies between two of these. */
-  readonly outerKeys?: readonly Uint8Array[];
-}
-
-/** The applied state, read synchronously. */
-export interface PublisherSource {
-  readonly clusterId: string;
-  lineage?(): StoreLineage;
-  appliedRevision(): number;
-  compactRevision(): number;
-  heads(): ReadonlyMap<string, number>;
-  readRevision(revision: number): PublishedRevision | undefined;
-}
 
 export type PublisherEffect =
   | {
@@ -61,7 +44,7 @@ export class EventPublisher {
   readonly counts = { published: 0, references: 0, skipped: 0, beacons: 0, reconnects: 0 };
   readonly #limits: EventLogLimits;
   readonly #source: PublisherSource;
-  #effects: PublisherEffect[] = [];
+  readonly #effects: PublisherEffect[] = [];
   #leading = false;
   #term = 0;
   #connected = false;
@@ -91,9 +74,7 @@ export class EventPublisher {
   }
 
   takeEffects(): readonly PublisherEffect[] {
-    const taken = this.#effects;
-    if (taken.length > 0) this.#effects = [];
-    return taken;
+    return this.#effects.splice(0);
   }
 
   /** This member leads in `term`. */
@@ -151,11 +132,10 @@ export class EventPublisher {
     if (!this.#connected) this.#connect(now);
     let budget = this.#limits.outboundBytesMax - connection.outboundBytes;
     let left = this.#limits.publishBatch;
-    this.capture.tick(now, { term: this.#term });
-    for (const record of this.capture.takeFills(Math.min(left, budget > 0 ? left : 0), this.#liveNext, now)) {
-      const sent = this.#send(record, { connection, fill: true });
-      this.capture.sent(record.revision, now);
-      budget -= sent;
+    this.capture.tick(now, this.#term);
+    for (const record of this.capture.takeFills(budget > 0 ? left : 0, this.#liveNext, now)) {
+      budget -= this.#send(record, { connection, fill: true });
+      this.capture.sent(now);
       left--;
     }
     const applied = this.#source.appliedRevision();
@@ -166,7 +146,7 @@ export class EventPublisher {
       budget -= this.#publishNext(connection, now);
       left--;
     }
-    this.#takeCaptureEffects();
+    this.#effects.push(...this.capture.takeEffects());
     if (now >= this.#beaconDueAt) this.#beacon(now);
     return budget > 0 && this.#liveNext <= applied;
   }
@@ -199,7 +179,7 @@ export class EventPublisher {
     }
     assert(record.revision === revision, "the source returns the revision it was asked for", { revision });
     const sent = this.#send(record, { connection, fill: false });
-    if (this.capture.capturing) this.capture.sent(revision, now);
+    if (this.capture.capturing) this.capture.sent(now);
     this.#liveNext = revision + 1;
     this.#head = Math.max(this.#head, revision);
     if (revision > this.#headsFrom) for (const resource of record.prev.keys()) this.#heads.set(resource, revision);
@@ -213,16 +193,12 @@ export class EventPublisher {
     const { outerKeys } = record;
     const isMulti = outerKeys !== undefined && record.prev.size > 1;
     const tail = isMulti ? multiTail : subjectTail(outerKeys ?? record.events.map((event) => event.key));
-    const common = {
-      clusterId: this.#source.clusterId,
-      lineage: this.#source.lineage?.().id,
-      generation: this.capture.generation,
-    };
+    const origin = this.#origin();
     let reference = isMultiTail(tail) || outerKeys !== undefined;
-    let payload = encodeEnvelope({ ...common, reference, record });
+    let payload = encodeEnvelope({ ...origin, reference, record });
     if (payload.length > connection.maxPayloadBytes - this.#limits.messageOverheadBytes && !reference) {
       reference = true;
-      payload = encodeEnvelope({ ...common, reference, record });
+      payload = encodeEnvelope({ ...origin, reference, record });
     }
     if (reference) this.counts.references++;
     this.counts.published++;
@@ -238,6 +214,12 @@ export class EventPublisher {
       epoch: fenced ? epoch : undefined,
     });
     return payload.length + tail.length + 128;
+  }
+
+  /** The fields that say whose message or beacon this is. */
+  #origin(): Pick<Envelope, "clusterId" | "lineage" | "generation"> {
+    const { generation } = this.capture;
+    return { clusterId: this.#source.clusterId, lineage: this.#source.lineage?.().id, generation };
   }
 
   #reloadHeads(): void {
@@ -257,9 +239,7 @@ export class EventPublisher {
     this.#beaconNumber++;
     this.counts.beacons++;
     const payload = encodeBeacon({
-      clusterId: this.#source.clusterId,
-      lineage: this.#source.lineage?.().id,
-      generation: this.capture.generation,
+      ...this.#origin(),
       base: this.capture.base,
       term: this.#term,
       head: this.#head,
@@ -267,9 +247,5 @@ export class EventPublisher {
       heads: withHeads ? this.#heads : undefined,
     });
     this.#effects.push({ kind: "beacon", payload });
-  }
-
-  #takeCaptureEffects(): void {
-    for (const effect of this.capture.takeEffects()) this.#effects.push(effect);
   }
 }

@@ -16,7 +16,7 @@ export type Source =
 export class Reader {
   readonly resource: string;
   readonly chain = new Chain<RevisionRecord>();
-  way: Source = { kind: "none" };
+  source: Source = { kind: "none" };
   /** A snapshot was taken at least once. */
   everStarted = false;
   /** Since when the head has been ahead of what was applied; undefined while it is not. */
@@ -38,7 +38,7 @@ export class Reader {
 
   /** True when only a message or a bus timeout can change the state. `target` is the highest known revision. */
   isQuiet(target: number): boolean {
-    const { kind } = this.way;
+    const { kind } = this.source;
     if (kind === "none") return true;
     if (kind === "js" || kind === "pause" || this.catchUpAt !== undefined || this.behindSince !== undefined)
       return false;
@@ -64,7 +64,7 @@ export class Reader {
 
   /** Ends a catch-up. */
   goLive(): void {
-    this.way = { kind: "live" };
+    this.source = { kind: "live" };
     this.failures = 0;
     this.avoidReplay = false;
     this.catchUpAt = undefined;
@@ -73,13 +73,10 @@ export class Reader {
 
   /** Forgets everything but the name. */
   reset(): void {
+    this.goLive();
+    this.source = { kind: "none" };
     this.chain.reset();
-    this.way = { kind: "none" };
-    this.behindSince = undefined;
-    this.catchUpAt = undefined;
     this.wanted = 0;
     this.reference = undefined;
-    this.failures = 0;
-    this.avoidReplay = false;
   }
 }

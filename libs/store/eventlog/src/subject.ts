@@ -1,7 +1,7 @@
 // Subjects of the event log. A revision is published under the tokens of its key's directory followed by `_` in
 // the place of the object's name, so that whole resources and namespaces can be subscribed to and permitted.
 // Invariant: a subject that belongs to a resource always matches that resource's wildcard.
-import { crc32c, utf8 } from "@keelson/base";
+import { crc32c, toHex, utf8 } from "@keelson/base";
 import { otherResource, resourceOfKey } from "@keelson/wire";
 import { eventLogLimits } from "./limits.ts";
 
@@ -17,21 +17,21 @@ export const streamName = "EVLOG";
 export const multiTail = "_multi";
 const otherTail = "_other._";
 const slash = 0x2f;
-const hexDigits = "0123456789ABCDEF";
-const plainByte = plainBytes();
+/** How each byte is written in a token: as itself if it means nothing to NATS, and otherwise as `%XX`. */
+const byteTexts: readonly string[] = Array.from({ length: 256 }, (_, byte) => {
+  const character = String.fromCharCode(byte);
+  return /[\w:@=~!+,;()-]/.test(character) ? character : `%${toHex(Uint8Array.of(byte)).toUpperCase()}`;
+});
 
 /** The subject after `ev.live.` or `ev.fill.` for a revision that changed `keys` (at least one). */
 export function subjectTail(keys: readonly Uint8Array[]): string {
-  const first = keys[0] ?? new Uint8Array(0);
+  const [first = new Uint8Array(0), ...others] = keys;
   const resource = resourceOfKey(first);
+  if (others.some((key) => resourceOfKey(key) !== resource)) return multiTail;
   const tail = directoryTail(first, resource);
-  for (let i = 1; i < keys.length; i++) {
-    const key = keys[i] as Uint8Array;
-    const other = resourceOfKey(key);
-    if (other !== resource) return multiTail;
-    if (directoryTail(key, other) !== tail) return resourceTail(resource, keys, i + 1);
-  }
-  return tail;
+  if (others.every((key) => directoryTail(key, resource) === tail)) return tail;
+  // The keys are in several directories of one resource.
+  return resource === otherResource ? otherTail : `k.registry.${resourceTokens(resource)}._`;
 }
 
 /** True when a revision under this tail touches several resources and so carries no values. */
@@ -67,7 +67,8 @@ export function directoryOfTail(tail: string): Uint8Array | undefined {
 function directoryTail(key: Uint8Array, resource: string): string {
   const absolute = key[0] === slash;
   const start = absolute ? 1 : 0;
-  const named = resource === otherResource ? 0 : 1 + segments(resource);
+  // The tokens that name the resource: `registry`, and one or two more.
+  const named = resource === otherResource ? 0 : resource.includes("/") ? 3 : 2;
   let tail = absolute ? "k" : "r";
   let from = start;
   for (let count = 1; from <= key.length; count++) {
@@ -81,20 +82,10 @@ function directoryTail(key: Uint8Array, resource: string): string {
   return tail.length + 8 <= eventLogLimits.subjectBytesMax ? tail : shortened(tail, resource);
 }
 
-/** Several directories of one resource. */
-function resourceTail(resource: string, keys: readonly Uint8Array[], from: number): string {
-  for (let i = from; i < keys.length; i++) if (resourceOfKey(keys[i] as Uint8Array) !== resource) return multiTail;
-  return resource === otherResource ? otherTail : `k.registry.${resourceTokens(resource)}._`;
-}
-
 /** The key itself is in the payload: the checksum only keeps the subject's shape deterministic. */
 function shortened(tail: string, resource: string): string {
   const hash = crc32c(utf8(tail)).toString(16).padStart(8, "0");
   return resource === otherResource ? `_other.h.${hash}` : `k.registry.${resourceTokens(resource)}.h.${hash}`;
-}
-
-function segments(resource: string): number {
-  return resource.includes("/") ? 2 : 1;
 }
 
 function resourceTokens(resource: string): string {
@@ -110,13 +101,7 @@ function resourceTokens(resource: string): string {
 function token(bytes: Uint8Array, start: number, end: number): string {
   if (start >= end) return "%";
   let out = "";
-  for (let i = start; i < end; i++) {
-    const byte = bytes[i] as number;
-    out +=
-      plainByte[byte] === 1
-        ? String.fromCharCode(byte)
-        : `%${hexDigits.charAt(byte >> 4)}${hexDigits.charAt(byte & 15)}`;
-  }
+  for (let i = start; i < end; i++) out += byteTexts[bytes[i] as number] as string;
   return out;
 }
 
@@ -131,11 +116,4 @@ function tokenBytes(text: string): number[] {
     } else bytes.push(text.charCodeAt(i));
   }
   return bytes;
-}
-
-function plainBytes(): Uint8Array {
-  const table = new Uint8Array(256);
-  const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-:@=~!+,;()";
-  for (const byte of utf8(alphabet)) table[byte] = 1;
-  return table;
 }

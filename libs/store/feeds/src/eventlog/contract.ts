@@ -10,23 +10,11 @@
 //   4. `onRelist("pods", why)` means the history between here and there is gone: list again, startAfter again.
 //      Events of that resource pause until then.
 //   5. `feed.watermark()` is the highest revision up to which every started resource is known to be complete.
-import type { PublishedRevision } from "@keelson/eventlog";
+import { type PublisherSource, wholeLog } from "@keelson/eventlog";
 import type { RevisionRecord } from "@keelson/wire";
 
-/** What the store offers to the publisher. All reads are synchronous and of the applied state. */
-export interface EventSource {
-  /** Store cluster id as 16 lower-case hex digits. */
-  readonly clusterId: string;
-  /** The store's random ID, and those of the stores that it was restored from. Nothing is published while it is empty. */
-  lineage?(): { readonly id: string; readonly ancestors: readonly string[] };
-  /** Highest applied revision, 1 in an empty store. */
-  appliedRevision(): number;
-  /** 0 if never compacted. Revisions ≥ this one (and ≥ 2) are readable. */
-  compactRevision(): number;
-  /** Last revision ≤ appliedRevision() that touched a resource, for every resource ever touched. Copied by the caller. */
-  heads(): ReadonlyMap<string, number>;
-  /** With `prev` filled in. Undefined when compacted or not yet applied. */
-  readRevision(revision: number): PublishedRevision | undefined;
+/** What the store offers to the publisher: its applied state, and whether it leads. */
+export interface EventSource extends PublisherSource {
   /** `callback` runs after each batch of applied revisions and after an applied compaction; it must not throw. */
   onApplied(callback: () => void): void;
   /** `leader` only while this member leads and a quorum has renewed that recently (CheckQuorum). */
@@ -54,7 +42,7 @@ export type FollowerSource =
   | "none";
 
 /** Every revision: one chain. */
-export const everyResource = "*";
+export const everyResource = wholeLog;
 
 /** What a repair source calls. Calls after `close` are ignored. */
 export interface RepairSink {

@@ -41,6 +41,8 @@ export interface FollowerLoopHooks {
   /** `traceparent` is that of the span in which the message is processed, if there is one. */
   readonly deliver: (delivery: Delivery, traceparent: string | undefined) => void;
   readonly snapshot: (resource: string, reason: string) => void;
+  /** The reader's position, for its status and metrics. */
+  readonly revision: () => number;
 }
 
 export class FollowerLoop {
@@ -53,8 +55,8 @@ export class FollowerLoop {
   #traced: BusMessage | undefined;
   #running = false;
   #stopped = false;
-  #asking = false;
-  #isAskingLineage = false;
+  /** The questions to the repair source that have no answer yet. */
+  readonly #asking = new Set<string>();
   #lineageFailures = 0;
   #lineageProblem: string | undefined;
   #source = "none";
@@ -76,6 +78,7 @@ export class FollowerLoop {
     });
     if (bus !== undefined) this.#subscribe(bus);
     scope.onStop(() => this.stop());
+    this.#measure();
     this.#tick();
   }
 
@@ -92,7 +95,8 @@ export class FollowerLoop {
     this.#open.clear();
   }
 
-  status(revision: number): FollowerStatus {
+  status(): FollowerStatus {
+    const revision = this.#hooks.revision();
     const { counts, head, held, source } = this.machine;
     return {
       source,
@@ -203,22 +207,15 @@ export class FollowerLoop {
         this.#hooks.snapshot(effect.resource, effect.reason);
         return;
       case "ask-status":
-        this.#options.scope.run("eventlog.status", () => this.#askStatus());
+        this.#askOnce("eventlog.status", () => this.#askStatus());
         return;
       case "ask-lineage":
-        this.#options.scope.run("eventlog.lineage", () => this.#askLineage());
+        this.#askOnce("eventlog.lineage", () => this.#askLineage());
     }
   }
 
-  #openWatch({
-    id,
-    resource,
-    after,
-  }: {
-    readonly id: number;
-    readonly resource: string;
-    readonly after: number;
-  }): void {
+  /** If the source calls its sink at once, the effects of that run after this method has returned. */
+  #openWatch({ id, resource, after }: Extract<FollowerEffect, { kind: "open-watch" }>): void {
     const sink: RepairSink = {
       record: (record) => this.#step((now) => this.machine.repaired(id, record, now)),
       progress: (revision) => this.#step((now) => this.machine.repairProgress(id, revision, now)),
@@ -228,12 +225,7 @@ export class FollowerLoop {
         this.#step((now) => this.machine.repairFailed(id, now));
       },
     };
-    let closed = false;
-    const placeholder: BusSubscription = { close: () => void (closed = true) };
-    this.#open.set(id, placeholder);
-    const opened = this.#options.repair.open({ resource, after }, sink);
-    if (closed) opened.close();
-    else if (this.#open.get(id) === placeholder) this.#open.set(id, opened);
+    this.#open.set(id, this.#options.repair.open({ resource, after }, sink));
   }
 
   async #openReplay({ id, sequence }: { readonly id: number; readonly sequence: number }): Promise<void> {
@@ -254,24 +246,26 @@ export class FollowerLoop {
     }
   }
 
+  #askOnce(name: string, ask: () => Promise<void>): void {
+    if (this.#asking.has(name)) return;
+    this.#asking.add(name);
+    this.#options.scope.run(name, () => ask().finally(() => this.#asking.delete(name)));
+  }
+
   async #askStatus(): Promise<void> {
     const { repair, telemetry } = this.#options;
-    if (this.#asking || repair.status === undefined) return;
-    this.#asking = true;
+    if (repair.status === undefined) return;
     try {
       const store = await repair.status();
       this.#tick((now) => this.machine.status(store, now));
     } catch (error) {
       telemetry.logger.log("debug", "event log: the store did not answer", { error: messageOf(error) });
-    } finally {
-      this.#asking = false;
     }
   }
 
   async #askLineage(): Promise<void> {
     const { repair, telemetry } = this.#options;
-    if (this.#isAskingLineage || repair.lineage === undefined) return;
-    this.#isAskingLineage = true;
+    if (repair.lineage === undefined) return;
     try {
       const lineage = await repair.lineage();
       this.#lineageFailures = 0;
@@ -281,8 +275,6 @@ export class FollowerLoop {
       if (++this.#lineageFailures !== lineageFailuresMax) return;
       this.#lineageProblem = `messages are ignored, because the store's lineage cannot be read: ${messageOf(error)}`;
       telemetry.logger.log("warn", `event log: ${this.#lineageProblem}`);
-    } finally {
-      this.#isAskingLineage = false;
     }
   }
 
@@ -292,26 +284,25 @@ export class FollowerLoop {
     this.#options.telemetry.logger.log("debug", "event log: source changed", { from: this.#source, to: source });
     this.#source = source;
   }
-}
 
-/** Exposes a reader's state as metrics. */
-export function measureFollower(telemetry: Telemetry, loop: FollowerLoop, revision: () => number): void {
-  const { metrics } = telemetry;
-  const position = metrics.gauge(
-    "keelson_eventlog_follower_revision",
-    "Last revision of the event log that this process has applied.",
-  );
-  const lag = metrics.gauge("keelson_eventlog_follower_lag", "Revisions by which this process lags the known head.");
-  const source = metrics.gauge("keelson_eventlog_follower_source", "1 for the source in use.");
-  const events = metrics.gauge(
-    "keelson_eventlog_follower_events",
-    "Gaps, duplicates, repairs and other events so far.",
-  );
-  metrics.onCollect(() => {
-    const status = loop.status(revision());
-    position.set(status.revision);
-    lag.set(Math.max(0, status.head - status.revision));
-    for (const name of ["live", "js", "watch", "none"]) source.set(status.source === name ? 1 : 0, { source: name });
-    for (const [event, count] of Object.entries(loop.machine.counts)) events.set(count as number, { event });
-  });
+  #measure(): void {
+    const { metrics } = this.#options.telemetry;
+    const position = metrics.gauge(
+      "keelson_eventlog_follower_revision",
+      "Last revision of the event log that this process has applied.",
+    );
+    const lag = metrics.gauge("keelson_eventlog_follower_lag", "Revisions by which this process lags the known head.");
+    const source = metrics.gauge("keelson_eventlog_follower_source", "1 for the source in use.");
+    const events = metrics.gauge(
+      "keelson_eventlog_follower_events",
+      "Gaps, duplicates, repairs and other events so far.",
+    );
+    metrics.onCollect(() => {
+      const status = this.status();
+      position.set(status.revision);
+      lag.set(Math.max(0, status.head - status.revision));
+      for (const name of ["live", "js", "watch", "none"]) source.set(status.source === name ? 1 : 0, { source: name });
+      for (const [event, count] of Object.entries(this.machine.counts)) events.set(count, { event });
+    });
+  }
 }

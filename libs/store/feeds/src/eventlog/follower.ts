@@ -2,10 +2,8 @@
 import { assert, messageOf, nextBackoffMs } from "@keelson/base";
 import { eventLogLimits } from "@keelson/eventlog";
 import type { RevisionRecord } from "@keelson/wire";
-import type { Follower, FollowerStatus } from "./contract.ts";
-import { everyResource } from "./contract.ts";
-import type { FollowerLoopOptions } from "./follower-loop.ts";
-import { FollowerLoop, measureFollower } from "./follower-loop.ts";
+import { everyResource, type Follower } from "./contract.ts";
+import { FollowerLoop, type FollowerLoopOptions } from "./follower-loop.ts";
 
 export interface FollowerOptions extends FollowerLoopOptions {
   /**
@@ -18,80 +16,59 @@ export interface FollowerOptions extends FollowerLoopOptions {
 }
 
 export function createFollower(options: FollowerOptions): Follower {
-  return new FullFollower(options);
-}
-
-class FullFollower implements Follower {
-  readonly #options: FollowerOptions;
-  readonly #loop: FollowerLoop;
-  #revision = 0;
-  #snapshotting: Promise<void> | undefined;
+  const { scope, telemetry } = options;
+  const { repairBackoffMinMs, repairBackoffMaxMs } = eventLogLimits;
+  let last = 0;
+  let snapshotting: Promise<void> | undefined;
   /** Why a snapshot has to be taken. */
-  #wanted: string | undefined;
+  let wanted: string | undefined;
 
-  constructor(options: FollowerOptions) {
-    this.#options = options;
-    this.#loop = new FollowerLoop(options, {
-      resources: undefined,
-      deliver: ({ record }) => {
-        assert(record.revision === this.#revision + 1, "revisions are delivered without a gap", {
-          last: this.#revision,
-          revision: record.revision,
-        });
-        this.#revision = record.revision;
-        options.deliver(record);
-      },
-      snapshot: (_resource, reason) => options.scope.run("eventlog.snapshot", () => this.#snapshot(reason)),
-    });
-    measureFollower(options.telemetry, this.#loop, () => this.#revision);
-  }
-
-  start(): Promise<void> {
-    return this.#snapshot("start");
-  }
-
-  startAfter(revision: number): void {
-    this.#revision = revision;
-    this.#loop.start(everyResource, revision);
-  }
-
-  revision(): number {
-    return this.#revision;
-  }
-
-  status(): FollowerStatus {
-    return this.#loop.status(this.#revision);
-  }
-
-  stop(): void {
-    this.#loop.stop();
-  }
-
-  /** Takes one snapshot at a time. A request during a snapshot makes it start again. */
-  #snapshot(reason: string): Promise<void> {
-    this.#wanted = reason;
-    this.#snapshotting ??= this.#takeSnapshots();
-    return this.#snapshotting;
-  }
-
-  async #takeSnapshots(): Promise<void> {
-    const { scope, snapshot, telemetry } = this.#options;
-    let wait: number = eventLogLimits.repairBackoffMinMs;
-    while (this.#wanted !== undefined && !scope.stopped) {
-      const reason = this.#wanted;
-      this.#wanted = undefined;
+  const startAfter = (revision: number): void => {
+    last = revision;
+    loop.start(everyResource, revision);
+  };
+  const takeSnapshots = async (): Promise<void> => {
+    let waitMs: number = repairBackoffMinMs;
+    while (wanted !== undefined && !scope.stopped) {
+      const reason = wanted;
+      wanted = undefined;
       try {
-        const revision = await snapshot(reason);
-        if (this.#wanted !== undefined || scope.stopped) continue; // invalidated while it was taken
-        wait = eventLogLimits.repairBackoffMinMs;
-        this.startAfter(revision);
+        const revision = await options.snapshot(reason);
+        if (wanted !== undefined || scope.stopped) continue; // invalidated while it was taken
+        waitMs = repairBackoffMinMs;
+        startAfter(revision);
       } catch (error) {
-        this.#wanted ??= reason;
+        wanted ??= reason;
         telemetry.logger.log("warn", "event log: snapshot failed", { reason, error: messageOf(error) });
-        await scope.sleep(wait);
-        wait = nextBackoffMs(wait, eventLogLimits.repairBackoffMinMs, eventLogLimits.repairBackoffMaxMs);
+        await scope.sleep(waitMs);
+        waitMs = nextBackoffMs(waitMs, repairBackoffMinMs, repairBackoffMaxMs);
       }
     }
-    this.#snapshotting = undefined;
-  }
+    snapshotting = undefined;
+  };
+  /** Takes one snapshot at a time. A request during a snapshot makes it start again. */
+  const requestSnapshot = (reason: string): Promise<void> => {
+    wanted = reason;
+    return (snapshotting ??= takeSnapshots());
+  };
+  const loop = new FollowerLoop(options, {
+    resources: undefined,
+    deliver: ({ record }) => {
+      assert(record.revision === last + 1, "revisions are delivered without a gap", {
+        last,
+        revision: record.revision,
+      });
+      last = record.revision;
+      options.deliver(record);
+    },
+    snapshot: (_resource, reason) => scope.run("eventlog.snapshot", () => requestSnapshot(reason)),
+    revision: () => last,
+  });
+  return {
+    start: () => requestSnapshot("start"),
+    startAfter,
+    revision: () => last,
+    status: () => loop.status(),
+    stop: () => loop.stop(),
+  };
 }

@@ -209,17 +209,13 @@ class PublisherLoop {
     const { streamTimeoutMs } = eventLogLimits;
     switch (effect.kind) {
       case "ask-stream": {
-        const answer = await this.#attempt(
-          async () => (await bus.streamState(streamName, streamTimeoutMs)) ?? ("missing" as const),
-        );
-        this.#machine.streamAnswered(effect.request, answer ?? "failed", clock.monoMs());
+        const state = await this.#attempt(() => bus.streamState(streamName, streamTimeoutMs));
+        this.#machine.streamAnswered(effect.request, state ?? "missing", clock.monoMs());
         break;
       }
       case "read-message": {
-        const answer = await this.#attempt(
-          async () => (await bus.readMessage(streamName, effect.sequence, streamTimeoutMs)) ?? ("missing" as const),
-        );
-        this.#machine.lastMessage(effect.request, answer ?? "failed", clock.monoMs());
+        const payload = await this.#attempt(() => bus.readMessage(streamName, effect.sequence, streamTimeoutMs));
+        this.#machine.lastMessage(effect.request, payload ?? "missing", clock.monoMs());
         break;
       }
       case "confirm": {
@@ -228,8 +224,8 @@ class PublisherLoop {
         break;
       }
       case "replace": {
-        const done = await this.#attempt(() => this.#replace(effect), 0);
-        this.#machine.replaced(effect.request, done === true, clock.monoMs());
+        const outcome = await this.#attempt(() => this.#replace(effect), 0);
+        this.#machine.replaced(effect.request, outcome !== "failed", clock.monoMs());
         break;
       }
       case "purge":
@@ -238,7 +234,7 @@ class PublisherLoop {
     this.#schedule();
   }
 
-  async #replace({ remove, description }: { readonly remove: boolean; readonly description: string }): Promise<true> {
+  async #replace({ remove, description }: { readonly remove: boolean; readonly description: string }): Promise<void> {
     const { bus, config, telemetry } = this.#options;
     if (remove) await bus.deleteStream(streamName);
     const stream = { name: streamName, subjects: [captureWildcard], replicas: config.replicas, maxMessageBytes };
@@ -246,7 +242,7 @@ class PublisherLoop {
       try {
         await bus.createStream({ ...stream, maxBytes, description });
         telemetry.logger.log("info", "event log: new capture stream", { description, remove, maxBytes });
-        return true;
+        return;
       } catch (error) {
         const isOverLimit = error instanceof AppError && error.details["isOverLimit"] === true;
         if (!isOverLimit || maxBytes / streamShrinkFactor < maxMessageBytes) throw error;
@@ -254,14 +250,14 @@ class PublisherLoop {
     }
   }
 
-  /** Returns undefined on failure. The caller then resyncs from the stream's state. */
-  async #attempt<T>(request: () => Promise<T>, graceMs?: number): Promise<T | undefined> {
+  /** After "failed", the capture resyncs from the stream's state. */
+  async #attempt<T>(request: () => Promise<T>, graceMs?: number): Promise<T | "failed"> {
     try {
       return await request();
     } catch (error) {
       this.#options.telemetry.logger.log("debug", "event log: request failed", { error: messageOf(error) });
       this.#failed(messageOf(error), graceMs);
-      return undefined;
+      return "failed";
     }
   }
 

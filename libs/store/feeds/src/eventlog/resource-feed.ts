@@ -2,9 +2,8 @@
 // controllers are built on it (see contract.ts for how).
 import { assert } from "@keelson/base";
 import { resourceOfKey } from "@keelson/wire";
-import type { FollowerStatus, ResourceEvent, ResourceFeed } from "./contract.ts";
-import type { Delivery, FollowerLoopOptions } from "./follower-loop.ts";
-import { FollowerLoop, measureFollower } from "./follower-loop.ts";
+import type { ResourceEvent, ResourceFeed } from "./contract.ts";
+import { type Delivery, FollowerLoop, type FollowerLoopOptions } from "./follower-loop.ts";
 
 export interface ResourceFeedOptions extends Omit<FollowerLoopOptions, "replay"> {
   /** As resourceOfKey names them: "pods", "minions", "services/specs" … */
@@ -17,68 +16,28 @@ export interface ResourceFeedOptions extends Omit<FollowerLoopOptions, "replay">
 
 /** Subscribes at once and holds what arrives; each resource begins with its `startAfter`. */
 export function createResourceFeed(options: ResourceFeedOptions): ResourceFeed {
-  return new Feed(options);
-}
-
-class Feed implements ResourceFeed {
-  readonly #options: ResourceFeedOptions;
-  readonly #loop: FollowerLoop;
-  readonly #last = new Map<string, number>();
-
-  constructor(options: ResourceFeedOptions) {
-    this.#options = options;
-    this.#loop = new FollowerLoop(
-      { ...options, replay: false },
-      {
-        resources: options.resources,
-        deliver: (delivery, traceparent) => this.#deliver(delivery, traceparent),
-        snapshot: (resource, reason) => options.onRelist(resource, reason),
-      },
-    );
-    measureFollower(options.telemetry, this.#loop, () => this.watermark());
-  }
-
-  startAfter(resource: string, revision: number): void {
-    this.#last.set(resource, revision);
-    this.#loop.start(resource, revision);
-  }
-
-  watermark(): number {
-    return this.#loop.machine.watermark;
-  }
-
-  watermarkOf(resource: string): number {
-    return this.#loop.machine.watermarkOf(resource);
-  }
-
-  status(): FollowerStatus {
-    return this.#loop.status(this.watermark());
-  }
-
-  stop(): void {
-    this.#loop.stop();
-  }
-
-  #deliver({ resource, record, previous }: Delivery, traceparent: string | undefined): void {
-    const last = this.#last.get(resource) ?? 0;
-    assert(record.revision > last, "changes of a resource are delivered in order", {
-      resource,
-      last,
-      revision: record.revision,
-    });
-    this.#last.set(resource, record.revision);
+  const lastRevisions = new Map<string, number>();
+  const deliver = ({ resource, record, previous }: Delivery, traceparent: string | undefined): void => {
+    const { revision, cause } = record;
+    const last = lastRevisions.get(resource) ?? 0;
+    assert(revision > last, "changes of a resource are delivered in order", { resource, last, revision });
+    lastRevisions.set(resource, revision);
     for (const { type, key, value } of record.events) {
       if (resourceOfKey(key) !== resource) continue;
-      this.#options.onEvent({
-        resource,
-        type,
-        key,
-        value,
-        revision: record.revision,
-        prevRevision: previous,
-        cause: record.cause,
-        traceparent,
-      });
+      options.onEvent({ resource, type, key, value, revision, prevRevision: previous, cause, traceparent });
     }
-  }
+  };
+  const watermark = (): number => loop.machine.watermark;
+  const hooks = { resources: options.resources, deliver, snapshot: options.onRelist, revision: watermark };
+  const loop: FollowerLoop = new FollowerLoop({ ...options, replay: false }, hooks);
+  return {
+    startAfter: (resource, revision) => {
+      lastRevisions.set(resource, revision);
+      loop.start(resource, revision);
+    },
+    watermark,
+    watermarkOf: (resource) => loop.machine.watermarkOf(resource),
+    status: () => loop.status(),
+    stop: () => loop.stop(),
+  };
 }
