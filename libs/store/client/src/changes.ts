@@ -52,8 +52,6 @@ export interface RevisionWatch<T extends Data = string> extends AsyncIterable<Re
   readonly ready: Promise<void>;
 }
 
-type Batch = readonly mvccpb.Event[];
-
 export function watchPrefix<E extends Encoding>(
   connection: Connection,
   prefix: Data,
@@ -123,21 +121,14 @@ type StreamOptions = CallOptions & {
   readonly prevKv: boolean;
 };
 
-/** Each batch has one or more whole revisions. */
+/** Each batch has only whole revisions. */
 async function* batches(
   connection: Connection,
   range: KeyRange,
   { origin, isLate, startRevision, prevKv, signal }: StreamOptions,
-): AsyncGenerator<Batch> {
+): AsyncGenerator<readonly mvccpb.Event[]> {
   const scope = connection.scope("watch", signal);
   let known = origin;
-  let arrived = Promise.withResolvers<Batch | undefined>();
-  let taken = Promise.withResolvers<void>();
-  const events = (batch: Batch): Promise<void> => {
-    known = { ...known, revision: Math.max(known.revision, batch.at(-1)?.kv?.modRevision ?? 0) };
-    arrived.resolve(batch);
-    return taken.promise;
-  };
   // No stream is opened until the store has shown that it still has the same history.
   const reopening = async (): Promise<void> => {
     while (!scope.stopped) {
@@ -152,30 +143,15 @@ async function* batches(
       }
     }
   };
-  const watch = async (): ReturnType<Connection["watch"]> => {
-    if (isLate) await reopening();
-    return connection.watch({ ...range, startRevision, prevKv }, { events, reopening }, scope);
-  };
-  const ended = watch();
-  let over = false;
-  const close = (): void => {
-    over = true;
-    arrived.resolve(undefined);
-  };
-  ended.then(close, close);
   try {
-    for (let batch = await arrived.promise; batch !== undefined; batch = await arrived.promise) {
-      yield batch;
-      arrived = Promise.withResolvers();
-      if (over) arrived.resolve(undefined);
-      const { resolve } = taken;
-      taken = Promise.withResolvers();
-      resolve();
+    if (isLate) await reopening();
+    for await (const { events } of connection.watchBatches({ ...range, startRevision, prevKv, reopening }, scope)) {
+      known = { ...known, revision: Math.max(known.revision, events.at(-1)?.kv?.modRevision ?? 0) };
+      yield events;
     }
-    if ((await ended).kind === "compacted")
+    if (!scope.stopped)
       throw new AppError("store.compacted", `changes since revision ${startRevision} are no longer kept`);
   } finally {
-    taken.resolve();
     await scope.stop();
   }
 }

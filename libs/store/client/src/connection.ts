@@ -1,8 +1,9 @@
 // A client's connection to all members, and the ways to send a request: repeatedly, at most once, or as a transaction.
 // An abort ends the caller's wait at once. It cannot call back a write, so that then fails with `store.uncertain`.
 import { readFileSync } from "node:fs";
-import { AppError, type Init, messageOf } from "@keelson/base";
+import { AppError, type Init } from "@keelson/base";
 import { BalancedChannel, type ConnectedEtcdClient, createEtcdClient } from "@keelson/feeds";
+import { uncertain } from "@keelson/feeds/internal";
 import {
   type Clock,
   type Entropy,
@@ -54,7 +55,7 @@ type RepeatOptions = CallOptions & {
 export class Connection {
   readonly clock: Clock;
   readonly entropy: Entropy;
-  readonly watch: ConnectedEtcdClient["watch"];
+  readonly watchBatches: ConnectedEtcdClient["watchBatches"];
   /** Owns all work in the background, and stops when the client is closed. */
   readonly #scope: OwnedScope;
   readonly #members: BalancedChannel;
@@ -80,7 +81,7 @@ export class Connection {
       clock,
       telemetry: { logger: silent },
     });
-    this.watch = this.#client.watch;
+    this.watchBatches = this.#client.watchBatches;
   }
 
   get isClosed(): boolean {
@@ -190,10 +191,6 @@ export function onAbort(signal: AbortSignal | undefined, callback: () => void): 
 /** Whether the store was unreachable, overloaded or without a leader, so that a later call may succeed. */
 export function isTransient(error: unknown): error is AppError {
   return error instanceof AppError && error.retryable;
-}
-
-export function uncertain(what: string, cause: unknown): AppError {
-  return new AppError("store.uncertain", `it is unknown whether ${what} took effect: ${messageOf(cause)}`, { cause });
 }
 
 function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {

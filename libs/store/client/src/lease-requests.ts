@@ -1,8 +1,9 @@
 // Grants and revokes leases in a way that is safe to repeat after a lost response.
-import { AppError, type Init } from "@keelson/base";
-import { type Entropy, RpcError, rpcStatus } from "@keelson/ports";
+import type { Init } from "@keelson/base";
+import { hasStatus, uncertain } from "@keelson/feeds/internal";
+import { type Entropy, rpcStatus } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import { type CallOptions, type Connection, isTransient, uncertain } from "./connection.ts";
+import { type CallOptions, type Connection, isTransient } from "./connection.ts";
 import { leaseAttemptMs } from "./limits.ts";
 
 const { LeaseGrant, LeaseKeepAlive, LeaseRevoke } = etcdserverpb.Lease;
@@ -50,10 +51,6 @@ export function revokeLease(
 
 export function isLeaseNotFound(error: unknown): boolean {
   return hasStatus(error, rpcStatus.notFound);
-}
-
-function hasStatus(error: unknown, status: number): boolean {
-  return error instanceof AppError && error.cause instanceof RpcError && error.cause.status === status;
 }
 
 /** A lease ID is a positive 64-bit integer. */

@@ -3,6 +3,7 @@
 // By default each attempt has a lease of its own, and ends by revoking it. So two attempts of one client exclude each other, and
 // a delayed request cannot bring a key back. shared-lease.ts gives the same for a lease of the caller.
 import { AppError, emptyBytes, type Init, messageOf, must, utf8 } from "@keelson/base";
+import { settlesWithin } from "@keelson/feeds/internal";
 import { etcdserverpb } from "@keelson/wire";
 import { type CallOptions, type Connection, isTransient, onAbort } from "./connection.ts";
 import { type Data, type KeyRange, keysWithPrefix, toBytes } from "./entries.ts";
@@ -200,13 +201,6 @@ async function readWhileClaimed(
 }
 
 /** Leaves the queue. If the store cannot be reached, the key is removed later. */
-function withdraw(connection: Connection, lease: AttemptLease): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = connection.clock.after(withdrawalMs, resolve);
-    const stopWaiting = (): void => {
-      timer.cancel();
-      resolve();
-    };
-    lease.revoke().then(stopWaiting, stopWaiting);
-  });
+async function withdraw(connection: Connection, lease: AttemptLease): Promise<void> {
+  await settlesWithin(lease.revoke(), connection.clock, withdrawalMs);
 }

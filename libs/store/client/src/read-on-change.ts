@@ -1,6 +1,7 @@
 // Follows the keys of a lock or election. Every decision comes from a linearizable read, and a watch only says when to read
 // again. So a compaction, a broken watch or a stalled member can delay a decision, but cannot make it wrong.
 import type { Init } from "@keelson/base";
+import type { OwnedScope } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { type CallOptions, type Connection, isTransient } from "./connection.ts";
 import type { KeyRange } from "./entries.ts";
@@ -29,12 +30,19 @@ export async function untilChanged(
   { revision, signal }: CallOptions & { readonly revision: number },
 ): Promise<void> {
   const scope = connection.scope("until-changed", signal);
-  const stop = (): void => void scope.stop();
-  const timer = connection.clock.after(recheckMs, stop);
+  const timer = connection.clock.after(recheckMs, () => void scope.stop());
+  await untilFirstEvent(connection, { ...range, startRevision: revision + 1 }, scope).finally(() => timer.cancel());
+}
+
+/** Watches until an event comes, the start revision is compacted, or the scope stops. Then it stops the scope. */
+export async function untilFirstEvent(
+  connection: Connection,
+  watched: KeyRange & { readonly startRevision: number },
+  scope: OwnedScope,
+): Promise<void> {
   try {
-    await connection.watch({ ...range, startRevision: revision + 1 }, { events: stop }, scope);
+    for await (const { events } of connection.watchBatches(watched, scope)) if (events.length > 0) return;
   } finally {
-    timer.cancel();
-    stop();
+    await scope.stop();
   }
 }

@@ -4,11 +4,13 @@
 //   2. The request that creates the key has had no response, and takes effect after the delete. So the key is then watched
 //      until the lease ends, and deleted again if it appears.
 import { AppError, emptyBytes, messageOf, toHex, utf8 } from "@keelson/base";
+import { uncertain } from "@keelson/feeds/internal";
 import type { OwnedScope } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import { type CallOptions, type Connection, isTransient, uncertain } from "./connection.ts";
+import { type CallOptions, type Connection, isTransient } from "./connection.ts";
 import { type Lease, RenewedLease } from "./lease.ts";
 import { leaseAttemptMs } from "./limits.ts";
+import { untilFirstEvent } from "./read-on-change.ts";
 import { headerRevision } from "./transaction.ts";
 
 export class SharedLease {
@@ -76,7 +78,8 @@ export class SharedLease {
       try {
         const revision = await attempt;
         if (!this.#mayBeCreatedLate) return;
-        await this.#untilCreated(revision);
+        const ownKey = { key: utf8(this.key), rangeEnd: emptyBytes, startRevision: revision + 1 };
+        await untilFirstEvent(this.#connection, ownKey, this.#scope.child("until-created"));
       } catch (error) {
         // A transient error comes only after many attempts with backoff.
         if (!isTransient(error)) throw error;
@@ -90,13 +93,5 @@ export class SharedLease {
     const request = { key: utf8(this.key) };
     const options = { firstAttemptMs: leaseAttemptMs };
     return headerRevision(await this.#connection.repeat(etcdserverpb.KV.DeleteRange, request, options));
-  }
-
-  /** It also resolves after a compaction, and when the lease has ended. */
-  async #untilCreated(revision: number): Promise<void> {
-    const scope = this.#scope.child("until-created");
-    const stop = (): void => void scope.stop();
-    const range = { key: utf8(this.key), rangeEnd: emptyBytes, startRevision: revision + 1 };
-    await this.#connection.watch(range, { events: stop }, scope).finally(stop);
   }
 }

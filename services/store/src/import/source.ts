@@ -2,6 +2,7 @@
 import { AppError, type Init, messageOf, must, text } from "@keelson/base";
 import type { LeaseInfo } from "@keelson/etcd";
 import { type ConnectedEtcdClient, createEtcdClient } from "@keelson/feeds";
+import { hasStatus } from "@keelson/feeds/internal";
 import {
   type Clock,
   type DiskFile,
@@ -70,22 +71,17 @@ export class ImportSource {
    * Calls `take` with each revision from `from` on, across lost connections, until the scope stops. Throws what `take`
    * throws, or AppError `import.compacted`.
    */
-  async follow(parent: Scope, from: number, take: (revision: SourceRevision) => Promise<void> | void): Promise<void> {
-    const scope = parent.child("watch");
-    const failed = Promise.withResolvers<never>();
+  async follow(scope: Scope, from: number, take: (revision: SourceRevision) => Promise<void> | void): Promise<void> {
+    const range = { key: zeroKey, rangeEnd: zeroKey, startRevision: from, prevKv: true };
     let next = from;
-    const takeAll = async (batch: readonly mvccpb.Event[]): Promise<void> => {
-      for (const [revision, events] of Map.groupBy(batch, ({ kv }) => kv?.modRevision ?? 0)) {
+    for await (const batch of this.#client.watchBatches(range, scope)) {
+      for (const [revision, events] of Map.groupBy(batch.events, ({ kv }) => kv?.modRevision ?? 0)) {
         if (scope.stopped) return;
         await take({ revision, events });
         next = revision + 1;
       }
-    };
-    const range = { key: zeroKey, rangeEnd: zeroKey, startRevision: from, prevKv: true };
-    // The watch would take a failure of its handler for one of the connection, and deliver the events again.
-    const watching = this.#client.watch(range, { events: (batch) => takeAll(batch).catch(failed.reject) }, scope);
-    const end = await Promise.race([watching, failed.promise]).finally(() => scope.stop());
-    if (end.kind === "stopped") return;
+    }
+    if (scope.stopped) return;
     const remedy = "Start the import of this member again; if that recurs, let etcd keep a longer history";
     throw new AppError("import.compacted", `etcd compacted revision ${next} before the import had read it. ${remedy}`);
   }
@@ -115,8 +111,7 @@ export class ImportSource {
     try {
       return await this.#read(Auth.AuthStatus, {});
     } catch (error) {
-      const cause = error instanceof AppError ? error.cause : undefined;
-      if (cause instanceof RpcError && cause.status === rpcStatus.unimplemented) return undefined;
+      if (hasStatus(error, rpcStatus.unimplemented)) return undefined;
       throw error;
     }
   }
@@ -160,7 +155,7 @@ export class ImportSource {
     method: RpcMethod<Request, Response>,
     request: Init<Request>,
   ): Promise<Response> {
-    const response = await this.#client.call((channel, { timeoutMs }) => channel.unary(method, request, { timeoutMs }));
+    const response = await this.#client.unary(method, request);
     const clusterId = response.header?.clusterId ?? 0n;
     if (clusterId === 0n) return response;
     this.#clusterId ??= clusterId;

@@ -11,9 +11,7 @@ export type AutoSyncOptions = { readonly intervalMs: number; readonly logger: Lo
 export async function autoSync(endpoints: Endpoints, options: AutoSyncOptions, scope: Scope): Promise<void> {
   while (!scope.stopped) {
     try {
-      const { members } = await endpoints.call((channel, { timeoutMs }) =>
-        channel.unary(etcdserverpb.Cluster.MemberList, {}, { timeoutMs }),
-      );
+      const { members } = await endpoints.unary(etcdserverpb.Cluster.MemberList, {});
       // A learner rejects most requests.
       endpoints.setDiscovered(members.flatMap(({ isLearner, clientURLs }) => (isLearner ? [] : clientURLs)));
     } catch (error) {

@@ -63,10 +63,7 @@ export class ClientSessions {
 
   async #open(): Promise<ClientSession | undefined> {
     try {
-      const { session } = await this.#endpoints.callRepeatable(
-        (channel, { timeoutMs }) => channel.unary(storepb.Sessions.Open, {}, { timeoutMs }),
-        "write",
-      );
+      const { session } = await this.#endpoints.unary(storepb.Sessions.Open, {}, "write");
       this.#current = new ClientSession(session);
       this.#validUntilMs = this.#clock.monoMs() + sessionUsedMs;
     } catch (error) {

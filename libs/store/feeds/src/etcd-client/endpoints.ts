@@ -1,12 +1,12 @@
 // Failover between the endpoints of one store. A call goes to the current endpoint, and moves to the next if that one
 // is unavailable or stuck, until its time budget is spent. The first endpoint is the nearest, and is preferred again
 // once it recovers. A call that is safe to repeat does not wait that long: it also goes to a member that responds.
-import { AppError, DecayingPeak, InFlightMap, must, nextBackoffMs } from "@keelson/base";
-import type { Clock, NetProbe, RpcChannel, RpcClient, Telemetry, Timer, TlsMaterial } from "@keelson/ports";
+import { AppError, DecayingPeak, InFlightMap, type Init, must, nextBackoffMs } from "@keelson/base";
+import type { Clock, NetProbe, RpcChannel, RpcClient, RpcMethod, Telemetry, Timer, TlsMaterial } from "@keelson/ports";
 import { MemberHealth } from "../members/member-health.ts";
 import { commits, serves } from "../members/serves.ts";
 import { FailureDetector, type MemberFailure } from "./failure-detector.ts";
-import { HedgedCall } from "./hedged-call.ts";
+import { type CallKind, HedgedCall } from "./hedged-call.ts";
 import {
   backoffMaxMs,
   backoffMinMs,
@@ -69,10 +69,6 @@ export class Endpoints {
     must(this.#members[0], "a store client has at least one endpoint");
   }
 
-  get size(): number {
-    return this.#members.length;
-  }
-
   /** Replaces the discovered endpoints. The configured ones always stay, and stay first. */
   setDiscovered(endpoints: readonly string[]): void {
     if (this.#closed) return;
@@ -85,9 +81,9 @@ export class Endpoints {
     }
     this.#members = members;
     this.#current = Math.max(0, members.indexOf(current));
-    for (const member of members) if (!before.includes(member)) this.#tell("added a store endpoint", member);
+    for (const member of members) if (!before.includes(member)) this.#log("added a store endpoint", member);
     for (const member of before.filter((one) => !members.includes(one))) {
-      this.#tell("removed a store endpoint", member);
+      this.#log("removed a store endpoint", member);
       member.channel.close();
     }
   }
@@ -120,7 +116,7 @@ export class Endpoints {
     this.#current = index;
   }
 
-  /** Returns false if calls did not go to the leader by choice. */
+  /** Undoes `useLeader`. Returns false if calls did not go to the leader by choice. */
   leaveLeader(): boolean {
     if (this.#nearest === undefined) return false;
     this.#current = Math.max(0, this.#members.indexOf(this.#nearest));
@@ -128,19 +124,21 @@ export class Endpoints {
     return true;
   }
 
+  /** Fails over to the next endpoint, unless another call has already left the one at `index`. */
   leave(index: number): void {
     if (this.#current !== index || this.leaveLeader()) return;
     this.#current = (index + 1) % this.#members.length;
     if (index === 0) this.#health.failed(this.#clock.monoMs());
   }
 
-  async #tryFirst(): Promise<void> {
-    const isBack = await serves(this.#at(0).channel);
-    this.#health.tried(this.#clock.monoMs(), isBack);
-    if (!isBack) return;
-    this.#tell("switched back to the first store endpoint", this.#at(0));
-    this.#current = 0;
-    this.#nearest = undefined;
+  /** Sends one request by `call`, or by `callRepeatable` if it has a `kind`. */
+  unary<Request, Response>(
+    method: RpcMethod<Request, Response>,
+    request: Init<Request>,
+    kind?: CallKind,
+  ): Promise<Response> {
+    const attempt = (channel: RpcChannel, { timeoutMs }: Attempt) => channel.unary(method, request, { timeoutMs });
+    return kind === undefined ? this.call(attempt) : this.callRepeatable(attempt, kind);
   }
 
   /** Retries `attempt` until it succeeds; throws AppError `store.*`. */
@@ -184,10 +182,7 @@ export class Endpoints {
    * Like `call`, but attempts may overlap, and `ambiguous` does not cover them all. Another one starts when the member
    * is bypassed, and for a write also when its response is overdue. A read may be slow just because it is large.
    */
-  async callRepeatable<T>(
-    attempt: (channel: RpcChannel, state: Attempt) => Promise<T>,
-    kind: "read" | "write",
-  ): Promise<T> {
+  async callRepeatable<T>(attempt: (channel: RpcChannel, state: Attempt) => Promise<T>, kind: CallKind): Promise<T> {
     const clock = this.#clock;
     const calledMs = clock.monoMs();
     let timer: Timer | undefined;
@@ -218,6 +213,16 @@ export class Endpoints {
     }
   }
 
+  /** Returns to the first endpoint if it serves again. */
+  async #tryFirst(): Promise<void> {
+    const isBack = await serves(this.#at(0).channel);
+    this.#health.tried(this.#clock.monoMs(), isBack);
+    if (!isBack) return;
+    this.#log("switched back to the first store endpoint", this.#at(0));
+    this.#current = 0;
+    this.#nearest = undefined;
+  }
+
   /**
    * If another member serves and the silent one does not, sends new and repeatable calls there. The connection stays
    * open, so other writes keep waiting for their outcome.
@@ -235,7 +240,7 @@ export class Endpoints {
     const margin = new Promise<boolean>((resolve) => void this.#clock.after(marginMs, () => resolve(false)));
     if ((await Promise.race([own, margin])) || this.#closed || !this.#members.includes(serving)) return;
     if (this.#at(this.#current) === silent && !this.leaveLeader()) {
-      this.#tell("bypassed a store endpoint that does not respond", silent);
+      this.#log("bypassed a store endpoint that does not respond", silent);
       this.leave(this.#current);
       this.#current = this.#members.indexOf(serving);
     }
@@ -272,7 +277,7 @@ export class Endpoints {
     return this.#options.rpcClient.connect(bareAddress(endpoint), this.#options.tls);
   }
 
-  #tell(text: string, { endpoint }: Member): void {
+  #log(text: string, { endpoint }: Member): void {
     this.#options.telemetry?.logger.log("info", text, { endpoint });
   }
 
@@ -280,7 +285,7 @@ export class Endpoints {
   #cut(member: Member, failure: MemberFailure): void {
     const index = this.#members.indexOf(member);
     if (this.#closed || index < 0) return;
-    this.#tell(failureTexts[failure], member);
+    this.#log(failureTexts[failure], member);
     const gone = member.channel;
     member.channel = this.#connect(member.endpoint);
     this.leave(index);

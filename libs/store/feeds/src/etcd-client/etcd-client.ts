@@ -1,13 +1,20 @@
 // The API server's store client: reads at a revision, writes conditional on the revision they replace, and resumable
 // watches. A write returns its true outcome or throws `store.uncertain`; see transactions.ts.
-import { AppError, must, prefixEnd, utf8 } from "@keelson/base";
+import { AppError, emptyBytes, must, prefixEnd, utf8 } from "@keelson/base";
 import type { RpcChannel, Scope, Telemetry } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { autoSync } from "./auto-sync.ts";
 import { type Attempt, type ChannelRotation, Endpoints, type EndpointsOptions } from "./endpoints.ts";
 import { createStoreHistory, type StoreHistory } from "./store-history.ts";
 import { type MemberStatus, memberStatuses } from "./member-status.ts";
-import { runStoreWatch, type StoreWatchEnd, type StoreWatchHandler, type StoreWatchOptions } from "./watch.ts";
+import {
+  deliverWatch,
+  runWatch,
+  type StoreWatchEnd,
+  type StoreWatchHandler,
+  type StoreWatchOptions,
+  type WatchBatches,
+} from "./watch.ts";
 import { createTransact, type Transact } from "./transactions.ts";
 import { type ConditionalWrites, conditionalWrites } from "./writes.ts";
 
@@ -75,7 +82,11 @@ export interface EtcdClient extends ConditionalWrites {
 export interface ConnectedEtcdClient extends EtcdClient {
   /** Applies a transaction at most once. Throws `store.uncertain` if its outcome is unknown. */
   readonly transact: Transact;
+  /** Like `watch`, for a loop. It ends when the scope stops, or else because the next revision was compacted. */
+  watchBatches(options: StoreWatchOptions & Pick<StoreWatchHandler, "reopening">, scope: Scope): WatchBatches;
   /** Sends any other request, with failover. */
+  readonly unary: Endpoints["unary"];
+  /** The same, for a caller that makes each attempt itself. */
   call<T>(attempt: (channel: RpcChannel, state: Attempt) => Promise<T>): Promise<T>;
   /** Also uses the client URLs of the store's voting members, listed every `intervalMs` until the scope stops. */
   autoSync(intervalMs: number, scope: Scope): Promise<void>;
@@ -83,19 +94,22 @@ export interface ConnectedEtcdClient extends EtcdClient {
 
 export type EtcdClientOptions = EndpointsOptions & { readonly telemetry: Pick<Telemetry, "logger"> };
 
+const { KV, Lease, Maintenance } = etcdserverpb;
+const healthKey = utf8("/registry/health");
+
 export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClient {
   const endpoints = new Endpoints(options);
   let progress: Promise<boolean> | undefined;
-  const askProgress = async (channel: RpcChannel, { timeoutMs }: Attempt): Promise<boolean> => {
-    const { version } = await channel.unary(etcdserverpb.Maintenance.Status, {}, { timeoutMs });
-    const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
-    if (major !== 3) return major > 3;
-    return minor > 5 || (minor === 5 && patch >= 13) || (minor === 4 && patch >= 31);
+  const range: EtcdClient["range"] = async (key, rangeEnd, how = {}) => {
+    const { limit = 0, revision = 0, countOnly = false, keysOnly = false, serializable = false } = how;
+    const request = { key, rangeEnd, limit, revision, countOnly, keysOnly, serializable };
+    const { kvs, count, header } = await endpoints.unary(KV.Range, request, "read");
+    return { entries: kvs, count, revision: must(header, "a response has a header").revision };
   };
-  const range = (from: Uint8Array, end: Uint8Array, how: StoreRangeOptions = {}): Promise<StoreRange> =>
-    endpoints.callRepeatable((channel, state) => readRange(channel, state, from, end, how), "read");
+  const watchBatches: ConnectedEtcdClient["watchBatches"] = (how, scope) =>
+    runWatch(endpoints, how, { scope, logger: options.telemetry.logger });
   const get: EtcdClient["get"] = async (key, how = {}) => {
-    const answer = await range(utf8(key), none, { ...how, limit: 1 });
+    const answer = await range(utf8(key), emptyBytes, { ...how, limit: 1 });
     return { entry: answer.entries[0], revision: answer.revision };
   };
   const transact = createTransact(endpoints, options.clock);
@@ -108,30 +122,26 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
       endpoints,
       async (key, value, cause) => (await writes.create(key, value, { cause })).ok,
     ),
+    unary: (method, request, kind) => endpoints.unary(method, request, kind),
     call: (attempt) => endpoints.call(attempt),
     autoSync: (intervalMs, scope) => autoSync(endpoints, { intervalMs, logger: options.telemetry.logger }, scope),
     range,
-    revision: async () => (await range(healthKey, none, { keysOnly: true, limit: 1 })).revision,
+    revision: async () => (await range(healthKey, emptyBytes, { keysOnly: true, limit: 1 })).revision,
     compact: async (revision) => {
       try {
-        await endpoints.call((channel, { timeoutMs }) =>
-          channel.unary(etcdserverpb.KV.Compact, { revision }, { timeoutMs }),
-        );
+        await endpoints.unary(KV.Compact, { revision });
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== "store.compacted") throw error;
       }
     },
     // A lease that is granted twice has no keys, and expires.
-    grantLease: (ttlSeconds) =>
-      endpoints.callRepeatable(async (channel, { timeoutMs }) => {
-        const granted = await channel.unary(etcdserverpb.Lease.LeaseGrant, { TTL: ttlSeconds }, { timeoutMs });
-        return granted.ID;
-      }, "write"),
-    renewLease: (id) => endpoints.call((channel, { timeoutMs }) => renewLease(channel, id, timeoutMs)),
+    grantLease: async (TTL) => (await endpoints.unary(Lease.LeaseGrant, { TTL }, "write")).ID,
+    renewLease: async (ID) => (await endpoints.unary(Lease.LeaseKeepAlive, { ID })).TTL > 0,
+    watchBatches,
     watch: (how, handler, scope) =>
-      runStoreWatch(endpoints, how, handler, { scope, telemetry: options.telemetry, clock: options.clock }),
+      deliverWatch(watchBatches({ ...how, reopening: handler.reopening }, scope), handler),
     progressIsTrue: () => {
-      const asked = (progress ??= endpoints.call(askProgress));
+      const asked = (progress ??= endpoints.unary(Maintenance.Status, {}).then(hasReliableProgress));
       asked.catch(() => (progress = undefined)); // the caller sees the failure; the next call retries
       return asked;
     },
@@ -147,42 +157,8 @@ export function prefixRange(prefix: string): { readonly from: Uint8Array; readon
   return { from, end: prefixEnd(from) };
 }
 
-const none = new Uint8Array(0);
-const healthKey = utf8("/registry/health");
-
-async function readRange(
-  channel: RpcChannel,
-  state: Attempt,
-  key: Uint8Array,
-  rangeEnd: Uint8Array,
-  how: StoreRangeOptions,
-): Promise<StoreRange> {
-  const answer = await channel.unary(
-    etcdserverpb.KV.Range,
-    {
-      key,
-      rangeEnd,
-      limit: how.limit ?? 0,
-      revision: how.revision ?? 0,
-      countOnly: how.countOnly ?? false,
-      keysOnly: how.keysOnly ?? false,
-      serializable: how.serializable ?? false,
-    },
-    { timeoutMs: state.timeoutMs },
-  );
-  return {
-    entries: answer.kvs,
-    count: answer.count,
-    revision: must(answer.header, "a response has a header").revision,
-  };
-}
-
-async function renewLease(channel: RpcChannel, id: bigint, timeoutMs: number): Promise<boolean> {
-  const stream = channel.stream(etcdserverpb.Lease.LeaseKeepAlive, { timeoutMs });
-  stream.send({ ID: id });
-  for await (const { TTL } of stream.responses) {
-    stream.cancel();
-    return TTL > 0;
-  }
-  return false;
+function hasReliableProgress({ version }: etcdserverpb.StatusResponse): boolean {
+  const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
+  if (major !== 3) return major > 3;
+  return minor > 5 || (minor === 5 && patch >= 13) || (minor === 4 && patch >= 31);
 }

@@ -3,6 +3,8 @@
 import { AppError } from "@keelson/base";
 import { hedgedCopiesMax } from "./limits.ts";
 
+export type CallKind = "read" | "write";
+
 export class HedgedCall<T> {
   readonly #result = Promise.withResolvers<T>();
   readonly #send: () => Promise<T>;
@@ -11,7 +13,7 @@ export class HedgedCall<T> {
   #isSettled = false;
 
   /** A read ends with the first refusal. A write waits for its other copies, one of which may have taken effect. */
-  constructor(send: () => Promise<T>, kind: "read" | "write") {
+  constructor(send: () => Promise<T>, kind: CallKind) {
     this.#send = send;
     this.#isRead = kind === "read";
   }

@@ -30,7 +30,7 @@ export class LeaderAffinity {
     this.isBusy = this.#writes / elapsedMs >= busyClient.writes / busyClient.windowMs;
     this.#windowStartMs = nowMs;
     this.#writes = 0;
-    if (!this.isBusy || this.#endpoints.size === 1) return void this.#endpoints.leaveLeader();
+    if (!this.isBusy || this.#endpoints.channels().length === 1) return void this.#endpoints.leaveLeader();
     const isAtLeader = header?.memberId === this.#leader?.id && header?.raftTerm === this.#leader?.term;
     if (isAtLeader || nowMs < this.#nextLookupMs) return;
     this.#nextLookupMs = nowMs + leaderLookupRetryMs;

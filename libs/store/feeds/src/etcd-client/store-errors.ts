@@ -5,15 +5,26 @@ import { RpcError, rpcStatus } from "@keelson/ports";
 /** etcd's errors for compacted and future revisions, which differ only in their text on the wire. */
 export const compactedText = "etcdserver: mvcc: required revision has been compacted";
 export const futureRevisionText = "etcdserver: mvcc: required revision is a future revision";
-const noSpaceText = "etcdserver: mvcc: database space exceeded";
-const learnerText = "etcdserver: rpc not supported for learner";
+export const learnerText = "etcdserver: rpc not supported for learner";
 
-/** The codes of invalid requests. etcd gives all of them the same status. */
-const invalidRequestCodes: ReadonlyMap<string, string> = new Map([
+/** The errors that only their text tells apart. Another attempt would get the same one. */
+const codesByText: ReadonlyMap<string, string> = new Map([
+  [compactedText, "store.compacted"],
+  [futureRevisionText, "store.future"],
+  ["etcdserver: mvcc: database space exceeded", "store.no-space"],
   ["etcdserver: key is not provided", "store.empty-key"],
   ["etcdserver: duplicate key given in txn request", "store.duplicate-key"],
   ["etcdserver: request is too large", "store.too-large"],
   ["etcdserver: too many operations in txn request", "store.too-large"],
+]);
+
+/** The statuses after which another member or a later attempt may succeed. */
+const retryableCodes: ReadonlyMap<number, string> = new Map([
+  [rpcStatus.unavailable, "store.unavailable"],
+  [rpcStatus.canceled, "store.unavailable"],
+  [rpcStatus.aborted, "store.unavailable"],
+  [rpcStatus.deadlineExceeded, "store.timeout"],
+  [rpcStatus.resourceExhausted, "store.overloaded"],
 ]);
 
 /** A proxy's rejection of a request body beyond its own limit. */
@@ -36,8 +47,15 @@ export function mayHaveEffect(error: unknown): boolean {
   return !(error instanceof RpcError && (error.unsent || refusedTexts.has(error.message) || isTooLarge(error)));
 }
 
-export function isUnimplemented(error: unknown): boolean {
-  return error instanceof RpcError && error.status === rpcStatus.unimplemented;
+/** Whether a call failed with this gRPC status. `error` is the RpcError, or the AppError that it has caused. */
+export function hasStatus(error: unknown, status: number): boolean {
+  const original = error instanceof AppError ? error.cause : error;
+  return original instanceof RpcError && original.status === status;
+}
+
+/** The error for a write whose outcome is unknown. `what` names the write. */
+export function uncertain(what: string, cause: unknown): AppError {
+  return new AppError("store.uncertain", `it is unknown whether ${what} took effect: ${messageOf(cause)}`, { cause });
 }
 
 /** gRPC reports a request beyond the server's message limit with the status that otherwise means overload. */
@@ -51,24 +69,8 @@ export function storeError(error: unknown): AppError {
   if (error instanceof AppError) return error;
   const message = messageOf(error);
   if (!(error instanceof RpcError)) return new AppError("store.failed", message, { cause: error });
-  if (message === compactedText) return new AppError("store.compacted", message, { cause: error });
-  if (message === futureRevisionText) return new AppError("store.future", message, { cause: error });
-  if (message === noSpaceText) return new AppError("store.no-space", message, { cause: error });
-  if (message === learnerText || error.interrupted)
-    return new AppError("store.unavailable", message, { retryable: true, cause: error });
-  if (isTooLarge(error)) return new AppError("store.too-large", message, { cause: error });
-  switch (error.status) {
-    case rpcStatus.unavailable:
-    case rpcStatus.canceled:
-    case rpcStatus.aborted:
-      return new AppError("store.unavailable", message, { retryable: true, cause: error });
-    case rpcStatus.deadlineExceeded:
-      return new AppError("store.timeout", message, { retryable: true, cause: error });
-    case rpcStatus.resourceExhausted:
-      return new AppError("store.overloaded", message, { retryable: true, cause: error });
-    case rpcStatus.invalidArgument:
-      return new AppError(invalidRequestCodes.get(message) ?? "store.failed", message, { cause: error });
-    default:
-      return new AppError("store.failed", message, { cause: error });
-  }
+  const finalCode = isTooLarge(error) ? "store.too-large" : codesByText.get(message);
+  if (finalCode !== undefined) return new AppError(finalCode, message, { cause: error });
+  const code = message === learnerText || error.interrupted ? "store.unavailable" : retryableCodes.get(error.status);
+  return new AppError(code ?? "store.failed", message, { retryable: code !== undefined, cause: error });
 }

@@ -1,9 +1,10 @@
 // The store's history beyond the etcd API: causes of revisions, holds and erasures. Only Keelson's store serves it.
-import { AppError, concatBytes, utf8 } from "@keelson/base";
+import { AppError, keyAfter, utf8 } from "@keelson/base";
+import { rpcStatus } from "@keelson/ports";
 import { erasuresPrefix, etcdserverpb, storepb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
 import type { Endpoints } from "./endpoints.ts";
-import { compactedText, isUnimplemented } from "./store-errors.ts";
+import { compactedText, hasStatus } from "./store-errors.ts";
 import type { StoreEntry, StoreRange, StoreRangeOptions } from "./etcd-client.ts";
 
 /** With `archived`, a read continues beyond the compacted revision. A store without an archive ignores it. */
@@ -42,31 +43,19 @@ export function createStoreHistory(endpoints: Endpoints, createPlain: StoreHisto
   return {
     createPlain,
     scan: (after, { archived = false, until = 0 } = {}) =>
-      endpoints.call((channel, { timeoutMs }) =>
-        channel.unary(storepb.History.Scan, { after, archived, until }, { timeoutMs }).catch(explainUnimplemented),
-      ),
+      endpoints.unary(storepb.History.Scan, { after, archived, until }).catch(explainUnimplemented),
     range: (from, end, options) => readArchived(endpoints, { from, end }, options),
-    status: () =>
-      endpoints.call((channel, { timeoutMs }) =>
-        channel.unary(storepb.History.Status, {}, { timeoutMs }).catch((error: unknown) => {
-          if (!isUnimplemented(error)) throw error;
-          return undefined;
-        }),
-      ),
+    status: () => endpoints.unary(storepb.History.Status, {}).catch(requireUnimplemented),
     revisions: async (wanted, { archived = false, asOf = 0 } = {}) => {
       const found: storepb.StoredRevision[] = [];
       for (let next = 0; next < wanted.length;) {
-        const request = {
-          revisions: wanted.slice(next, next + revisionsPerRequest),
-          bytesMax: bytesPerResponse,
-          archived,
-          asOf,
-        };
-        const { revisions, remaining } = await endpoints.call((channel, { timeoutMs }) =>
-          channel.unary(storepb.History.Revisions, request, { timeoutMs }).catch(explainUnimplemented),
-        );
+        const batch = wanted.slice(next, next + revisionsPerRequest);
+        const request = { revisions: batch, bytesMax: bytesPerResponse, archived, asOf };
+        const { revisions, remaining } = await endpoints
+          .unary(storepb.History.Revisions, request)
+          .catch(explainUnimplemented);
         found.push(...revisions);
-        next += Math.max(1, request.revisions.length - remaining);
+        next += Math.max(1, batch.length - remaining);
       }
       return found;
     },
@@ -89,22 +78,26 @@ async function readArchived(
   // The store chooses the size of a response.
   for (let key = from; ;) {
     const request = { key, rangeEnd: end, revision, limit: limit && limit - entries.length, keysOnly };
-    const { kvs, more } = await endpoints.call((channel, { timeoutMs }) =>
-      channel.unary(storepb.History.Range, request, { timeoutMs }).catch((error: unknown) => {
-        throw isUnimplemented(error) ? new AppError("store.compacted", compactedText, { cause: error }) : error;
-      }),
-    );
+    const { kvs, more } = await endpoints.unary(storepb.History.Range, request).catch((cause: unknown) => {
+      requireUnimplemented(cause);
+      throw new AppError("store.compacted", compactedText, { cause });
+    });
     for (const kv of kvs) entries.push(kv);
     const last = kvs.at(-1);
     if (!more || last === undefined || entries.length === limit || mayEndEarly)
       return { entries, count: entries.length + (more ? 1 : 0), isUncounted: true, revision };
-    key = concatBytes([last.key, Uint8Array.of(0)]);
+    key = keyAfter(last.key);
   }
 }
 
-function explainUnimplemented(error: unknown): never {
-  if (!isUnimplemented(error)) throw error;
+/** Throws `error`, unless it says that the store lacks the method. */
+function requireUnimplemented(error: unknown): undefined {
+  if (!hasStatus(error, rpcStatus.unimplemented)) throw error;
+}
+
+function explainUnimplemented(cause: unknown): never {
+  requireUnimplemented(cause);
   throw new AppError("store.no-history", "the store is etcd, or a release of Keelson without the history API", {
-    cause: error,
+    cause,
   });
 }

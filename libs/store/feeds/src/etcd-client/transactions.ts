@@ -4,13 +4,13 @@
 //   - any other error: it had no effect, and never will. The exception is etcd's `store.no-space`.
 // In a client session, the store recognizes a repeated transaction, so it is sent until some member responds. Without
 // one, as on etcd, it is repeated only if its own compare keeps it from succeeding twice.
-import { AppError, equalBytes, type Init, messageOf, must } from "@keelson/base";
+import { AppError, equalBytes, type Init, must } from "@keelson/base";
 import { type Clock, RpcError, type RpcMetadata, rpcStatus, type RpcStatusCode } from "@keelson/ports";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
 import { type ClientSession, ClientSessions } from "./client-session.ts";
 import type { Endpoints } from "./endpoints.ts";
-import { isUnimplemented, mayHaveEffect, storeError } from "./store-errors.ts";
+import { hasStatus, mayHaveEffect, storeError, uncertain } from "./store-errors.ts";
 import { LeaderAffinity } from "./leader-affinity.ts";
 import { sessionsPerTransactionMax } from "./limits.ts";
 import { WriteBatches } from "./write-batches.ts";
@@ -85,8 +85,8 @@ class Attempts {
       }, "write");
     } catch (error) {
       if (error === sessionForgotten) return "forgotten";
-      if (error instanceof AppError && isUnimplemented(error.cause)) return "unsupported";
-      throw this.isInDoubt ? uncertain(this.#lost) : error;
+      if (hasStatus(error, rpcStatus.unimplemented)) return "unsupported";
+      throw this.isInDoubt ? uncertain("the write", this.#lost) : error;
     } finally {
       session.end(sequence);
     }
@@ -108,7 +108,7 @@ class Attempts {
         return response;
       });
     } catch (error) {
-      throw this.isInDoubt ? uncertain(this.#lost) : error;
+      throw this.isInDoubt ? uncertain("the write", this.#lost) : error;
     }
   }
 
@@ -124,7 +124,7 @@ class Attempts {
   }
 
   #finalError(): AppError {
-    return this.#noSpace ?? uncertain(this.#lost);
+    return this.#noSpace ?? uncertain("the write", this.#lost);
   }
 }
 
@@ -151,8 +151,4 @@ function isOutcomeUnknown(error: unknown): boolean {
   if (!(error instanceof RpcError)) return true;
   const isBroken = error.status === rpcStatus.unknown || error.status === rpcStatus.internal;
   return mayHaveEffect(error) && (isBroken || storeError(error).retryable);
-}
-
-function uncertain(cause: unknown): AppError {
-  return new AppError("store.uncertain", `it is unknown whether the write took effect: ${messageOf(cause)}`, { cause });
 }

@@ -1,7 +1,7 @@
 // A store watch that survives its connection: it reopens at the revision after the last one delivered, on the next
 // endpoint, so that consumers see every revision once and in order. Only compaction ends it.
-import { messageOf, nextBackoffMs } from "@keelson/base";
-import type { Clock, Scope, Telemetry, Timer } from "@keelson/ports";
+import { AppError, messageOf, nextBackoffMs } from "@keelson/base";
+import type { Logger, Scope } from "@keelson/ports";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import type { Endpoints } from "./endpoints.ts";
 import { compactedText, storeError } from "./store-errors.ts";
@@ -24,95 +24,83 @@ export type StoreWatchHandler = {
   /** The store has shown that nothing before this revision is missing. */
   readonly progress?: (revision: number) => void;
   /** Awaited before the watch is opened again. If it rejects, the watch ends with that error. */
-  readonly reopening?: () => Promise<void>;
+  readonly reopening?: (() => Promise<void>) | undefined;
 };
 
 export type StoreWatchEnd = { readonly kind: "compacted"; readonly revision: number } | { readonly kind: "stopped" };
 
+/** The events of whole revisions, or none in a progress notification. Nothing up to `revision` is missing after it. */
+type WatchBatch = { readonly events: readonly mvccpb.Event[]; readonly revision: number };
+
+export type WatchBatches = AsyncGenerator<WatchBatch, StoreWatchEnd>;
+
 /** Follows until `scope` stops or the next revision was compacted. */
-export async function runStoreWatch(
+export async function* runWatch(
   endpoints: Endpoints,
-  options: StoreWatchOptions,
-  handler: StoreWatchHandler,
-  owner: { readonly scope: Scope; readonly telemetry: Pick<Telemetry, "logger">; readonly clock: Clock },
-): Promise<StoreWatchEnd> {
+  options: StoreWatchOptions & Pick<StoreWatchHandler, "reopening">,
+  { scope, logger }: { readonly scope: Scope; readonly logger: Logger },
+): WatchBatches {
+  const { key, rangeEnd, prevKv = false } = options;
   let next = options.startRevision;
   let backoff = backoffMinMs;
-  while (!owner.scope.stopped) {
+  while (!scope.stopped) {
     const { channel, index } = endpoints.current();
     const stream = channel.stream(etcdserverpb.Watch.Watch, { metadata: { hasleader: "true" } });
-    const forget = owner.scope.onStop(() => stream.cancel());
-    const asking = new ProgressRequester(() => stream.send({ progressRequest: {} }), owner.clock);
+    const streamScope = scope.child("stream");
+    streamScope.onStop(() => stream.cancel());
+    const requestProgress = async (): Promise<void> => {
+      for (; !streamScope.stopped; await streamScope.sleep(progressEveryMs)) stream.send({ progressRequest: {} });
+    };
     try {
-      stream.send({
-        createRequest: {
-          key: options.key,
-          rangeEnd: options.rangeEnd,
-          startRevision: next,
-          progressNotify: true,
-          prevKv: options.prevKv ?? false,
-        },
-      });
+      stream.send({ createRequest: { key, rangeEnd, startRevision: next, progressNotify: true, prevKv } });
       for await (const response of stream.responses) {
-        if (response.canceled) {
-          if (response.compactRevision > 0 || response.cancelReason.endsWith(compactedText)) {
-            return { kind: "compacted", revision: response.compactRevision };
-          }
-          break;
-        }
+        const batch = batchOf(response);
         backoff = backoffMinMs;
-        if (response.created && options.progress === true) asking.start();
-        const last = response.events.at(-1)?.kv?.modRevision;
-        if (last !== undefined) {
-          await handler.events(response.events);
-          next = Math.max(next, last + 1);
-        } else if (!response.created && response.header !== undefined) {
-          handler.progress?.(response.header.revision);
-          next = Math.max(next, response.header.revision + 1);
-        }
+        if (response.created && options.progress === true) streamScope.run("progress", requestProgress);
+        if (batch === undefined) continue;
+        yield batch;
+        next = Math.max(next, batch.revision + 1);
       }
     } catch (error) {
-      const failure = storeError(error);
-      if (failure.code === "store.compacted") return { kind: "compacted", revision: 0 };
-      if (!owner.scope.stopped)
-        owner.telemetry.logger.log("debug", "store watch interrupted", { cause: messageOf(error), next });
+      const { code, details } = storeError(error);
+      if (code === "store.compacted") return { kind: "compacted", revision: Number(details["revision"] ?? 0) };
+      if (!scope.stopped) logger.log("debug", "store watch interrupted", { cause: messageOf(error), next });
     } finally {
-      asking.stop();
-      forget();
-      stream.cancel();
+      void streamScope.stop();
     }
-    if (owner.scope.stopped) break; // not a member failure
+    if (scope.stopped) break; // not a member failure
     endpoints.leave(index);
-    await owner.scope.sleep(backoff);
+    await scope.sleep(backoff);
     backoff = nextBackoffMs(backoff, backoffMinMs, backoffMaxMs);
-    if (handler.reopening !== undefined && !owner.scope.stopped) await handler.reopening();
+    if (!scope.stopped) await options.reopening?.();
   }
   return { kind: "stopped" };
 }
 
-/** Sends progress requests on one stream until stopped. */
-class ProgressRequester {
-  readonly #ask: () => void;
-  readonly #clock: Clock;
-  #timer: Timer | undefined;
-  #stopped = false;
-
-  constructor(ask: () => void, clock: Clock) {
-    this.#ask = ask;
-    this.#clock = clock;
+/** Passes each batch to the handler. If that fails, as a decryption may, the watch opens again and repeats the batch. */
+export async function deliverWatch(batches: WatchBatches, handler: StoreWatchHandler): Promise<StoreWatchEnd> {
+  let step = await batches.next();
+  while (step.done !== true) {
+    const { events, revision } = step.value;
+    const deliver = async (): Promise<void> =>
+      events.length > 0 ? handler.events(events) : handler.progress?.(revision);
+    step = await deliver().then(
+      () => batches.next(),
+      (error: unknown) => batches.throw(error),
+    );
   }
+  return step.value;
+}
 
-  start(): void {
-    if (this.#stopped || this.#timer !== undefined) return;
-    this.#ask();
-    this.#timer = this.#clock.after(progressEveryMs, () => {
-      this.#timer = undefined;
-      this.start();
-    });
-  }
-
-  stop(): void {
-    this.#stopped = true;
-    this.#timer?.cancel();
-  }
+/**
+ * Returns undefined for the response that confirms the watch. Throws AppError `store.compacted` or `store.watch-ended`
+ * for one that cancels it.
+ */
+export function batchOf(response: etcdserverpb.WatchResponse): WatchBatch | undefined {
+  const { events, header, cancelReason, compactRevision } = response;
+  if (compactRevision > 0 || cancelReason.endsWith(compactedText))
+    throw new AppError("store.compacted", compactedText, { details: { revision: compactRevision } });
+  if (response.canceled) throw new AppError("store.watch-ended", cancelReason);
+  const revision = events.at(-1)?.kv?.modRevision ?? (response.created ? undefined : header?.revision);
+  return revision === undefined ? undefined : { events, revision };
 }

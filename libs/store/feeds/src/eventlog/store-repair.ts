@@ -3,10 +3,10 @@
 // term of the entry.
 import { AppError } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
-import type { mvccpb, RevisionEvent, RevisionRecord } from "@keelson/wire";
-import { etcdserverpb, storepb } from "@keelson/wire";
-import { mvccpb as mvcc } from "@keelson/wire";
+import { etcdserverpb, mvccpb, type RevisionEvent, type RevisionRecord, storepb } from "@keelson/wire";
 import type { ChannelRotation } from "../etcd-client/endpoints.ts";
+import { storeError } from "../etcd-client/store-errors.ts";
+import { batchOf } from "../etcd-client/watch.ts";
 import type { RepairSink, RepairSource } from "./contract.ts";
 
 export interface StoreRepairOptions {
@@ -36,51 +36,40 @@ const everyKey = new Uint8Array([0]);
 const noPrev: ReadonlyMap<string, number> = new Map();
 
 function watchEverything(channel: RpcChannel, after: number, sink: RepairSink): { close(): void } {
-  let open = true;
+  let isOpen = true;
   const stream = channel.stream(etcdserverpb.Watch.Watch);
   stream.send({ createRequest: { key: everyKey, rangeEnd: everyKey, startRevision: after + 1, progressNotify: true } });
-  const end = (report: () => void): void => {
-    if (!open) return;
-    open = false;
-    stream.cancel();
-    report();
+  const close = (): void => {
+    if (isOpen) stream.cancel();
+    isOpen = false;
   };
   const read = async (): Promise<void> => {
-    try {
-      for await (const response of stream.responses) {
-        if (!open) return;
-        if (response.compactRevision > 0) return end(() => sink.compacted());
-        if (response.canceled) return end(() => sink.failed(new AppError("store.watch-ended", response.cancelReason)));
-        for (const record of recordsOf(response.events)) sink.record(record);
-        const { header } = response;
-        if (response.events.length === 0 && !response.created && header !== undefined) sink.progress(header.revision);
-      }
-      end(() => sink.failed(new AppError("store.watch-ended", "the store ended the watch")));
-    } catch (error) {
-      end(() => sink.failed(error));
+    for await (const response of stream.responses) {
+      if (!isOpen) return;
+      const batch = batchOf(response);
+      if (batch?.events.length === 0) sink.progress(batch.revision);
+      for (const record of recordsOf(response.events)) sink.record(record);
     }
+    throw new AppError("store.watch-ended", "the store ended the watch");
   };
-  void read();
-  return { close: () => end(() => undefined) };
+  read().catch((error: unknown) => {
+    if (!isOpen) return;
+    close();
+    if (storeError(error).code === "store.compacted") sink.compacted();
+    else sink.failed(error);
+  });
+  return { close };
 }
 
 function recordsOf(events: readonly mvccpb.Event[]): RevisionRecord[] {
   const records: { readonly revision: number; readonly events: RevisionEvent[] }[] = [];
-  for (const event of events) {
-    const { kv } = event;
+  for (const { type, kv } of events) {
     if (kv === undefined) continue;
-    const revision = kv.modRevision;
     let record = records.at(-1);
-    if (record?.revision !== revision) records.push((record = { revision, events: [] }));
-    record.events.push({
-      type: event.type === mvcc.EventType.DELETE ? "delete" : "put",
-      key: kv.key,
-      value: kv.value,
-      createRevision: kv.createRevision,
-      modRevision: revision,
-      version: kv.version,
-      lease: kv.lease,
-    });
+    if (record?.revision !== kv.modRevision) records.push((record = { revision: kv.modRevision, events: [] }));
+    const { key, value, createRevision, modRevision, version, lease } = kv;
+    const kind = type === mvccpb.EventType.DELETE ? "delete" : "put";
+    record.events.push({ type: kind, key, value, createRevision, modRevision, version, lease });
   }
   return records.map((record) => ({ ...record, term: 0, prev: noPrev, cause: undefined }));
 }

@@ -1,7 +1,7 @@
 // A client-side load balancer over all members of a store. Calls go round robin to the healthy members. A dead,
 // partitioned or unresponsive member is skipped at once and probed in the background with exponential backoff. Nothing
 // runs while there are no calls.
-import { AppError, type Init } from "@keelson/base";
+import type { Init } from "@keelson/base";
 import {
   type Clock,
   type RpcCallOptions,
@@ -14,6 +14,7 @@ import {
 } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { mayHaveEffect } from "../etcd-client/store-errors.ts";
+import { settlesWithin } from "../settles-within.ts";
 import { namesKeptMs, namesRetryMs, hedgeDelayMs } from "./limits.ts";
 import { type Credentials, Login } from "./login.ts";
 import { MemberHealth } from "./member-health.ts";
@@ -57,13 +58,15 @@ export class BalancedChannel implements RpcChannel {
 
   constructor(options: BalancedOptions) {
     this.#options = options;
-    this.#login = options.credentials === undefined ? undefined : new Login(options.credentials);
+    const withoutToken: RpcChannel["unary"] = (method, request, how = {}) =>
+      this.#ask({ method, request, options: how }, new Set(), undefined);
+    this.#login = options.credentials && new Login(options.credentials, withoutToken);
   }
 
   /** Resolves when a stream can be opened: the members are resolved and the user is authenticated. */
   async ready(): Promise<void> {
     if (this.#members.length === 0) await this.#find();
-    await this.#login?.ready(this.#unauthenticated);
+    await this.#login?.ready();
   }
 
   async unary<Request, Response>(
@@ -75,16 +78,14 @@ export class BalancedChannel implements RpcChannel {
     const call = { method, request, options };
     const tried = new Set<Member>();
     const first = this.#ask(call, tried, this.#login);
-    if (!reads.has(method.path) || this.#members.length < 2 || (await this.#settles(first))) return first;
+    const isHedged = reads.has(method.path) && this.#members.length > 1;
+    if (!isHedged || (await settlesWithin(first, this.#options.clock, hedgeDelayMs))) return first;
     const asked = [...tried].at(-1);
     // The response may just be large, so check the member's health first.
-    if (asked === undefined || (await this.#serves(asked))) return first;
+    if (asked === undefined || (await serves(asked.channel, this.#login?.options()))) return first;
     for (const end of asked.streams) end();
-    try {
-      return await Promise.any([first, this.#ask(call, tried, this.#login)]);
-    } catch {
-      return first; // both have failed
-    }
+    // If both fail, the caller gets the first one's error.
+    return Promise.any([first, this.#ask(call, tried, this.#login)]).catch(() => first);
   }
 
   /** Before `ready` has resolved, the stream fails at once with UNAVAILABLE. */
@@ -92,13 +93,13 @@ export class BalancedChannel implements RpcChannel {
     method: RpcMethod<Request, Response>,
     options: RpcCallOptions = {},
   ): RpcStream<Request, Response> {
-    const member = this.#members.length === 0 ? undefined : this.#pick(new Set());
-    if (member === undefined) {
+    if (this.#members.length === 0) {
       this.ready().catch(() => undefined); // the next attempt reports the error
       return failedStream();
     }
+    const member = this.#pick(new Set());
     const login = this.#login;
-    const token = login?.current ?? "";
+    const token = login?.token ?? "";
     const stream = member.channel.stream(method, login?.options(options) ?? options);
     const end = (): void => stream.cancel();
     member.streams.add(end);
@@ -123,15 +124,6 @@ export class BalancedChannel implements RpcChannel {
     for (const { channel } of this.#members) channel.close();
   }
 
-  /** A channel without a token, for authenticating. */
-  readonly #unauthenticated: RpcChannel = {
-    unary: (method, request, options = {}) => this.#ask({ method, request, options }, new Set(), undefined),
-    stream: () => {
-      throw new AppError("store.failed", "no streams without a token");
-    },
-    close: () => undefined,
-  };
-
   /** Calls one member, and fails over to the next as long as the call certainly had no effect. */
   async #ask<Request, Response>(
     { method, request, options }: Call<Request, Response>,
@@ -142,7 +134,7 @@ export class BalancedChannel implements RpcChannel {
     for (let hasNewToken = false; ;) {
       const member = this.#pick(tried);
       tried.add(member);
-      const token = login?.current ?? "";
+      const token = login?.token ?? "";
       const left = deadlineMs === undefined ? {} : { timeoutMs: Math.max(1, deadlineMs - this.#now()) };
       const { health, channel } = member;
       health.asked(this.#now());
@@ -151,15 +143,15 @@ export class BalancedChannel implements RpcChannel {
         health.ended(this.#now(), true);
         return answer;
       } catch (error) {
-        const serves = canServe(error);
-        health.ended(this.#now(), serves);
+        const isServing = canServe(error);
+        health.ended(this.#now(), isServing);
         if (!hasNewToken && login?.isStale(error, token) === true) {
-          await login.ready(this.#unauthenticated);
+          await login.ready();
           hasNewToken = true;
           continue;
         }
         const isLate = deadlineMs !== undefined && this.#now() >= deadlineMs;
-        if (serves || isLate || mayHaveEffect(error) || this.#members.every((one) => tried.has(one))) throw error;
+        if (isServing || isLate || mayHaveEffect(error) || this.#members.every((one) => tried.has(one))) throw error;
       }
     }
   }
@@ -187,27 +179,9 @@ export class BalancedChannel implements RpcChannel {
       this.#find().catch(() => undefined); // keep the known members
   }
 
-  async #probe(member: Member): Promise<void> {
-    const serves = await this.#serves(member);
-    member.health.tried(this.#now(), serves);
-  }
-
-  /** Whether a member answers a read that needs the leader. */
-  #serves({ channel }: Member): Promise<boolean> {
-    const login = this.#login;
-    return serves(channel, (options) => login?.options(options) ?? options);
-  }
-
-  /** Whether the call settles within the hedging delay. */
-  #settles(call: Promise<unknown>): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = this.#options.clock.after(hedgeDelayMs, () => resolve(false));
-      const settled = (): void => {
-        timer.cancel();
-        resolve(true);
-      };
-      call.then(settled, settled);
-    });
+  async #probe({ channel, health }: Member): Promise<void> {
+    const isServing = await serves(channel, this.#login?.options());
+    health.tried(this.#now(), isServing);
   }
 
   #find(): Promise<void> {

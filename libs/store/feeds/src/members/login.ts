@@ -15,57 +15,45 @@ const stale: ReadonlySet<string> = new Set([
 
 export class Login {
   readonly #credentials: Credentials;
-  #token: Promise<string> | undefined;
-  /** The current token; empty before there is one. */
-  #current = "";
+  readonly #send: RpcChannel["unary"];
+  #authenticated: Promise<void> | undefined;
+  /** Empty before there is one, and if auth is disabled. */
+  token = "";
 
-  constructor(credentials: Credentials) {
+  /** `send` calls any member, without a token. */
+  constructor(credentials: Credentials, send: RpcChannel["unary"]) {
     this.#credentials = credentials;
+    this.#send = send;
   }
 
-  /** Resolves when there is a token. Rejects when authentication fails. */
-  async ready(channel: RpcChannel): Promise<void> {
-    this.#token ??= this.#ask(channel);
-    const asked = this.#token;
-    try {
-      this.#current = await asked;
-    } catch (error) {
-      if (this.#token === asked) this.#token = undefined;
-      throw error;
-    }
+  /** Resolves when there is a token. Rejects when authentication fails, and the next call then tries again. */
+  ready(): Promise<void> {
+    return (this.#authenticated ??= this.#authenticate());
   }
 
   /** The call's options with the token. */
   options(options: RpcCallOptions = {}): RpcCallOptions {
-    return this.#current === "" ? options : { ...options, metadata: { ...options.metadata, token: this.#current } };
+    return this.token === "" ? options : { ...options, metadata: { ...options.metadata, token: this.token } };
   }
 
   /** True when a call failed only because of its token, so that it can be retried with a new one. */
   isStale(error: unknown, used: string): boolean {
     if (!stale.has(messageOf(error))) return false;
-    if (this.#current === used) {
-      this.#token = undefined;
-      this.#current = ""; // other calls that fail with the old token do not fetch another
+    if (this.token === used) {
+      this.#authenticated = undefined;
+      this.token = ""; // other calls that fail with the old token do not fetch another
     }
     return true;
   }
 
-  get current(): string {
-    return this.#current;
-  }
-
-  async #ask(channel: RpcChannel): Promise<string> {
+  async #authenticate(): Promise<void> {
     const { user: name, password } = this.#credentials;
+    const options = { timeoutMs: probeTimeoutMs * 5 };
     try {
-      const answer = await channel.unary(
-        etcdserverpb.Auth.Authenticate,
-        { name, password },
-        { timeoutMs: probeTimeoutMs * 5 },
-      );
-      return answer.token;
+      this.token = (await this.#send(etcdserverpb.Auth.Authenticate, { name, password }, options)).token;
     } catch (error) {
-      // With auth disabled no token is needed.
-      if (messageOf(error) === "etcdserver: authentication is not enabled") return "";
+      if (messageOf(error) === "etcdserver: authentication is not enabled") return;
+      this.#authenticated = undefined;
       throw error;
     }
   }

@@ -15,15 +15,6 @@ export class MemberHealth {
     return this.#failures > 0;
   }
 
-  /** Calls in flight. */
-  get waiting(): number {
-    return this.#waiting;
-  }
-
-  get retryAtMs(): number {
-    return this.#retryAtMs;
-  }
-
   isSilent(nowMs: number): boolean {
     return this.#waiting > 0 && nowMs - this.#silentSinceMs > silentMs;
   }

@@ -2,6 +2,7 @@
 // nothing, which also needs the disks of a quorum.
 import { type RpcCallOptions, type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
+import { learnerText } from "../etcd-client/store-errors.ts";
 import { probeTimeoutMs } from "./limits.ts";
 
 const probeRequest = { key: new TextEncoder().encode("health"), limit: 1, keysOnly: true };
@@ -17,19 +18,11 @@ const emptyWrite = {
   ],
   success: [{ requestDeleteRange: { key: probeRequest.key } }],
 };
-const learnerText = "etcdserver: rpc not supported for learner";
 
-/** `withUser` adds the token when auth is enabled. */
-export async function serves(
-  channel: RpcChannel,
-  withUser: (options: RpcCallOptions) => RpcCallOptions = (options) => options,
-): Promise<boolean> {
-  try {
-    await channel.unary(etcdserverpb.KV.Range, probeRequest, withUser({ timeoutMs: probeTimeoutMs }));
-    return true;
-  } catch (error) {
-    return canServe(error);
-  }
+/** `options` carry the token when auth is enabled. */
+export function serves(channel: RpcChannel, options: RpcCallOptions = {}): Promise<boolean> {
+  const read = channel.unary(etcdserverpb.KV.Range, probeRequest, { ...options, timeoutMs: probeTimeoutMs });
+  return read.then(() => true, canServe);
 }
 
 /** `extraMs` is allowed for slow disks. */
