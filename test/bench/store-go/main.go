@@ -27,6 +27,7 @@ var (
 	keyFile    = flag.String("key", "", "its key")
 	load       = flag.String("load", "put", "fill (each key once), put, get, swap (a get, then a compare-and-swap), or page")
 	inFlight   = flag.Int("in-flight", 1, "concurrent requests")
+	rate       = flag.Float64("rate", 0, "if set, puts per second, which are sent on schedule however many are in flight")
 	duration   = flag.Duration("duration", 3*time.Second, "length of the load, except for fill")
 	count      = flag.Int("requests", 0, "if set, the load ends after this many requests instead")
 	keyCount   = flag.Int("keys", 20000, "distinct keys")
@@ -43,7 +44,8 @@ func main() {
 	flag.Parse()
 	tls, err := transport.TLSInfo{TrustedCAFile: *caFile, CertFile: *certFile, KeyFile: *keyFile}.ClientConfig()
 	check(err)
-	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoints, ","), TLS: tls})
+	config := clientv3.Config{Endpoints: strings.Split(*endpoints, ","), TLS: tls}
+	client, err := clientv3.New(config)
 	check(err)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), *duration+2*time.Minute)
@@ -54,19 +56,27 @@ func main() {
 		check(err)
 	}
 
+	var result map[string]any
+	began, cpuBefore := time.Now(), cpuSeconds()
+	if *rate > 0 {
+		result = putAtRate(ctx, client, config)
+	} else {
+		result = keepInFlight(ctx, client, began.Add(*duration))
+	}
+	result["seconds"] = time.Since(began).Seconds()
+	result["cpuSeconds"] = cpuSeconds() - cpuBefore
+	check(json.NewEncoder(os.Stdout).Encode(result))
+}
+
+// keepInFlight sends a worker's next request as soon as its last one is answered.
+func keepInFlight(ctx context.Context, client *clientv3.Client, until time.Time) map[string]any {
 	var requests atomic.Int64
 	var workers sync.WaitGroup
-	began, cpuBefore := time.Now(), cpuSeconds()
 	for worker := range *inFlight {
-		workers.Go(func() { requests.Add(work(ctx, client, worker, began.Add(*duration))) })
+		workers.Go(func() { requests.Add(work(ctx, client, worker, until)) })
 	}
 	workers.Wait()
-	result := map[string]any{
-		"requests":   requests.Load(),
-		"seconds":    time.Since(began).Seconds(),
-		"cpuSeconds": cpuSeconds() - cpuBefore,
-	}
-	check(json.NewEncoder(os.Stdout).Encode(result))
+	return map[string]any{"requests": requests.Load()}
 }
 
 // work uses keys that no other worker does, so that every compare-and-swap must succeed.

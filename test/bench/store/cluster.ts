@@ -1,9 +1,9 @@
 // Three members of etcd or of the store as bare processes on fixed ports, each in a data directory of its own.
 import { mkdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { heapFlags, storeEnvironment, storeNodeFlags } from "@keelson/components";
-import { compileCache, ensureBundles, ownModulesFlag } from "@keelson/supervisor";
+import { ensureBundles } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import {
   type Flags,
@@ -58,8 +58,8 @@ export type ClusterOptions = {
 };
 
 const allNames = ["m1", "m2", "m3"] as const;
-/** As `keelson store up` starts a member. */
-const nodeFlags = [...heapFlags, ...storeNodeFlags, ownModulesFlag];
+/** The `keelson-store` command, so that a member has the Node.js flags and the environment that a user's has. */
+const storeCommand = join(storeMain, "../../../../deploy/bootstrap/programs/keelson-store.cjs");
 const readyMs = 60_000;
 /** A new member must receive all data first. */
 const replacedMs = 1_800_000;
@@ -85,23 +85,12 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
     processes.spawn(name, {
       cluster: names,
       state,
-      command: commandOf(options, name),
+      command: kind === "etcd" ? [options.etcd ?? "etcd"] : [process.execPath, storeCommand],
       flags: { "quota-backend-bytes": String(8 * 1024 ** 3), ...(tls && mutualTlsFlags(tls)), ...options.flags },
-      env: { NODE_COMPILE_CACHE: compileCache, ...(kind === "keelson" && storeEnvironment), ...options.env },
+      env: { NODE_OPTIONS: nodeOptionsOf(options, name), ...options.env },
     });
   };
-  const leader = async (): Promise<Member> => {
-    for (const member of members()) {
-      try {
-        const status = await callOnce(member.clientPort, etcdserverpb.Maintenance.Status, {}, tls);
-        if (status.leader !== 0n && status.leader === status.header?.memberId) return member;
-      } catch {
-        continue; // a member that is down does not lead
-      }
-    }
-    await sleep(20);
-    return leader();
-  };
+  const leader = (): Promise<Member> => storeLeader(members(), tls);
   const startReplacement = async (name: string, proxyPort?: number): Promise<bigint> => {
     const { Cluster } = etcdserverpb;
     const { clientPort: port } = await leader();
@@ -144,13 +133,29 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
   };
 }
 
-function commandOf(options: ClusterOptions, name: string): readonly string[] {
-  if (options.kind === "etcd") return [options.etcd ?? "etcd"];
+/** Waits until one of the members says that it leads. */
+export async function storeLeader<One extends Pick<Member, "clientPort">>(
+  members: readonly One[],
+  tls: TlsFiles | undefined,
+): Promise<One> {
+  const until = performance.now() + readyMs;
+  while (performance.now() < until) {
+    for (const member of members) {
+      // A member that is down does not lead.
+      const status = await callOnce(member.clientPort, etcdserverpb.Maintenance.Status, {}, tls).catch(() => undefined);
+      if (status !== undefined && status.leader !== 0n && status.leader === status.header?.memberId) return member;
+    }
+    await sleep(20);
+  }
+  throw new Error(`the store has no leader after ${readyMs / 1000} s`);
+}
+
+function nodeOptionsOf(options: ClusterOptions, name: string): string {
   const profile =
     options.profileTo === undefined
       ? []
       : ["--cpu-prof", `--cpu-prof-dir=${options.profileTo}`, `--cpu-prof-name=${name}.cpuprofile`];
-  return [process.execPath, ...nodeFlags, ...(options.nodeFlags ?? []), ...profile, storeMain];
+  return [process.env["NODE_OPTIONS"] ?? "", ...(options.nodeFlags ?? []), ...profile].join(" ");
 }
 
 async function answering(port: number, what: string, tls: TlsFiles | undefined, limitMs = readyMs): Promise<void> {
