@@ -128,7 +128,7 @@ export async function apiserver(args: readonly string[]): Promise<void> {
   const servers: BenchServer[] = [];
   try {
     for (const [i, kind] of kinds.entries())
-      servers.push(await startServer(kind, join(directory, kind), numbers.portBase + 20 * i, {}, profileTo));
+      servers.push(await startServer(kind, join(directory, kind), numbers.portBase + 20 * i, {}, { profileTo }));
     await compare(servers, numbers, new RegExp(values["only"] ?? "."));
   } finally {
     await Promise.all(servers.map((server) => server.stop()));

@@ -1,7 +1,7 @@
 // Benchmarks pod throughput of a whole cluster: kubectl scales one Deployment, and its pods become Running on simulated
 // nodes. Prints pods per second, CPU time and writes per pod, and request latencies. If `kwok` is on PATH, repeats the
 // run on its nodes.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -16,6 +16,7 @@ import {
 import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";
 import { untilReady } from "./cluster/deployment.ts";
 import { startKwok } from "./cluster/kwok.ts";
+import { clusterPids } from "./cluster/pids.ts";
 import { readySince } from "./cluster/ready-nodes.ts";
 import { quantile, readRequests, type Requests, since } from "./cluster/requests.ts";
 import { compareWithUpstream } from "./upstream/compare.ts";
@@ -186,14 +187,10 @@ function sumOf(requests: Requests): { readonly total: number; readonly upTo: Rea
 }
 
 function processesOf(
-  { dataDir, report: { processes } }: LocalCluster,
+  { dataDir }: LocalCluster,
   others: Readonly<Record<string, number>>,
 ): readonly { readonly name: string; readonly pid: number }[] {
-  const { supervisor } = JSON.parse(readFileSync(`${dataDir}/run/processes.json`, "utf8")) as { supervisor: number };
-  const more = Object.entries({ supervisor, ...others }).map(([name, pid]) => ({ name, pid }));
-  return [...processes.map(({ name, pid }) => ({ name, pid: pid ?? 0 })), ...more].filter(({ pid }) =>
-    existsSync(`/proc/${pid}`),
-  );
+  return [...clusterPids(dataDir), ...Object.entries(others)].map(([name, pid]) => ({ name, pid }));
 }
 
 function clientsOf({ dataDir, report: { apiservers } }: LocalCluster): readonly ApiClient[] {

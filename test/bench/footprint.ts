@@ -83,6 +83,8 @@ async function watchAtRest(
   printRow(["process", "anon. MB", "PSS MB", "CPU %", "wake-ups/s"]);
   for (const { name, figures } of [...rows, { name: "all", figures: total }])
     printRow([name, ...figures.map((figure, i) => figure.toFixed(i === 2 ? 2 : 0))]);
+  const [totalMb = 0, , totalPercent = 0] = total;
+  print(`\nidle: ${totalMb.toFixed(0)} MB of anonymous memory, ${totalPercent.toFixed(1)} % of a core`);
 
   const perMinute = (count: number): string => ((count * 60) / window).toFixed(1);
   const revisions = last.revision - first.revision;

@@ -89,20 +89,20 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     what: "small requests beside each of the largest operations, on 10 GB: waits, elections, memory",
     load: async () => (await import("./stalls.ts")).stalls,
   },
+  steady: {
+    what: "new pods at a fixed rate, beside upstream: p99s, backlog, CPU, memory, and the largest load that each holds",
+    load: async () => (await import("./steady.ts")).steady,
+  },
   store: {
     what: "the store against etcd: throughput, watchers, failover, as ratios",
     load: async () => (await import("./store.ts")).store,
-  },
-  "store-cluster": {
-    what: "the store's CPU time in a cluster of 1,000 nodes, beside another checkout's",
-    load: async () => (await import("./store-cluster.ts")).storeCluster,
   },
   "store-cpu": {
     what: "CPU time per put, by member and thread",
     load: async () => (await import("./store-cpu.ts")).storeCpu,
   },
   "store-go": {
-    what: "the store against etcd with mutual TLS and the official Go client: rates, memory",
+    what: "the store against etcd with mutual TLS and the official Go client: rates, latencies, memory",
     load: async () => (await import("./store-go.ts")).storeGo,
   },
   "store-import": {

@@ -9,9 +9,10 @@ import { parseArgs } from "node:util";
 import { type LocalCluster, smallControlPlane, startLocalCluster, temporaryDirectory } from "../e2e/local-cluster.ts";
 import { createOfflineMachine, type OfflineMachine } from "../e2e/offline-machine.ts";
 import { endProcess } from "../harness/end-process.ts";
+import { clusterPids } from "./cluster/pids.ts";
+import { UsageLog } from "./cluster/usage-log.ts";
 import { startPrometheus } from "./scale/prometheus.ts";
 import { summarize } from "./scale/summary.ts";
-import { UsageLog } from "./scale/usage-log.ts";
 
 const help = `npm run bench -- scale [FLAGS]     (needs root, clusterloader2 and Prometheus 2)
   --clusterloader2 PATH   the load generator (clusterloader2, from PATH)
@@ -55,20 +56,20 @@ export async function scale(args: readonly string[]): Promise<void> {
   print(`${values.pods} pods and ${values.services} Services on ${values.nodes} nodes; reports in ${reports}`);
   const generator = startGenerator(values, { machine, cluster, reports });
   cleanup.defer(() => endProcess(generator, "SIGTERM", stopMs));
-  const usage = new UsageLog({ prometheus: prometheus.pid, clusterloader2: generator.pid ?? 0 });
+  const tools = { prometheus: prometheus.pid, clusterloader2: generator.pid ?? 0 };
+  using usage = new UsageLog(() => clusterPids(cluster.dataDir), tools);
   const exited = once(generator, "exit");
   let kills = 0;
   while (
     await Promise.race([exited.then(() => false), sleep(Number(values["kill-every"]) * 1000, true, { ref: false })])
   ) {
     const leader = await cluster.leader("store");
-    print(usage.sample(await cluster.status()));
+    print(`killing ${leader.name} at revision ${leader.revision}`);
     if (leader.pid !== undefined) process.kill(leader.pid, "SIGKILL");
     kills++;
   }
   const report = await cluster.status();
-  print(usage.sample(report));
-  print(usage.totals());
+  for (const [name, figure] of Object.entries(usage.figures())) print(`${name.padEnd(44)}${figure.toFixed(2)}`);
   const restarted = report.processes.filter(({ kind, restarts }) => kind !== "store" && restarts > 0);
   print(
     `\n${kills} leaders killed; other processes that restarted: ${restarted.map(({ name }) => name).join(", ") || "none"}`,

@@ -7,8 +7,8 @@ export type Answer = { readonly status: number; readonly body: Buffer; readonly 
 
 export type ApiClient = {
   readonly ask: (method: string, path: string, body?: object, headers?: Headers) => Promise<Answer>;
-  /** An answer that goes on: `onData` gets it in pieces. */
-  readonly follow: (path: string, onData: (piece: Buffer) => void) => Promise<void>;
+  /** An answer that goes on: `onData` gets it in pieces, and `onEnd` is called however it ends. */
+  readonly follow: (path: string, onData: (piece: Buffer) => void, onEnd?: () => void) => Promise<void>;
   readonly close: () => void;
 };
 type Headers = Readonly<Record<string, string>>;
@@ -63,7 +63,7 @@ export function connect(url: string, keys: ClientKeys, connections = 8): ApiClie
         stream.on("error", reject);
         stream.end(body === undefined ? undefined : JSON.stringify(body));
       }),
-    follow: (path, onData) => {
+    follow: (path, onData, onEnd) => {
       if (followed++ % followersOfOne === 0) followers.push(open());
       const session = followers.at(-1) as ClientHttp2Session;
       return new Promise((resolve, reject) => {
@@ -73,6 +73,7 @@ export function connect(url: string, keys: ClientKeys, connections = 8): ApiClie
           else reject(new Error(`${path}: ${got[":status"]}`));
         });
         stream.on("data", onData);
+        stream.on("close", () => onEnd?.());
         stream.on("error", reject);
       });
     },

@@ -1,4 +1,4 @@
-// An API server with a store of one member behind it: ours, or Kubernetes' own with etcd. Both take the same flags.
+// An API server with a store behind it: ours, or Kubernetes' own with etcd. Both take the same flags.
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { apiserverNodeFlags, heapFlags } from "@keelson/components";
 import { createAuthority, createSigningKey, issueCertificate, renderKubeconfig } from "@keelson/pki";
 import { endProcess } from "../../harness/end-process.ts";
 import { cpuSeconds, residentMb } from "../../harness/process-usage.ts";
-import { startCluster } from "../store/cluster.ts";
+import { type BenchCluster, type ClusterOptions, startCluster } from "../store/cluster.ts";
 import { type ApiClient, type ClientKeys, connect } from "./client.ts";
 
 export type ServerKind = "kubernetes" | "keelson";
@@ -17,6 +17,8 @@ export type BenchServer = {
   /** Of an administrator. */
   readonly kubeconfig: string;
   readonly client: ApiClient;
+  readonly store: BenchCluster;
+  /** Of the first member, as is the store's pid. */
   readonly storeUrl: string;
   readonly pids: { readonly server: number; readonly store: number };
   /** CPU seconds of API server and store so far. */
@@ -30,27 +32,28 @@ const readyMs = 120_000;
 export const stopMs = 20_000;
 const main = new URL("../../../services/apiserver/src/main.ts", import.meta.url).pathname;
 
-/** `more`: flags beside or in place of the usual ones. */
+/** `more`: flags beside or in place of the usual ones. By default the store has one member, and no TLS. */
 export async function startServer(
   kind: ServerKind,
   directory: string,
   portBase: number,
   more: Flags = {},
-  /** Directory for CPU profiles of ours. */
-  profileTo?: string,
+  { profileTo, members = 1, tls }: Pick<ClusterOptions, "profileTo" | "members" | "tls"> = {},
 ): Promise<BenchServer> {
   mkdirSync(directory, { recursive: true });
   const store = await startCluster({
     kind: kind === "keelson" ? "keelson" : "etcd",
     directory: join(directory, "store"),
     portBase,
-    members: 1,
+    members,
     profileTo,
+    ...(tls && { tls }),
   });
   const port = portBase + 10;
   const keys = await makeKeys(directory, port);
-  const storeUrl = `http://127.0.0.1:${store.members[0]?.clientPort}`;
-  const flags = render({ ...usualFlags(directory, port, [storeUrl]), ...more });
+  const storeUrls = store.members.map(({ clientPort }) => `${tls ? "https" : "http"}://127.0.0.1:${clientPort}`);
+  const storeTls = tls && { "etcd-cafile": tls.caFile, "etcd-certfile": tls.certFile, "etcd-keyfile": tls.keyFile };
+  const flags = render({ ...usualFlags(directory, port, storeUrls), ...storeTls, ...more });
   const profile = profileTo === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${profileTo}`];
   const [command, ...args] =
     kind === "keelson"
@@ -76,7 +79,8 @@ export async function startServer(
     kind,
     kubeconfig: join(directory, "kubeconfig"),
     client,
-    storeUrl,
+    store,
+    storeUrl: storeUrls[0] ?? "",
     pids,
     cpu: () => cpuSeconds(pids.server) + cpuSeconds(pids.store),
     memoryMb: () => residentMb(child.pid as number),

@@ -7,7 +7,7 @@ export type Latency = {
   readonly upTo: ReadonlyMap<number, number>;
 };
 
-/** By verb and resource. */
+/** By verb, resource and subresource, as in `POST pods/binding`. */
 export type Requests = ReadonlyMap<string, Latency>;
 
 const histogram = "apiserver_request_duration_seconds_bucket";
@@ -18,7 +18,7 @@ export async function readRequests(servers: readonly ApiClient[]): Promise<Reque
     for (const line of String((await server.ask("GET", "/metrics")).body).split("\n")) {
       if (!line.startsWith(histogram)) continue;
       const label = (name: string): string => new RegExp(`[{,]${name}="([^"]*)"`).exec(line)?.[1] ?? "";
-      const name = `${label("verb")} ${label("resource")}`;
+      const name = `${label("verb")} ${[label("resource"), label("subresource")].filter(Boolean).join("/")}`;
       const count = Number(line.slice(line.lastIndexOf(" ") + 1));
       const known = requests.get(name) ?? { total: 0, upTo: new Map<number, number>() };
       requests.set(name, known);

@@ -19,7 +19,7 @@ export async function runRealCluster(shape: Shape, portBase: number, profileTo: 
   const { nodes, placed, measured, services = [], zones } = shape;
   const directory = mkdtempSync(join(tmpdir(), "bench-scheduler-"));
   const plugins = { "disable-admission-plugins": "ServiceAccount,TaintNodesByCondition" };
-  const server = await startServer("keelson", directory, portBase, plugins, profileTo);
+  const server = await startServer("keelson", directory, portBase, plugins, { profileTo });
   const health = `127.0.0.1:${portBase + 15}`;
   const profile = profileTo === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${profileTo}`];
   const flags = [`--kubeconfig=${server.kubeconfig}`, "--leader-elect=false", `--health-address=${health}`];

@@ -1,9 +1,12 @@
-// A control plane with one of each component: Keelson's, or upstream's programs from PATH. Both elect leaders and serve
-// TLS. Upstream's client rate limits are lifted, because they would otherwise be what is measured.
+// A control plane with one of each component: that of `keelson up --small`, or upstream's programs from PATH. Both elect
+// leaders and serve TLS. Upstream's client rate limits are lifted, because they would otherwise be what is measured.
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, openSync, readFileSync, rmSync } from "node:fs";
+import { closeSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, smallControlPlane, startLocalCluster, temporaryDirectory } from "../../e2e/local-cluster.ts";
+import { storeLeader } from "../store/cluster.ts";
+import { writeCertificates } from "../store/certificates.ts";
+import { clusterPids } from "../cluster/pids.ts";
+import { eventually, startLocalCluster, temporaryDirectory } from "../../e2e/local-cluster.ts";
 import { endProcess } from "../../harness/end-process.ts";
 import { adminKeys, type ApiClient, connect } from "../apiserver/client.ts";
 import { render, type ServerKind, startServer, stopMs } from "../apiserver/servers.ts";
@@ -12,10 +15,13 @@ export type ControlPlane = {
   readonly client: ApiClient;
   /** Of an administrator. */
   readonly kubeconfig: string;
-  /** The components by name. */
-  readonly pids: ReadonlyMap<string, number>;
-  /** Keelson's supervisor. It is counted, although upstream leaves its job to systemd or a kubelet. */
-  readonly supervisor?: number;
+  /**
+   * The current processes, under Keelson's names on both sides. Keelson's supervisor is among them, although upstream
+   * leaves its job to systemd or a kubelet.
+   */
+  readonly pids: () => ReadonlyMap<string, number>;
+  /** Sends SIGKILL to the store's leader, which is then started again. */
+  readonly killStoreLeader: () => Promise<void>;
   readonly stop: () => Promise<void>;
 };
 
@@ -24,15 +30,17 @@ const usualPortBase = 27_400;
 const readyMs = 180_000;
 
 /** Flags are for upstream's programs, beside or in place of the usual ones. */
-export type UpstreamOptions = {
+export type PlaneOptions = {
+  /** With this, the store has so many members and mutual TLS on both sides. */
+  readonly storeMembers?: number;
   readonly portBase?: number;
   readonly apiserver?: Readonly<Record<string, string | number>>;
   readonly controllerManager?: Readonly<Record<string, string | number>>;
 };
 
 /** Resolves when controller manager and scheduler have both acted. */
-export async function startControlPlane(kind: ServerKind, options: UpstreamOptions = {}): Promise<ControlPlane> {
-  const plane = await (kind === "keelson" ? startKeelson() : startUpstream(options));
+export async function startControlPlane(kind: ServerKind, options: PlaneOptions = {}): Promise<ControlPlane> {
+  const plane = await (kind === "keelson" ? startKeelson(options) : startUpstream(options));
   const exists = async (path: string): Promise<boolean> => (await plane.client.ask("GET", path)).status === 200;
   const works = async (): Promise<boolean> =>
     (await exists("/api/v1/namespaces/default/serviceaccounts/default")) &&
@@ -46,17 +54,24 @@ export async function startControlPlane(kind: ServerKind, options: UpstreamOptio
   return plane;
 }
 
-async function startKeelson(): Promise<ControlPlane> {
-  const flags = [`--port-base=${usualPortBase}`, "--runtime=hollow", "--nodes=0", ...smallControlPlane];
-  const cluster = await startLocalCluster(flags);
+async function startKeelson({ portBase = usualPortBase, storeMembers = 1 }: PlaneOptions): Promise<ControlPlane> {
+  const flags = { "port-base": portBase, runtime: "hollow", nodes: 0, "store-members": storeMembers };
+  const cluster = await startLocalCluster(["--small", ...render(flags)]);
   const { dataDir, report } = cluster;
   const client = connect(report.apiservers[0] ?? "", adminKeys(dataDir));
-  const { supervisor } = JSON.parse(readFileSync(`${dataDir}/run/processes.json`, "utf8")) as { supervisor: number };
+  const { ca = "", cert = "", key = "", endpoints } = report.store;
+  const members = endpoints.map((url, i) => ({ name: `store-${i + 1}`, clientPort: Number(new URL(url).port) }));
   return {
     client,
     kubeconfig: report.kubeconfig ?? "",
-    pids: new Map(report.processes.map(({ name, pid }) => [name, pid ?? 0])),
-    supervisor,
+    pids: () => clusterPids(dataDir),
+    // `keelson status` and `keelson kill` would take half a second of CPU time each from the cluster.
+    killStoreLeader: async () => {
+      const { name } = await storeLeader(members, { caFile: ca, certFile: cert, keyFile: key });
+      const pid = clusterPids(dataDir).get(name);
+      if (pid === undefined) throw new Error(`${name} leads, but the supervisor lists no process for it`);
+      process.kill(pid, "SIGKILL");
+    },
     stop: async () => {
       client.close();
       await cluster.remove();
@@ -64,15 +79,18 @@ async function startKeelson(): Promise<ControlPlane> {
   };
 }
 
-async function startUpstream(options: UpstreamOptions): Promise<ControlPlane> {
+async function startUpstream(options: PlaneOptions): Promise<ControlPlane> {
   const { portBase = usualPortBase } = options;
   const directory = temporaryDirectory("upstream");
-  const server = await startServer("kubernetes", directory, portBase, {
+  const members = options.storeMembers;
+  const store = members === undefined ? {} : { members, tls: await writeCertificates(directory) };
+  const apiserverFlags = {
     "authorization-mode": "Node,RBAC",
     "disable-admission-plugins": "",
     "enable-admission-plugins": "NodeRestriction",
     ...options.apiserver,
-  });
+  };
+  const server = await startServer("kubernetes", directory, portBase, apiserverFlags, store);
   const { kubeconfig } = server;
   const shared = {
     kubeconfig,
@@ -102,11 +120,17 @@ async function startUpstream(options: UpstreamOptions): Promise<ControlPlane> {
   return {
     client: server.client,
     kubeconfig,
-    pids: new Map([
-      ["etcd", server.pids.store],
-      ["kube-apiserver", server.pids.server],
-      ...children.map(([name, { pid }]) => [name, pid ?? 0] as const),
-    ]),
+    pids: () =>
+      new Map([
+        ...server.store.members.map(({ pid }, i) => [`store-${i + 1}`, pid] as const),
+        ["apiserver-1", server.pids.server],
+        ...children.map(([name, { pid }]) => [`${name.replace("kube-", "")}-1`, pid ?? 0] as const),
+      ]),
+    killStoreLeader: async () => {
+      const { name } = await server.store.leader();
+      await server.store.kill(name, "SIGKILL");
+      await server.store.restart(name);
+    },
     stop: async () => {
       await Promise.all(children.map(([, child]) => endProcess(child, "SIGTERM", stopMs)));
       await server.stop();

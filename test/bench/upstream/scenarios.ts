@@ -1,19 +1,12 @@
 // What both control planes are measured on: being idle, and scaling a Deployment on the same simulated nodes.
-import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ownModulesFlag } from "@keelson/supervisor";
-import { eventually } from "../../e2e/local-cluster.ts";
-import { endProcess } from "../../harness/end-process.ts";
 import type { ApiClient } from "../apiserver/client.ts";
 import { pod } from "../apiserver/objects.ts";
 import { repeat } from "../apiserver/repeat.ts";
-import { render, stopMs } from "../apiserver/servers.ts";
 import { deploymentPath, untilReady } from "../cluster/deployment.ts";
-import { readySince } from "../cluster/ready-nodes.ts";
 import { cpuSecondsOf, memoryFigures, type Scenario } from "./compare.ts";
+import { startFleet } from "./fleet.ts";
 
-const hollowMain = new URL("../../../services/hollow/src/main.ts", import.meta.url).pathname;
-const nodesReadyMs = 600_000;
 const settleMs = 5_000;
 const boundPodsPerNode = 6;
 
@@ -55,28 +48,15 @@ async function createBoundPods(client: ApiClient, pods: number): Promise<void> {
 /** The process that simulates the nodes is not counted. */
 export function scaleUp({ nodes, pods }: { readonly nodes: number; readonly pods: number }): Scenario {
   return async (plane) => {
-    const { client, kubeconfig } = plane;
-    const flags = render({ kubeconfig, nodes, "node-lease-duration": 100 });
-    const fleet = spawn(process.execPath, [ownModulesFlag, hollowMain, ...flags], { stdio: "ignore" });
-    try {
-      const areReady = async (): Promise<boolean> => {
-        await sleep(nodes);
-        if (fleet.exitCode !== null) throw new Error(`the simulated nodes exited with ${fleet.exitCode}`);
-        return (await readySince(client)).size === nodes;
-      };
-      await eventually("Ready nodes", areReady, nodesReadyMs);
-      await sleep(settleMs);
-      const [beganMs, before] = [performance.now(), cpuSecondsOf(plane)];
-      await createDeployment(client, pods);
-      await untilReady(client, pods, beganMs);
-      return {
-        "pods per second": (pods * 1000) / (performance.now() - beganMs),
-        "CPU ms per pod": ((cpuSecondsOf(plane) - before) * 1000) / pods,
-        ...memoryFigures(plane, "with all pods"),
-      };
-    } finally {
-      await endProcess(fleet, "SIGTERM", stopMs);
-    }
+    await using _fleet = await startFleet(plane, { nodes, leaseSeconds: 100 });
+    const [beganMs, before] = [performance.now(), cpuSecondsOf(plane)];
+    await createDeployment(plane.client, pods);
+    await untilReady(plane.client, pods, beganMs);
+    return {
+      "pods per second": (pods * 1000) / (performance.now() - beganMs),
+      "CPU ms per pod": ((cpuSecondsOf(plane) - before) * 1000) / pods,
+      ...memoryFigures(plane, "with all pods"),
+    };
   };
 }
 
