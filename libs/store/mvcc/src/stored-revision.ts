@@ -80,9 +80,10 @@ export class StoredRevision {
 
   /** The bytes behind the events, which `readTrailer` decodes. */
   get trailer(): Uint8Array {
-    if (this.eventCount !== 1) return this.record.subarray(this.#indexed().eventsEnd);
+    if (this.eventCount > this.#source.stepSize.rows) return this.record.subarray(this.#indexed().eventsEnd);
     const cursor = newCursor();
-    seekEvent(this.record, recordHeadBytes, cursor);
+    cursor.at = recordHeadBytes;
+    for (let left = this.eventCount; left > 0; left--) seekEvent(this.record, cursor.at, cursor);
     return this.record.subarray(cursor.at);
   }
 
@@ -102,9 +103,12 @@ export class StoredRevision {
   /** Whether its decoded events would take more memory. The time that this takes is bounded by `bytesMax`. */
   exceeds(bytesMax: number): boolean {
     let size = this.eventCount * decodedEventBytes;
-    for (const event of this.events()) {
-      if (size > bytesMax) break;
-      size += wholeBytesOf(event);
+    const cursor = newCursor();
+    cursor.at = recordHeadBytes;
+    for (let left = this.eventCount; left > 0 && size <= bytesMax; left--) {
+      seekEvent(this.record, cursor.at, cursor);
+      const kv = this.record.subarray(cursor.kvStart, cursor.kvEnd);
+      size += wholeBytesOf({ kv, previous: previousAt(this.record, cursor) });
     }
     return size > bytesMax;
   }
@@ -217,7 +221,7 @@ export class StoredRevision {
 }
 
 /** The size of an event's key-values with their values. */
-export function wholeBytesOf({ kv, previous }: LoggedEvent): number {
+export function wholeBytesOf({ kv, previous }: Pick<LoggedEvent, "kv" | "previous">): number {
   return wholeLengthOf(kv) + (previous === undefined ? 0 : wholeLengthOf(previous));
 }
 

@@ -5,7 +5,7 @@ import { emptyBytes, logIndex, must, term, text, utf8 } from "@keelson/base";
 import { createStoreState, encodeProposal } from "@keelson/etcd";
 import { createMemoryDisk, MemoryStorage } from "@keelson/sim";
 import { expect, test } from "vitest";
-import { type PagedRevision, readerAfter } from "./revision-reader.ts";
+import { type PagedRevision, RevisionReader } from "./revision-reader.ts";
 
 const keys = Array.from({ length: 30 }, (_, i) => `key ${10 + i}`);
 const deletion = { after: keys.length + 1, last: keys.length + 2 };
@@ -31,9 +31,9 @@ test("a delete of many keys, before and after it is swept", async () => {
   const archive = new Archive({ ...world, disk: createMemoryDisk(), directory: "/archive" });
   await archive.open(state.revision);
 
-  for (const last of [Infinity, state.revision]) {
-    const reader = readerAfter(deletion.after, state, archive);
-    expect(reader.last).toBe(last);
+  for (const lastSwept of [0, state.revision]) {
+    const reader = new RevisionReader(deletion.after, state, archive);
+    expect(reader.lastSwept).toBe(lastSwept);
     const opened = must(await reader.open(deletion), "the revision is kept");
     for (const bytesMax of [1, 1_000, Infinity]) expect(await deletedIn(opened, bytesMax)).toEqual(keys);
     expect(await deletedIn(opened, 1_000, 17)).toEqual(keys.slice(17));
@@ -42,12 +42,17 @@ test("a delete of many keys, before and after it is swept", async () => {
     expect(omitted?.prevKv?.value).toEqual(omit.placeholder);
 
     const events = await opened.page({ first: 0, bytesMax: Infinity });
-    if (last === Infinity) {
-      await archive.add(segmentChunks([{ ...opened, timeMs: 1, events }], { ...world, ...deletion }));
+    if (lastSwept === 0) {
+      await archive.add(
+        segmentChunks([{ revision: opened.revision, cause: opened.cause, timeMs: 1, events }], {
+          ...world,
+          ...deletion,
+        }),
+      );
       apply({ compaction: { revision: state.revision } });
     }
     await reader.release();
     while (state.sweep(1_000));
   }
-  expect(await readerAfter(deletion.after, state, undefined).open(deletion)).toBeUndefined();
+  expect(await new RevisionReader(deletion.after, state, undefined).open(deletion)).toBeUndefined();
 });

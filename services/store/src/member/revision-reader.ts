@@ -2,27 +2,21 @@
 // One delete can have a million events, so a caller opens a revision and reads it in pages. Most are a single page.
 import type { Archive, LogRow, OpenedRevision, RevisionRange } from "@keelson/archive";
 import { AppError } from "@keelson/base";
-import type { StoreState } from "@keelson/etcd";
+import type { PinnedRevision, StoreState } from "@keelson/etcd";
 import { decodedEventBytes, type StoredEvent, type StoredRevision, versionOf } from "@keelson/mvcc";
 import { mvccpb } from "@keelson/wire";
 import { archiveScanSize, databaseScanSize } from "./limits.ts";
 
-/** It keeps its revisions readable until `release`. Reads throw AppError, as for a damaged file or a replaced state. */
-export interface RevisionReader {
-  /** Later revisions need another reader. */
-  readonly last: number;
-  /** The first revision within the range. */
-  open(range: RevisionRange): Promise<PagedRevision | undefined>;
-  /** The first revisions within the range, without values. It ends before one whose keys take more than a step. */
-  scan(range: RevisionRange): Promise<readonly Omit<LogRow, "timeMs">[]>;
-  release(): Promise<void>;
-}
+/** The database answers at once. A promise for each small revision would cost as much as reading it. */
+type NowOrLater<T> = T | Promise<T>;
 
 export interface PagedRevision extends Pick<OpenedRevision, "revision" | "cause" | "eventCount" | "keys"> {
   /** 0 in the archive, which keeps none. */
   readonly stateHash: number;
+  /** Whether its events take more memory. It reads no values. The archive does not know, and says false. */
+  exceeds(bytesMax: number): boolean;
   /** At least one event, unless `first` is past the last. Each has its previous key-value, unless it created the key. */
-  page(options: PageOptions): Promise<readonly mvccpb.Event[]>;
+  page(options: PageOptions): NowOrLater<readonly mvccpb.Event[]>;
 }
 
 export interface PageOptions {
@@ -31,14 +25,69 @@ export interface PageOptions {
   /** A page ends with the event that reaches this size in memory. */
   readonly bytesMax: number;
   /** In a revision of several events that exceeds this size, the placeholder stands for each previous value. */
-  readonly omit?: { readonly beyondBytes: number; readonly placeholder: Uint8Array };
+  readonly omit?: { readonly beyondBytes: number; readonly placeholder: Uint8Array } | undefined;
 }
 
-/** A reader of the revisions after this one. Without `archive`, it has none of those that are swept. */
-export function readerAfter(after: number, state: StoreState, archive: Archive | undefined): RevisionReader {
-  return archive !== undefined && after < state.retainedRevision
-    ? archiveReader(archive, state)
-    : databaseReader(state, after);
+/** Keeps revisions readable until `release`. Reads throw AppError, as for a damaged file or a replaced state. */
+export class RevisionReader {
+  /** The revisions up to this one are swept. Only the archive may have them. */
+  readonly lastSwept: number;
+  readonly #state: StoreState;
+  readonly #pinned: PinnedRevision;
+  readonly #archive: ReturnType<Archive["hold"]> | undefined;
+  #isReleased = false;
+
+  /** It reads the revisions after `after`. */
+  constructor(after: number, state: StoreState, archive: Archive | undefined) {
+    this.lastSwept = state.retainedRevision;
+    this.#state = state;
+    this.#pinned = state.pinRetained(Math.min(Math.max(after + 1, this.lastSwept, 1), state.revision));
+    this.#archive = after < this.lastSwept ? archive?.hold() : undefined;
+  }
+
+  /** The first revision within the range. A range that begins among the swept revisions ends with them. */
+  open(range: RevisionRange): NowOrLater<PagedRevision | undefined> {
+    if (range.after < this.lastSwept)
+      return this.#archive?.reader.open(this.#sweptOf(range)).then((opened) => opened && pagedFromArchive(opened));
+    const stored = this.#openStored(range);
+    return stored && pagedFromDatabase(stored, this.#requireHeld);
+  }
+
+  /** The first revisions within such a range, without values. It ends before one whose keys take more than a step. */
+  async scan({ after, last }: RevisionRange): Promise<readonly Omit<LogRow, "timeMs">[]> {
+    const keysMax = this.#state.stepSize.rows;
+    if (after < this.lastSwept)
+      return this.#archive?.reader.scan(this.#sweptOf({ after, last }), { ...archiveScanSize, keysMax }) ?? [];
+    const rows: Omit<LogRow, "timeMs">[] = [];
+    for (let bytes = 0; rows.length < databaseScanSize.limit && bytes < databaseScanSize.bytesMax;) {
+      const stored = this.#openStored({ after: rows.at(-1)?.revision ?? after, last });
+      if (stored === undefined || stored.eventCount > keysMax) break;
+      rows.push({ revision: stored.revision, cause: stored.cause, keys: keysOf(stored).toArray() });
+      bytes += stored.record.length;
+    }
+    return rows;
+  }
+
+  async release(): Promise<void> {
+    this.#isReleased = true;
+    this.#pinned.release();
+    await this.#archive?.release();
+  }
+
+  #sweptOf({ after, last }: RevisionRange): RevisionRange {
+    return { after, last: Math.min(last, this.lastSwept) };
+  }
+
+  #openStored({ after, last }: RevisionRange): StoredRevision | undefined {
+    this.#requireHeld();
+    const stored = this.#state.openRevisionFrom(after + 1);
+    return stored !== undefined && stored.revision <= last ? stored : undefined;
+  }
+
+  readonly #requireHeld = (): void => {
+    if (this.#isReleased || this.#pinned.isReplaced)
+      throw new AppError("state.replaced", "the state was replaced while it was read");
+  };
 }
 
 /** The bytes of an event's keys and values. */
@@ -58,68 +107,20 @@ export function keysOf(stored: StoredRevision): IteratorObject<LogRow["keys"][nu
   return stored.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
 }
 
-function databaseReader(state: StoreState, after: number): RevisionReader {
-  const { retainedRevision } = state;
-  const pinned = state.pinRetained(Math.min(Math.max(after + 1, retainedRevision, 1), state.revision));
-  let isReleased = false;
-  const requireHeld = (): void => {
-    if (isReleased || pinned.isReplaced)
-      throw new AppError("state.replaced", "the state was replaced while it was read");
-  };
-  const next = (range: RevisionRange): StoredRevision | undefined => {
-    requireHeld();
-    const stored = range.after < retainedRevision ? undefined : state.openRevisionFrom(range.after + 1);
-    return stored !== undefined && stored.revision <= range.last ? stored : undefined;
-  };
-  return {
-    last: Infinity,
-    open: async (range) => {
-      const stored = next(range);
-      return stored && pagedFromDatabase(stored, requireHeld);
-    },
-    scan: async (range) => {
-      const rows: Omit<LogRow, "timeMs">[] = [];
-      let bytes = 0;
-      for (let stored = next(range); stored !== undefined; stored = next({ ...range, after: stored.revision })) {
-        if (stored.eventCount > state.stepSize.rows) break;
-        rows.push({ revision: stored.revision, cause: stored.cause, keys: keysOf(stored).toArray() });
-        bytes += stored.record.length;
-        if (rows.length >= databaseScanSize.limit || bytes >= databaseScanSize.bytesMax) break;
-      }
-      return rows;
-    },
-    release: async () => {
-      isReleased = true;
-      pinned.release();
-    },
-  };
-}
-
 function pagedFromDatabase(stored: StoredRevision, requireHeld: () => void): PagedRevision {
   const { revision, cause, eventCount, stateHash } = stored;
-  const page: PagedRevision["page"] = async ({ first, bytesMax, omit }) => {
+  const exceeds = (bytesMax: number): boolean => stored.exceeds(bytesMax);
+  const page: PagedRevision["page"] = ({ first, bytesMax, omit }) => {
     requireHeld();
-    const omits = omit !== undefined && eventCount > 1 && stored.exceeds(omit.beyondBytes);
+    const omits = omit !== undefined && eventCount > 1 && exceeds(omit.beyondBytes);
     const previousValue = omits ? omit.placeholder : undefined;
     return stored.readEvents({ first, bytesMax, previousValue }).map(eventOf);
   };
-  return { revision, cause, eventCount, stateHash, keys: () => keysOf(stored), page };
-}
-
-function archiveReader(archive: Archive, state: StoreState): RevisionReader {
-  const { reader, release } = archive.hold();
-  return {
-    last: state.retainedRevision,
-    open: async (range) => {
-      const opened = await reader.open(range);
-      return opened && pagedFromArchive(opened);
-    },
-    scan: (range) => reader.scan(range, { ...archiveScanSize, keysMax: state.stepSize.rows }),
-    release,
-  };
+  return { revision, cause, eventCount, stateHash, keys: () => keysOf(stored), exceeds, page };
 }
 
 function pagedFromArchive(opened: OpenedRevision): PagedRevision {
+  const { revision, cause, eventCount } = opened;
   // Skipping events takes time in proportion to their number, so the next page continues where the last one ended.
   let cursor: { position: number; readonly events: AsyncIterator<mvccpb.Event> } | undefined;
   const page: PagedRevision["page"] = async ({ first, bytesMax, omit }) => {
@@ -131,14 +132,13 @@ function pagedFromArchive(opened: OpenedRevision): PagedRevision {
       events.push(next.value);
       bytes += decodedEventBytes + bytesOf(next.value);
     }
+    if (omit === undefined || eventCount === 1) return events;
     // The archive does not know a revision's size, so that is estimated from the page.
     const previousBytes = events.reduce((sum, { prevKv }) => sum + keyValueBytes(prevKv), 0);
-    const revisionBytes = (previousBytes / events.length) * opened.eventCount;
-    const omits = omit !== undefined && opened.eventCount > 1 && revisionBytes > omit.beyondBytes;
-    if (!omits) return events;
+    if ((previousBytes / events.length) * eventCount <= omit.beyondBytes) return events;
     return events.map((event) => ({ ...event, prevKv: event.prevKv && { ...event.prevKv, value: omit.placeholder } }));
   };
-  return { ...opened, stateHash: 0, page };
+  return { revision, cause, eventCount, stateHash: 0, keys: () => opened.keys(), exceeds: () => false, page };
 }
 
 function keyValueBytes(kv: mvccpb.KeyValue | undefined): number {

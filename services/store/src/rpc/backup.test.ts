@@ -108,8 +108,8 @@ test.each([
   await propose({ put: { key: utf8("after") } });
 
   const read = (after: number) => log.read({ after, bytesMax: 4_000_000 });
-  // Without its values the delete is one page, which may share a response with its neighbours.
-  expect((await read(deletion - 2)).revisions).toHaveLength(1 + 2 * laterRevisions);
+  expect((await read(deletion - 2)).revisions.map(({ revision }) => revision)).toEqual([deletion - 1]);
+  // Without its values the delete is one page, which later revisions may follow.
   const { revisions, lastHash } = await read(deletion - 1);
   expect(revisions).toHaveLength(1 + laterRevisions);
   expect(lastHash).toBe(node.state.readRevision(deletion + laterRevisions)?.stateHash);

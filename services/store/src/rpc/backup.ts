@@ -7,7 +7,7 @@ import { decodedEventBytes } from "@keelson/mvcc";
 import { unary, type RpcRegistration } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import { BackupMetrics } from "../member/backup-metrics.ts";
-import { bytesOf, readerAfter } from "../member/revision-reader.ts";
+import { bytesOf, RevisionReader } from "../member/revision-reader.ts";
 import type { StoreNode } from "../member/store-node.ts";
 
 /** What one call reads, so that it delays other requests by only a few milliseconds. */
@@ -87,21 +87,26 @@ async function readRevisions(
   request: storepb.ReadLogRequest,
 ): Promise<readonly RevisionPage[]> {
   const { after, acceptsPages, firstEvent } = request;
-  const reader = readerAfter(after, state, archive?.parts.archive);
-  const isArchived = reader.last < Infinity;
-  const last = after + (isArchived ? archivedRevisionsMax : revisionsMax);
+  const reader = new RevisionReader(after, state, archive?.parts.archive);
+  const isArchived = after < reader.lastSwept;
+  const last = isArchived ? Math.min(after + archivedRevisionsMax, reader.lastSwept) : after + revisionsMax;
+  const pageBytes = acceptsPages ? pageBytesMax : Infinity;
   const pages: RevisionPage[] = [];
   try {
-    for (let revision = after + 1, left = Math.min(request.bytesMax, bytesMax); revision <= last; revision++) {
+    let left = Math.min(request.bytesMax, bytesMax);
+    for (let revision = after + 1; revision <= last && left > 0; revision++) {
       const opened = await reader.open({ after: revision - 1, last: revision });
-      if (opened === undefined) break;
-      const first = acceptsPages && pages.length === 0 ? Math.max(0, firstEvent) : 0;
-      const events = await opened.page(
-        acceptsPages ? { first, bytesMax: pageBytesMax, omit } : { first, bytesMax: Infinity },
-      );
+      const isFirst = pages.length === 0;
+      if (opened === undefined || (!isFirst && opened.exceeds(Math.min(left, pageBytes)))) break;
+      const first = acceptsPages && isFirst ? Math.max(0, firstEvent) : 0;
+      const events = await opened.page({
+        first,
+        bytesMax: pageBytes,
+        omit: acceptsPages && isFirst ? omit : undefined,
+      });
       const isPart = events.length < opened.eventCount;
+      if (isPart && !isFirst) break;
       left -= events.reduce((sum, event) => sum + decodedEventBytes + bytesOf(event), opened.cause.length);
-      if (pages.length > 0 && (isPart || left < 0)) break;
       const eventsLeft = Math.max(0, opened.eventCount - first - events.length);
       pages.push({
         revision,

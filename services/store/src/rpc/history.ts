@@ -7,7 +7,7 @@ import { type RpcCallContext, RpcError, RpcPieces, rpcStatus, unary, type RpcReg
 import { type mvccpb, storepb } from "@keelson/wire";
 import { pastState } from "../member/archive/past-state.ts";
 import { archiveStatus } from "../member/archive/status.ts";
-import { bytesOf, type PagedRevision, readerAfter, type RevisionReader } from "../member/revision-reader.ts";
+import { bytesOf, type PagedRevision, RevisionReader } from "../member/revision-reader.ts";
 import { toRpcError } from "../member/store-errors.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { answerInPages } from "./paged-answer.ts";
@@ -25,6 +25,8 @@ type Sources = Pick<StoreNode, "state" | "archive">;
 
 /** The sources of one call. */
 type Call = Sources & { readonly node: StoreNode; readonly context: RpcCallContext };
+
+type FirstPage = { readonly opened: PagedRevision; readonly events: readonly mvccpb.Event[] };
 
 export function historyService(node: StoreNode): RpcRegistration[] {
   const { state, archive, barrier } = node;
@@ -45,7 +47,9 @@ export function historyService(node: StoreNode): RpcRegistration[] {
       if (request.revisions.length > revisionsMax)
         throw new RpcError(rpcStatus.invalidArgument, `at most ${revisionsMax} revisions can be requested at once`);
       const needed = request.asOf > 0 ? Math.max(request.asOf, ...request.revisions) : Infinity;
-      return read(() => storedRevisions(callOf(request, context), request), needed);
+      const call = callOf(request, context);
+      const after = Math.min(...request.revisions) - 1;
+      return read(() => reading(call, after, (reader) => storedRevisions(call, reader, request)), needed);
     }),
     unary(storepb.History.Scan, (request, context) => read(() => scan(callOf(request, context), request))),
     unary(storepb.History.Range, (request) => read(() => pastRange(node, request))),
@@ -70,7 +74,7 @@ async function reading<T>(
   after: number,
   use: (reader: RevisionReader) => Promise<T>,
 ): Promise<T> {
-  const reader = readerAfter(after, state, archive?.parts.archive);
+  const reader = new RevisionReader(after, state, archive?.parts.archive);
   let result: T | undefined;
   try {
     result = await use(reader);
@@ -83,64 +87,48 @@ async function reading<T>(
 /** A revision of several pages gets a response of its own, unless the caller has asked for several and set no limit. */
 async function storedRevisions(
   call: Call,
+  reader: RevisionReader,
   request: storepb.RevisionsRequest,
 ): Promise<storepb.RevisionsResponse | RpcPieces> {
   const requested = request.revisions;
   const maySplit = request.bytesMax > 0 || requested.length === 1;
-  const pageBytes = maySplit ? call.state.stepSize.bytes : Infinity;
+  const firstPage = { first: 0, bytesMax: maySplit ? call.state.stepSize.bytes : Infinity };
+  const readFirstPage = async (revision: number): Promise<FirstPage | undefined> => {
+    if (revision <= readableFrom(call, revision - 1)) return undefined;
+    const opened = await reader.open({ after: revision - 1, last: revision });
+    return opened && { opened, events: await masked(call, await opened.page(firstPage)) };
+  };
   const revisions: storepb.StoredRevision[] = [];
   let bytesLeft = request.bytesMax > 0 ? request.bytesMax : Infinity;
   let remaining = requested.length;
   for (let next = 0; next < requested.length && bytesLeft > 0; next += readsAtOnceMax) {
-    const wanted = requested.slice(next, next + readsAtOnceMax);
-    for (const read of await Promise.all(wanted.map((revision) => readFirstPage(call, revision, pageBytes)))) {
+    for (const read of await Promise.all(requested.slice(next, next + readsAtOnceMax).map(readFirstPage))) {
       if (bytesLeft <= 0) break;
-      if (read !== undefined && read.events.length < read.eventCount) {
-        const isFirst = remaining === requested.length;
-        return isFirst ? revisionInPages(call, read.revision, remaining - 1) : { revisions, remaining };
+      if (read !== undefined && read.events.length < read.opened.eventCount) {
+        if (remaining < requested.length) return { revisions, remaining };
+        const rest = RevisionsResponse.encode({ remaining: remaining - 1 });
+        return answerInPages(call.node, call.context, { reader, fields: () => storedFields(call, read.opened), rest });
       }
       remaining--;
       if (read === undefined) continue;
       for (const event of read.events) bytesLeft -= bytesOf(event);
-      revisions.push(read);
+      revisions.push({ revision: read.opened.revision, cause: read.opened.cause, events: read.events });
     }
   }
   return { revisions, remaining };
 }
 
-/** Undefined if the revision is not kept. */
-async function readFirstPage(
-  sources: Sources,
-  revision: number,
-  bytesMax: number,
-): Promise<(storepb.StoredRevision & { readonly eventCount: number }) | undefined> {
-  if (revision <= readableFrom(sources, revision - 1)) return undefined;
-  return reading(sources, revision - 1, async (reader) => {
-    const opened = await reader.open({ after: revision - 1, last: revision });
-    if (opened === undefined) return undefined;
-    const events = await masked(sources, await opened.page({ first: 0, bytesMax }));
-    return { revision, cause: opened.cause, eventCount: opened.eventCount, events };
-  });
-}
-
-function revisionInPages(call: Call, revision: number, remaining: number): Promise<RpcPieces> {
-  return reading(call, revision - 1, async (reader) => {
-    const opened = await reader.open({ after: revision - 1, last: revision });
-    if (opened === undefined) throw new AppError("state.replaced", "the revision was dropped while it was read");
-    const fields = async function* (): AsyncGenerator<Uint8Array> {
-      yield StoredRevision.encode({ revision, cause: opened.cause });
-      for (let first = 0; first < opened.eventCount;) {
-        const page = await opened.page({ first, bytesMax: call.state.stepSize.bytes });
-        first += page.length;
-        yield StoredRevision.encode({ events: await masked(call, page) });
-      }
-    };
-    return answerInPages(call.node, call.context, { reader, fields, rest: RevisionsResponse.encode({ remaining }) });
-  });
+async function* storedFields(sources: Sources, opened: PagedRevision): AsyncGenerator<Uint8Array> {
+  yield StoredRevision.encode({ revision: opened.revision, cause: opened.cause });
+  for (let first = 0; first < opened.eventCount;) {
+    const page = await opened.page({ first, bytesMax: sources.state.stepSize.bytes });
+    first += page.length;
+    yield StoredRevision.encode({ events: await masked(sources, page) });
+  }
 }
 
 async function masked({ archive }: Sources, events: readonly mvccpb.Event[]): Promise<readonly mvccpb.Event[]> {
-  if (archive === undefined) return events;
+  if (archive?.eraser.hasErasures !== true) return events;
   const { eraser } = archive;
   const result: mvccpb.Event[] = [];
   for (const { type, kv, prevKv } of events)
@@ -166,7 +154,7 @@ async function scan(call: Call, request: storepb.ScanRequest): Promise<Init<stor
     const empty = { ...positions, revisions: [] };
     if (after >= until) return empty;
     const answer = await reading(call, after, async (reader) => {
-      const range = { after, last: Math.min(until, reader.last, positions.currentRevision) };
+      const range = { after, last: Math.min(until, positions.currentRevision) };
       const revisions = await reader.scan(range);
       if (revisions.length > 0) return { ...positions, revisions };
       const opened = await reader.open(range);
@@ -174,8 +162,9 @@ async function scan(call: Call, request: storepb.ScanRequest): Promise<Init<stor
         const fields = (): Iterable<Uint8Array> => scannedFields(opened, new StepMeter(state.stepSize));
         return answerInPages(call.node, call.context, { reader, fields, rest: ScanResponse.encode(positions) });
       }
-      after = range.last;
-      return reader.last >= until ? empty : undefined;
+      if (after >= reader.lastSwept) return empty;
+      after = reader.lastSwept;
+      return undefined;
     });
     if (answer !== undefined) return answer;
   }

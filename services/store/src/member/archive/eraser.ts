@@ -45,6 +45,10 @@ export class Eraser {
     }
   }
 
+  get hasErasures(): boolean {
+    return this.#current().erasures.size > 0;
+  }
+
   /** The key-value as it is once the erasures are done, so that no read depends on how far they have got. */
   async masked(kv: mvccpb.KeyValue): Promise<mvccpb.KeyValue> {
     const { erasures } = this.#current();
