@@ -48,3 +48,15 @@ it("Events about many objects are written at a steady pace after the first", asy
   await clock.advance(10_000);
   expect(written("create")).toBe(500);
 });
+
+it.each([
+  [0, 500],
+  [2, 12],
+])("a rate of %i per second with a burst of 10 writes %i Events in the first second", async (perSecond, count) => {
+  const scope = createScope("test", { clock, onFailure: () => undefined });
+  const options = { client: api, clock, prng: createPrng("e"), logger: silentTelemetry.logger, scope };
+  const paced = createEventRecorder({ ...options, rate: { perSecond, burst: 10 } });
+  for (let i = 0; i < 500; i++) paced.record(note(`web-${i}`, "Created"), "test");
+  await clock.advance(1_100);
+  expect(written("create")).toBe(count);
+});

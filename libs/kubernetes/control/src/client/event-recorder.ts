@@ -28,7 +28,11 @@ export type EventRecorderOptions = {
   readonly scope: Scope;
   /** Node name, for Events of nodes. */
   readonly host?: string | undefined;
+  /** Limits the writes; `perSecond` 0 means no limit. The default is upstream's. */
+  readonly rate?: WriteRate | undefined;
 };
+
+type WriteRate = { readonly perSecond: number; readonly burst: number };
 
 const events = resourceType<CoreEvent>("", "v1", "events", "Event", true);
 
@@ -49,7 +53,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   const correlator = new EventCorrelator();
   const known = new Map<string, Series>();
   const waiting = new Deque<Pending>();
-  const pace = new RateLimiter(clock);
+  const pace = new RateLimiter(clock, options.rate ?? { perSecond: eventWritesPerSecond, burst: eventWritesBurst });
   let writers = 0;
   let dropped = 0;
 
@@ -91,19 +95,23 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 /** Rate limiter for Event writes. */
 class RateLimiter {
   readonly #clock: Clock;
+  readonly #rate: WriteRate;
   /** Time at which the full burst is available again. */
   #fullMs = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, rate: WriteRate) {
+    this.#rate = rate;
     this.#clock = clock;
   }
 
   /** Reserves the next write and returns the delay until it is allowed. */
   next(): number {
+    const { burst, perSecond } = this.#rate;
+    if (perSecond === 0) return 0;
     const now = this.#clock.monoMs();
-    const periodMs = 1_000 / eventWritesPerSecond;
+    const periodMs = 1_000 / perSecond;
     this.#fullMs = Math.max(this.#fullMs, now) + periodMs;
-    return Math.max(0, this.#fullMs - now - eventWritesBurst * periodMs);
+    return Math.max(0, this.#fullMs - now - burst * periodMs);
   }
 }
 
