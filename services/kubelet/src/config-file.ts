@@ -1,6 +1,6 @@
-// Converts a KubeletConfiguration file, such as kubeadm writes, into flag values. Ignored fields are reported in a
-// warning.
-import { isJsonObject, type JsonValue, parseYaml } from "@keelson/api";
+// Converts a KubeletConfiguration file, such as kubeadm writes, into flag values, and back. Ignored fields are reported
+// in a warning.
+import { isJsonObject, type JsonObject, type JsonValue, parseYaml } from "@keelson/api";
 
 export type ConfigFileResult = {
   readonly settings: Readonly<Record<string, string>>;
@@ -20,9 +20,16 @@ const flagOf: Readonly<Record<string, string>> = {
   containerLogMaxSize: "container-log-max-size",
   containerLogMonitorInterval: "container-log-monitor-interval",
   containerRuntimeEndpoint: "container-runtime-endpoint",
+  cpuManagerPolicy: "cpu-manager-policy",
+  cpuManagerReconcilePeriod: "cpu-manager-reconcile-period",
+  enableSystemLogHandler: "enable-system-log-handler",
+  enableSystemLogQuery: "enable-system-log-query",
   enforceNodeAllocatable: "enforce-node-allocatable",
+  eventBurst: "event-burst",
+  eventRecordQPS: "event-qps",
   evictionMaxPodGracePeriod: "eviction-max-pod-grace-period",
   evictionPressureTransitionPeriod: "eviction-pressure-transition-period",
+  failCgroupV1: "fail-cgroupv1",
   failSwapOn: "fail-swap-on",
   healthzBindAddress: "healthz-bind-address",
   healthzPort: "healthz-port",
@@ -32,6 +39,8 @@ const flagOf: Readonly<Record<string, string>> = {
   imagePullCredentialsVerificationPolicy: "image-pull-credentials-verification-policy",
   kubeReservedCgroup: "kube-reserved-cgroup",
   maxPods: "max-pods",
+  memoryReservationPolicy: "memory-reservation-policy",
+  memoryThrottlingFactor: "memory-throttling-factor",
   nodeLeaseDurationSeconds: "node-lease-duration-seconds",
   nodeStatusUpdateFrequency: "node-status-update-frequency",
   oomScoreAdj: "oom-score-adj",
@@ -39,9 +48,11 @@ const flagOf: Readonly<Record<string, string>> = {
   podLogsDir: "pod-logs-dir",
   podPidsLimit: "pod-max-pids",
   port: "port",
+  preloadedImagesVerificationAllowlist: "preloaded-images-verification-allowlist",
   protectKernelDefaults: "protect-kernel-defaults",
   providerID: "provider-id",
   readOnlyPort: "read-only-port",
+  reservedSystemCPUs: "reserved-cpus",
   resolvConf: "resolv-conf",
   rotateCertificates: "rotate-certificates",
   serverTLSBootstrap: "rotate-server-certificates",
@@ -55,7 +66,14 @@ const flagOf: Readonly<Record<string, string>> = {
 };
 
 /** For these fields zero is a real value; for the others it means "use the default". */
-const mayBeZero = ["healthzPort", "imageGCHighThresholdPercent", "imageGCLowThresholdPercent", "oomScoreAdj"];
+const mayBeZero = [
+  "eventRecordQPS",
+  "memoryThrottlingFactor",
+  "healthzPort",
+  "imageGCHighThresholdPercent",
+  "imageGCLowThresholdPercent",
+  "oomScoreAdj",
+];
 
 /** Structured fields of which only some parts map to flags. */
 const partOf: Readonly<Record<string, (value: JsonValue) => Readonly<Record<string, string>>>> = {
@@ -70,6 +88,7 @@ const partOf: Readonly<Record<string, (value: JsonValue) => Readonly<Record<stri
   },
   evictionSoft: (value) => ({ "eviction-soft": pairsOf(value, "<") }),
   evictionSoftGracePeriod: (value) => ({ "eviction-soft-grace-period": pairsOf(value) }),
+  cpuManagerPolicyOptions: (value) => ({ "cpu-manager-policy-options": pairsOf(value) }),
   crashLoopBackOff: (value) => {
     const period = textOf(isJsonObject(value) ? value["maxContainerRestartPeriod"] : value);
     return period === "" ? {} : { "max-container-restart-period": period };
@@ -87,6 +106,10 @@ const partOf: Readonly<Record<string, (value: JsonValue) => Readonly<Record<stri
         : textOf(period),
     );
     return { "shutdown-grace-period-by-pod-priority": periods.join(",") };
+  },
+  userNamespaces: (value) => {
+    const ids = textOf(isJsonObject(value) ? value["idsPerPod"] : value);
+    return ids === "" ? {} : { "user-namespace-ids-per-pod": ids };
   },
   registerWithTaints: (value) => {
     const taints = Array.isArray(value) ? value.filter(isJsonObject) : [];
@@ -115,6 +138,35 @@ export function readKubeletConfiguration(text: string): ConfigFileResult {
   }
   const warnings = ignored.length === 0 ? [] : [`--config: ignoring unsupported fields: ${ignored.join(", ")}`];
   return { settings, warnings, problems: [] };
+}
+
+/** The flags as a KubeletConfiguration, for /configz. `texts` has the same values as `values`, as they would be typed. */
+export function effectiveConfiguration(
+  values: Readonly<Record<string, JsonValue | undefined>>,
+  texts: Readonly<Record<string, string>>,
+): JsonObject {
+  const mapping = (flag: string, sign = "="): JsonObject => {
+    const items = texts[flag]?.replace(/^\[|\]$/g, "").split(",") ?? [];
+    return Object.fromEntries(items.filter((item) => item.includes(sign)).map((item) => item.split(sign)));
+  };
+  // Durations are numbers in `values`.
+  const valueOf = (flag: string): JsonValue | undefined =>
+    typeof values[flag] === "number" && texts[flag] !== String(values[flag]) ? texts[flag] : values[flag];
+  return {
+    apiVersion: "kubelet.config.k8s.io/v1beta1",
+    kind: "KubeletConfiguration",
+    ...Object.fromEntries(Object.entries(flagOf).map(([field, flag]) => [field, valueOf(flag)])),
+    memoryThrottlingFactor: Number(values["memory-throttling-factor"]) || undefined,
+    cpuManagerPolicyOptions: mapping("cpu-manager-policy-options"),
+    crashLoopBackOff: { maxContainerRestartPeriod: valueOf("max-container-restart-period") },
+    evictionHard: mapping("eviction-hard", "<"),
+    evictionSoft: mapping("eviction-soft", "<"),
+    evictionSoftGracePeriod: mapping("eviction-soft-grace-period"),
+    kubeReserved: mapping("kube-reserved"),
+    systemReserved: mapping("system-reserved"),
+    memorySwap: { swapBehavior: valueOf("swap-behavior") },
+    userNamespaces: { idsPerPod: valueOf("user-namespace-ids-per-pod") },
+  };
 }
 
 /** A mapping as `name=value,…`. Anything else is passed on, for the flag to reject. */

@@ -119,3 +119,39 @@ crashLoopBackOff: {maxContainerRestartPeriod: 5s}`);
     });
   });
 });
+
+it("the fields of recent releases reach the configuration and /configz, where eventRecordQPS 0 is no limit", () => {
+  const fields = {
+    apiVersion: "kubelet.config.k8s.io/v1beta1",
+    kind: "KubeletConfiguration",
+    eventRecordQPS: 0,
+    failCgroupV1: true,
+    enableSystemLogQuery: true,
+    userNamespaces: { idsPerPod: 131_072 },
+    memoryThrottlingFactor: 0.9,
+    memoryReservationPolicy: "TieredReservation",
+    imagePullCredentialsVerificationPolicy: "NeverVerifyAllowlistedImages",
+    preloadedImagesVerificationAllowlist: ["registry.example/*"],
+    cpuManagerPolicy: "static",
+    cpuManagerPolicyOptions: { "strict-cpu-reservation": "true" },
+    cpuManagerReconcilePeriod: "5s",
+    reservedSystemCPUs: "0-1",
+    evictionHard: { "memory.available": "1Gi" },
+  };
+  expect(parseKubeletConfig(["--kubeconfig=/k", "--config=/c"], {}, () => JSON.stringify(fields))).toMatchObject({
+    warnings: [],
+    description: { configz: { kubeletconfig: fields } },
+    config: {
+      eventRate: { perSecond: 0, burst: 100 },
+      systemLogs: "queries",
+      imageVerification: { allowlist: ["registry.example/*"] },
+      resources: {
+        failCgroupV1: true,
+        idsPerPod: 131_072,
+        memoryQos: { reserves: true, throttlingFactor: 0.9 },
+        reserved: { cpu: 2_000 },
+        staticCpus: { reserved: [0, 1], isStrict: true, wholeCoresOnly: false },
+      },
+    },
+  });
+});

@@ -11,12 +11,16 @@ import {
 } from "@keelson/pods";
 import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
+import { type ComponentDescription, flagTexts } from "@keelson/process/internal";
+import { systemLogFlags, type SystemLogs, systemLogsOf } from "./api/flags.ts";
 import { type ResourceConfig, resourceConfigOf, resourceFlags } from "./cgroups/flags.ts";
-import { type ConfigFileResult, readKubeletConfiguration } from "./config-file.ts";
+import { type ConfigFileResult, effectiveConfiguration, readKubeletConfiguration } from "./config-file.ts";
 import {
   credentialProviderFlags,
   type CredentialProviderPaths,
   credentialProviderPathsOf,
+  type ImageVerification,
+  imageVerificationOf,
 } from "./credential-providers/flags.ts";
 import { type LogShippingConfig, logShippingFlags, logShippingOf } from "./logs/flags.ts";
 import { shutdownFlags, shutdownPeriodsOf } from "./shutdown/flags.ts";
@@ -163,6 +167,9 @@ const spec = {
     max: 1_000,
     help: "maximum number of log files per container, including the active one",
   },
+  "event-qps": { kind: "int", default: 50, min: 0, help: "Events written per second; 0 for no limit" },
+  "event-burst": { kind: "int", default: 100, min: 0, help: "Events that may be written at once, beyond --event-qps" },
+  ...systemLogFlags,
   ...upkeepFlags,
   ...logShippingFlags,
   ...credentialProviderFlags,
@@ -247,8 +254,9 @@ export type KubeletConfig = {
   readonly upkeep?: UpkeepConfig;
   readonly logShipping: LogShippingConfig;
   readonly credentialProviders?: CredentialProviderPaths | undefined;
-  /** Every pod may use an image that another pod pulled with credentials. */
-  readonly sharesPulledImages?: boolean;
+  readonly imageVerification?: ImageVerification;
+  readonly eventRate?: { readonly perSecond: number; readonly burst: number };
+  readonly systemLogs?: SystemLogs;
   readonly resources?: ResourceConfig;
   /** Empty: no graceful node shutdown. */
   readonly shutdownPeriods?: readonly ShutdownPeriod[];
@@ -277,7 +285,12 @@ export const kubeletHelp = `keelson-kubelet: runs the pods of one node through a
 ${flagsHelp(spec)}`;
 
 export type KubeletConfigResult =
-  | { readonly ok: true; readonly config: KubeletConfig; readonly warnings: readonly string[] }
+  | {
+      readonly ok: true;
+      readonly config: KubeletConfig;
+      readonly warnings: readonly string[];
+      readonly description: ComponentDescription;
+    }
   | { readonly ok: false; readonly problems: readonly string[] };
 
 /** Parses flags, environment variables and the --config file, and reports all problems together. */
@@ -308,6 +321,8 @@ export function parseKubeletConfig(
   const upkeep = upkeepConfigOf(values, problems);
   const logShipping = logShippingOf(values, problems);
   const credentialProviders = credentialProviderPathsOf(values, problems);
+  const imageVerification = imageVerificationOf(values, problems);
+  const systemLogs = systemLogsOf(values, problems);
   const resources = resourceConfigOf(values, problems);
   const shutdownPeriods = shutdownPeriodsOf(values, problems);
   const logSize = parseQuantity(values["container-log-max-size"]);
@@ -316,8 +331,14 @@ export function parseKubeletConfig(
     problems.push("--image-gc-low-threshold must be below --image-gc-high-threshold");
   if (problems.length > 0 || kubeconfigFile === undefined || !thresholds.ok || logSize === undefined)
     return { ok: false, problems };
+  const texts = flagTexts(spec, values);
   return {
     ok: true,
+    description: {
+      component: "kubelet",
+      flags: texts,
+      configz: { kubeletconfig: effectiveConfiguration(values, texts) },
+    },
     warnings: [...flags.warnings, ...file.warnings],
     config: {
       kubeconfigFile,
@@ -355,7 +376,9 @@ export function parseKubeletConfig(
       upkeep,
       logShipping,
       credentialProviders,
-      sharesPulledImages: values["image-pull-credentials-verification-policy"] === "NeverVerify",
+      imageVerification,
+      eventRate: { perSecond: values["event-qps"], burst: values["event-burst"] },
+      systemLogs,
       resources,
       shutdownPeriods,
       rootDir: values["root-dir"].replace(/(?<=.)\/+$/, ""),

@@ -172,3 +172,8 @@ export const directoryRecordAttemptsMax = 4;
 
 /** Secrets and service accounts that are remembered for one private image. The pods of an older one pull again. */
 export const grantsPerImageMax = 100;
+
+/** Upstream's limits for one query of a node's logs. */
+export const nodeLogs = { servicesMax: 4, linesMax: 100_000 } as const;
+/** The longest `timeout` of a container's checkpoint. */
+export const checkpointSecondsMax = 24 * 60 * 60;

@@ -16,6 +16,7 @@ import {
 import { createPrng, toHex } from "@keelson/base";
 import { openCredentials } from "./certificates/credentials.ts";
 import { defaultResourceConfig } from "./cgroups/flags.ts";
+import { isUserNamespace } from "./host/host-facts.ts";
 import { prepareHost } from "./host/prepare-host.ts";
 import { kubeletHelp, parseKubeletConfig } from "./config.ts";
 import type { Machine } from "@keelson/pods";
@@ -79,6 +80,7 @@ function thisMachine(): Machine {
     osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(contents("/etc/os-release"))?.[1] ?? "Linux",
     machineId,
     bootId: firstLine("/proc/sys/kernel/random/boot_id"),
+    isInUserNamespace: isUserNamespace(contents("/proc/self/uid_map")),
   };
 }
 

@@ -26,11 +26,12 @@ import { describeFailure } from "./cri/rpc-errors.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
 import { RuntimeClient } from "./cri/runtime-client.ts";
 import { checkRuntime, retryUntilDone, waitForRuntime } from "./cri/runtime-health.ts";
-import { nodeImagesMax, podsAtWorkMax, parallelPullsMax } from "./limits.ts";
+import { podsAtWorkMax, parallelPullsMax } from "./limits.ts";
 import type { LogShipper } from "./logs/log-shipper.ts";
 import { shipLogs } from "./logs/ship-logs.ts";
 import { KubeletMetrics } from "./metrics/kubelet-metrics.ts";
 import { NodeMetrics } from "./metrics/node-metrics.ts";
+import { describeNode } from "./node/describe-node.ts";
 import { realNode, simulatedNode, type NodeParts, type RealNodeWorld } from "./node/node-parts.ts";
 import { keepNodeLease } from "./node/node-lease.ts";
 import { NodeReporter } from "./node/node-reporter.ts";
@@ -209,7 +210,7 @@ class Kubelet implements KubeletService {
     scope.run("node lease", (own) => keepNodeLease(lease, own));
     this.#manager.start();
     const staticPodsRead = this.#followStaticPods(this.#manager);
-    this.#parts?.start(scope);
+    this.#parts?.start(scope, this.#manager);
     const logs = {
       client: this.#client,
       nodeName: this.#nodeName,
@@ -259,7 +260,8 @@ class Kubelet implements KubeletService {
     const randomness = createPrng(toHex(entropy.bytes(8)));
     const client = this.#client;
     const { logger } = telemetry;
-    const events = createEventRecorder({ client, clock, prng: randomness, logger, scope, host: this.#nodeName });
+    const rate = this.#config.eventRate;
+    const events = createEventRecorder({ client, clock, prng: randomness, logger, scope, host: this.#nodeName, rate });
     const allocatable = (): Allocatable => this.#node?.status?.allocatable ?? {};
     const objects = new UsedObjects({ client, clock, prng: randomness, logger, scope });
     const own = { allocatable, objects, volumesChanged: (uid: string) => this.#manager?.volumesChanged(uid) };
@@ -358,6 +360,12 @@ class Kubelet implements KubeletService {
       disk,
       scope,
       telemetry,
+      files: this.#world.files,
+      zPages: this.#world.zPages,
+      nodeName: this.#nodeName,
+      rootDir: this.#config.rootDir,
+      // The files of a simulated node's machine are not the node's.
+      systemLogs: this.#parts?.sharesMachine === false ? (this.#config.systemLogs ?? "files") : "nothing",
       access: new KubeletAccess({ client: this.#client, clock, nodeName: this.#nodeName }),
       logRoot: this.#config.podLogsDir,
       pods: () => this.#manager?.pods() ?? [],
@@ -391,32 +399,16 @@ class Kubelet implements KubeletService {
   }
 
   async #describe(): Promise<NodeDescription> {
-    const { capacity, labels, podCidr, podsMax, providerId, taints, unschedulable } = this.#config;
     this.#health = await checkRuntime(this.#runtime, this.#health);
-    const images = this.#health.problem === undefined ? await this.#runtime.images().catch(() => []) : [];
-    return {
+    return await describeNode(this.#config, {
       name: this.#nodeName,
       addresses: this.#hostIps,
       machine: this.#world.machine,
       health: this.#isShuttingDown ? { ...this.#health, problem: "node is shutting down" } : this.#health,
-      podsMax,
-      capacity: { ...(await this.#parts?.capacity()), ...capacity },
-      devices: await this.#parts?.devices.counts(),
-      thresholds: this.#parts?.thresholds ?? {},
-      reserved: this.#config.resources?.reserved,
-      labels,
-      taints,
-      podCidr,
-      localVolumes: this.#parts?.localVolumes,
-      providerId,
-      externalCloud: this.#config.hasCloudProvider ? { nodeIps: this.#config.nodeIps } : undefined,
-      unschedulable,
-      pressure: this.#parts?.pressure() ?? { memory: false, disk: false },
-      port: Number(/:(\d+)$/.exec(this.#api?.address ?? "")?.[1] ?? 0),
-      images: images
-        .slice(0, nodeImagesMax)
-        .map(({ repoTags, repoDigests, size }) => ({ names: [...repoDigests, ...repoTags], sizeBytes: size })),
-    };
+      parts: this.#parts,
+      apiAddress: this.#api?.address,
+      images: this.#health.problem === undefined ? await this.#runtime.images().catch(() => []) : [],
+    });
   }
 
   #onNode(node: Node): void {

@@ -18,6 +18,7 @@ import type {
 } from "@keelson/ports";
 import type { ClientConfig } from "@keelson/control";
 import type { Machine } from "@keelson/pods";
+import type { ZPages } from "@keelson/process/internal";
 
 export type KubeletWorld = {
   readonly clock: Clock;
@@ -43,4 +44,6 @@ export type KubeletWorld = {
   /** Names CSI volumes. Simulated nodes need none. */
   readonly sha256?: Sha256Hex;
   readonly machine: Machine;
+  /** /statusz, /flagz and /configz. */
+  readonly zPages?: ZPages | undefined;
 };

@@ -1,12 +1,15 @@
 // Runs one pod's worker on virtual time, against an in-memory runtime and an API that stores the pod's status.
-import type { Pod, PodSpec, PodStatus } from "@keelson/api";
+import type { EventNote, Pod, PodSpec, PodStatus } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import type { Clock, Telemetry } from "@keelson/ports";
 import {
   containerHashAnnotation,
   noDns,
+  podCgroupSettings,
   resourcesAnnotation,
   unsupportedReason,
+  type Allocatable,
+  type CgroupSettings,
   type ImageUser,
   type RuntimeContainer,
   type RuntimeSandbox,
@@ -35,6 +38,14 @@ export class WorkerNode {
   readonly work = new Semaphore(1);
   restartDelayMaxMs: number | undefined;
   usesFileServer = false;
+  allocatable: Allocatable = {};
+  /** What the pod's cgroup uses, and the limits that it was given, in order. */
+  workingSetBytes = 0;
+  readonly podCgroups: CgroupSettings[] = [];
+  /** The resources of each resize, by container ID. */
+  readonly resizes = new Map<string, criv1.LinuxContainerResources>();
+  /** Resolves when the node has the image. */
+  imagePresent: Promise<void> = Promise.resolve();
   imageUser: ImageUser = { uid: undefined, username: "" };
   userNamespaceHandlers: readonly string[] = [];
   /** Returns the exit code of a probe or hook. */
@@ -46,6 +57,7 @@ export class WorkerNode {
   readonly mountedImages: string[] = [];
   /** The reasons of the Events. */
   readonly events: string[] = [];
+  readonly eventMessages: string[] = [];
   readonly statuses: PodStatus[] = [];
   #worker: PodWorker | undefined;
   #stop: (() => Promise<void>) | undefined;
@@ -104,7 +116,7 @@ export class WorkerNode {
 
   #runtime(): object {
     return {
-      imageRef: (image: string) => image,
+      imageRef: (image: string) => this.imagePresent.then(() => image),
       imageUser: () => this.imageUser,
       runSandbox: (config: criv1.PodSandboxConfig) => {
         this.sandboxConfigs.push(config);
@@ -132,7 +144,11 @@ export class WorkerNode {
         this.#change(id, { phase: "running", startedMs: this.clock.wallMs() });
         this.history.push(`start ${id}`);
       },
-      resizeContainer: (id: string) => this.history.push(`resize ${id}`),
+      resizeContainer: (id: string, linux: criv1.LinuxContainerResources) => {
+        this.resizes.set(id, linux);
+        this.history.push(`resize ${id}`);
+      },
+      containerStats: () => [],
       stopContainer: async (id: string) => {
         await new Promise<void>((resolve) => void this.clock.after(1, resolve));
         this.#exit(id);
@@ -149,7 +165,10 @@ export class WorkerNode {
   #patchStatus(status: PodStatus): object {
     const written = status.conditions ?? [];
     const others = (this.pod.status?.conditions ?? []).filter(({ type }) => !written.some((one) => one.type === type));
-    this.pod = { ...this.pod, status: { ...status, conditions: [...written, ...others] } };
+    this.pod = {
+      ...this.pod,
+      status: { ...status, conditions: [...written.filter((one) => !("$patch" in one)), ...others] },
+    };
     this.statuses.push(status);
     this.#worker?.update(this.pod);
     return { ok: true, object: this.pod };
@@ -161,12 +180,18 @@ export class WorkerNode {
     const executor = {
       runtime: this.#runtime(),
       client: {
+        delete: () => ({ ok: true }),
         patch: (_type: unknown, _key: string, patch: { status: PodStatus }) => this.#patchStatus(patch.status),
       },
       clock: this.clock,
       telemetry: this.#telemetry,
       metrics: new KubeletMetrics(this.#telemetry.metrics, this.clock),
-      events: { record: ({ reason }: { readonly reason: string }) => this.events.push(reason) },
+      events: {
+        record: ({ reason, message }: EventNote) => {
+          this.events.push(reason);
+          this.eventMessages.push(message);
+        },
+      },
       prng: createPrng(1),
       scope,
       work: this.work,
@@ -178,12 +203,17 @@ export class WorkerNode {
         adopt: nothing,
         changed: nothing,
         retire: nothing,
+        release: nothing,
         mounts: ({ images }: ContainerMountsRequest) => {
           this.mountedImages.push(...(images?.values() ?? []));
           return { ok: true, mounts: [{ containerPath: "/etc/hosts" }] };
         },
       },
-      cgroups: noCgroups,
+      cgroups: {
+        ...noCgroups,
+        set: (pod: Pod) => Promise.resolve(void this.podCgroups.push(podCgroupSettings(pod))),
+        workingSetBytes: () => this.workingSetBytes,
+      },
       unsupportedReason,
       features: () =>
         Promise.resolve({
@@ -193,10 +223,11 @@ export class WorkerNode {
         }),
       hostIds: () => Promise.resolve({ first: 131_072, count: 65_536 }),
       imageNameProblem: nothing,
+      lastClients: nothing,
       allowedUnsafeSysctls: [],
       restartDelayMaxMs: this.restartDelayMaxMs,
       services: () => [],
-      allocatable: () => ({}),
+      allocatable: () => this.allocatable,
       hostIps: [],
       sandboxes: { logRoot: "", dns: { servers: [], domain: "cluster.local" } },
       nodeDns: () => noDns,

@@ -20,7 +20,11 @@ export function statusOf(pod: Pod, name = "main"): ContainerStatus | undefined {
 
 /** The phase, the conditions and the state of each container. */
 export function podState(pod: Pod): object {
-  const conditions = (pod.status?.conditions ?? []).map(({ type, status, reason }) => [type, words(status, reason)]);
+  const conditions = (pod.status?.conditions ?? []).map(({ type, status, reason }) => [
+    type,
+    // Kubernetes 1.37 added this reason. The recordings are of 1.34.
+    words(status, reason === "PodSandboxNotReady" ? undefined : reason),
+  ]);
   return {
     phase: words(pod.status?.phase, pod.status?.reason),
     conditions: Object.fromEntries(conditions),

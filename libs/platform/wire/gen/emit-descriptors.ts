@@ -13,6 +13,7 @@ export const externalFiles = [
   "plugins/device-plugin.proto",
   "plugins/dra.proto",
   "plugins/pod-resources.proto",
+  "plugins/pods.proto",
   "plugins/registration.proto",
 ];
 

@@ -138,7 +138,7 @@ function begin(pod: Pod, node: FleetNode, nowMs: number): PodRun | undefined {
   return ip === undefined ? undefined : startPod(pod, ip, parseTime(pod.status?.startTime) ?? nowMs);
 }
 
-/** The pod's only Event names an image that is missing, or else the containers that have started. */
+/** The pod's only Event names an image that is missing, or else says that its containers have started. */
 function firstEvent({ metadata }: Pod, status: PodStatus): Parameters<EventRecorder["record"]>[0] {
   const { name = "", namespace, uid, resourceVersion } = metadata ?? {};
   const subject = { apiVersion: "v1", kind: "Pod", name, namespace, uid, resourceVersion };
@@ -149,6 +149,5 @@ function firstEvent({ metadata }: Pod, status: PodStatus): Parameters<EventRecor
     const message = `Failed to pull image "${unpulled.image}": ${unpulled.state?.waiting?.message}`;
     return { type: "Warning", reason: "Failed", message, subject };
   }
-  const names = containers.filter(({ containerID }) => containerID !== undefined).map((container) => container.name);
-  return { type: "Normal", reason: "Started", message: `Started container ${names.join(", ")}`, subject };
+  return { type: "Normal", reason: "Started", message: "Container started", subject };
 }

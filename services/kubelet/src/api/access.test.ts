@@ -61,3 +61,17 @@ test("nodes/pods lists the pods, and allows nothing that needs nodes/proxy", asy
   expect(await access.authorize(withToken("/pods", "of-other"))).toMatchObject({ kind: "forbidden" });
   expect(await access.authorize(withToken("/exec/pods/b/c", "of-reader"))).toMatchObject({ kind: "forbidden" });
 });
+
+test.each([
+  ["/checkpoint/a/b/c", "checkpoint"],
+  ["/%63heckpoint/a/b/c", "checkpoint"],
+  ["/logs/syslog", "log"],
+  ["/statusz", "statusz"],
+  ["/flagz", "configz"],
+  ["/constructor", "proxy"],
+])("%s needs nodes/%s", async (path, subresource) => {
+  const access = new KubeletAccess({ client: createApi().client, clock, nodeName: "n" });
+  expect(await access.authorize(withToken(path, "of-reader"))).toMatchObject({
+    message: expect.stringContaining(`subresource=${subresource})`) as string,
+  });
+});

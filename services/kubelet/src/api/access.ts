@@ -5,6 +5,7 @@ import { resources, type ResourceType, type SubjectAccessReview, type TokenRevie
 import { AppError } from "@keelson/base";
 import type { Clock, HttpRequest } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
+import { decodeSegment } from "@keelson/rest";
 import { accessAllowedTtlMs, accessCacheMax, accessDeniedTtlMs } from "../limits.ts";
 
 export type AccessWorld = {
@@ -22,7 +23,17 @@ export type Access =
 type User = { readonly username: string; readonly groups: readonly string[] };
 
 const verbs: Readonly<Record<string, string>> = { POST: "create", PUT: "update", PATCH: "patch", DELETE: "delete" };
-const subresources: Readonly<Record<string, string>> = { stats: "stats", metrics: "metrics", logs: "log" };
+/** The subresources of which each allows a path, by its first segment. `proxy` also allows running commands in pods. */
+const subresources: ReadonlyMap<string, readonly string[]> = new Map([
+  ["stats", ["stats"]],
+  ["metrics", ["metrics"]],
+  ["logs", ["log"]],
+  ["checkpoint", ["checkpoint"]],
+  ["statusz", ["statusz"]],
+  ["flagz", ["configz"]],
+  ["configz", ["configz", "proxy"]],
+  ["pods", ["pods", "proxy"]],
+]);
 
 export class KubeletAccess {
   readonly #world: AccessWorld;
@@ -44,13 +55,12 @@ export class KubeletAccess {
       return { kind: "allowed" };
     const verb = verbs[request.method] ?? "get";
     const [, first = ""] = request.path.split("/");
-    const subresource = subresources[first] ?? "proxy";
-    // `nodes/pods` lists the pods without `nodes/proxy`, which also allows running commands in them.
-    for (const sufficient of first === "pods" ? ["pods", subresource] : [subresource]) {
+    const allowing = subresources.get(decodeSegment(first) ?? first) ?? ["proxy"];
+    for (const sufficient of allowing) {
       const id = JSON.stringify([user, verb, sufficient]);
       if (await this.#rights.get(id, () => this.#mayUse(user, verb, sufficient))) return { kind: "allowed" };
     }
-    const message = `Forbidden (user=${user.username}, verb=${verb}, resource=nodes, subresource=${subresource})`;
+    const message = `Forbidden (user=${user.username}, verb=${verb}, resource=nodes, subresource=${allowing.at(-1)})`;
     return { kind: "forbidden", message };
   }
 

@@ -1,10 +1,11 @@
-// The kubelet API, with upstream's paths: container logs, exec, attach, port-forward, pods, stats and health.
+// The kubelet API, with upstream's paths: the logs of containers and of the node, exec, attach, port-forward, checkpoints, pods, stats and health.
 // Everything except health requires authorization.
 import type { Pod } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import type {
   Clock,
   Disk,
+  FileTree,
   HttpClient,
   HttpHandler,
   HttpListener,
@@ -23,26 +24,35 @@ import {
   podLogDirectory,
   previousAttempt,
   resourceMetrics,
-  statsSummary,
   type Machine,
   machineInfo,
   type RuntimePod,
   type UsageReport,
 } from "@keelson/pods";
+import type { ZPages } from "@keelson/process/internal";
 import { decodeSegment, parseQuery } from "@keelson/rest";
 import { streamComponentLog } from "../components/component-logs.ts";
 import type { ComponentPods } from "../components/component-pods.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import type { NodeMetrics } from "../metrics/node-metrics.ts";
 import type { KubeletAccess } from "./access.ts";
+import { serveCheckpoint } from "./checkpoint.ts";
 import { streamLogs } from "./container-logs.ts";
+import type { SystemLogs } from "./flags.ts";
+import { serveNodeLogs } from "./node-logs.ts";
 import { servePodStreams, type StreamKind } from "./pod-streams.ts";
+import { fail, json, plain } from "./responses.ts";
 
 export type KubeletApiOptions = {
   readonly clock: Clock;
   readonly disk: Disk;
   readonly scope: Scope;
   readonly telemetry: Telemetry;
+  readonly files: FileTree;
+  readonly nodeName: string;
+  readonly rootDir: string;
+  readonly systemLogs: SystemLogs;
+  readonly zPages?: ZPages | undefined;
   readonly logRoot: string;
   readonly machine: Machine;
   readonly programs: Programs;
@@ -51,7 +61,7 @@ export type KubeletApiOptions = {
   readonly runtimePod: (uid: string) => RuntimePod;
   /** Undefined if this node collects no stats. */
   readonly usage: (() => Promise<UsageReport>) | undefined;
-  readonly nodeMetrics: Pick<NodeMetrics, "expose" | "recent">;
+  readonly nodeMetrics: Pick<NodeMetrics, "expose" | "recent" | "summary">;
   readonly runtime: RuntimeClient;
   readonly http: HttpClient;
   readonly access: KubeletAccess;
@@ -64,6 +74,9 @@ export type ApiPort = {
   /** `ca` verifies clients. */
   readonly tls: TlsMaterial;
 };
+
+/** What /statusz lists beside its own pages. */
+const otherPaths = ["/healthz", "/logs", "/metrics", "/pods", "/stats/summary"];
 
 /** Serves until the listener is closed. */
 export function serveKubeletApi(
@@ -112,7 +125,25 @@ async function route(options: KubeletApiOptions, request: HttpRequest, response:
   if (access.kind === "unknown") return fail(response, 401, "Unauthorized", "Unauthorized");
   if (access.kind === "forbidden") return fail(response, 403, "Forbidden", access.message);
   if (isStreamKind(first)) return await streams(options, [first, ...rest], request, response);
-  if (request.method !== "GET") return fail(response, 405, "MethodNotAllowed", "method not allowed");
+  if (first === "checkpoint" && rest.length === 3 && request.method === "POST") {
+    const [namespace = "", name = "", container = ""] = rest;
+    const timeout = queryOf(request.query).get("timeout");
+    return await serveCheckpoint(options, { pod: podNamed(options, namespace, name), container, timeout, response });
+  }
+  if (first === "logs" && ["GET", "POST"].includes(request.method)) {
+    const hostProcess = (name: string) => options.components.find("kube-system", `${name}-${options.nodeName}`);
+    return await serveNodeLogs(
+      { ...options, hostProcess },
+      { path: rest.join("/"), query: parseQuery(request.query), response },
+    );
+  }
+  if (request.method !== "GET" || first === "checkpoint")
+    return fail(response, 405, "MethodNotAllowed", "method not allowed");
+  const page = options.zPages?.({ path: request.path, accept: request.headers["accept"], otherPaths });
+  if (page !== undefined) {
+    response.head(page.status, page.headers);
+    return response.end(utf8(page.body));
+  }
   if (first === "containerLogs" && rest.length === 3)
     return await logs(options, rest as [string, string, string], request, response);
   if (!(await readNode(options, request, response)))
@@ -132,7 +163,7 @@ async function readNode(
   else if (metrics !== undefined) plain(response, metrics);
   else if (path === "/stats/recent") json(response, 200, nodeMetrics.recent(queryOf(query).get("namespace") ?? ""));
   else if (path === "/spec" || path === "/spec/") json(response, 200, machineInfo(options.machine));
-  else if (path === "/stats/summary" && usage !== undefined) json(response, 200, statsSummary(await usage()));
+  else if (path === "/stats/summary" && usage !== undefined) json(response, 200, await nodeMetrics.summary());
   else if (path === "/metrics/resource" && usage !== undefined) plain(response, resourceMetrics(await usage()));
   else return false;
   return true;
@@ -214,18 +245,4 @@ const waitingMessages: Readonly<Record<string, string>> = {
 
 function queryOf(query: string): ReadonlyMap<string, string> {
   return new Map([...parseQuery(query)].map(([name, values]) => [name, values[0] ?? ""]));
-}
-
-function plain(response: HttpResponse, body: string): void {
-  response.head(200, { "content-type": "text/plain; charset=utf-8" });
-  response.end(utf8(body));
-}
-
-function json(response: HttpResponse, code: number, body: unknown): void {
-  response.head(code, { "content-type": "application/json" });
-  response.end(utf8(JSON.stringify(body)));
-}
-
-function fail(response: HttpResponse, code: number, reason: string, message: string): void {
-  json(response, code, { kind: "Status", apiVersion: "v1", metadata: {}, status: "Failure", message, reason, code });
 }

@@ -9,6 +9,8 @@ export interface PodCgroups {
   set(pod: Pod): Promise<void>;
   /** Lifts the pod-level limits so that its containers can be resized. Call `set` afterwards. */
   liftLimits(pod: Pod): Promise<void>;
+  /** The memory that the pod uses, including its volumes in memory. Throws AppError. */
+  workingSetBytes(pod: Pod): Promise<number>;
   /** Removes the pod's cgroup, once nothing runs in it. */
   remove(uid: string): Promise<void>;
   /** Removes the cgroups of pods for which `isKnown` is false. */
@@ -20,6 +22,7 @@ export interface PodCgroups {
 export const noCgroups: PodCgroups = {
   set: () => Promise.resolve(),
   liftLimits: () => Promise.resolve(),
+  workingSetBytes: () => Promise.resolve(0),
   remove: () => Promise.resolve(),
   removeUnknown: () => Promise.resolve(),
   containerOptions: () => Promise.resolve(undefined),

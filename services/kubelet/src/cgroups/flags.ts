@@ -1,6 +1,8 @@
 // The kubelet's flags for reserving the host's resources and limiting those of pods.
 import { parseReservation, totalReservation, type Reservation } from "@keelson/pods";
+import type { MemoryQos } from "@keelson/pods/internal";
 import type { FlagSpec, FlagValues } from "@keelson/process";
+import { cpuConfigOf, cpuFlags, type StaticCpuPolicy } from "../cpus/flags.ts";
 
 const enforceable = [
   "pods",
@@ -12,6 +14,7 @@ const enforceable = [
 ];
 
 export const resourceFlags = {
+  ...cpuFlags,
   "kube-reserved": {
     kind: "list",
     default: [],
@@ -47,6 +50,25 @@ export const resourceFlags = {
     oneOf: ["NoSwap", "LimitedSwap"],
     help: "LimitedSwap gives Burstable containers swap in proportion to their memory request; needs cgroup v2",
   },
+  "memory-reservation-policy": {
+    kind: "string",
+    default: "None",
+    oneOf: ["None", "TieredReservation"],
+    help: "TieredReservation protects requested memory with memory.min (Guaranteed) and memory.low (Burstable); needs cgroup v2",
+  },
+  "memory-throttling-factor": {
+    kind: "string",
+    default: undefined,
+    help: "sets memory.high at this share of the way from a container's request to its limit, e.g. 0.9; needs cgroup v2",
+  },
+  "user-namespace-ids-per-pod": {
+    kind: "int",
+    default: 65_536,
+    min: 65_536,
+    max: 2 ** 32 - 65_536,
+    help: "user and group IDs of each pod with hostUsers: false; a multiple of 65536",
+  },
+  "fail-cgroupv1": { kind: "bool", default: false, help: "do not start if the host has cgroup v1" },
   "fail-swap-on": { kind: "bool", default: false, help: "do not start if the host has swap" },
   "oom-score-adj": { kind: "int", default: -999, min: -1_000, max: 1_000, help: "oom_score_adj of the kubelet" },
   "set-kernel-tunables": {
@@ -68,6 +90,12 @@ export type ResourceConfig = {
   readonly singleProcessOomKill: boolean;
   readonly limitedSwap: boolean;
   readonly failSwapOn: boolean;
+  readonly failCgroupV1?: boolean;
+  /** Undefined: memory is neither protected nor throttled. */
+  readonly memoryQos?: MemoryQos | undefined;
+  readonly idsPerPod?: number;
+  /** Undefined: no container gets exclusive CPUs. */
+  readonly staticCpus?: StaticCpuPolicy | undefined;
   /** Undefined: it stays as it is. */
   readonly oomScoreAdj: number | undefined;
   readonly kernelTunables: "ignore" | "set" | "require";
@@ -97,17 +125,31 @@ export function resourceConfigOf(values: Values, problems: string[]): ResourceCo
   const kube = reservationOf(values, "kube-reserved", problems);
   const system = reservationOf(values, "system-reserved", problems);
   const tunables = values["set-kernel-tunables"] ? "set" : "ignore";
+  const idsPerPod = values["user-namespace-ids-per-pod"];
+  if (idsPerPod % 65_536 !== 0) problems.push("--user-namespace-ids-per-pod must be a multiple of 65536");
   return {
-    reserved: totalReservation(kube.reservation, system.reservation),
+    ...cpuConfigOf(values, { reserved: totalReservation(kube.reservation, system.reservation), problems }),
     enforcesPods: enforced.includes("pods"),
     reservedCgroups: [...kube.cgroups, ...system.cgroups],
     podPidsMax: Math.max(0, values["pod-max-pids"]),
     singleProcessOomKill: values["single-process-oom-kill"],
     limitedSwap: values["swap-behavior"] === "LimitedSwap",
     failSwapOn: values["fail-swap-on"],
+    failCgroupV1: values["fail-cgroupv1"],
+    memoryQos: memoryQosOf(values, problems),
+    idsPerPod,
     oomScoreAdj: values["oom-score-adj"],
     kernelTunables: values["protect-kernel-defaults"] ? "require" : tunables,
   };
+}
+
+function memoryQosOf(values: Values, problems: string[]): MemoryQos | undefined {
+  const factor = values["memory-throttling-factor"];
+  const throttlingFactor = factor === undefined ? undefined : Number(factor);
+  if (throttlingFactor !== undefined && !(throttlingFactor > 0 && throttlingFactor <= 1))
+    problems.push(`--memory-throttling-factor must be above 0 and at most 1, not "${factor}"`);
+  const reserves = values["memory-reservation-policy"] === "TieredReservation";
+  return reserves || throttlingFactor !== undefined ? { reserves, throttlingFactor } : undefined;
 }
 
 function reservationOf(

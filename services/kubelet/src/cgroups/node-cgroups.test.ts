@@ -22,7 +22,12 @@ const reserved = ["--kube-reserved=cpu=500m,memory=1Gi,pid=1000", "--system-rese
 const unified = { [`${mount}/cgroup.controllers`]: "cpuset cpu io memory hugetlb pids\n" };
 
 /** A host with 4 CPUs, 8 GiB of memory, 2 GiB of swap and 16 MiB of huge pages. */
-async function setUp(driver: CgroupDriver, flags: readonly string[], contents: Readonly<Record<string, string>>) {
+async function setUp(
+  driver: CgroupDriver,
+  flags: readonly string[],
+  contents: Readonly<Record<string, string>>,
+  others: readonly Pod[] = [],
+) {
   const { files } = createMemoryMachine();
   const write = async (path: string, value: string): Promise<void> => {
     await makeDirectories(files, parentOf(path));
@@ -48,7 +53,7 @@ async function setUp(driver: CgroupDriver, flags: readonly string[], contents: R
     machine: { cpus: 4, memoryBytes: 8 * gibibyte },
     cgroups: { driver, root: "" },
     resources: resourcesFromFlags(flags),
-    pods: () => [pod, { ...pod, status: { phase: "Failed" } }],
+    pods: () => [pod, { ...pod, status: { phase: "Failed" } }, ...others],
   });
   const read = async (directory: string): Promise<Record<string, string>> => {
     const names = (await files.list(`${mount}${directory}`)).filter((name) =>
@@ -160,4 +165,52 @@ test("reservations are enforced on their own cgroups only if they are listed", a
   expect(await read("/kube")).toEqual({ "cpu.weight": "20" });
   expect(await read("/system")).toEqual({ "memory.max": String(2 ** 29), "pids.max": "24" });
   expect(await read("/kubepods")).toMatchObject({ "cpu.weight": "157", "pids.max": "31024" });
+});
+
+test("memory QoS protects requests by class, and throttles below the limit", async () => {
+  const limits = { cpu: "1", memory: "1Gi" };
+  const whole = { name: "c", resources: { requests: limits, limits } };
+  const guaranteed: Pod = { metadata: { uid: "g" }, spec: { containers: [whole] } };
+  const bare = { name: "c" };
+  const podLevel: Pod = {
+    metadata: { uid: "p" },
+    spec: { containers: [bare], resources: { limits: { memory: "1Gi" } } },
+  };
+  const flags = ["--memory-reservation-policy=TieredReservation", "--memory-throttling-factor=0.5"];
+  const directories = ["/kubepods/burstable/podu-1", "/kubepods/podg", "/kubepods/burstable/podp"];
+  const procs = Object.fromEntries(directories.map((path) => [`${mount}${path}/cgroup.procs`, ""]));
+  const { cgroups, read } = await setUp("cgroupfs", flags, { ...unified, ...procs }, [guaranteed]);
+  for (const one of [pod, guaranteed, podLevel]) await cgroups.set(one);
+  const [half, one] = [String(gibibyte / 2), String(gibibyte)];
+  expect(await Promise.all(["/kubepods", "/kubepods/burstable", ...directories].map(read))).toMatchObject([
+    { "memory.min": String(1.5 * gibibyte), "memory.low": half },
+    { "memory.low": half },
+    { "memory.low": half, "memory.high": "max" },
+    { "memory.min": one, "memory.high": "max" },
+    { "memory.high": half },
+  ]);
+  const options = await cgroups.containerOptions();
+  const bestEffort: Pod = { metadata: {}, spec: { containers: [bare] } };
+  const cases = [
+    [container, pod],
+    [whole, guaranteed],
+    [bare, bestEffort],
+    [bare, podLevel],
+  ] as const;
+  expect(cases.map(([own, of]) => linuxResources(own, 8 * gibibyte, of, options).unified)).toMatchObject([
+    { "memory.low": half, "memory.high": String(0.75 * gibibyte) },
+    { "memory.min": one, "memory.high": "max" },
+    { "memory.high": String(4 * gibibyte) },
+    { "memory.high": "max" },
+  ]);
+});
+
+test("without the reservation policy, an earlier kubelet's protection is removed", async () => {
+  const { cgroups, commands, read } = await setUp("systemd", [], {
+    ...unified,
+    [`${mount}/kubepods.slice/memory.min`]: "1048576\n",
+  });
+  await cgroups.set(pod);
+  expect(await read("/kubepods.slice")).toMatchObject({ "memory.min": "0" });
+  expect(commands).toContain("set-property --runtime kubepods.slice MemoryMin=0 MemoryLow=0");
 });

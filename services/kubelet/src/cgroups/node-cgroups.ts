@@ -19,6 +19,7 @@ import {
   type Machine,
   type NodeUsage,
 } from "@keelson/pods";
+import { podMemoryQos, protectedBytes } from "@keelson/pods/internal";
 import type { FileTree, Logger, Programs, Scope } from "@keelson/ports";
 import { readHostCapacity, readSwapBytes } from "../host/host-facts.ts";
 import { nodeCgroupsEveryMs } from "../limits.ts";
@@ -40,6 +41,8 @@ export type NodeCgroupsWorld = {
 };
 
 const branches = [["kubepods"], ["kubepods", "burstable"], ["kubepods", "besteffort"]] as const;
+
+const pageBytesMax = 64 * 1024;
 
 export class NodeCgroups implements PodCgroups {
   readonly #world: NodeCgroupsWorld;
@@ -76,8 +79,13 @@ export class NodeCgroups implements PodCgroups {
     await this.#updateShared();
     await this.#logged("set a pod's cgroup", async () => {
       const { hugePages } = await readHostCapacity(this.#world);
-      const pidsMax = this.#world.resources.podPidsMax;
-      const settings = { ...podCgroupSettings(pod), pidsMax, hugePages: podHugePages(hugePages, pod) };
+      const { memoryQos, podPidsMax: pidsMax } = this.#world.resources;
+      const settings = {
+        ...podCgroupSettings(pod),
+        ...(memoryQos && podMemoryQos(pod, memoryQos)),
+        pidsMax,
+        hugePages: podHugePages(hugePages, pod),
+      };
       await this.#manager.update(this.#directory(podCgroupPath(pod)), settings);
     });
   }
@@ -86,6 +94,10 @@ export class NodeCgroups implements PodCgroups {
     await this.#logged("lift a pod's limits", () =>
       this.#manager.update(this.#directory(podCgroupPath(pod)), { cpuLimit: 0, memoryLimitBytes: 0 }),
     );
+  }
+
+  workingSetBytes(pod: Pod): Promise<number> {
+    return this.#cgroupfs.workingSetBytes(this.#directory(podCgroupPath(pod)));
   }
 
   async remove(uid: string): Promise<void> {
@@ -112,11 +124,14 @@ export class NodeCgroups implements PodCgroups {
     const limitsSwap = (await this.#cgroupfs.readMemory(this.#directory(["kubepods"]), swapFile)) !== undefined;
     const sharedSwapBytes = resources.limitedSwap ? await readSwapBytes(files) : 0;
     const limitsHugePages = (await this.#cgroupfs.controllers()).includes("hugetlb");
+    const capacity = await readHostCapacity(this.#world);
+    const allocatableBytes = allocatableCgroupSettings(capacity, resources.reserved).memoryLimitBytes;
     return {
       version,
       singleProcessOomKill: resources.singleProcessOomKill,
       swapBytes: limitsSwap ? sharedSwapBytes : undefined,
-      hugePages: limitsHugePages ? (await readHostCapacity(this.#world)).hugePages : [],
+      hugePages: limitsHugePages ? capacity.hugePages : [],
+      memoryQos: resources.memoryQos && { ...resources.memoryQos, allocatableBytes },
     };
   }
 
@@ -126,6 +141,11 @@ export class NodeCgroups implements PodCgroups {
     if (!enforcesPods) return undefined;
     const { memoryLimitBytes: limitBytes } = allocatableCgroupSettings(await readHostCapacity(this.#world), reserved);
     return { limitBytes, workingSetBytes: await this.#cgroupfs.workingSetBytes(this.#directory(["kubepods"])) };
+  }
+
+  /** The memory of Guaranteed and of Burstable pods that is protected from reclaim. */
+  protectedBytes(): ReturnType<typeof protectedBytes> {
+    return protectedBytes(this.#world.resources.memoryQos?.reserves === true ? this.#activePods() : []);
   }
 
   /** Returns the number of the pod's processes and threads. */
@@ -141,6 +161,7 @@ export class NodeCgroups implements PodCgroups {
       });
       await this.#logged("enforce allocatable", () => this.#limitAllPods());
       await this.#logged("set the QoS cgroups", () => this.#weighClasses());
+      await this.#logged("protect the pods' memory", () => this.#protectMemory());
       for (const { path, reservation } of this.#world.resources.reservedCgroups)
         await this.#logged(`limit ${path}`, () => this.#limitReserved(path, reservedCgroupSettings(reservation)));
     });
@@ -158,10 +179,32 @@ export class NodeCgroups implements PodCgroups {
   }
 
   async #weighClasses(): Promise<void> {
-    const classes = qosCgroupSettings(this.#world.pods().filter(({ status }) => !isTerminalPhase(status?.phase)));
+    const classes = qosCgroupSettings(this.#activePods());
     const hugePages = unlimitedHugePages((await readHostCapacity(this.#world)).hugePages);
     for (const name of ["burstable", "besteffort"] as const)
       await this.#update(this.#directory(["kubepods", name]), { ...classes[name], hugePages });
+  }
+
+  /** A cgroup is protected only as far as its parents are. Without the policy, this removes an earlier kubelet's protection. */
+  async #protectMemory(): Promise<void> {
+    if ((await this.#cgroupfs.version()) === 1) return;
+    const { guaranteed, burstable } = this.protectedBytes();
+    const wanted = [
+      { path: ["kubepods"], memoryMinBytes: guaranteed + burstable, memoryLowBytes: burstable },
+      { path: ["kubepods", "burstable"], memoryMinBytes: 0, memoryLowBytes: burstable },
+    ];
+    for (const { path, ...settings } of wanted) {
+      const directory = this.#directory(path);
+      // The kernel keeps whole pages.
+      const has = async (name: string, bytes: number): Promise<boolean> =>
+        Math.abs(Number((await this.#cgroupfs.readMemory(directory, name)) ?? 0) - bytes) < pageBytesMax;
+      if (!(await has("min", settings.memoryMinBytes)) || !(await has("low", settings.memoryLowBytes)))
+        await this.#manager.update(directory, settings);
+    }
+  }
+
+  #activePods(): readonly Pod[] {
+    return this.#world.pods().filter(({ status }) => !isTerminalPhase(status?.phase));
   }
 
   async #limitReserved(path: string, settings: Partial<CgroupSettings>): Promise<void> {
@@ -172,7 +215,9 @@ export class NodeCgroups implements PodCgroups {
       : cgroupDirectory(cgroupName(path.split("/").slice(1), { driver, root: "" }), driver);
     if ((await this.#cgroupfs.children(directory)).length === 0)
       throw new AppError("kubelet.cgroup", `the cgroup ${directory} does not exist`);
-    await this.#update(directory, settings);
+    const isProtected = this.#world.resources.memoryQos?.reserves === true;
+    const memoryMinBytes = settings.memoryLimitBytes ?? 0;
+    await this.#update(directory, isProtected ? { ...settings, memoryMinBytes } : settings);
   }
 
   async #update(directory: string, settings: Partial<CgroupSettings>): Promise<void> {

@@ -1,4 +1,5 @@
 // The kubelet's flags for the credentials of image pulls.
+import { imageNameProblem } from "@keelson/pods";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 
 export const credentialProviderFlags = {
@@ -15,8 +16,13 @@ export const credentialProviderFlags = {
   "image-pull-credentials-verification-policy": {
     kind: "string",
     default: "NeverVerifyPreloadedImages",
-    oneOf: ["NeverVerifyPreloadedImages", "NeverVerify"],
-    help: "NeverVerify lets every pod use an image that another pod pulled with credentials",
+    oneOf: ["NeverVerify", "NeverVerifyPreloadedImages", "NeverVerifyAllowlistedImages", "AlwaysVerify"],
+    help: "which of the node's images a pod may use without proving to the registry that it could pull them",
+  },
+  "preloaded-images-verification-allowlist": {
+    kind: "list",
+    default: [],
+    help: "for NeverVerifyAllowlistedImages: images without tag or digest, or prefixes followed by /*",
   },
 } as const satisfies FlagSpec;
 
@@ -31,4 +37,26 @@ export function credentialProviderPathsOf(
   if (config || binDir)
     problems.push("--image-credential-provider-config and --image-credential-provider-bin-dir must be set together");
   return undefined;
+}
+
+/** Which of the node's images every pod may use: all, or those preloaded ones that match the list. `*` matches any. */
+export type ImageVerification = "never" | { readonly allowlist: readonly string[] };
+
+export function imageVerificationOf(
+  values: FlagValues<typeof credentialProviderFlags>,
+  problems: string[],
+): ImageVerification {
+  const policy = values["image-pull-credentials-verification-policy"];
+  const allowlist = values["preloaded-images-verification-allowlist"];
+  if (allowlist.length > 0 && policy !== "NeverVerifyAllowlistedImages")
+    problems.push("--preloaded-images-verification-allowlist needs the policy NeverVerifyAllowlistedImages");
+  for (const entry of allowlist) {
+    const repository = entry.replace(/\/\*$/, "/any");
+    if (imageNameProblem(repository) !== undefined || /@|:[^/]*$/.test(repository))
+      problems.push(
+        `--preloaded-images-verification-allowlist must list images without tag or digest, or prefixes followed by /*, not "${entry}"`,
+      );
+  }
+  if (policy === "NeverVerify") return "never";
+  return { allowlist: policy === "NeverVerifyPreloadedImages" ? ["*"] : allowlist };
 }

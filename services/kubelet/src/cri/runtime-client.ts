@@ -24,6 +24,9 @@ import { isNotFound, isUnimplemented } from "./rpc-errors.ts";
 
 const { RuntimeService, ImageService } = criv1;
 
+/** `path` is empty if the runtime does not report it. */
+type RuntimeStore = { readonly path: string; readonly usedBytes: number };
+
 export class RuntimeClient {
   readonly #channel: RpcChannel;
   readonly #readTerminationMessage: (status: criv1.ContainerStatus) => Promise<string>;
@@ -208,11 +211,21 @@ export class RuntimeClient {
     return (await this.#call(RuntimeService.ListContainerStats, {})).stats;
   }
 
-  /** The image filesystem's mount point (empty if the runtime does not report it) and usage. */
-  async imageSpace(): Promise<{ readonly path: string; readonly usedBytes: number }> {
-    const { imageFilesystems } = await this.#call(ImageService.ImageFsInfo, {});
-    const [first] = imageFilesystems;
-    return { path: first?.fsId?.mountpoint ?? "", usedBytes: Number(first?.usedBytes?.value ?? 0n) };
+  /** The store of images, and that of the containers' writable layers if it is a separate one. */
+  async imageSpace(): Promise<RuntimeStore & { readonly layers?: RuntimeStore }> {
+    const { containerFilesystems, imageFilesystems } = await this.#call(ImageService.ImageFsInfo, {});
+    const images = storeOf(imageFilesystems);
+    const layers = storeOf(containerFilesystems);
+    return layers.path === "" || layers.path === images.path ? images : { ...images, layers };
+  }
+
+  /** Writes an archive of a running container to `location`. With `timeoutSeconds` 0, the runtime chooses the limit. */
+  async checkpointContainer(
+    containerId: string,
+    { location, timeoutSeconds }: { readonly location: string; readonly timeoutSeconds: number },
+  ): Promise<void> {
+    const request = { containerId, location, timeout: timeoutSeconds };
+    await this.#call(RuntimeService.CheckpointContainer, request, timeoutSeconds * 1000 + runtimeCallTimeoutMs);
   }
 
   async images(): Promise<readonly criv1.Image[]> {
@@ -327,6 +340,10 @@ export class RuntimeClient {
 }
 
 const phases: Readonly<Record<number, ContainerPhase>> = { 0: "created", 1: "running", 2: "exited", 3: "unknown" };
+
+function storeOf([first]: readonly criv1.FilesystemUsage[]): RuntimeStore {
+  return { path: first?.fsId?.mountpoint ?? "", usedBytes: Number(first?.usedBytes?.value ?? 0n) };
+}
 
 /** By attempt, since creation times come from a wall clock that may have been set back between two attempts. */
 function newestFirst(a: RuntimeSandbox | RuntimeContainer, b: RuntimeSandbox | RuntimeContainer): number {

@@ -326,3 +326,40 @@ test("the CSINode follows a driver through a rolling update, and unusable plug-i
   await t.unserve(`${root}/plugins_registry/next.sock`);
   expect([await drivers(), t.crashes]).toEqual([[], []]);
 });
+
+test("the node's volume limit follows its driver, at the period of the CSIDriver", async () => {
+  const t = await setUp({ attachRequired: false, nodeAllocatableUpdatePeriodSeconds: 10 });
+  t.start();
+  for (const count of [8, 5]) {
+    t.driver.info = { nodeId: "id-1", maxVolumesPerNode: count };
+    await t.clock.advance(20_000);
+    expect(await t.api.get(resources.csinodes, "n1")).toMatchObject({
+      object: { spec: { drivers: [{ allocatable: { count } }] } },
+    });
+  }
+});
+
+test("a pod names one claim in several volumes", async () => {
+  const t = await setUp();
+  const kubelet = t.start();
+  const volumes = [false, true].map((readOnly, i) => ({
+    name: `v${i}`,
+    persistentVolumeClaim: { claimName: "data", readOnly },
+  }));
+  const container = { name: "main", volumeMounts: volumes.map(({ name }) => ({ name, mountPath: `/${name}` })) };
+  for (const order of [volumes, volumes.toReversed()]) {
+    const pod = { ...podOf("a"), spec: { containers: [container], volumes: order } };
+    expect(await kubelet.run(pod)).toBe(true);
+    expect(
+      await kubelet.volumes.mounts({ pod, container, attempt: 0, variables: new Map(), podIps: [] }),
+    ).toMatchObject({
+      mounts: [
+        { hostPath: target("a"), readonly: false },
+        { hostPath: target("a"), readonly: true },
+      ],
+    });
+    expect(t.driver.requests("publish")).toMatchObject([{ readonly: false }]);
+    expect([await kubelet.remove("a"), t.driver.mounted.size, t.driver.breaches]).toEqual([true, 0, []]);
+    t.driver.calls.length = 0;
+  }
+});

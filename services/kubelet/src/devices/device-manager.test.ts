@@ -61,7 +61,10 @@ async function setUp(options: Partial<deviceplugin.DevicePluginOptions> = {}) {
       isActive: (uid) => pods.has(uid),
       onChange: () => undefined,
     });
-    world.scope.run("sockets", (own) => serveDeviceSockets({ ...world, devices, pods: () => [...pods.values()] }, own));
+    const claims = { describe: () => Promise.resolve([]) };
+    world.scope.run("sockets", (own) =>
+      serveDeviceSockets({ ...world, claims, podsApi: [], devices, pods: () => [...pods.values()] }, own),
+    );
     await node.clock.advance(1);
     /** Starts the pod's containers in order, and returns the devices of each, or the error. */
     const run = async (uid: string, main: Container, init: readonly Container[] = []): Promise<readonly string[]> => {
@@ -107,7 +110,9 @@ test("assignments survive a kubelet restart, and end with their pod", async () =
       {
         name: "p2",
         namespace: "lab",
-        containers: [{ name: "main", devices: [{ resourceName, deviceIds: ["a", "b"] }] }],
+        containers: [
+          { name: "main", devices: [{ resourceName, deviceIds: ["a", "b"] }], cpuIds: [], dynamicResources: [] },
+        ],
       },
     ],
   });

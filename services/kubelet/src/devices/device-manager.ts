@@ -3,6 +3,7 @@
 import { isExtendedResource, type Container, type Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { chooseDevices, deviceChoice, extendedLimits, type DeviceAssignment } from "@keelson/pods";
+import { isClaimedResource } from "@keelson/pods/internal";
 import type { FileTree, Scope } from "@keelson/ports";
 import { deviceplugin } from "@keelson/wire/plugins";
 import { failureText, type Plugin, type PluginHandler } from "../plugins/plugin-registry.ts";
@@ -96,7 +97,8 @@ export class DeviceManager implements PodDevices, PluginHandler {
   async prepare(pod: Pod, container: Container): Promise<readonly deviceplugin.ContainerAllocateResponse[]> {
     const { totals } = await this.#load();
     const responses = [];
-    for (const [resource, count] of extendedLimits(container).filter(([name]) => totals.has(name))) {
+    const provided = extendedLimits(container).filter(([name]) => totals.has(name) && !isClaimedResource(pod, name));
+    for (const [resource, count] of provided) {
       try {
         responses.push(await this.#prepare({ pod, container: container.name, resource, count }));
       } catch (error) {

@@ -1,6 +1,7 @@
-// The two gRPC sockets that the kubelet serves: `device-plugins/kubelet.sock`, where device plug-ins register, and
-// `pod-resources/kubelet.sock`, where monitoring agents ask which container has which device.
+// The gRPC sockets that the kubelet serves: `device-plugins/kubelet.sock`, where device plug-ins register,
+// `pod-resources/kubelet.sock`, where monitoring agents ask which container has which device, and `pods-api/pods-api.sock`.
 import type { Pod } from "@keelson/api";
+import type { Init } from "@keelson/base";
 import { initContainers, isSidecar, isTerminalPhase, mainContainers } from "@keelson/pods";
 import {
   RpcError,
@@ -14,13 +15,19 @@ import {
   type Scope,
 } from "@keelson/ports";
 import { deviceplugin, podresources } from "@keelson/wire/plugins";
+import type { CpuManager } from "../cpus/cpu-manager.ts";
+import type { ClaimManager } from "../dra/claim-manager.ts";
 import { failureText } from "../plugins/plugin-registry.ts";
-import { makeDirectories } from "../volumes/directories.ts";
+import { makeDirectories, parentOf } from "../volumes/directories.ts";
 import type { DeviceManager } from "./device-manager.ts";
 import { reconnectMs, requestBytesMax } from "./limits.ts";
 
 export type SocketsWorld = {
   readonly devices: DeviceManager;
+  readonly claims: Pick<ClaimManager, "describe">;
+  readonly cpus?: CpuManager | undefined;
+  /** The methods of the Pods API. */
+  readonly podsApi: readonly RpcRegistration[];
   readonly files: FileTree;
   readonly logger: Logger;
   readonly rpcServer: RpcServer;
@@ -31,15 +38,16 @@ export type SocketsWorld = {
 
 export async function serveDeviceSockets(world: SocketsWorld, scope: Scope): Promise<void> {
   const services = new Map([
-    [`${world.root}/device-plugins`, registration(world)],
-    [`${world.root}/pod-resources`, podResources(world)],
+    [`${world.root}/device-plugins/kubelet.sock`, registration(world)],
+    [`${world.root}/pod-resources/kubelet.sock`, podResources(world)],
+    [`${world.root}/pods-api/pods-api.sock`, world.podsApi],
   ]);
   const listeners = new Map<string, RpcListener>();
   for (let failures = 0; !scope.stopped; await scope.sleep(reconnectMs)) {
     try {
       await world.devices.forgetRemovedPods();
-      for (const [directory, methods] of services)
-        if (!listeners.has(directory)) listeners.set(directory, await listen(world, directory, methods));
+      for (const [path, methods] of services)
+        if (!listeners.has(path)) listeners.set(path, await listen(world, path, methods));
     } catch (error) {
       const reason = failureText(error);
       if (failures++ === 0) world.logger.log("warn", "cannot serve device plug-ins yet", { reason });
@@ -51,13 +59,14 @@ export async function serveDeviceSockets(world: SocketsWorld, scope: Scope): Pro
 /** Removes all sockets first: that is how plug-ins learn that the kubelet has restarted and they must register again. */
 async function listen(
   { files, rpcServer }: SocketsWorld,
-  directory: string,
+  path: string,
   methods: readonly RpcRegistration[],
 ): Promise<RpcListener> {
+  const directory = parentOf(path);
   await makeDirectories(files, directory);
   for (const name of await files.list(directory))
     if ((await files.look(`${directory}/${name}`))?.kind === "socket") await files.remove(`${directory}/${name}`);
-  const address = `unix:${directory}/kubelet.sock`;
+  const address = `unix:${path}`;
   return await rpcServer.listen({ address, tls: undefined, maxRequestBytes: requestBytesMax }, methods);
 }
 
@@ -79,27 +88,28 @@ function registration({ devices, root }: SocketsWorld): readonly RpcRegistration
   ];
 }
 
-function podResources({ devices, pods }: SocketsWorld): readonly RpcRegistration[] {
+function podResources({ claims, cpus, devices, pods }: SocketsWorld): readonly RpcRegistration[] {
   const { Get, GetAllocatableResources, List } = podresources.PodResourcesLister;
   const active = (): readonly Pod[] => pods().filter(({ status }) => !isTerminalPhase(status?.phase));
-  const describe = async (pod: Pod): Promise<podresources.PodResources> => {
+  const describe = async (pod: Pod): Promise<Init<podresources.PodResources>> => {
     const { name = "", namespace = "", uid = "" } = pod.metadata ?? {};
     const assignments = await devices.assignmentsOf(uid);
-    const containers = [...initContainers(pod).filter(isSidecar), ...mainContainers(pod)].map((container) => ({
+    const containers = [...initContainers(pod).filter(isSidecar), ...mainContainers(pod)].map(async (container) => ({
       name: container.name,
+      cpuIds: (await cpus?.exclusive(uid, container.name)) ?? [],
+      dynamicResources: await claims.describe(pod, container),
       devices: assignments
         .filter((assignment) => assignment.container === container.name)
         .map(({ resource, deviceIds }) => ({ resourceName: resource, deviceIds })),
     }));
-    return { name, namespace, containers };
+    return { name, namespace, containers: await Promise.all(containers) };
   };
   return [
     unary(List, async () => ({ podResources: await Promise.all(active().map(describe)) })),
-    unary(GetAllocatableResources, () =>
-      Promise.resolve({
-        devices: [...devices.allocatable()].map(([resourceName, deviceIds]) => ({ resourceName, deviceIds })),
-      }),
-    ),
+    unary(GetAllocatableResources, async () => ({
+      devices: [...devices.allocatable()].map(([resourceName, deviceIds]) => ({ resourceName, deviceIds })),
+      cpuIds: (await cpus?.assignable()) ?? [],
+    })),
     unary(Get, async ({ podName, podNamespace }) => {
       const pod = active().find(({ metadata }) => metadata?.name === podName && metadata.namespace === podNamespace);
       if (pod === undefined)

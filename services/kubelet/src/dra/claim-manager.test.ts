@@ -1,9 +1,11 @@
 // Tests that claims are prepared once and unprepared after their last pod, across kubelet restarts and driver failures.
 import { type Pod, resources } from "@keelson/api";
 import { unary } from "@keelson/ports";
-import { dra } from "@keelson/wire/plugins";
+import { dra, podresources } from "@keelson/wire/plugins";
 import { expect, test } from "vitest";
 import { pluginNode, root } from "../../test/plugin-node.ts";
+import { DeviceManager } from "../devices/device-manager.ts";
+import { serveDeviceSockets } from "../devices/sockets.ts";
 import { ClaimManager } from "./claim-manager.ts";
 import { DraDrivers } from "./drivers.ts";
 
@@ -46,7 +48,7 @@ async function setUp(runtimeVersion = "v2.1.0") {
     const runtime = { version: () => Promise.resolve({ runtimeName: "containerd", runtimeVersion }) };
     const manager = new ClaimManager({ ...world, drivers, runtime, isActive: (uid) => active.has(uid) });
     world.scope.run("claims", (scope) => manager.follow(scope));
-    return { manager, drivers, kill };
+    return { manager, drivers, kill, world };
   };
   return { ...node, ...(await boot()), boot, active, allocate, behaviour, calls };
 }
@@ -106,4 +108,44 @@ test("a driver keeps its slices through an upgrade, and loses them when it stays
   await drivers.deregister(driver);
   await clock.advance(60_000);
   expect((await api.get(resources.resourceslices, "s")).ok).toBe(false);
+});
+
+test("a container gets the devices of its extended resources from the pod's claim", async () => {
+  const { allocate, manager } = await setUp();
+  await allocate("extended", "p1");
+  const requestMappings = [{ containerName: "main", resourceName: "example.com/gpu", requestName: "right" }];
+  const status = { extendedResourceClaimStatus: { resourceClaimName: "extended", requestMappings } };
+  const pod = { ...podOf("p1", ""), spec: { containers: [] }, status };
+  expect([await manager.cdiDevices(pod, { name: "main" }), await manager.cdiDevices(pod, { name: "other" })]).toEqual([
+    ["v/gpu=right"],
+    [],
+  ]);
+});
+
+test("Get of the pod resources service has the devices of claims, also after a restart", async () => {
+  const t = await setUp();
+  await t.allocate("c", "p1");
+  const containers = [{ name: "main", resources: { claims: [{ name: "gpus" }] } }, { name: "other" }];
+  const pod = { ...podOf("p1", "c"), spec: { ...podOf("p1", "c").spec, containers } };
+  await t.manager.prepare(pod);
+  t.kill();
+  const { manager: claims, world } = await t.boot();
+  const devices = new DeviceManager({ ...world, bootId: "", isActive: () => true, onChange: () => undefined });
+  world.scope.run("sockets", (own) =>
+    serveDeviceSockets({ ...world, claims, devices, podsApi: [], pods: () => [pod] }, own),
+  );
+  await t.clock.advance(1);
+  const channel = t.rpc.connect(`unix:${root}/pod-resources/kubelet.sock`, undefined);
+  const get = (podName: string) =>
+    channel.unary(podresources.PodResourcesLister.Get, { podName, podNamespace: "default" });
+  const claimResources = ["left", "right"].map((name) => ({
+    driverName: driver,
+    cdiDevices: [{ name: `v/gpu=${name}` }],
+  }));
+  expect((await get("p1")).podResources?.containers).toMatchObject([
+    { name: "main", dynamicResources: [{ claimName: "c", claimNamespace: "default", claimResources }] },
+    { name: "other", dynamicResources: [] },
+  ]);
+  await expect(get("p2")).rejects.toThrow("not found");
+  expect(t.calls).toEqual(["prepare c"]);
 });

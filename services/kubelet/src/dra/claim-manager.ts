@@ -12,7 +12,7 @@ import {
 import { AppError, text } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { Clock, FileTree, Logger, Scope } from "@keelson/ports";
-import type { dra } from "@keelson/wire/plugins";
+import type { dra, podresources } from "@keelson/wire/plugins";
 import { failureText } from "../plugins/plugin-registry.ts";
 import { makeDirectories } from "../volumes/directories.ts";
 import { writeRecord } from "../volumes/write-record.ts";
@@ -34,7 +34,13 @@ export type ClaimManagerWorld = {
 };
 
 /** What is kept on disk. `devices` are `driver/pool/device`. */
-type ClaimRecord = { readonly claim: dra.Claim; readonly devices: readonly string[]; readonly pods: readonly string[] };
+type ClaimRecord = {
+  readonly claim: dra.Claim;
+  readonly devices: readonly string[];
+  readonly pods: readonly string[];
+  /** What the drivers have prepared, for the pod resources API. */
+  readonly resources?: readonly podresources.ClaimResource[] | undefined;
+};
 
 type Entry = {
   /** Undefined: no driver has anything of the claim. */
@@ -62,9 +68,9 @@ export class ClaimManager implements PodClaims {
     await this.#prepareAll(pod);
   }
 
-  async cdiDevices(pod: Pod, { resources: own }: Container): Promise<readonly string[]> {
+  async cdiDevices(pod: Pod, container: Container): Promise<readonly string[]> {
     const byClaim = await this.#prepareAll(pod);
-    const names = (own?.claims ?? []).flatMap(({ name, request = "" }) =>
+    const names = claimsOfContainer(pod, container).flatMap(({ name, request = "" }) =>
       (byClaim.get(name) ?? [])
         .filter(
           ({ requestNames: all }) =>
@@ -73,6 +79,19 @@ export class ClaimManager implements PodClaims {
         .flatMap(({ cdiDeviceIds }) => cdiDeviceIds),
     );
     return [...new Set(names)];
+  }
+
+  /** The container's claims that have been prepared. Calls no driver. */
+  async describe(pod: Pod, container: Container): Promise<readonly podresources.DynamicResource[]> {
+    await this.#load();
+    const used = claimsOfContainer(pod, container).map(({ name }) => name);
+    const keys = resourceClaimsOf(pod).flatMap(({ name, key }) => (used.includes(name) ? [key] : []));
+    return [...this.#entries.values()].flatMap(({ record }) => {
+      if (record?.resources === undefined || !record.pods.includes(pod.metadata.uid ?? "")) return [];
+      const { name: claimName, namespace: claimNamespace } = record.claim;
+      const isUsed = keys.includes(`${claimNamespace}/${claimName}`);
+      return isUsed ? [{ claimName, claimNamespace, claimResources: record.resources }] : [];
+    });
   }
 
   /** Unprepares unused claims until the scope stops. */
@@ -131,11 +150,20 @@ export class ClaimManager implements PodClaims {
     return await this.#inTurn(uid, async (entry) => {
       if (isReallocated(entry)) throw refusal(`an earlier pod still uses other devices of ResourceClaim ${name}`);
       const pods = [...new Set([...(entry.record?.pods.filter(this.#world.isActive) ?? []), podUid])];
-      await this.#save({ claim, devices, pods });
-      entry.record = { claim, devices, pods };
+      const record = { claim, devices, pods, resources: entry.record?.resources };
+      await this.#save(record);
+      entry.record = record;
       if (entry.prepared !== undefined) return entry.prepared;
       const prepared: dra.Device[] = [];
-      for (const driver of driversOf(devices)) prepared.push(...(await this.#world.drivers.prepare(driver, claim)));
+      const described: podresources.ClaimResource[] = [];
+      for (const driverName of driversOf(devices))
+        for (const device of await this.#world.drivers.prepare(driverName, claim)) {
+          const { poolName, deviceName, cdiDeviceIds } = device;
+          prepared.push(device);
+          described.push({ driverName, poolName, deviceName, cdiDevices: cdiDeviceIds.map((id) => ({ name: id })) });
+        }
+      entry.record = { ...record, resources: described };
+      await this.#save(entry.record);
       entry.prepared = prepared;
       return prepared;
     });
@@ -205,6 +233,19 @@ export class ClaimManager implements PodClaims {
       }
     }
   }
+}
+
+/** The claim that provides a pod's extended resources has the empty name. */
+function claimsOfContainer(
+  { status }: Pod,
+  container: Container,
+): readonly { readonly name: string; readonly request?: string | undefined }[] {
+  const mappings = status?.extendedResourceClaimStatus?.requestMappings ?? [];
+  const own = mappings.filter(({ containerName }) => containerName === container.name);
+  return [
+    ...(container.resources?.claims ?? []),
+    ...own.map(({ requestName }) => ({ name: "", request: requestName })),
+  ];
 }
 
 /** Undefined for a file that a power failure cut short. */

@@ -1,6 +1,7 @@
-// Reads the host's PIDs, huge pages and swap from the kernel. What a kernel lacks counts as none.
+// Reads the host's CPUs, PIDs, huge pages and swap from the kernel. What a kernel lacks counts as none.
 import { text } from "@keelson/base";
 import type { HostCapacity, HugePagePool, Machine } from "@keelson/pods";
+import { type Cpu, parseCpuList } from "@keelson/pods/internal";
 import type { FileTree } from "@keelson/ports";
 
 const hugePagesDirectory = "/sys/kernel/mm/hugepages";
@@ -26,8 +27,24 @@ export async function readHugePages(files: FileTree): Promise<readonly HugePageP
   return await Promise.all(pools);
 }
 
+/** The CPUs that are online. */
+export async function readCpuTopology(files: FileTree): Promise<readonly Cpu[]> {
+  const directory = "/sys/devices/system/cpu";
+  const cpus = (parseCpuList(await readHostFile(files, `${directory}/online`)) ?? []).map(async (id) => ({
+    id,
+    core: (await readHostFile(files, `${directory}/cpu${id}/topology/thread_siblings_list`)) || String(id),
+    socket: await readHostFile(files, `${directory}/cpu${id}/topology/physical_package_id`),
+  }));
+  return await Promise.all(cpus);
+}
+
 export async function readSwapBytes(files: FileTree): Promise<number> {
   return Number(/^SwapTotal:\s+(\d+) kB$/m.exec(await readHostFile(files, "/proc/meminfo"))?.[1] ?? 0) * 1024;
+}
+
+/** Takes the text of /proc/self/uid_map, which maps all IDs to themselves only in the host's own namespace. */
+export function isUserNamespace(uidMap: string): boolean {
+  return uidMap !== "" && !/^\s*0\s+0\s+4294967295\s*$/.test(uidMap);
 }
 
 /** Trimmed; empty if the file is missing. */

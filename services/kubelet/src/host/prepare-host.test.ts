@@ -1,5 +1,5 @@
 // Tests what the kubelet checks and sets on its host, and what reservations leave allocatable.
-import { text, utf8 } from "@keelson/base";
+import { AppError, text, utf8 } from "@keelson/base";
 import { nodeStatus, shortages, type NodeDescription, type NodeUsage } from "@keelson/pods";
 import type { DiskFile } from "@keelson/ports";
 import { createMemoryMachine, silentTelemetry } from "@keelson/sim";
@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { resourcesFromFlags } from "../../test/flags.ts";
 import { parseKubeletConfig } from "../config.ts";
 import { makeDirectories, parentOf } from "../volumes/directories.ts";
+import { isUserNamespace } from "./host-facts.ts";
 import { prepareHost } from "./prepare-host.ts";
 
 const machine = { cpus: 2, memoryBytes: 2 ** 31 };
@@ -37,6 +38,7 @@ test("sysctls are set only on request", async () => {
 test.each([
   ["--protect-kernel-defaults", "needs the sysctl kernel.panic=10, but it is 0"],
   ["--fail-swap-on", "the host has swap"],
+  ["--fail-cgroupv1", "the host has cgroup v1"],
   ["--swap-behavior=LimitedSwap", "needs cgroup v2"],
   ["--kube-reserved=memory=2Gi", "2048Mi of memory are reserved, but the host has 2048Mi"],
   ["--system-reserved=cpu=3", "3000m of cpu are reserved"],
@@ -45,6 +47,12 @@ test.each([
 });
 
 test.each([
+  ["--memory-throttling-factor=1.5", "above 0 and at most 1"],
+  ["--memory-throttling-factor=most", "above 0 and at most 1"],
+  ["--user-namespace-ids-per-pod=100000", "a multiple of 65536"],
+  ["--reserved-cpus=3-1", "must be a list"],
+  ["--cpu-manager-policy=static", "needs --reserved-cpus"],
+  ["--cpu-manager-policy-options=align-by-socket=true", 'not "align-by-socket=true"'],
   ["--kube-reserved=gpu=1", 'cannot reserve "gpu"'],
   ["--kube-reserved=memory=-1", "is not a resource and an amount"],
   ["--system-reserved=1Gi", "is not a resource and an amount"],
@@ -111,4 +119,18 @@ test("pods are evicted when their own share of the memory runs out", () => {
   const short = (workingSetBytes: number) =>
     shortages({ ...node, podsMemory: { limitBytes: 1_000, workingSetBytes } }, { "memory.available": { bytes: 100 } });
   expect([short(850), short(950)]).toEqual([[], [{ signal: "memory.available", available: 50, threshold: 100 }]]);
+});
+
+test("a kubelet in a user namespace knows that, and starts although it may not set sysctls", async () => {
+  expect(["         0          0 4294967295\n", "", "0 1000 1\n1 100000 65536\n"].map(isUserNamespace)).toEqual([
+    false,
+    false,
+    true,
+  ]);
+  const { files } = createMemoryMachine();
+  await makeDirectories(files, "/proc/sys/kernel");
+  await files.write("/proc/sys/kernel/panic", utf8("0\n"), 0o644);
+  const disk = { open: () => Promise.reject(new AppError("disk.open", "permission denied")) };
+  const world = { files, disk, logger: silentTelemetry.logger, machine };
+  await expect(prepareHost(world, resourcesFromFlags(["--set-kernel-tunables"]))).resolves.toBeUndefined();
 });

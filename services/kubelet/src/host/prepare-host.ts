@@ -1,10 +1,11 @@
-// What the kubelet checks and sets on its host before it starts: reservations, swap, kernel tunables and its OOM score.
+// What the kubelet checks and sets on its host before it starts: reservations, swap, cgroups, kernel tunables and its OOM score.
 import { AppError, utf8 } from "@keelson/base";
 import { reservationProblem, type Machine } from "@keelson/pods";
+import { formatCpuList } from "@keelson/pods/internal";
 import type { Disk, FileTree, Logger } from "@keelson/ports";
 import { Cgroupfs } from "../cgroups/cgroupfs.ts";
 import type { ResourceConfig } from "../cgroups/flags.ts";
-import { readHostCapacity, readHostFile, readSwapBytes } from "./host-facts.ts";
+import { readCpuTopology, readHostCapacity, readHostFile, readSwapBytes } from "./host-facts.ts";
 
 export type HostWorld = {
   readonly files: FileTree;
@@ -31,8 +32,24 @@ export async function prepareHost(world: HostWorld, config: ResourceConfig): Pro
   if (tooMuch !== undefined) problems.push(`--kube-reserved and --system-reserved leave nothing for pods: ${tooMuch}`);
   if (config.failSwapOn && (await readSwapBytes(files)) > 0)
     problems.push("the host has swap: run swapoff -a, or set --fail-swap-on=false");
-  if (config.limitedSwap && (await new Cgroupfs(files).version()) === 1)
-    problems.push("--swap-behavior=LimitedSwap needs cgroup v2");
+  const hasCgroupV1 = (await new Cgroupfs(files).version()) === 1;
+  if (config.limitedSwap && hasCgroupV1) problems.push("--swap-behavior=LimitedSwap needs cgroup v2");
+  if (config.failCgroupV1 === true && hasCgroupV1)
+    problems.push("the host has cgroup v1: boot it with cgroup v2, or set --fail-cgroupv1=false");
+  if (config.memoryQos !== undefined && hasCgroupV1)
+    world.logger.log(
+      "warn",
+      "--memory-reservation-policy and --memory-throttling-factor have no effect with cgroup v1",
+    );
+  const reservedCpus = config.staticCpus?.reserved;
+  if (reservedCpus !== undefined) {
+    const online = (await readCpuTopology(files)).map(({ id }) => id);
+    const hasThem =
+      typeof reservedCpus === "number"
+        ? reservedCpus <= online.length
+        : reservedCpus.every((id) => online.includes(id));
+    if (!hasThem) problems.push(`the reserved CPUs are not among those that are online: ${formatCpuList(online)}`);
+  }
   const different = config.kernelTunables === "ignore" ? [] : await differentTunables(files);
   if (config.kernelTunables === "require")
     for (const { name, wanted, found } of different)

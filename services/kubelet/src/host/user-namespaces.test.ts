@@ -75,3 +75,13 @@ test("the pod does not start unless its own handler has user namespaces", async 
     /^spec.hostUsers: false is not supported by this node: its container runtime does not report/,
   );
 });
+
+test("idsPerPod sets the length of new ranges, which avoid those of the old length", async () => {
+  const { files, firstIds } = await hostWith("");
+  await firstIds("a", "b");
+  const longer = new UserNamespaces(files, "/var/kubelet", 131_072);
+  expect([await longer.hostIds("c"), await longer.hostIds("a")]).toEqual([
+    { first: 262_144, count: 131_072 },
+    { first: 65_536, count: 65_536 },
+  ]);
+});

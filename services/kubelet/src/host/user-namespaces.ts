@@ -20,10 +20,12 @@ import { readHostFile } from "./host-facts.ts";
 export class UserNamespaces {
   readonly #files: FileTree;
   readonly #root: string;
+  readonly #idsPerPod: number | undefined;
   readonly #turns = new Semaphore(1);
 
-  /** `root` is --root-dir. */
-  constructor(files: FileTree, root: string) {
+  /** `root` is --root-dir. A pod keeps its range when `idsPerPod` changes. */
+  constructor(files: FileTree, root: string, idsPerPod?: number) {
+    this.#idsPerPod = idsPerPod;
     this.#files = files;
     this.#root = root;
   }
@@ -35,7 +37,11 @@ export class UserNamespaces {
 
   async #allocate(uid: string): Promise<IdRange> {
     const files = this.#files;
-    const pool = podIdPool(await readHostFile(files, "/etc/subuid"), await readHostFile(files, "/etc/subgid"));
+    const pool = podIdPool(
+      await readHostFile(files, "/etc/subuid"),
+      await readHostFile(files, "/etc/subgid"),
+      this.#idsPerPod,
+    );
     if (typeof pool === "string") throw new AppError("kubelet.user-namespace", pool);
     const directory = podDirectory(this.#root, uid);
     await makeDirectories(files, directory);
@@ -44,7 +50,7 @@ export class UserNamespaces {
       const range = await this.#recorded(other);
       if (range !== undefined) taken.push(range);
     }
-    const range = freeIdRange(pool, taken);
+    const range = freeIdRange(pool, taken, this.#idsPerPod);
     if (range === undefined)
       throw new AppError(
         "kubelet.user-namespace",

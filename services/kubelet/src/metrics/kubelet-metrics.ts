@@ -1,6 +1,7 @@
 // The kubelet's counters and latencies, with upstream's names and labels.
 import type { Clock, Counter, Histogram, Metrics, RpcChannel } from "@keelson/ports";
 import type { VolumeProblem } from "../volumes/contract.ts";
+import { PodMetrics } from "./pod-metrics.ts";
 import { ProbeCounts } from "./probe-counts.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -10,6 +11,8 @@ const longSeconds = [...seconds, 20, 30, 60, 120, 300, 600, 1_800];
 
 export class KubeletMetrics {
   readonly probes: ProbeCounts = new ProbeCounts();
+  readonly pods: PodMetrics;
+  readonly imageRequests: Counter;
   readonly podStart: Histogram;
   readonly podWorker: Histogram;
   readonly cgroups: Histogram;
@@ -23,6 +26,11 @@ export class KubeletMetrics {
   constructor(metrics: Metrics, clock: Pick<Clock, "monoMs">) {
     this.#metrics = metrics;
     this.#clock = clock;
+    this.pods = new PodMetrics(metrics, clock);
+    this.imageRequests = metrics.counter(
+      "kubelet_image_manager_ensure_image_requests_total",
+      "Checks whether an image must be pulled.",
+    );
     const latency = (name: string, help: string, buckets = seconds): Histogram =>
       metrics.histogram(name, help, buckets);
     this.podStart = latency(

@@ -8,6 +8,8 @@ import {
   metricFamily,
   RecentUsage,
   type RecentUsageDocument,
+  statsSummary,
+  type StatsSummary,
   type UsageReport,
   volumeMetrics,
   type VolumeUsage,
@@ -17,7 +19,7 @@ import type { Scope, Telemetry } from "@keelson/ports";
 import { healthCheckMetrics } from "@keelson/process";
 import { recentUsageEveryMs, recentUsageKeptMs } from "../limits.ts";
 import type { KubeletMetrics } from "./kubelet-metrics.ts";
-import { type PodDetailsWorld, readPodDetails } from "./pod-details.ts";
+import { type PodDetailsWorld, readPodDetails, readStalls } from "./pod-details.ts";
 
 export type NodeMetricsWorld = PodDetailsWorld & {
   readonly telemetry: Telemetry;
@@ -40,6 +42,9 @@ export class NodeMetrics {
     metrics.gauge("kubelet_node_name", "Always 1; the label is the node's name.").set(1, { node: world.nodeName });
     // An invalid configuration stops the kubelet at its start.
     metrics.gauge("kubelet_node_config_error", "1 if the node's configuration is invalid.").set(0);
+    metrics
+      .gauge("kubelet_metrics_provider", "Always 1; the label names the source of container statistics.")
+      .set(1, { provider: "cri" });
     const containers = metrics.gauge("kubelet_running_containers", "Containers by state.");
     const volumes = metrics.gauge("volume_manager_total_volumes", "Volumes that pods want, and that are set up.");
     metrics.onCollect(() => {
@@ -71,6 +76,11 @@ export class NodeMetrics {
     return this.#recent.read(namespace);
   }
 
+  async summary(): Promise<StatsSummary> {
+    const { pods, usage } = this.#world;
+    return statsSummary(await usage(), await readStalls(this.#world, pods()));
+  }
+
   /** Prometheus text; undefined for an unknown path. */
   async expose(path: string): Promise<string | undefined> {
     const { isReady, machine, metrics, pods, telemetry, usage } = this.#world;
@@ -78,7 +88,12 @@ export class NodeMetrics {
       case "/metrics":
         return telemetry.metrics.expose() + this.#workloads() + volumeMetrics(this.#world.volumeUsage());
       case "/metrics/cadvisor":
-        return cadvisorMetrics({ report: await usage(), pods: await readPodDetails(this.#world, pods()), machine });
+        return cadvisorMetrics({
+          report: await usage(),
+          pods: await readPodDetails(this.#world, pods()),
+          stalls: await readStalls(this.#world, pods()),
+          machine,
+        });
       case "/metrics/probes":
         return metrics.probes.expose();
       case "/metrics/slis":

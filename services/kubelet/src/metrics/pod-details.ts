@@ -1,4 +1,4 @@
-// What `/metrics/cadvisor` needs beyond CRI's statistics: it reads the cgroups and network interfaces of a node's pods.
+// What `/metrics/cadvisor` and `/stats/summary` need beyond CRI's statistics: it reads the cgroups and network interfaces of a node's pods.
 import type { Pod } from "@keelson/api";
 import { AppError, text } from "@keelson/base";
 import {
@@ -12,6 +12,7 @@ import {
   type PodDetails,
   type RuntimePod,
 } from "@keelson/pods";
+import { type NodeStalls, parsePsi, stallResources, type Stalls } from "@keelson/pods/internal";
 import type { FileTree } from "@keelson/ports";
 
 export type PodDetailsWorld = {
@@ -36,6 +37,34 @@ export async function readPodDetails(
   return details;
 }
 
+/** Undefined unless the kernel measures pressure and has cgroup v2. */
+export async function readStalls(world: PodDetailsWorld, pods: readonly Pod[]): Promise<NodeStalls | undefined> {
+  if ((await read(world, `${mountPoint}/cgroup.controllers`)) === "") return undefined;
+  const stallsAt = async (pathOf: (resource: string) => string): Promise<Stalls> => {
+    const entries = stallResources.map(async (name) => [name, parsePsi(await read(world, pathOf(name)))] as const);
+    return Object.fromEntries(await Promise.all(entries));
+  };
+  const node = await stallsAt((name) => `/proc/pressure/${name}`);
+  if (node.cpu === undefined) return undefined;
+  const stalls = { node, pods: new Map<string, Stalls>(), containers: new Map<string, Stalls>() };
+  for (const pod of pods) {
+    const uid = pod.metadata?.uid ?? "";
+    const path = `${mountPoint}${cgroupDirectory(cgroupParent(pod, world.cgroups), world.cgroups.driver)}`;
+    stalls.pods.set(uid, await stallsAt((name) => `${path}/${name}.pressure`));
+    const children = (await world.files?.list(path).catch(orNothing)) ?? [];
+    for (const { id } of world.runtimePod(uid).containers) {
+      const child = cgroupOfContainer(children, id);
+      if (child !== undefined) stalls.containers.set(id, await stallsAt((name) => `${path}/${child}/${name}.pressure`));
+    }
+  }
+  return stalls;
+}
+
+/** Runtimes decorate the ID in different ways. CRI-O also has a cgroup for the container's monitor. */
+function cgroupOfContainer(names: readonly string[], id: string): string | undefined {
+  return names.find((name) => name.includes(id) && !name.includes("conmon"));
+}
+
 type Host = PodDetailsWorld & { readonly version: 1 | 2; readonly devices: ReadonlyMap<string, string> };
 
 async function readPod(host: Host, pod: Pod): Promise<PodDetails> {
@@ -46,8 +75,7 @@ async function readPod(host: Host, pod: Pod): Promise<PodDetails> {
   let pid = "";
   for (const container of host.runtimePod(pod.metadata?.uid ?? "").containers) {
     if (container.phase !== "running") continue;
-    // Runtimes decorate the ID in different ways. CRI-O also has a cgroup for the container's monitor.
-    const child = children.find((name) => name.includes(container.id) && !name.includes("conmon"));
+    const child = cgroupOfContainer(children, container.id);
     const path = `${id}/${child ?? container.id}`;
     containers.set(container.id, { id: path, image: container.image, cgroup: undefined });
     if (child === undefined) continue;

@@ -174,3 +174,16 @@ test("the Node's features follow an upgrade of the runtime, and a downgrade", ()
   expect([status.features, statusDiffers(node.status, status)]).toEqual([features, true]);
   expect(nodeStatus(description, { ...node, status }, 0).features).toEqual({ supplementalGroupsPolicy: false });
 });
+
+test("kubeProxyVersion is emptied, and the Node declares its features and its user namespace", () => {
+  const status = nodeStatus(
+    { ...description, machine: { ...description.machine, isInUserNamespace: true } },
+    undefined,
+    0,
+  );
+  expect(statusPatch(status, undefined)).toMatchObject({
+    status: { nodeInfo: { kubeProxyVersion: "", runningInUserNamespace: true } },
+  });
+  expect(status.declaredFeatures).toContain("InPlacePodLevelResourcesVerticalScaling");
+  expect(status.declaredFeatures).toEqual(status.declaredFeatures?.toSorted());
+});

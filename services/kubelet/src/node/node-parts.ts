@@ -24,6 +24,7 @@ import type {
   Disk,
   FileTree,
   HttpClient,
+  Metrics,
   NetProbe,
   NewPodKey,
   Programs,
@@ -33,10 +34,12 @@ import type {
   Telemetry,
 } from "@keelson/ports";
 import type { ApiClient, EventRecorder, Informers } from "@keelson/control";
+import { type LocalPods, podsApi } from "../api/pods-api.ts";
 import { noCgroups, type PodCgroups } from "../cgroups/contract.ts";
 import { defaultResourceConfig } from "../cgroups/flags.ts";
 import { NodeCgroups } from "../cgroups/node-cgroups.ts";
 import type { KubeletConfig } from "../config.ts";
+import { CpuManager } from "../cpus/cpu-manager.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import { CsiVolumes } from "../csi/csi-volumes.ts";
@@ -80,6 +83,7 @@ export type NodeParts = {
   readonly devices: PodDevices;
   readonly claims: PodClaims;
   readonly cgroups: PodCgroups;
+  readonly cpus?: CpuManager | undefined;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod, hasUserNamespaces: boolean) => string | undefined;
   /** The host IDs of the user namespace of the pod with this UID; undefined on a simulated node. */
@@ -105,7 +109,7 @@ export type NodeParts = {
   /** Several nodes run on this machine, so they must not use the fixed per-node ports. */
   readonly sharesMachine: boolean;
   /** Starts the background housekeeping loops. */
-  readonly start: (scope: Scope) => void;
+  readonly start: (scope: Scope, pods: LocalPods) => void;
 };
 
 export type SimulatedNodeWorld = Pick<
@@ -236,6 +240,10 @@ export function realNode(world: RealNodeWorld): NodeParts {
     low: config.imageDisk.low,
     unusedMaxMs: config.upkeep?.imageUnusedMaxMs,
     inUse: () => imagesInUse(runtime, { pods: world.pods(), containers: containers() }),
+    warn: (reason, message) => {
+      const subject = { apiVersion: "v1", kind: "Node", name: nodeName, uid: world.node()?.metadata.uid };
+      world.events.record({ type: "Warning", reason, message, subject }, "kubelet");
+    },
   });
   const pressure = new NodePressure({
     meter: reclaimingMeter,
@@ -271,18 +279,20 @@ export function realNode(world: RealNodeWorld): NodeParts {
     ["DRAPlugin", drivers],
   ]);
   const plugins = new PluginRegistry({ ...world, logger, root: config.rootDir, handlers });
-  const userNamespaces = new UserNamespaces(files, config.rootDir);
+  const userNamespaces = new UserNamespaces(files, config.rootDir, limits.idsPerPod);
+  const policy = limits.staticCpus;
+  const cpus = policy && new CpuManager({ ...world, logger, root: config.rootDir, policy, runtimePods, isActive });
+  const pullRecords = pullRecordsOf(world);
+  meterMemoryQos(telemetry.metrics, cgroups);
   const storageSize = storageCapacity(files, config.rootDir, logger);
   return {
     cgroups,
+    cpus,
     devices,
     claims,
     unsupportedReason,
     hostIds: (uid) => userNamespaces.hostIds(uid),
-    pullRecords:
-      config.sharesPulledImages === true
-        ? undefined
-        : new PullRecords(files, config.rootDir, () => world.runtime.images()),
+    pullRecords,
     imageNameProblem,
     features: nodeFeatures(world),
     thresholds: config.thresholds,
@@ -309,15 +319,30 @@ export function realNode(world: RealNodeWorld): NodeParts {
     usage: async () => ({ ...(await meter.measure()), volumes: csi.usage() }),
     volumeUsage: () => csi.usage(),
     sharesMachine: false,
-    start: (scope) => {
+    start: (scope, localPods) => {
       const { oomScoreAdj } = limits;
       if (oomScoreAdj !== undefined) scope.run("oom score", () => setOwnOomScore({ ...world, logger }, oomScoreAdj));
       scope.run("node cgroups", (own) => cgroups.follow(own));
+      if (cpus !== undefined) scope.run("cpus", (own) => cpus.follow(own));
+      if (pullRecords !== undefined)
+        scope.run("pull records", () =>
+          pullRecords
+            .count()
+            .catch((cause: unknown) => logger.log("warn", "failed to list the records of image pulls", { cause })),
+        );
       scope.run("plug-ins", (own) => plugins.follow(own));
       scope.run("csi", (own) => csi.follow(own));
       scope.run("resource claims", (own) => claims.follow(own));
       const { rpcServer } = world;
-      const sockets = { ...world, devices, logger, root: config.rootDir };
+      const sockets = {
+        ...world,
+        claims,
+        cpus,
+        devices,
+        logger,
+        root: config.rootDir,
+        podsApi: podsApi(localPods, telemetry.metrics),
+      };
       if (rpcServer !== undefined)
         scope.run("device sockets", (own) => serveDeviceSockets({ ...sockets, rpcServer }, own));
       scope.run("node pressure", (own) => pressure.follow(own));
@@ -335,4 +360,26 @@ export function realNode(world: RealNodeWorld): NodeParts {
       );
     },
   };
+}
+
+function pullRecordsOf({ config, files, runtime, telemetry }: RealNodeWorld): PullRecords | undefined {
+  const { imageVerification = { allowlist: ["*"] }, rootDir: root } = config;
+  if (imageVerification === "never") return undefined;
+  return new PullRecords({
+    ...imageVerification,
+    files,
+    root,
+    metrics: telemetry.metrics,
+    presentImages: () => runtime.images(),
+  });
+}
+
+function meterMemoryQos(metrics: Metrics, cgroups: NodeCgroups): void {
+  const min = metrics.gauge("kubelet_memory_qos_node_memory_min_bytes", "The memory.min of all Guaranteed pods.");
+  const low = metrics.gauge("kubelet_memory_qos_node_memory_low_bytes", "The memory.low of all Burstable pods.");
+  metrics.onCollect(() => {
+    const { guaranteed, burstable } = cgroups.protectedBytes();
+    min.set(guaranteed);
+    low.set(burstable);
+  });
 }

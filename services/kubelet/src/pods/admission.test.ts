@@ -85,3 +85,15 @@ it("of two pods that want one port the first is taken, whatever a kubelet before
   admission.forget("first");
   expect(await admission.ask(pod("fifth", { hostPort: 1 }))).toBeUndefined();
 });
+
+it("does not count an extended resource that a claim provides", () => {
+  const resourceName = "example.com/gpu";
+  const node = { ...nodeWith(), status: { allocatable: { pods: "3" }, capacity: { [resourceName]: "0" } } };
+  const asking = pod("p", { spec: { containers: [{ name: "c", resources: { requests: { [resourceName]: "1" } } }] } });
+  const requestMappings = [{ containerName: "c", resourceName, requestName: "r" }];
+  const status = { extendedResourceClaimStatus: { resourceClaimName: "claim", requestMappings } };
+  expect([asking, { ...asking, status }].map((one) => admissionVerdict(one, [], node)?.reason)).toEqual([
+    `OutOf${resourceName}`,
+    undefined,
+  ]);
+});

@@ -2,6 +2,7 @@
 // node affinity itself. Pods that are already running are not checked again. Messages and reasons are upstream's.
 import { resources, type Node, type Pod } from "@keelson/api";
 import { isTerminalPhase, isTerminating, type Verdict } from "@keelson/pods";
+import { isClaimedResource } from "@keelson/pods/internal";
 import { matchesNodeAffinity, NodeState, podInfo, type PodInfo } from "@keelson/scheduling";
 import type { ApiClient } from "@keelson/control";
 import type { Scope } from "@keelson/ports";
@@ -70,7 +71,9 @@ export class PodAdmission {
 export function admissionVerdict(pod: Pod, others: readonly Pod[], node: Node): Verdict | undefined {
   // A pod waits for devices that are unhealthy or whose plug-in is restarting, so all of them count here.
   const devices = Object.entries(node.status?.capacity ?? {}).filter(([name]) => name.includes("/"));
-  const allocatable = { ...node.status?.allocatable, ...Object.fromEntries(devices) };
+  const listed = Object.entries({ ...node.status?.allocatable, ...Object.fromEntries(devices) });
+  // The node may still list, with no devices, a resource that a claim provides.
+  const allocatable = Object.fromEntries(listed.filter(([name]) => !isClaimedResource(pod, name)));
   const state = new NodeState({ ...node, status: { ...node.status, allocatable } });
   for (const other of others) if (!isTerminalPhase(other.status?.phase)) state.add(podInfo(other));
   const info = podInfo(pod);

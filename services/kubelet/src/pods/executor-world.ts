@@ -13,6 +13,7 @@ import type {
 } from "@keelson/pods";
 import type { ApiClient, EventRecorder } from "@keelson/control";
 import type { PodCgroups } from "../cgroups/contract.ts";
+import type { CpuManager } from "../cpus/cpu-manager.ts";
 import type { CredentialProviders } from "../credential-providers/credential-providers.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import type { PodDevices } from "../devices/contract.ts";
@@ -46,6 +47,8 @@ export type ExecutorWorld = {
   readonly devices: PodDevices;
   readonly claims: PodClaims;
   readonly cgroups: PodCgroups;
+  /** Undefined unless the CPU policy is static. */
+  readonly cpus?: CpuManager | undefined;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod, hasUserNamespaces: boolean) => string | undefined;
   /** The host IDs of the user namespace of the pod with this UID; undefined on a simulated node. */

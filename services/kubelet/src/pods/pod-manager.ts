@@ -31,6 +31,7 @@ export class PodManager {
   readonly #informer: Informer<Pod>;
   /** Static pods by UID. */
   #static: ReadonlyMap<string, Pod> = new Map();
+  readonly #listeners = new Set<() => void>();
   #synced = false;
   #isShuttingDown = false;
 
@@ -56,6 +57,18 @@ export class PodManager {
   pods(): readonly Pod[] {
     const pods = [...this.#informer.list().filter((pod) => !isMirror(pod)), ...this.#static.values()];
     return pods.map((pod) => this.#workers.get(pod.metadata?.uid ?? "")?.pod ?? pod);
+  }
+
+  /** Like `pods`, with their newest statuses. Undefined until all pods are known. */
+  localPods(): readonly Pod[] | undefined {
+    if (!this.#synced) return undefined;
+    return this.pods().map((pod) => this.#workers.get(pod.metadata?.uid ?? "")?.localPod ?? pod);
+  }
+
+  /** Calls back whenever the result of `localPods` may have changed, until the returned function is called. */
+  onChange(callback: () => void): () => void {
+    this.#listeners.add(callback);
+    return () => void this.#listeners.delete(callback);
   }
 
   staticPods(): readonly Pod[] {
@@ -177,6 +190,11 @@ export class PodManager {
 
   #gone(uid: string): void {
     this.#workers.get(uid)?.update(undefined);
+    this.#changed();
+  }
+
+  #changed(): void {
+    for (const listener of this.#listeners) listener();
   }
 
   #add(uid: string, pod: Pod | undefined, traceparent?: string): void {
@@ -185,6 +203,7 @@ export class PodManager {
       ...this.#world,
       admit: (own: Pod) => this.#admit(own),
       otherPods: () => this.pods().filter(({ metadata }) => metadata?.uid !== uid),
+      onStatus: () => this.#changed(),
       apiPodOf: (own: Pod) => this.#apiPodOf(own),
     };
     const worker = new PodWorker(world, uid, pod, traceparent);
@@ -198,6 +217,8 @@ export class PodManager {
       } finally {
         this.#workers.delete(uid);
         this.#admission.forget(uid);
+        this.#world.executor.metrics.pods.resizeSettled(uid, "terminated");
+        this.#changed();
         this.#world.executor.objects.release(uid);
       }
     });

@@ -255,3 +255,36 @@ test("a running init container is resized in place, with an Event at the start a
   expect(node.pod.status?.initContainerStatuses?.[0]?.resources).toEqual({ requests: { cpu: "200m" } });
   expect(node.events.filter((reason) => /^Resize[SC]/.test(reason))).toEqual(["ResizeStarted", "ResizeCompleted"]);
 });
+
+test("PodReadyToStartContainers is true before the image is there, and says why it is false", async () => {
+  const node = nodeWith({ restartPolicy: "Never" });
+  const image = Promise.withResolvers<void>();
+  node.imagePresent = image.promise;
+  await node.start();
+  const condition = () => node.pod.status?.conditions?.find(({ type }) => type === "PodReadyToStartContainers");
+  expect([node.containers, condition()?.status]).toEqual([[], "True"]);
+  image.resolve();
+  await node.clock.advance(1_000);
+  await node.crash("main", 0);
+  expect(condition()).toMatchObject({
+    status: "False",
+    reason: "PodSandboxNotReady",
+    message: "pod sandbox is not ready",
+  });
+});
+
+test("the Events Created and Started do not name the container", async () => {
+  expect((await nodeWith({}).start()).eventMessages.slice(1)).toEqual(["Container created", "Container started"]);
+});
+
+test.each(["postStart", "preStop"])("a %s hook does not outlast its pod's grace period", async (hook) => {
+  const node = await nodeWith({
+    containers: [{ ...main, lifecycle: { [hook]: { sleep: { seconds: 600 } } } }],
+  }).start();
+  await node.update({
+    metadata: { ...node.pod.metadata, deletionTimestamp: "2027-01-01T00:00:00Z", deletionGracePeriodSeconds: 5 },
+  });
+  expect(node.containers[0]?.phase).toBe(hook === "preStop" ? "running" : "exited");
+  await node.clock.advance(5_000);
+  expect([node.containers[0]?.phase, node.history.at(-1)]).toEqual(["exited", "stop s0"]);
+});

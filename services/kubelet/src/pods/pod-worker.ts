@@ -1,11 +1,12 @@
 // One pod's worker loop: read the runtime's state, plan, report status, act. It is level-triggered, so spurious
 // wake-ups are harmless. It ends when the pod is gone from both the API and the runtime.
-import { jsonEqual, objectKey, resources, type Pod } from "@keelson/api";
+import { jsonEqual, objectKey, resources, type Pod, type PodStatus } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import {
   activeContainers,
   adoptedProbes,
+  currentSandbox,
   markedFailed,
   graceSeconds,
   isStatic,
@@ -57,6 +58,8 @@ export type WorkerWorld = {
   readonly otherPods: () => readonly Pod[];
   /** The object of the API that the pod's status belongs to. */
   readonly apiPodOf: (pod: Pod) => Pod | undefined;
+  /** Called when the pod's status may have changed. */
+  readonly onStatus?: () => void;
 };
 
 export class PodWorker implements ExecutorHost {
@@ -83,6 +86,8 @@ export class PodWorker implements ExecutorHost {
   #allocation: Allocation;
   #pendingResize: PendingResize | undefined;
   #features: NodeFeatures | undefined;
+  /** The status that was last computed. */
+  #status: PodStatus | undefined;
   #deleted = false;
   readonly #seenMs: number;
 
@@ -144,6 +149,12 @@ export class PodWorker implements ExecutorHost {
     return { metadata: { uid: this.uid, namespace, name } };
   }
 
+  /** The pod with its newest status, which the API may not have yet. */
+  get localPod(): Pod {
+    const { pod } = this;
+    return { ...pod, status: { ...pod.status, ...this.#status } };
+  }
+
   runtimePod = () => this.#world.cache.get(this.uid);
   memory = (): PodMemory => this.#memory;
   setMemory = (memory: PodMemory): void => {
@@ -175,9 +186,9 @@ export class PodWorker implements ExecutorHost {
       const seen = { pod: this.pod, runtime, nowMs: this.#nowMs(), wallMs: this.#world.executor.clock.wallMs() };
       this.#memory = timesObserved(settled(this.#memory, runtime), seen);
       const isAdopted = this.#adopt();
-      this.#allocate();
-      // The earlier kubelet may have had other settings.
-      if (isAdopted && this.#pod !== undefined && activeContainers(runtime).length > 0) {
+      // No action follows the resize of a container that is not running. An earlier kubelet may have had other settings.
+      const isResized = this.#allocate() && currentSandbox(runtime) !== undefined;
+      if (isResized || (isAdopted && this.#pod !== undefined && activeContainers(runtime).length > 0)) {
         await limitPod(this.#world.executor, this);
         continue;
       }
@@ -214,7 +225,9 @@ export class PodWorker implements ExecutorHost {
     const rejection = await this.#world.admit(pod);
     if (rejection !== undefined || isTerminating(pod) || isTerminalPhase(pod.status?.phase)) return rejection;
     // If the runtime is down, this is checked again before the sandbox starts.
-    return await nodeVerdict(this.#world.executor, pod).catch(() => undefined);
+    const verdict = await nodeVerdict(this.#world.executor, pod).catch(() => undefined);
+    if (verdict === undefined) this.#world.executor.metrics.pods.admitted(pod);
+    return verdict;
   }
 
   /**
@@ -240,17 +253,26 @@ export class PodWorker implements ExecutorHost {
     return planPod({ pod: this.#current(this.pod), runtime, memory: this.#memory, nowMs: this.#nowMs() });
   }
 
-  /** Grants the resources of the spec if the node has room for them. A pod that has not run was checked by admission. */
-  #allocate(): void {
+  /**
+   * Grants the resources of the spec if the node has room for them, and returns true if that is a resize. A pod that has not
+   * run was checked by admission.
+   */
+  #allocate(): boolean {
     const pod = this.#pod;
-    if (pod === undefined) return;
-    const isResized = withAllocation(pod, this.#allocation) !== pod;
+    if (pod === undefined) return false;
+    const { allocatable, cpus, metrics, volumes } = this.#world.executor;
+    const granted = withAllocation(pod, this.#allocation);
+    const isResized = granted !== pod;
     this.#pendingResize = isResized
-      ? pendingResize(pod, this.#world.otherPods(), this.#world.executor.allocatable())
+      ? (cpus?.resizeVerdict(granted, pod) ?? pendingResize(pod, this.#world.otherPods(), allocatable()))
       : undefined;
-    if (this.#pendingResize !== undefined) return;
+    if (this.hasStopped) metrics.pods.resizeSettled(this.uid, "terminated");
+    else if (this.#pendingResize !== undefined) metrics.pods.resizePending(pod, this.#pendingResize.reason);
+    else metrics.pods.resizeSettled(this.uid, isResized ? "accepted" : "reverted");
+    if (this.#pendingResize !== undefined) return false;
     this.#allocation = wantedAllocation(pod);
-    if (isResized) this.#world.executor.volumes.changed(pod);
+    if (isResized) volumes.changed(pod);
+    return isResized;
   }
 
   #report(pod: Pod): void {
@@ -269,6 +291,9 @@ export class PodWorker implements ExecutorHost {
       features: this.#features,
     });
     this.#events.record(status, current.status);
+    this.#world.executor.metrics.pods.statusChanged(status, this.#status ?? current.status);
+    this.#status = status;
+    this.#world.onStatus?.();
     if (status.phase === "Running" && current.status?.phase === "Pending")
       this.#world.executor.metrics.podStart.record((this.#nowMs() - this.#seenMs) / 1000);
     const shown = this.#world.apiPodOf(pod);

@@ -1,8 +1,11 @@
 // Tests that an image that was pulled with credentials is not used by a pod that lacks them.
-import type { Pod, Secret } from "@keelson/api";
+import { createMetrics } from "@keelson/adapters/telemetry";
+import type { EventNote, Pod, Secret } from "@keelson/api";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { newMemory, pullStarted, type RegistryCredential } from "@keelson/pods";
 import { expect, test } from "vitest";
+import { parseKubeletConfig } from "../config.ts";
+import { KubeletMetrics } from "../metrics/kubelet-metrics.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { PullRecords } from "./pull-records.ts";
 import { Semaphore } from "./semaphore.ts";
@@ -10,7 +13,12 @@ import { pullImage } from "./steps/pull-image.ts";
 
 const image = "registry.example/private:1";
 
-function createNode() {
+function createNode(...flags: readonly string[]) {
+  const parsed = parseKubeletConfig(["--kubeconfig=/k", ...flags], {});
+  const verification = parsed.ok ? parsed.config.imageVerification : undefined;
+  if (typeof verification !== "object") throw new Error(JSON.stringify(parsed));
+  const metrics = createMetrics();
+  const events: string[] = [];
   const { files } = createMemoryMachine();
   const node = { hasImage: false, isPublic: false, hangsAfterPull: false, pulls: 0 };
   const runtime = {
@@ -41,11 +49,21 @@ function createNode() {
     let memory = pullStarted(newMemory(0), container);
     const world = {
       runtime,
-      pullRecords: new PullRecords(files, "/kubelet", async () => [{ id: "sha256:1" }]),
-      objects: { read: async (_uid: string, _resource: string, key: string) => secretOf(key.slice(2)) },
+      pullRecords: new PullRecords({
+        ...verification,
+        files,
+        metrics,
+        root: "/kubelet",
+        presentImages: async () => [{ id: "sha256:1" }],
+      }),
+      metrics: new KubeletMetrics(metrics, { monoMs: () => 0 }),
+      objects: {
+        read: async (_uid: string, _resource: string, key: string) =>
+          key === "d/absent" ? undefined : secretOf(key.slice(2)),
+      },
       clock: createVirtualClock(() => Promise.resolve()),
       telemetry: silentTelemetry,
-      events: { record: () => undefined },
+      events: { record: ({ reason }: EventNote) => events.push(reason) },
       pulls: new Semaphore(1),
       scope: { stopped: false },
       imageNameProblem: () => undefined,
@@ -60,7 +78,7 @@ function createNode() {
     const state = memory.images.get("c");
     return state?.kind === "failed" ? state.reason : state?.kind;
   };
-  return { node, start };
+  return { node, start, events, metrics };
 }
 
 test("a private image is used only by pods that could pull it", async () => {
@@ -95,4 +113,55 @@ test("a kubelet that crashes during a pull leaves the image closed", async () =>
   node.hangsAfterPull = false;
   expect([await start("IfNotPresent", "wrong"), await start("Never")]).toEqual(["ErrImagePull", "ErrImageNeverPull"]);
   expect([await start("IfNotPresent", "right"), await start("Never")]).toEqual(["ready", "ErrImageNeverPull"]);
+});
+
+const policy = "--image-pull-credentials-verification-policy";
+const allowing = (list: string) => [
+  `${policy}=NeverVerifyAllowlistedImages`,
+  `--preloaded-images-verification-allowlist=${list}`,
+];
+
+test.each([
+  [[`${policy}=AlwaysVerify`], "ErrImageNeverPull"],
+  [allowing("registry.example/private"), "ready"],
+  [allowing("other.example/app,registry.example/*"), "ready"],
+  [allowing("registry.example/priv,registry.example/private/*"), "ErrImageNeverPull"],
+])("the policy says whether a preloaded image needs a pull: %j", async (flags, state) => {
+  const { node, start } = createNode(...flags);
+  node.hasImage = true;
+  expect(await start("Never")).toBe(state);
+  // An allowlist does not open an image that the kubelet has pulled with credentials.
+  expect([await start("Always", "right"), await start("Never"), await start("Never", "right")]).toEqual([
+    "ready",
+    "ErrImageNeverPull",
+    "ready",
+  ]);
+});
+
+test("under AlwaysVerify, a public image is pulled once, and the metrics say so", async () => {
+  const { node, start, metrics } = createNode(`${policy}=AlwaysVerify`);
+  Object.assign(node, { hasImage: true, isPublic: true });
+  expect([await start("IfNotPresent"), await start("IfNotPresent"), node.pulls]).toEqual(["ready", "ready", 1]);
+  expect(
+    metrics
+      .expose()
+      .match(/^kubelet_imagemanager.*/gm)
+      ?.toSorted(),
+  ).toEqual([
+    'kubelet_imagemanager_image_mustpull_checks_total{result="credentialRecordFound"} 1',
+    'kubelet_imagemanager_image_mustpull_checks_total{result="mustAuthenticate"} 1',
+    "kubelet_imagemanager_ondisk_pulledrecords 1",
+    "kubelet_imagemanager_ondisk_pullintents 0",
+  ]);
+});
+
+test.each(["app:1", "registry.example/a*", "*", "a/*/b"])("the allowlist entry %j is refused", (entry) => {
+  expect(() => createNode(...allowing(entry))).toThrow("without tag or digest");
+});
+
+test("a missing pull Secret is reported only if the pull fails", async () => {
+  const { start, events } = createNode();
+  expect([await start("Always", "absent", "right"), events.splice(0)]).toEqual(["ready", ["Pulling", "Pulled"]]);
+  await start("Always", "absent");
+  expect(events).toContain("FailedToRetrieveImagePullSecret");
 });

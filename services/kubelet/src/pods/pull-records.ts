@@ -1,10 +1,10 @@
 // Who may use an image that was pulled with credentials. Without these records, any pod on the node could run another
 // namespace's private image by naming it with `imagePullPolicy: IfNotPresent`. A pod that has no grant must pull the image
-// itself, so the registry decides. An image without a record was loaded or pulled anonymously, and every pod may use it.
+// itself, so the registry decides. An image without a record was preloaded, and the policy says whether pods may use it.
 import type { Pod, Secret } from "@keelson/api";
 import { fnv32Text, text } from "@keelson/base";
 import { repositoryOf } from "@keelson/pods";
-import type { FileTree } from "@keelson/ports";
+import type { Counter, FileTree, Metrics } from "@keelson/ports";
 import { grantsPerImageMax } from "../limits.ts";
 import { makeDirectories } from "../volumes/directories.ts";
 import { writeRecord } from "../volumes/write-record.ts";
@@ -22,27 +22,72 @@ export function providerGrant({ metadata, spec }: Pod): string {
   return `serviceaccount ${metadata.namespace}/${spec?.serviceAccountName}`;
 }
 
+/** The grant of a pull without credentials. */
+const anyPod = "any pod";
+
+export type PullRecordsWorld = {
+  readonly files: FileTree;
+  readonly metrics: Metrics;
+  /** `--root-dir`. */
+  readonly root: string;
+  readonly presentImages: () => Promise<readonly { readonly id: string }[]>;
+  /** The preloaded images that need no pull: repositories as pods name them, or prefixes followed by `*`. */
+  readonly allowlist: readonly string[];
+};
+
 export class PullRecords {
+  readonly #world: PullRecordsWorld;
   readonly #files: FileTree;
   readonly #directory: string;
-  readonly #presentImages: () => Promise<readonly { readonly id: string }[]>;
+  readonly #checks: Counter;
   readonly #lock = new Semaphore(1);
   /** The pulls with credentials that are under way, by the path of their intent. */
   readonly #pulls = new Map<string, { count: number; mustKeepIntent: boolean }>();
 
-  constructor(files: FileTree, root: string, presentImages: () => Promise<readonly { readonly id: string }[]>) {
-    this.#files = files;
-    this.#directory = `${root}/image-pulls`;
-    this.#presentImages = presentImages;
+  constructor(world: PullRecordsWorld) {
+    this.#world = world;
+    this.#files = world.files;
+    this.#directory = `${world.root}/image-pulls`;
+    this.#checks = world.metrics.counter(
+      "kubelet_imagemanager_image_mustpull_checks_total",
+      "Checks whether a pod may use a present image, by result.",
+    );
   }
 
   /** Whether a pod may use the present image without pulling it. `grants` is called only if the image has a record. */
   async allows(image: string, imageRef: string, grants: () => Promise<readonly string[]>): Promise<boolean> {
+    let result = "error";
+    try {
+      result = await this.#check(image, imageRef, grants);
+      return result !== "mustAuthenticate";
+    } finally {
+      this.#checks.add(1, { result });
+    }
+  }
+
+  /** Sets the gauges of the files on disk. A pull does that too. */
+  async count(): Promise<void> {
+    const { metrics } = this.#world;
+    const names = (await this.#exists(this.#directory)) ? await this.#files.list(this.#directory) : [];
+    const countOf = (prefix: string): number => names.filter((name) => name.startsWith(prefix)).length;
+    metrics.gauge("kubelet_imagemanager_ondisk_pullintents", "Pull intents on disk.").set(countOf("intent-"));
+    metrics
+      .gauge("kubelet_imagemanager_ondisk_pulledrecords", "Records of pulled images on disk.")
+      .set(countOf("image-"));
+  }
+
+  async #check(
+    image: string,
+    imageRef: string,
+    grants: () => Promise<readonly string[]>,
+  ): Promise<"credentialPolicyAllowed" | "credentialRecordFound" | "mustAuthenticate"> {
     // The intent is read first, because a pull removes it only after it has written the record.
     const hasIntent = await this.#exists(this.#intentPath(image));
     const granted = await this.#read(imageRef);
-    if (granted === undefined) return !hasIntent;
-    return (await grants()).some((grant) => granted.includes(grant));
+    if (granted === undefined)
+      return !hasIntent && isListed(image, this.#world.allowlist) ? "credentialPolicyAllowed" : "mustAuthenticate";
+    const isGranted = granted.includes(anyPod) || (await grants()).some((grant) => granted.includes(grant));
+    return isGranted ? "credentialRecordFound" : "mustAuthenticate";
   }
 
   /**
@@ -61,8 +106,9 @@ export class PullRecords {
       return pulled;
     } finally {
       await this.#lock.withPermit(async () => {
-        if (pulled !== undefined) await this.#record(pulled.imageRef, pulled.grant);
+        if (pulled !== undefined) await this.#record(pulled.imageRef, pulled.grant ?? anyPod);
         if (hasCredentials) await this.#end(intent, pulled !== undefined);
+        await this.count();
       });
     }
   }
@@ -73,6 +119,7 @@ export class PullRecords {
     await writeRecord(this.#files, intent, "");
     pulls.count++;
     this.#pulls.set(intent, pulls);
+    await this.count();
   }
 
   /** An intent that a crash left stays until a pull succeeds, so that wrong credentials cannot clear it. */
@@ -85,20 +132,17 @@ export class PullRecords {
     if (!pulls.mustKeepIntent) await this.#files.remove(intent);
   }
 
-  async #record(imageRef: string, grant: Grant): Promise<void> {
+  async #record(imageRef: string, grant: string): Promise<void> {
     const path = `${this.#directory}/${recordName(imageRef)}`;
     const granted = await this.#read(imageRef);
-    if (grant === undefined) {
-      if (granted !== undefined) await this.#files.remove(path);
-      return;
-    }
-    if (granted?.includes(grant) === true) return;
+    if (granted?.some((other) => other === grant || other === anyPod) === true) return;
+    await makeDirectories(this.#files, this.#directory);
     await this.#removeUnusedRecords();
     await writeRecord(this.#files, path, [...(granted ?? []), grant].slice(-grantsPerImageMax).join("\n"));
   }
 
   async #removeUnusedRecords(): Promise<void> {
-    const present = new Set((await this.#presentImages()).map(({ id }) => recordName(id)));
+    const present = new Set((await this.#world.presentImages()).map(({ id }) => recordName(id)));
     for (const name of await this.#files.list(this.#directory))
       if (name.startsWith("image-") && !present.has(name)) await this.#files.remove(`${this.#directory}/${name}`);
   }
@@ -117,6 +161,13 @@ export class PullRecords {
   #intentPath(image: string): string {
     return `${this.#directory}/intent-${fnv32Text(repositoryOf(image))}`;
   }
+}
+
+function isListed(image: string, allowlist: readonly string[]): boolean {
+  const repository = image.replace(/@.*/, "").replace(/:[^/]*$/, "");
+  return allowlist.some((entry) =>
+    entry.endsWith("*") ? repository.startsWith(entry.slice(0, -1)) : entry === repository,
+  );
 }
 
 /** A runtime's image ID ends with a digest. */

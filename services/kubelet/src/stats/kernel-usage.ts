@@ -25,7 +25,10 @@ export async function kernelUsage(options: KernelUsageOptions): Promise<NodeFigu
   const atMs = clock.wallMs();
   const { cpuNanoseconds, startedMs } = kernelTimes(text(stat));
   const { totalBytes, availableBytes, anonymousBytes } = kernelMemory(text(memory));
-  const imageDisk = images.path === "" ? disk : await files.space(images.path).catch(() => disk);
+  const usageOf = async ({ path, usedBytes }: typeof images) => ({
+    ...(path === "" ? disk : await files.space(path).catch(() => disk)),
+    usedBytes,
+  });
   return {
     name: nodeName,
     atMs,
@@ -36,7 +39,8 @@ export async function kernelUsage(options: KernelUsageOptions): Promise<NodeFigu
     startedMs,
     pids,
     disk,
-    images: { ...imageDisk, usedBytes: images.usedBytes },
+    images: await usageOf(images),
+    layers: images.layers && (await usageOf(images.layers)),
   };
 }
 

@@ -2,7 +2,7 @@
 // threshold or the node is under disk pressure. Pinned images, such as the sandbox image, are kept.
 import type { Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
-import { isTerminalPhase, type RuntimeContainer } from "@keelson/pods";
+import { isTerminalPhase, type FilesystemUsage, type RuntimeContainer } from "@keelson/pods";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { criv1 } from "@keelson/wire";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
@@ -21,6 +21,8 @@ export type ImageCollectorOptions = {
   readonly unusedMaxMs?: number | undefined;
   /** References of the images that containers were made from, or that pods have as volumes. */
   readonly inUse: () => Promise<ReadonlySet<string>>;
+  /** Records a warning Event about the Node. */
+  readonly warn?: (reason: string, message: string) => void;
 };
 
 export class ImageCollector {
@@ -33,13 +35,15 @@ export class ImageCollector {
   }
 
   async follow(scope: Scope): Promise<void> {
-    const { high, logger, low, meter } = this.#options;
+    const { high, logger, low, meter, warn } = this.#options;
     while (!scope.stopped) {
       try {
         const { images } = (await meter.measure()).node;
         const used = images.capacityBytes - images.availableBytes;
         const isFull = used > high * images.capacityBytes;
-        await this.#collect(isFull ? used - low * images.capacityBytes : 0);
+        const wantedBytes = isFull ? used - low * images.capacityBytes : 0;
+        const freedBytes = await this.#collect(wantedBytes);
+        if (freedBytes < wantedBytes) warn?.("FreeDiskSpaceFailed", shortfallMessage(images, freedBytes));
       } catch (error) {
         logger.log("warn", "image garbage collection failed", { reason: messageOf(error) });
       }
@@ -95,6 +99,17 @@ export class ImageCollector {
       .filter((image) => !image.pinned && !isUsed(image) && nowMs - of(image).firstMs >= imageAgeMinMs)
       .sort((a, b) => of(a).usedMs - of(b).usedMs);
   }
+}
+
+function shortfallMessage({ availableBytes, capacityBytes }: FilesystemUsage, freedBytes: number): string {
+  const percent = 100 - Math.floor((100 * availableBytes) / capacityBytes);
+  const power = Math.min(4, Math.floor(Math.log2(capacityBytes) / 10));
+  const size = `${(capacityBytes / 1_024 ** power).toFixed(1)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+  return (
+    `Insufficient free disk space on the node's image filesystem (${percent}% of ${size} used). ` +
+    `Failed to free sufficient space by deleting unused images (freed ${freedBytes} bytes). ` +
+    "Investigate disk usage, as it could be used by active images, logs, volumes, or other data."
+  );
 }
 
 /** A container tells which image it has mounted even after the tag has moved. The pod covers containers that have yet to start. */

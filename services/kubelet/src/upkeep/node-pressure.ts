@@ -100,7 +100,9 @@ export class NodePressure {
     const overdue = this.#overdue(crossed);
     const short = Map.groupBy(hard.length > 0 ? hard : overdue, pressureOf);
     // Re-measure before doing more, and evict at most one pod per round.
-    if (short.has("disk") && (await freeImages())) return;
+    const needsImageSpace = ({ signal }: Shortage): boolean =>
+      report.node.layers === undefined || signal.startsWith("imagefs.");
+    if (short.get("disk")?.some(needsImageSpace) === true && (await freeImages())) return;
     const [worst] = pressures.flatMap((pressure) => short.get(pressure) ?? []);
     if (worst !== undefined) await this.#evict(report, worst, hard.length > 0 ? 0 : (soft?.podGraceSecondsMax ?? 0));
   }
@@ -111,7 +113,10 @@ export class NodePressure {
     const sinceMs = (signal: string): number => this.#crossedMs.get(signal) ?? nowMs;
     this.#crossedMs = new Map(crossed.map(({ signal }) => [signal, sinceMs(signal)]));
     if (nowMs <= this.#stoppingUntilMs) return [];
-    return crossed.filter(({ signal }) => nowMs - sinceMs(signal) >= (this.#options.soft?.gracePeriodsMs[signal] ?? 0));
+    const periodsMs = this.#options.soft?.gracePeriodsMs ?? {};
+    return crossed.filter(
+      ({ signal, configuredAs = signal }) => nowMs - sinceMs(signal) >= (periodsMs[configuredAs] ?? 0),
+    );
   }
 
   async #evict(report: UsageReport, shortage: Shortage, graceSecondsMax: number): Promise<void> {

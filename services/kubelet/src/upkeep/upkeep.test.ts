@@ -1,7 +1,14 @@
 // Tests image garbage collection, node-pressure eviction, log rotation and the cleanup of pod cgroups.
 import type { Pod } from "@keelson/api";
 import { utf8 } from "@keelson/base";
-import { parseThresholds, type RuntimeContainer, type RuntimePod, type UsageReport, type Verdict } from "@keelson/pods";
+import {
+  parseThresholds,
+  statsSummary,
+  type RuntimeContainer,
+  type RuntimePod,
+  type UsageReport,
+  type Verdict,
+} from "@keelson/pods";
 import { createScope } from "@keelson/process";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { criv1 } from "@keelson/wire";
@@ -272,5 +279,69 @@ test("cgroups of deleted pods are removed in each hierarchy, and one in use is r
   busy.clear();
   await time.advance(60_000);
   expect(await files.list(besteffort)).toEqual(["podhere"]);
+  await scope.stop();
+});
+
+test("FreeDiskSpaceFailed says that removing images was not enough", async () => {
+  const time = clock();
+  const scope = createScope("test", { clock: time, onFailure: () => undefined });
+  const warnings: string[] = [];
+  const { node } = reportWith(0);
+  let availableBytes = 2 ** 32;
+  const collector = new ImageCollector({
+    runtime: {
+      images: () => Promise.resolve([]),
+      removeImage: () => Promise.resolve(),
+      sandboxImage: () => Promise.resolve(""),
+    },
+    meter: {
+      measure: () =>
+        Promise.resolve({
+          containers: [],
+          node: { ...node, images: { ...node.images, capacityBytes: 10 * 2 ** 30, availableBytes } },
+        }),
+    },
+    clock: time,
+    logger,
+    high: 0.85,
+    low: 0.8,
+    inUse: () => Promise.resolve(new Set()),
+    warn: (reason, message) => void warnings.push(`${reason}: ${message}`),
+  });
+  scope.run("collect", (own) => collector.follow(own));
+  await time.advance(1_000);
+  availableBytes = 2 ** 29;
+  await time.advance(300_000);
+  expect(warnings).toEqual([
+    expect.stringMatching(/^FreeDiskSpaceFailed: Insufficient .* \(95% of 10\.0 GiB used\).*\(freed 0 bytes\)/),
+  ]);
+  await scope.stop();
+});
+
+test("a full file system of writable layers evicts a pod, and costs no images", async () => {
+  const time = clock();
+  const scope = createScope("test", { clock: time, onFailure: () => undefined });
+  const { node } = reportWith(50);
+  const report = { containers: [], node: { ...node, layers: { ...node.images, availableBytes: 5 } } };
+  const steps: unknown[] = [];
+  const pressure = new NodePressure({
+    evictions: { add: (_, labels) => void steps.push(labels) },
+    meter: { measure: () => Promise.resolve(report) },
+    clock: time,
+    logger,
+    thresholds: { "nodefs.available": { share: 0.1 }, "imagefs.available": { share: 0.15 } },
+    transitionPeriodMs: 0,
+    pods: () => [{ metadata: { uid: "a" }, spec: { containers: [] } }],
+    evict: () => undefined,
+    pidCount: () => Promise.resolve(0),
+    freeImages: () => Promise.resolve(steps.push("images") > 0),
+    onChange: () => undefined,
+  });
+  scope.run("pressure", (own) => pressure.follow(own));
+  await time.advance(10_000);
+  expect([pressure.now.disk, steps]).toEqual([true, [{ eviction_signal: "containerfs.available" }]]);
+  expect(statsSummary(report).node).toMatchObject({
+    runtime: { imageFs: { availableBytes: 50 }, containerFs: { availableBytes: 5 } },
+  });
   await scope.stop();
 });

@@ -1,7 +1,7 @@
 // Tests the contents of a pod's volumes, their updates, recovery after a kubelet restart, and cleanup.
 import { expect, test } from "vitest";
 import { resources, type ConfigMap, type Pod, type Secret, type Volume } from "@keelson/api";
-import { createPrng, encodeBase64, encodeBase64Url, text, utf8 } from "@keelson/base";
+import { AppError, createPrng, encodeBase64, encodeBase64Url, text, utf8 } from "@keelson/base";
 import { volumeImageName } from "@keelson/pods";
 import { createScope } from "@keelson/process";
 import { createMemoryApi } from "@keelson/control/memory-api";
@@ -304,4 +304,36 @@ test("variables are read only from regular files within the volume", async () =>
   const read = (path: string) => volumes.envFile(pod, { volumeName: "d", path, key: "A" });
   expect([await read("own"), await read("absent")]).toEqual(["A='1'", undefined]);
   for (const path of ["link", "directory"]) await expect(read(path)).rejects.toThrow("within its volume");
+});
+
+test("a container's next run replaces a stale subPath mount without looking at it", async () => {
+  const { machine, start } = await setUp();
+  const { files } = machine;
+  const target = "/volume-subpaths/d/main/0";
+  const mountCount = async (): Promise<number> =>
+    text(await files.read("/proc/self/mountinfo")).split(target).length - 1;
+  const pod = podWith([{ name: "d", emptyDir: {} }]);
+  const container = { name: "main", volumeMounts: [{ name: "d", mountPath: "/d", subPath: "part" }] };
+  const failIfMounted =
+    <Rest extends unknown[], Result>(call: (path: string, ...rest: Rest) => Promise<Result>) =>
+    async (path: string, ...rest: Rest): Promise<Result> => {
+      if (path.includes(target) && (await mountCount()) > 0) throw new AppError("files.failed", "stale file handle");
+      return await call(path, ...rest);
+    };
+  Object.assign(machine, {
+    files: {
+      ...files,
+      look: failIfMounted(files.look.bind(files)),
+      resolve: failIfMounted(files.resolve.bind(files)),
+      remove: failIfMounted(files.remove.bind(files)),
+    },
+  });
+  const { volumes } = start();
+  for (const attempt of [0, 1]) {
+    await volumes.prepare(pod);
+    expect(await volumes.mounts({ pod, container, attempt, variables: new Map(), podIps: [] })).toMatchObject({
+      ok: true,
+    });
+    expect(await mountCount()).toBe(1);
+  }
 });

@@ -2,9 +2,26 @@
 import type { Difference } from "../scenario.ts";
 
 const restarted = "running, started, ready, 1 restarts, last terminated Unknown 255";
+const isPresent = (image: string) =>
+  `Container image "${image}" already present on machine and can be accessed by the pod`;
 const execError = (message: string) => ({ code: 1, out: "", err: `error: ${message}\n` });
 
 export const differences: readonly Difference[] = [
+  {
+    reason: "The Events `Created`, `Started` and `Pulled` are worded as in Kubernetes 1.35 and later.",
+    observed: {
+      "a running pod's status": {
+        Events: [
+          "Created: Container created",
+          `Pulled: ${isPresent("keelson.local/web:1")}`,
+          "Started: Container started",
+        ],
+      },
+      "pull policies decide whether a present image is pulled": {
+        present: [isPresent("registry.test/public/policies:policies")],
+      },
+    },
+  },
   {
     reason:
       "A resize beyond the node's allocatable resources is refused, as in Kubernetes 1.36 and later. Upstream 1.34 accepts it, and marks it `Infeasible`.",

@@ -1,7 +1,8 @@
 // A container's environment: literal values, references to the pod, its resources, ConfigMaps and Secrets. Values
 // found earlier may be used in later ones as $(NAME).
 import type { ConfigMap, Container, EnvVar, FileKeySelector, Pod, Secret } from "@keelson/api";
-import { decodeBase64, text } from "@keelson/base";
+import { decodeBase64, strictText } from "@keelson/base";
+import { replacedText } from "./replaced-text.ts";
 import { envFileValue } from "./env-file.ts";
 import { formatMap } from "./format-map.ts";
 import { resourceValue, type Allocatable } from "./resource-value.ts";
@@ -149,5 +150,5 @@ export function fieldValue(input: Pick<EnvironmentInput, "pod" | "hostIps" | "po
 /** Secret data is validated on write; invalid base64 is read as empty. */
 function decodedText(base64: string): string {
   const decoded = decodeBase64(base64);
-  return decoded.ok ? text(decoded.bytes) : "";
+  return decoded.ok ? (strictText(decoded.bytes) ?? replacedText(decoded.bytes)) : "";
 }

@@ -4,6 +4,7 @@ import type { Init } from "@keelson/base";
 import type { AppArmorProfile, Container, Pod, SELinuxOptions } from "@keelson/api";
 import { criv1 } from "@keelson/wire";
 import { graceSeconds, mainContainers, initContainers, runsToCompletion, specHash } from "../pod-spec.ts";
+import { formatCpuList } from "../resources/cpu-sets.ts";
 import { linuxResources, type ContainerCgroupOptions } from "../resources/linux-resources.ts";
 import { resourcesText } from "../resources/resize.ts";
 import { cgroupParent, type Cgroups } from "./cgroup-parent.ts";
@@ -122,6 +123,8 @@ export type ContainerConfigInput = {
   readonly container: Container;
   readonly attempt: number;
   readonly imageRef: string;
+  /** The CPUs that it may run on; by default all. */
+  readonly cpus?: readonly number[] | undefined;
   readonly variables: ReadonlyMap<string, string>;
   readonly mounts: readonly Init<criv1.Mount>[];
   readonly devices?: readonly Init<criv1.Device>[] | undefined;
@@ -166,7 +169,7 @@ export function containerConfig(input: ContainerConfigInput): Init<criv1.Contain
       [terminationMessagePathAnnotation]: container.terminationMessagePath ?? "/dev/termination-log",
       [terminationMessagePolicyAnnotation]: container.terminationMessagePolicy ?? "File",
       [gracePeriodAnnotation]: String(graceSeconds(pod)),
-      [resourcesAnnotation]: resourcesText(container),
+      [resourcesAnnotation]: resourcesText(container, pod),
       ...(runsToCompletion(pod, container) ? { [runsToEndAnnotation]: "true" } : {}),
     },
     logPath: containerLogPath(container.name, attempt),
@@ -174,7 +177,10 @@ export function containerConfig(input: ContainerConfigInput): Init<criv1.Contain
     stdinOnce: container.stdinOnce === true,
     tty: container.tty === true,
     linux: {
-      resources: linuxResources(container, input.memoryCapacityBytes, pod, input.cgroupOptions),
+      resources: {
+        ...linuxResources(container, input.memoryCapacityBytes, pod, input.cgroupOptions),
+        ...(input.cpus !== undefined && { cpusetCpus: formatCpuList(input.cpus) }),
+      },
       securityContext: securityOf(input),
     },
   };

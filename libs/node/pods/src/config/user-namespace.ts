@@ -1,4 +1,4 @@
-// User namespaces (`hostUsers: false`): each pod's IDs 0 to 65535 map to a range of host IDs that no other pod has. The
+// User namespaces (`hostUsers: false`): each pod's IDs, by default 0 to 65535, map to a range of host IDs that no other pod has. The
 // ranges and the record of a pod's range are upstream's, so either kubelet can adopt the other's pods.
 import { isJsonObject, parseJson } from "@keelson/api";
 import type { Init } from "@keelson/base";
@@ -6,14 +6,15 @@ import { criv1 } from "@keelson/wire";
 
 export type IdRange = { readonly first: number; readonly count: number };
 
-export const idsPerPod = 65_536;
+/** The host keeps the IDs below this, and a pod gets as many by default. */
+const hostIdsEnd = 65_536;
 const idsEnd = 2 ** 32;
 
 /**
  * The host IDs for all pods: those of the user `kubelet` in /etc/subuid and /etc/subgid, or else all above the host's own.
  * A string says why the files cannot be used.
  */
-export function podIdPool(subuid: string, subgid: string): IdRange | string {
+export function podIdPool(subuid: string, subgid: string, idsPerPod: number = hostIdsEnd): IdRange | string {
   const [users = [], groups = []] = [subuid, subgid].map((file) => file.match(/^kubelet:\S*/gm) ?? []);
   // The last range would include the ID -1, which the kernel rejects.
   if (users.length + groups.length === 0) return { first: idsPerPod, count: idsEnd - 2 * idsPerPod };
@@ -27,7 +28,11 @@ export function podIdPool(subuid: string, subgid: string): IdRange | string {
 }
 
 /** Undefined if the pool is used up. */
-export function freeIdRange(pool: IdRange, taken: readonly IdRange[]): IdRange | undefined {
+export function freeIdRange(
+  pool: IdRange,
+  taken: readonly IdRange[],
+  idsPerPod: number = hostIdsEnd,
+): IdRange | undefined {
   for (let first = pool.first; first + idsPerPod <= pool.first + pool.count; first += idsPerPod)
     if (taken.every((range) => range.first + range.count <= first || first + idsPerPod <= range.first))
       return { first, count: idsPerPod };
@@ -45,7 +50,7 @@ export function parseIdRange(record: string): IdRange | undefined {
   const mapping: unknown = Array.isArray(mappings) ? mappings[0] : undefined;
   const { hostId: first, length: count } = isJsonObject(mapping) ? mapping : {};
   if (typeof first !== "number" || typeof count !== "number") return undefined;
-  return first >= idsPerPod && count > 0 && first + count <= idsEnd ? { first, count } : undefined;
+  return first >= hostIdsEnd && count > 0 && first + count <= idsEnd ? { first, count } : undefined;
 }
 
 /** The options that put a sandbox or container into the pod's user namespace; none without a range. */

@@ -24,6 +24,8 @@ export type Machine = {
   readonly osImage: string;
   readonly machineId: string;
   readonly bootId: string;
+  /** The kubelet is not in the host's user namespace, as on a rootless node. */
+  readonly isInUserNamespace?: boolean;
 };
 
 /** How the runtime is doing. */
@@ -69,6 +71,12 @@ export type NodeDescription = {
 };
 
 const kubeletVersion = "v1.37.3";
+/** The scheduler and admission read these. The list must be sorted. */
+const declaredFeatures = [
+  "InPlacePodLevelResourcesVerticalScaling",
+  "InPlacePodVerticalScalingInitContainers",
+  "RestartAllContainersOnContainerExits",
+];
 
 /** The Node to create. */
 export function newNode(description: NodeDescription, nowMs: number): Node {
@@ -153,9 +161,10 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
       machineID: machine.machineId,
       operatingSystem: machine.operatingSystem,
       osImage: machine.osImage,
+      ...(machine.isInUserNamespace !== undefined && { runningInUserNamespace: machine.isInUserNamespace }),
       systemUUID: machine.machineId,
     },
-    declaredFeatures: ["RestartAllContainersOnContainerExits"],
+    declaredFeatures,
     images: description.images,
     ...(handlers.length + (previous?.status?.runtimeHandlers ?? []).length === 0 ? {} : { runtimeHandlers: handlers }),
     // The status is sent as a patch, so the features of an earlier runtime must be overwritten.

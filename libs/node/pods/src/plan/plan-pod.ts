@@ -281,7 +281,7 @@ function planRunning(input: PlanInput, container: Container, running: RuntimeCon
   if (postStartState(memory, running) === "failed") return stop("FailedPostStartHook", podGraceSeconds, false);
   const failed = memory.probes.get(running.id)?.failedLiveness;
   if (failed === undefined) {
-    const resize = resizeOf(memory, container, running);
+    const resize = resizeOf(input, container, running);
     if (resize === undefined) return { actions: [] };
     if (resize === "restart" && input.resizeVerdict === undefined)
       return stop(restarted("resize requires restart"), podGraceSeconds, true);

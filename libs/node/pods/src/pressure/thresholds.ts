@@ -78,22 +78,44 @@ function amountOf(threshold: Threshold, capacity: number): number {
 
 type Resources = Readonly<Record<string, string>>;
 
+/** As upstream, these signals have no thresholds of their own, and take those of `nodefs`. */
+const containerfsSignals = {
+  "containerfs.available": "nodefs.available",
+  "containerfs.inodesFree": "nodefs.inodesFree",
+} as const;
+
+type MeasuredSignal = PressureSignal | keyof typeof containerfsSignals;
+
 export type Shortage = {
-  readonly signal: PressureSignal;
+  readonly signal: MeasuredSignal;
+  /** The signal whose threshold and grace period apply, if that is another. */
+  readonly configuredAs?: PressureSignal;
   readonly available: number;
   readonly threshold: number;
 };
 
 /** Signals that are below their threshold. */
 export function shortages(node: NodeUsage, thresholds: Thresholds): readonly Shortage[] {
-  return pressureSignals.flatMap((signal) => {
-    const threshold = thresholds[signal];
-    const [available, capacity] = measured(node, signal);
-    // Some file systems report no inodes.
-    if (threshold === undefined || capacity === 0) return [];
-    const least = amountOf(threshold, capacity);
-    return available < least ? [{ signal, available, threshold: least }] : [];
-  });
+  const own = pressureSignals.flatMap((signal) => shortage(node, signal, thresholds));
+  const { layers } = node;
+  if (layers === undefined) return own;
+  const ofLayers = Object.entries(containerfsSignals).flatMap(([signal, configuredAs]) =>
+    shortage({ ...node, disk: layers }, configuredAs, thresholds).map((found) => ({
+      ...found,
+      signal: signal as MeasuredSignal,
+      configuredAs,
+    })),
+  );
+  return [...own, ...ofLayers];
+}
+
+function shortage(node: NodeUsage, signal: PressureSignal, thresholds: Thresholds): readonly Shortage[] {
+  const threshold = thresholds[signal];
+  const [available, capacity] = measured(node, signal);
+  // Some file systems report no inodes.
+  if (threshold === undefined || capacity === 0) return [];
+  const least = amountOf(threshold, capacity);
+  return available < least ? [{ signal, available, threshold: least }] : [];
 }
 
 function measured(

@@ -1,5 +1,12 @@
 // Requests and limits of containers and pods, in millicores and bytes.
-import { parseQuantity, quantityMilliValue, quantityValue, type Container, type Pod } from "@keelson/api";
+import {
+  parseQuantity,
+  quantityMilliValue,
+  quantityValue,
+  type Container,
+  type Pod,
+  type ResourceRequirements,
+} from "@keelson/api";
 import { initContainers, isSidecar, mainContainers } from "../pod-spec.ts";
 
 export type ResourceAmounts = {
@@ -21,6 +28,21 @@ export function amountsOfContainer({ resources }: Pick<Container, "resources">):
     cpuLimit,
     memoryRequestBytes: quantityValue(quantity("requests", "memory")),
     memoryLimitBytes: quantityValue(quantity("limits", "memory")),
+  };
+}
+
+/** A container's amounts in a pod with these pod-level resources. Where it has no limit of its own, it gets the pod's. */
+export function amountsWithin(
+  container: Pick<Container, "resources">,
+  resources: ResourceRequirements | undefined,
+): ResourceAmounts {
+  const own = amountsOfContainer(container);
+  if (resources === undefined) return own;
+  const whole = amountsOfContainer({ resources });
+  return {
+    ...own,
+    cpuLimit: own.cpuLimit || whole.cpuLimit,
+    memoryLimitBytes: own.memoryLimitBytes || whole.memoryLimitBytes,
   };
 }
 

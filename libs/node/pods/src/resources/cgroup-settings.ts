@@ -3,7 +3,15 @@
 import { qosClassOf, type Pod } from "@keelson/api";
 import { amountsOfPod, type ResourceAmounts } from "./amounts.ts";
 
-export type CgroupSettings = {
+/** Only cgroup v2 has these. */
+export type MemoryQosSettings = {
+  readonly memoryMinBytes?: number;
+  readonly memoryLowBytes?: number;
+  /** 0: no throttling. */
+  readonly memoryHighBytes?: number;
+};
+
+export type CgroupSettings = MemoryQosSettings & {
   readonly cpuShares: number;
   /** Millicores; 0 means no limit. */
   readonly cpuLimit: number;
@@ -70,6 +78,10 @@ export function cgroupFiles(version: 1 | 2, settings: Partial<CgroupSettings>): 
     }
   }
   if (memoryLimitBytes !== undefined) add("memory", limit, memoryLimitBytes || unlimited);
+  const { memoryMinBytes, memoryLowBytes, memoryHighBytes } = version === 2 ? settings : {};
+  if (memoryMinBytes !== undefined) add("memory", "min", memoryMinBytes);
+  if (memoryLowBytes !== undefined) add("memory", "low", memoryLowBytes);
+  if (memoryHighBytes !== undefined) add("memory", "high", memoryHighBytes || "max");
   if (pidsMax !== undefined) add("pids", "max", pidsMax || "max");
   for (const [size, bytes] of Object.entries(hugePages)) {
     const text = BigInt(bytes).toString();
@@ -88,6 +100,10 @@ export function sliceProperties(settings: Partial<CgroupSettings>, version: 1 | 
     properties.push(`CPUQuota=${cpuLimit === 0 ? "" : `${Math.max(1, Math.ceil(cpuLimit / 10))}%`}`);
   if (memoryLimitBytes !== undefined)
     properties.push(`${version === 2 ? "MemoryMax" : "MemoryLimit"}=${memoryLimitBytes || "infinity"}`);
+  const { memoryMinBytes, memoryLowBytes, memoryHighBytes } = version === 2 ? settings : {};
+  if (memoryMinBytes !== undefined) properties.push(`MemoryMin=${memoryMinBytes}`);
+  if (memoryLowBytes !== undefined) properties.push(`MemoryLow=${memoryLowBytes}`);
+  if (memoryHighBytes !== undefined) properties.push(`MemoryHigh=${memoryHighBytes || "infinity"}`);
   if (pidsMax !== undefined) properties.push(`TasksMax=${pidsMax || "infinity"}`);
   return properties;
 }

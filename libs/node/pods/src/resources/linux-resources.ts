@@ -4,9 +4,10 @@ import type { Init } from "@keelson/base";
 import type { criv1 } from "@keelson/wire";
 import { initContainers, isSidecar, mainContainers } from "../pod-spec.ts";
 import { isEvictable } from "../pressure/eviction-order.ts";
-import { amountsOfContainer, amountsOfPod } from "./amounts.ts";
-import { cpuPeriodUs, cpuQuotaUs, cpuShares } from "./cgroup-settings.ts";
+import { amountsOfContainer, amountsOfPod, amountsWithin } from "./amounts.ts";
+import { cgroupFiles, cpuPeriodUs, cpuQuotaUs, cpuShares } from "./cgroup-settings.ts";
 import { containerHugePages, type HugePagePool } from "./huge-pages.ts";
+import { containerMemoryQos, type NodeMemoryQos } from "./memory-qos.ts";
 
 /** What a real node's kernel and flags add to the resources of its containers. */
 export type ContainerCgroupOptions = {
@@ -17,6 +18,7 @@ export type ContainerCgroupOptions = {
   readonly swapBytes: number | undefined;
   /** Empty without the hugetlb controller. */
   readonly hugePages: readonly HugePagePool[];
+  readonly memoryQos?: NodeMemoryQos | undefined;
 };
 
 /** A container without a limit of its own gets the pod's. Without `pod`, it is taken to be its pod's only container. */
@@ -26,13 +28,11 @@ export function linuxResources(
   pod: Pod = { metadata: {}, spec: { containers: [container] } },
   node?: ContainerCgroupOptions,
 ): Init<criv1.LinuxContainerResources> {
-  const own = amountsOfContainer(container);
-  const whole = amountsOfContainer({ resources: pod.spec?.resources });
-  const cpuLimit = own.cpuLimit || whole.cpuLimit;
+  const { cpuLimit, cpuRequest, memoryLimitBytes } = amountsWithin(container, pod.spec?.resources);
   const resources = {
-    cpuShares: cpuShares(container.resources?.requests?.["cpu"] === undefined ? cpuLimit : own.cpuRequest),
+    cpuShares: cpuShares(container.resources?.requests?.["cpu"] === undefined ? cpuLimit : cpuRequest),
     ...(cpuLimit === 0 ? {} : { cpuPeriod: cpuPeriodUs, cpuQuota: cpuQuotaUs(cpuLimit) }),
-    memoryLimitInBytes: own.memoryLimitBytes || whole.memoryLimitBytes,
+    memoryLimitInBytes: memoryLimitBytes,
     oomScoreAdj: oomScore(pod, container, memoryCapacityBytes),
   };
   if (node === undefined) return resources;
@@ -49,6 +49,9 @@ export function linuxResources(
   const unified: Record<string, string> = singleProcessOomKill ? {} : { "memory.oom.group": "1" };
   if (swapBytes !== undefined)
     unified["memory.swap.max"] = String(Math.floor(swapShare(pod, container, memoryCapacityBytes) * swapBytes));
+  if (node.memoryQos !== undefined)
+    for (const { name, text } of cgroupFiles(2, containerMemoryQos(pod, container, node.memoryQos)))
+      unified[name] = text;
   return { ...resources, hugepageLimits, unified };
 }
 

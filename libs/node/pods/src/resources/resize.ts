@@ -5,7 +5,8 @@ import type { Allocatable } from "../config/resource-value.ts";
 import { initContainers, isTerminalPhase, mainContainers } from "../pod-spec.ts";
 import type { PodMemory } from "../memory.ts";
 import { runningContainer, type RuntimeContainer, type RuntimePod } from "../runtime-view.ts";
-import { amountsOfContainer, amountsOfPod } from "./amounts.ts";
+import { amountsOfContainer, amountsOfPod, amountsWithin, type ResourceAmounts } from "./amounts.ts";
+import { reportedPodResources } from "./pod-resources.ts";
 
 /** `Infeasible`: the node is too small. `Deferred`: it would fit once other pods free resources. */
 export type ResizeVerdict = "Infeasible" | "Deferred";
@@ -13,47 +14,85 @@ export type ResizeVerdict = "Infeasible" | "Deferred";
 /** The reason and message of the condition PodResizePending. */
 export type PendingResize = { readonly reason: ResizeVerdict; readonly message: string };
 
-/** Serializes a container's requests and limits for an annotation that survives kubelet restarts. */
-export function resourcesText({ resources }: Container): string {
-  return JSON.stringify({ limits: resources?.limits ?? {}, requests: resources?.requests ?? {} });
+/** A container's own requests and limits, and the pod-level ones for which its cgroup was set. */
+type AppliedResources = ResourceRequirements & {
+  readonly pod?: ResourceRequirements | undefined;
+  /** `pod` is from the status of an unfinished resize, so this container may not have it. */
+  readonly needsUpdate?: boolean;
+};
+
+/** Serializes a container's requests and limits, and its pod's, for an annotation that survives kubelet restarts. */
+export function resourcesText({ resources }: Container, pod?: Pod): string {
+  const lists = ({ limits = {}, requests = {} }: ResourceRequirements = {}) => ({ limits, requests });
+  const whole = pod?.spec?.resources;
+  return JSON.stringify({ ...lists(resources), ...(whole !== undefined && { pod: lists(whole) }) });
+}
+
+/** Like `resourcesText`, from a container's `resources` in the pod's status. Undefined if the status says nothing. */
+export function reportedResourcesText(resources: ResourceRequirements, pod: Pod): string | undefined {
+  const whole = reportedPodResources(pod);
+  if (whole === undefined && Object.keys(resources).length === 0) return undefined;
+  const isUnfinished = pod.status?.conditions?.some(({ type }) => type === "PodResizeInProgress") === true;
+  const { limits = {}, requests = {} } = resources;
+  const applied: AppliedResources = { limits, requests, ...(whole && { pod: whole, needsUpdate: isUnfinished }) };
+  return JSON.stringify(applied);
 }
 
 /** A running container's actual resources; undefined if unknown. */
-export function actualResources(
-  memory: PodMemory,
-  { id, resources }: RuntimeContainer,
-): ResourceRequirements | undefined {
-  const text = memory.resized.get(id) ?? resources ?? "";
-  return text === "" ? undefined : (JSON.parse(text) as ResourceRequirements);
+export function actualResources(memory: PodMemory, running: RuntimeContainer): ResourceRequirements | undefined {
+  const applied = appliedResources(memory, running);
+  return applied && { limits: applied.limits, requests: applied.requests };
 }
 
-/** `update`: resize in place. `restart`: its resizePolicy requires a restart. */
+/** The pod-level resources when the container was started or last resized; undefined if there were none, or if unknown. */
+export function actualPodResources(memory: PodMemory, running: RuntimeContainer): ResourceRequirements | undefined {
+  return appliedResources(memory, running)?.pod;
+}
+
+function appliedResources(memory: PodMemory, { id, resources }: RuntimeContainer): AppliedResources | undefined {
+  const text = memory.resized.get(id) ?? resources ?? "";
+  return text === "" ? undefined : (JSON.parse(text) as AppliedResources);
+}
+
+/** `update`: resize in place. `restart`: its resizePolicy requires a restart. A pod-level resize updates every container. */
 export function resizeOf(
-  memory: PodMemory,
+  { pod, memory }: { readonly pod: Pod; readonly memory: PodMemory },
   container: Container,
   running: RuntimeContainer,
 ): "update" | "restart" | undefined {
-  const actual = actualResources(memory, running);
-  if (actual === undefined) return undefined;
-  const [now, wanted] = [amountsOfContainer({ resources: actual }), amountsOfContainer(container)];
-  const changed = [
+  const applied = appliedResources(memory, running);
+  if (applied === undefined) return undefined;
+  const whole = pod.spec?.resources;
+  // Earlier kubelets did not record the pod-level resources. Their containers must not restart because of that.
+  const changed = changedResources(
+    amountsWithin({ resources: applied }, applied.pod ?? whole),
+    amountsWithin(container, whole),
+  );
+  const restarts = container.resizePolicy?.some(
+    ({ resourceName, restartPolicy }) => changed.includes(resourceName) && restartPolicy === "RestartContainer",
+  );
+  if (restarts === true) return "restart";
+  const changedInPod = changedResources(
+    amountsOfContainer({ resources: applied.pod }),
+    amountsOfContainer({ resources: whole }),
+  );
+  return changed.length + changedInPod.length > 0 || applied.needsUpdate === true ? "update" : undefined;
+}
+
+function changedResources(now: ResourceAmounts, wanted: ResourceAmounts): readonly string[] {
+  return [
     ...(now.cpuRequest === wanted.cpuRequest && now.cpuLimit === wanted.cpuLimit ? [] : ["cpu"]),
     ...(now.memoryRequestBytes === wanted.memoryRequestBytes && now.memoryLimitBytes === wanted.memoryLimitBytes
       ? []
       : ["memory"]),
   ];
-  if (changed.length === 0) return undefined;
-  const restarts = container.resizePolicy?.some(
-    ({ resourceName, restartPolicy }) => changed.includes(resourceName) && restartPolicy === "RestartContainer",
-  );
-  return restarts === true ? "restart" : "update";
 }
 
 /** Whether any running container's resources differ from its spec. */
 export function isResizing(pod: Pod, runtime: RuntimePod, memory: PodMemory): boolean {
   return [...initContainers(pod), ...mainContainers(pod)].some((container) => {
     const running = runningContainer(runtime, container.name);
-    return running !== undefined && resizeOf(memory, container, running) !== undefined;
+    return running !== undefined && resizeOf({ pod, memory }, container, running) !== undefined;
   });
 }
 

@@ -2,6 +2,7 @@
 // (without `container` and `image`), and for the node (`id="/"`). Network series belong to pods.
 import { type Labels, metricFamily, type Sample } from "./exposition.ts";
 import type { CgroupStats, DiskStats, InterfaceStats, Traffic } from "./kernel-stats.ts";
+import { type NodeStalls, stallResources, type Stalls } from "./pressure-stalls.ts";
 import { sum } from "./summary.ts";
 import type { ContainerUsage, Usage, UsageReport } from "./usage.ts";
 
@@ -25,9 +26,10 @@ export type CadvisorInput = {
   /** By pod UID. A pod without an entry is left out. */
   readonly pods: ReadonlyMap<string, PodDetails>;
   readonly machine: { readonly cpus: number; readonly memoryBytes: number };
+  readonly stalls?: NodeStalls | undefined;
 };
 
-type Group = { readonly labels: Labels; readonly usage: Usage };
+type Group = { readonly labels: Labels; readonly usage: Usage; readonly stalls: Stalls | undefined };
 type Container = Group & { readonly usage: ContainerUsage; readonly cgroup: CgroupStats | undefined };
 type Pod = Group & { readonly interfaces: readonly InterfaceStats[] };
 type Family<From> = readonly [name: string, help: string, value: (from: From) => number | undefined];
@@ -67,9 +69,22 @@ const trafficFamilies: readonly Family<Traffic>[] = [
   ["errors_total", "Errors.", (traffic) => traffic.errors],
 ];
 
+const stallFamilies: readonly Family<Stalls>[] = stallResources.flatMap((name): readonly Family<Stalls>[] => [
+  [
+    `pressure_${name}_stalled_seconds_total`,
+    "Time in which all tasks waited.",
+    ({ [name]: psi }) => psi && psi.full.total / 1e6,
+  ],
+  [
+    `pressure_${name}_waiting_seconds_total`,
+    "Time in which some task waited.",
+    ({ [name]: psi }) => psi && psi.some.total / 1e6,
+  ],
+]);
+
 export function cadvisorMetrics(input: CadvisorInput): string {
   const { containers, pods } = groupsOf(input);
-  const node = { labels: labelsOf({ id: "/" }), usage: input.report.node };
+  const node = { labels: labelsOf({ id: "/" }), usage: input.report.node, stalls: input.stalls?.node };
   const throttled = containers.flatMap(({ labels, cgroup }) => (cgroup?.periods ? [[labels, cgroup] as const] : []));
   const disks = containers.flatMap(({ labels, cgroup }) =>
     (cgroup?.disks ?? []).map((disk) => [{ ...labels, device: disk.device }, disk] as const),
@@ -90,6 +105,10 @@ export function cadvisorMetrics(input: CadvisorInput): string {
       containerFamilies,
       containers.map((container) => [container.labels, container] as const),
     ),
+    render(
+      input.stalls === undefined ? [] : stallFamilies,
+      [node, ...pods, ...containers].map(({ labels, stalls = {} }) => [labels, stalls] as const),
+    ),
     render(throttlingFamilies, throttled),
     render(diskFamilies, disks),
     ...network,
@@ -98,13 +117,18 @@ export function cadvisorMetrics(input: CadvisorInput): string {
   ].join("");
 }
 
-function groupsOf({ report, pods: details }: CadvisorInput): { containers: Container[]; pods: Pod[] } {
+function groupsOf({ report, pods: details, stalls }: CadvisorInput): { containers: Container[]; pods: Pod[] } {
   const [containers, pods]: [Container[], Pod[]] = [[], []];
   for (const [uid, usages] of Map.groupBy(report.containers, ({ pod }) => pod.uid)) {
     const pod = details.get(uid);
     if (pod === undefined) continue;
     const names = { namespace: usages[0]?.pod.namespace ?? "", pod: usages[0]?.pod.name ?? "" };
-    pods.push({ labels: labelsOf({ ...names, id: pod.id }), usage: sum(usages), interfaces: pod.interfaces });
+    pods.push({
+      labels: labelsOf({ ...names, id: pod.id }),
+      usage: sum(usages),
+      stalls: stalls?.pods.get(uid),
+      interfaces: pod.interfaces,
+    });
     for (const usage of usages) {
       const container = pod.containers.get(usage.id);
       if (container === undefined) continue;
@@ -112,6 +136,7 @@ function groupsOf({ report, pods: details }: CadvisorInput): { containers: Conta
       containers.push({
         labels: labelsOf({ ...names, container: usage.name, id, image, name: usage.id }),
         usage,
+        stalls: stalls?.containers.get(usage.id),
         cgroup,
       });
     }

@@ -1,28 +1,33 @@
 // `/stats/summary` of a kubelet: the document that metrics collectors and eviction tools read, in upstream's fields.
 import { formatTime } from "@keelson/api";
+import type { NodeStalls, Stalls } from "./pressure-stalls.ts";
 import type { ContainerUsage, FilesystemUsage, Usage, UsageReport, VolumeUsage } from "./usage.ts";
 
 export type StatsSummary = { readonly node: object; readonly pods: readonly object[] };
 
-export function statsSummary({ node, containers, volumes = [] }: UsageReport): StatsSummary {
+export function statsSummary({ node, containers, volumes = [] }: UsageReport, stalls?: NodeStalls): StatsSummary {
+  const layers = node.layers ?? node.images;
   const pods = Map.groupBy(containers, ({ pod }) => pod.uid);
   return {
     node: {
       nodeName: node.name,
       startTime: formatTime(node.startedMs),
-      ...timed(node, { availableBytes: node.availableBytes }),
+      ...timed(node, stalls?.node, { availableBytes: node.availableBytes }),
       fs: space(node.disk, node.disk.capacityBytes - node.disk.availableBytes, node.atMs),
-      runtime: { imageFs: space(node.images, node.images.usedBytes, node.atMs) },
+      runtime: {
+        imageFs: space(node.images, node.images.usedBytes, node.atMs),
+        containerFs: space(layers, layers.usedBytes, node.atMs),
+      },
       ...(node.pids && { rlimit: { time: formatTime(node.atMs), maxpid: node.pids.max, curproc: node.pids.used } }),
     },
     pods: [...pods].map(([uid, own]) => ({
-      ...podStats(own),
+      ...podStats(own, stalls),
       ...volumeStats(volumes.filter(({ podUid }) => podUid === uid)),
     })),
   };
 }
 
-function podStats(containers: readonly ContainerUsage[]): object {
+function podStats(containers: readonly ContainerUsage[], stalls: NodeStalls | undefined): object {
   const [first] = containers;
   return {
     podRef: first?.pod,
@@ -30,10 +35,10 @@ function podStats(containers: readonly ContainerUsage[]): object {
     containers: containers.map((container) => ({
       name: container.name,
       startTime: formatTime(container.startedMs),
-      ...timed(container),
+      ...timed(container, stalls?.containers.get(container.id)),
       rootfs: { time: formatTime(container.atMs), usedBytes: container.writtenBytes },
     })),
-    ...timed(sum(containers)),
+    ...timed(sum(containers), stalls?.pods.get(first?.pod.uid ?? "")),
     "ephemeral-storage": {
       time: formatTime(first?.atMs ?? 0),
       usedBytes: containers.reduce((total, { writtenBytes }) => total + writtenBytes, 0),
@@ -63,15 +68,23 @@ export function sum(usages: readonly Usage[]): Usage {
   };
 }
 
-function timed(usage: Usage, memory: object = {}): object {
+function timed(usage: Usage, stalls: Stalls | undefined, memory: object = {}): object {
   const time = formatTime(usage.atMs);
   return {
     cpu: {
       time,
       ...(usage.nanoCores === undefined ? {} : { usageNanoCores: usage.nanoCores }),
       usageCoreNanoSeconds: usage.cpuNanoseconds,
+      ...(stalls?.cpu && { psi: stalls.cpu }),
     },
-    memory: { time, ...memory, workingSetBytes: usage.workingSetBytes, rssBytes: usage.rssBytes },
+    memory: {
+      time,
+      ...memory,
+      workingSetBytes: usage.workingSetBytes,
+      rssBytes: usage.rssBytes,
+      ...(stalls?.memory && { psi: stalls.memory }),
+    },
+    ...(stalls?.io && { io: { time, psi: stalls.io } }),
   };
 }
 

@@ -40,6 +40,8 @@ export type NodeUsage = Usage & {
   readonly disk: FilesystemUsage;
   /** The file system of images (imagefs), and the space that they use. */
   readonly images: FilesystemUsage & { readonly usedBytes: number };
+  /** The file system of the containers' writable layers (containerfs), if the runtime keeps them apart from its images. */
+  readonly layers?: (FilesystemUsage & { readonly usedBytes: number }) | undefined;
 };
 
 export type VolumeStats = FilesystemUsage & {

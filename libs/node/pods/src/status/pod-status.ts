@@ -21,6 +21,8 @@ import {
   mainContainers,
   restartsAfter,
 } from "../pod-spec.ts";
+import { actualAllocation, withAllocation } from "../resources/allocation.ts";
+import { podResourcesStatus } from "../resources/pod-resources.ts";
 import { isResizing, type PendingResize, type ResizeVerdict } from "../resources/resize.ts";
 import { type RestartOfAll, withRestartOfAll } from "../restart-all.ts";
 import { currentSandbox, activeContainers, newestContainer, type RuntimePod } from "../runtime-view.ts";
@@ -65,6 +67,7 @@ export function podStatus(known: PodStatusInput): PodStatus {
     phase === "Failed" && runtime.containers.length + (pod.status?.containerStatuses ?? []).length === 0;
   const { generation } = pod.metadata;
   const inProgress = isResizing(pod, runtime, memory) ? (input.resizeVerdict ?? "InProgress") : undefined;
+  const actual = inProgress === undefined ? pod : withAllocation(pod, actualAllocation(runtime, memory));
   const resize = input.pendingResize?.reason ?? inProgress;
   return {
     ...(generation === undefined ? {} : { observedGeneration: generation }),
@@ -80,6 +83,7 @@ export function podStatus(known: PodStatusInput): PodStatus {
     ...(isRejected ? {} : { containerStatuses: statuses.toSorted(byName) }),
     ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral.toSorted(byName) }),
     qosClass: pod.status?.qosClass ?? qosClassOf(pod),
+    ...(isRejected ? {} : podResourcesStatus(pod, actual)),
     ...(resize === undefined ? {} : { resize }),
   };
 }
@@ -187,9 +191,8 @@ function conditionsOf(
   const over = isTerminalPhase(facts.phase);
   const ready = readyOf(pod, facts);
   const incomplete = incompleteInit(input, facts);
-  const hasNetwork = currentSandbox(runtime) !== undefined;
   const own: readonly Omit<PodCondition, "lastTransitionTime">[] = [
-    { type: "PodReadyToStartContainers", status: hasNetwork ? "True" : "False" },
+    { type: "PodReadyToStartContainers", ...sandboxReadiness(runtime) },
     incomplete.length === 0
       ? {
           type: "Initialized",
@@ -248,6 +251,12 @@ function restartCondition({ status }: Pod, restart: RestartOfAll | undefined): r
 }
 
 type Readiness = { readonly status: string; readonly reason?: string; readonly message?: string };
+
+function sandboxReadiness(runtime: RuntimePod): Readiness {
+  if (currentSandbox(runtime) !== undefined) return { status: "True" };
+  const message = runtime.sandboxes.length === 0 ? "no pod sandbox exists" : "pod sandbox is not ready";
+  return { status: "False", reason: "PodSandboxNotReady", message };
+}
 
 function readyOf(pod: Pod, { phase, initStatuses, statuses }: Facts): Readiness {
   if (phase === "Succeeded") return { status: "False", reason: "PodCompleted" };

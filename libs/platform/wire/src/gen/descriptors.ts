@@ -1,4 +1,4 @@
-// Generated from proto/ (cri/v1.proto, etcd/health.proto, kms/v2.proto, plugins/csi.proto, plugins/device-plugin.proto, plugins/dra.proto, plugins/pod-resources.proto, plugins/registration.proto) by libs/platform/wire/gen. Do not edit; run `npm run gen`.
+// Generated from proto/ (cri/v1.proto, etcd/health.proto, kms/v2.proto, plugins/csi.proto, plugins/device-plugin.proto, plugins/dra.proto, plugins/pod-resources.proto, plugins/pods.proto, plugins/registration.proto) by libs/platform/wire/gen. Do not edit; run `npm run gen`.
 export const externalApis: object = { nested: {
   runtime: { nested: {
     v1: { nested: {
@@ -256,12 +256,25 @@ export const externalApis: object = { nested: {
     ListPodResourcesRequest: {"fields":{}},
     ListPodResourcesResponse: {"fields":{"podResources":{"rule":"repeated","type":"PodResources","id":1,"protoName":"pod_resources"}}},
     AllocatableResourcesRequest: {"fields":{}},
-    AllocatableResourcesResponse: {"fields":{"devices":{"rule":"repeated","type":"ContainerDevices","id":1}}},
+    AllocatableResourcesResponse: {"fields":{"devices":{"rule":"repeated","type":"ContainerDevices","id":1},"cpuIds":{"rule":"repeated","type":"int64","id":2,"protoName":"cpu_ids"}}},
     GetPodResourcesRequest: {"fields":{"podName":{"type":"string","id":1,"protoName":"pod_name"},"podNamespace":{"type":"string","id":2,"protoName":"pod_namespace"}}},
     GetPodResourcesResponse: {"fields":{"podResources":{"type":"PodResources","id":1,"protoName":"pod_resources"}}},
     PodResources: {"fields":{"name":{"type":"string","id":1},"namespace":{"type":"string","id":2},"containers":{"rule":"repeated","type":"ContainerResources","id":3}}},
-    ContainerResources: {"fields":{"name":{"type":"string","id":1},"devices":{"rule":"repeated","type":"ContainerDevices","id":2}}},
+    ContainerResources: {"fields":{"name":{"type":"string","id":1},"devices":{"rule":"repeated","type":"ContainerDevices","id":2},"cpuIds":{"rule":"repeated","type":"int64","id":3,"protoName":"cpu_ids"},"dynamicResources":{"rule":"repeated","type":"DynamicResource","id":5,"protoName":"dynamic_resources"}}},
+    DynamicResource: {"fields":{"claimName":{"type":"string","id":2,"protoName":"claim_name"},"claimNamespace":{"type":"string","id":3,"protoName":"claim_namespace"},"claimResources":{"rule":"repeated","type":"ClaimResource","id":4,"protoName":"claim_resources"}}},
+    ClaimResource: {"fields":{"cdiDevices":{"rule":"repeated","type":"CDIDevice","id":1,"protoName":"cdi_devices"},"driverName":{"type":"string","id":2,"protoName":"driver_name"},"poolName":{"type":"string","id":3,"protoName":"pool_name"},"deviceName":{"type":"string","id":4,"protoName":"device_name"}}},
+    CDIDevice: {"fields":{"name":{"type":"string","id":1}}},
     ContainerDevices: {"fields":{"resourceName":{"type":"string","id":1,"protoName":"resource_name"},"deviceIds":{"rule":"repeated","type":"string","id":2,"protoName":"device_ids"}}},
+  } },
+  v1alpha1: { nested: {
+    Pods: {"methods":{"WatchPods":{"requestType":"WatchPodsRequest","responseType":"WatchPodsEvent","responseStream":true},"ListPods":{"requestType":"ListPodsRequest","responseType":"ListPodsResponse"},"GetPod":{"requestType":"GetPodRequest","responseType":"GetPodResponse"}}},
+    EventType: {"values":{"UNSPECIFIED":0,"ADDED":1,"MODIFIED":2,"DELETED":3,"INITIAL_SYNC_COMPLETE":4}},
+    WatchPodsRequest: {"fields":{}},
+    WatchPodsEvent: {"fields":{"type":{"type":"EventType","id":1},"pod":{"type":"bytes","id":2}}},
+    ListPodsRequest: {"fields":{}},
+    ListPodsResponse: {"fields":{"pods":{"rule":"repeated","type":"bytes","id":1}}},
+    GetPodRequest: {"fields":{"podUid":{"type":"string","id":1,"protoName":"pod_uid"}}},
+    GetPodResponse: {"fields":{"pod":{"type":"bytes","id":1}}},
   } },
   pluginregistration: { nested: {
     Registration: {"methods":{"GetInfo":{"requestType":"InfoRequest","responseType":"PluginInfo"},"NotifyRegistrationStatus":{"requestType":"RegistrationStatus","responseType":"RegistrationStatusResponse"}}},

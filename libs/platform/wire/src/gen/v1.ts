@@ -112,6 +112,7 @@ export const AllocatableResourcesRequest = {
 
 export type AllocatableResourcesResponse = {
   readonly devices: readonly ContainerDevices[];
+  readonly cpuIds: readonly number[];
 };
 
 export const AllocatableResourcesResponse = {
@@ -127,6 +128,12 @@ export const AllocatableResourcesResponse = {
       };
       }
     }
+    if (m.cpuIds !== undefined && m.cpuIds.length > 0) {
+      w.uint32(18);
+      const packed = w.open();
+      for (const item of m.cpuIds) w.int64(item);
+      w.close(packed);
+    }
   },
   encode(message: Init<AllocatableResourcesResponse>): Uint8Array {
     const w = new ByteWriter();
@@ -135,6 +142,7 @@ export const AllocatableResourcesResponse = {
   },
   read(r: ByteReader): AllocatableResourcesResponse {
     let devices: ContainerDevices[] = [];
+    let cpuIds: number[] = [];
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -142,11 +150,20 @@ export const AllocatableResourcesResponse = {
           devices.push(ContainerDevices.read(r.nested()));
           break;
         }
+        case 16: {
+          cpuIds.push(r.int64());
+          break;
+        }
+        case 18: {
+          const packed = r.nested();
+          while (!packed.done) cpuIds.push(packed.int64());
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { devices };
+    return { devices, cpuIds };
   },
   decode(bytes: Uint8Array): AllocatableResourcesResponse {
     return AllocatableResourcesResponse.read(new ByteReader(bytes));
@@ -310,6 +327,8 @@ export const PodResources = {
 export type ContainerResources = {
   readonly name: string;
   readonly devices: readonly ContainerDevices[];
+  readonly cpuIds: readonly number[];
+  readonly dynamicResources: readonly DynamicResource[];
 };
 
 export const ContainerResources = {
@@ -329,6 +348,23 @@ export const ContainerResources = {
       };
       }
     }
+    if (m.cpuIds !== undefined && m.cpuIds.length > 0) {
+      w.uint32(26);
+      const packed = w.open();
+      for (const item of m.cpuIds) w.int64(item);
+      w.close(packed);
+    }
+    if (m.dynamicResources !== undefined) {
+      for (const item of m.dynamicResources) {
+        w.uint32(42);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        DynamicResource.write(item, w);
+        w.close(start);
+      };
+      }
+    }
   },
   encode(message: Init<ContainerResources>): Uint8Array {
     const w = new ByteWriter();
@@ -338,6 +374,8 @@ export const ContainerResources = {
   read(r: ByteReader): ContainerResources {
     let name: string = "";
     let devices: ContainerDevices[] = [];
+    let cpuIds: number[] = [];
+    let dynamicResources: DynamicResource[] = [];
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -349,14 +387,202 @@ export const ContainerResources = {
           devices.push(ContainerDevices.read(r.nested()));
           break;
         }
+        case 24: {
+          cpuIds.push(r.int64());
+          break;
+        }
+        case 26: {
+          const packed = r.nested();
+          while (!packed.done) cpuIds.push(packed.int64());
+          break;
+        }
+        case 42: {
+          dynamicResources.push(DynamicResource.read(r.nested()));
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { name, devices };
+    return { name, devices, cpuIds, dynamicResources };
   },
   decode(bytes: Uint8Array): ContainerResources {
     return ContainerResources.read(new ByteReader(bytes));
+  },
+};
+
+
+export type DynamicResource = {
+  readonly claimName: string;
+  readonly claimNamespace: string;
+  readonly claimResources: readonly ClaimResource[];
+};
+
+export const DynamicResource = {
+  write(m: Init<DynamicResource>, w: ByteWriter): void {
+    if (m.claimName !== undefined && m.claimName !== "") {
+      w.uint32(18);
+      w.string(m.claimName);
+    }
+    if (m.claimNamespace !== undefined && m.claimNamespace !== "") {
+      w.uint32(26);
+      w.string(m.claimNamespace);
+    }
+    if (m.claimResources !== undefined) {
+      for (const item of m.claimResources) {
+        w.uint32(34);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        ClaimResource.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<DynamicResource>): Uint8Array {
+    const w = new ByteWriter();
+    DynamicResource.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): DynamicResource {
+    let claimName: string = "";
+    let claimNamespace: string = "";
+    let claimResources: ClaimResource[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 18: {
+          claimName = r.string();
+          break;
+        }
+        case 26: {
+          claimNamespace = r.string();
+          break;
+        }
+        case 34: {
+          claimResources.push(ClaimResource.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { claimName, claimNamespace, claimResources };
+  },
+  decode(bytes: Uint8Array): DynamicResource {
+    return DynamicResource.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ClaimResource = {
+  readonly cdiDevices: readonly CDIDevice[];
+  readonly driverName: string;
+  readonly poolName: string;
+  readonly deviceName: string;
+};
+
+export const ClaimResource = {
+  write(m: Init<ClaimResource>, w: ByteWriter): void {
+    if (m.cdiDevices !== undefined) {
+      for (const item of m.cdiDevices) {
+        w.uint32(10);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        CDIDevice.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.driverName !== undefined && m.driverName !== "") {
+      w.uint32(18);
+      w.string(m.driverName);
+    }
+    if (m.poolName !== undefined && m.poolName !== "") {
+      w.uint32(26);
+      w.string(m.poolName);
+    }
+    if (m.deviceName !== undefined && m.deviceName !== "") {
+      w.uint32(34);
+      w.string(m.deviceName);
+    }
+  },
+  encode(message: Init<ClaimResource>): Uint8Array {
+    const w = new ByteWriter();
+    ClaimResource.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ClaimResource {
+    let cdiDevices: CDIDevice[] = [];
+    let driverName: string = "";
+    let poolName: string = "";
+    let deviceName: string = "";
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          cdiDevices.push(CDIDevice.read(r.nested()));
+          break;
+        }
+        case 18: {
+          driverName = r.string();
+          break;
+        }
+        case 26: {
+          poolName = r.string();
+          break;
+        }
+        case 34: {
+          deviceName = r.string();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { cdiDevices, driverName, poolName, deviceName };
+  },
+  decode(bytes: Uint8Array): ClaimResource {
+    return ClaimResource.read(new ByteReader(bytes));
+  },
+};
+
+
+export type CDIDevice = {
+  readonly name: string;
+};
+
+export const CDIDevice = {
+  write(m: Init<CDIDevice>, w: ByteWriter): void {
+    if (m.name !== undefined && m.name !== "") {
+      w.uint32(10);
+      w.string(m.name);
+    }
+  },
+  encode(message: Init<CDIDevice>): Uint8Array {
+    const w = new ByteWriter();
+    CDIDevice.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): CDIDevice {
+    let name: string = "";
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          name = r.string();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { name };
+  },
+  decode(bytes: Uint8Array): CDIDevice {
+    return CDIDevice.read(new ByteReader(bytes));
   },
 };
 

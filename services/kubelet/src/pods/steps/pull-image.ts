@@ -29,10 +29,11 @@ export async function pullImage(
     return host.wake();
   }
   let failedProviders: readonly string[] = [];
+  let missingSecrets: readonly string[] = [];
   try {
-    const present = policy === "Always" ? undefined : await usableImage(world, host.pod, image);
+    const present = await usableImage(world, host.pod, { image, policy });
     if (present !== undefined) {
-      say("Normal", "Pulled", `Container image "${image}" already present on machine`);
+      say("Normal", "Pulled", `Container image "${image}" already present on machine and can be accessed by the pod`);
       host.setMemory(pullDone(host.memory(), container, present));
     } else if (policy === "Never") {
       say("Warning", "ErrImageNeverPull", `Container image "${image}" is not present with pull policy of Never`);
@@ -46,7 +47,8 @@ export async function pullImage(
         try {
           const provided = await world.credentialProviders?.lookUp(image, host.pod);
           failedProviders = provided?.failed ?? [];
-          const secrets = await fetchPullSecrets(world, host.pod);
+          const { found: secrets, missing } = await fetchPullSecrets(world, host.pod);
+          missingSecrets = missing;
           const logins: readonly Login[] = [
             ...registryCredentials(image, secrets).map((credential) => ({
               credential,
@@ -76,17 +78,28 @@ export async function pullImage(
     const causes = failedProviders.map((name) => `; the credential provider ${name} failed: see the kubelet's log`);
     const message = describeFailure(error) + causes.join("");
     say("Warning", "Failed", `Failed to pull image "${image}": ${message}`);
+    const unretrieved = `Unable to retrieve some image pull secrets (${missingSecrets.join(", ")}); attempting to pull the image may not succeed.`;
+    if (missingSecrets.length > 0) note(world, host, "Warning", "FailedToRetrieveImagePullSecret", unretrieved);
     fail("ErrImagePull", message);
   }
   host.wake();
 }
 
 /** The ID of the image if the node has it and the pod may use it without a pull. */
-async function usableImage(world: ExecutorWorld, pod: Pod, image: string): Promise<string | undefined> {
-  const imageRef = await world.runtime.imageRef(image);
-  if (imageRef === undefined || world.pullRecords === undefined) return imageRef;
-  const grants = async () => [providerGrant(pod), ...(await fetchPullSecrets(world, pod)).map(secretGrant)];
-  return (await world.pullRecords.allows(image, imageRef, grants)) ? imageRef : undefined;
+async function usableImage(
+  world: ExecutorWorld,
+  pod: Pod,
+  { image, policy }: { readonly image: string; readonly policy: string },
+): Promise<string | undefined> {
+  const imageRef = policy === "Always" ? undefined : await world.runtime.imageRef(image);
+  const grants = async () => [providerGrant(pod), ...(await fetchPullSecrets(world, pod)).found.map(secretGrant)];
+  const isUsable = imageRef !== undefined && (await world.pullRecords?.allows(image, imageRef, grants)) !== false;
+  world.metrics.imageRequests.add(1, {
+    pull_policy: policy.toLowerCase(),
+    present_locally: policy === "Always" ? "unknown" : String(imageRef !== undefined),
+    pull_required: String(!isUsable),
+  });
+  return isUsable ? imageRef : undefined;
 }
 
 type Login = { readonly credential: RegistryCredential; readonly grant: string };

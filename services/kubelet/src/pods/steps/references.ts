@@ -2,9 +2,8 @@
 import type { ConfigMap, Container, FileKeySelector, Pod, Secret } from "@keelson/api";
 import type { References } from "@keelson/pods";
 import type { ExecutorWorld } from "../executor-world.ts";
-import { note } from "../pod-events.ts";
 
-type World = Pick<ExecutorWorld, "events" | "objects" | "volumes">;
+type World = Pick<ExecutorWorld, "objects" | "volumes">;
 
 /** Throws AppError if the API is unavailable, so that an optional object is not mistaken for a missing one. */
 export async function fetchReferences({ objects }: World, pod: Pod, container: Container): Promise<References> {
@@ -37,8 +36,11 @@ export async function fetchEnvFiles(
   return (selector) => texts.get(keyOf(selector));
 }
 
-/** Fetches the pod's image pull secrets. Missing ones are reported and skipped. */
-export async function fetchPullSecrets(world: World, pod: Pod): Promise<readonly Secret[]> {
+/** Fetches the pod's image pull secrets. `missing` has the names of those that do not exist. */
+export async function fetchPullSecrets(
+  world: World,
+  pod: Pod,
+): Promise<{ readonly found: readonly Secret[]; readonly missing: readonly string[] }> {
   const { metadata, spec } = pod;
   const found: Secret[] = [];
   const missing: string[] = [];
@@ -48,7 +50,5 @@ export async function fetchPullSecrets(world: World, pod: Pod): Promise<readonly
     if (secret === undefined) missing.push(name);
     else found.push(secret);
   }
-  const message = `Unable to retrieve some image pull secrets (${missing.join(", ")}); attempting to pull the image may not succeed.`;
-  if (missing.length > 0) note(world, { pod }, "Warning", "FailedToRetrieveImagePullSecret", message);
-  return found;
+  return { found, missing };
 }

@@ -1,4 +1,5 @@
 // Action: resizes a running container to the requests and limits that the node has granted it.
+import type { Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import {
   actualAllocation,
@@ -9,6 +10,7 @@ import {
   resourcesText,
   withAllocation,
   type PodAction,
+  type ResourceAmounts,
 } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
@@ -20,12 +22,14 @@ export async function resizeContainer(world: ExecutorWorld, host: ExecutorHost, 
   const { cgroups, clock, memoryCapacityBytes, runtime } = world;
   const { container, containerId: id } = action;
   const { name } = container;
+  // The pod may be resized again during the calls below, and what is recorded must be what was sent.
+  const { pod } = host;
   try {
     await checkMemoryUsage(world, host, action);
-    await cgroups.liftLimits(host.pod);
+    await cgroups.liftLimits(pod);
     const options = await cgroups.containerOptions();
-    await runtime.resizeContainer(id, linuxResources(container, memoryCapacityBytes, host.pod, options));
-    host.setMemory(containerResized(host.memory(), { id, name }, resourcesText(container)));
+    await runtime.resizeContainer(id, linuxResources(container, memoryCapacityBytes, pod, options));
+    host.setMemory(containerResized(host.memory(), { id, name }, resourcesText(container, pod)));
     note(world, host, "Normal", "Resized", `Resized container ${name}`, container);
   } catch (error) {
     const message = `cannot resize container ${name}: ${describeFailure(error)}`;
@@ -37,17 +41,47 @@ export async function resizeContainer(world: ExecutorWorld, host: ExecutorHost, 
 
 /** Sets the pod's cgroup. Running containers count with what they have, even if a smaller size is due. */
 export function limitPod({ cgroups }: ExecutorWorld, host: ExecutorHost): Promise<void> {
-  return cgroups.set(withAllocation(host.pod, actualAllocation(host.runtimePod(), host.memory())));
+  return cgroups.set(actualPod(host));
+}
+
+function actualPod(host: ExecutorHost): Pod {
+  return withAllocation(host.pod, actualAllocation(host.runtimePod(), host.memory()));
 }
 
 /** With cgroup v2 the kernel would accept a limit below the usage, and kill the container to meet it. */
-async function checkMemoryUsage({ runtime }: ExecutorWorld, host: ExecutorHost, action: Resize): Promise<void> {
-  const resources = actualAllocation(host.runtimePod(), host.memory()).get(action.container.name);
-  const before = amountsOfContainer({ resources }).memoryLimitBytes || Number.POSITIVE_INFINITY;
-  const limit = amountsOfContainer(action.container).memoryLimitBytes;
-  if (limit === 0 || limit >= before) return;
-  const stats = (await runtime.containerStats()).find(({ attributes }) => attributes?.id === action.containerId);
-  const used = Number(stats?.memory?.workingSetBytes?.value ?? 0n);
+async function checkMemoryUsage(
+  { cgroups, runtime }: ExecutorWorld,
+  host: ExecutorHost,
+  action: Resize,
+): Promise<void> {
+  const { pod } = host;
+  const actual = actualPod(host);
+  const { container, containerId } = action;
+  await checkLimit("pod memory limit", {
+    before: amountsOfContainer({ resources: actual.spec?.resources }),
+    after: amountsOfContainer({ resources: pod.spec?.resources }),
+    usedBytes: () => cgroups.workingSetBytes(pod),
+  });
+  await checkLimit("memory limit", {
+    before: amountsOfContainer({ resources: actualAllocation(host.runtimePod(), host.memory()).get(container.name) }),
+    after: amountsOfContainer(container),
+    usedBytes: async () => {
+      const stats = (await runtime.containerStats()).find(({ attributes }) => attributes?.id === containerId);
+      return Number(stats?.memory?.workingSetBytes?.value ?? 0n);
+    },
+  });
+}
+
+type LimitChange = {
+  readonly before: ResourceAmounts;
+  readonly after: ResourceAmounts;
+  readonly usedBytes: () => Promise<number>;
+};
+
+async function checkLimit(what: string, { before, after, usedBytes }: LimitChange): Promise<void> {
+  const limit = after.memoryLimitBytes;
+  if (limit === 0 || limit >= (before.memoryLimitBytes || Number.POSITIVE_INFINITY)) return;
+  const used = await usedBytes();
   if (used >= limit)
-    throw new AppError("kubelet.resize", `attempting to set memory limit (${limit}) below current usage (${used})`);
+    throw new AppError("kubelet.resize", `attempting to set ${what} (${limit}) below current usage (${used})`);
 }

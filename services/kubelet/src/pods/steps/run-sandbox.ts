@@ -1,5 +1,5 @@
 // Action: sets up the pod's volumes, then its sandbox, which holds its network and outlives its containers.
-import { resources, type Pod } from "@keelson/api";
+import { resourceClaimsOf, resources, type Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import {
   dnsWarning,
@@ -48,7 +48,7 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
     );
   }
   const unprepared =
-    pod.spec?.resourceClaims === undefined
+    resourceClaimsOf(pod).length === 0
       ? undefined
       : await world.work.withoutPermit(() => world.claims.prepare(pod)).then(() => undefined, failureText);
   if (unprepared !== undefined) {
@@ -82,7 +82,11 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
 
 /** Why the node's settings or features do not allow the pod. Rejects if the runtime is down. */
 export async function nodeVerdict(world: ExecutorWorld, pod: Pod): Promise<Verdict | undefined> {
-  return sysctlVerdict(pod, world.allowedUnsafeSysctls) ?? featureVerdict(pod, await world.features());
+  return (
+    sysctlVerdict(pod, world.allowedUnsafeSysctls) ??
+    featureVerdict(pod, await world.features()) ??
+    (await world.cpus?.verdict(pod))
+  );
 }
 
 /** Undefined for a pod without a user namespace. Throws AppError if it cannot have one. */

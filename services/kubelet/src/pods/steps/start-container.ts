@@ -53,7 +53,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
       : await world.work.withoutPermit(() => world.devices.prepare(pod, container)).catch(problemOf);
   if (typeof devices === "string") return fail("CreateContainerConfigError", devices);
   const claimed =
-    container.resources?.claims === undefined
+    container.resources?.claims === undefined && pod.status?.extendedResourceClaimStatus === undefined
       ? []
       : await world.work.withoutPermit(() => world.claims.cdiDevices(pod, container)).catch(problemOf);
   if (typeof claimed === "string") return fail("CreateContainerConfigError", claimed);
@@ -68,6 +68,8 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     return fail("CreateContainerError", `unable to find target container "${target}"`);
   const hostIds = await hostIdsOf(world, pod).catch(problemOf);
   if (typeof hostIds === "string") return fail("CreateContainerConfigError", hostIds);
+  const cpus = await world.cpus?.assign(pod, container).catch(problemOf);
+  if (typeof cpus === "string") return fail("CreateContainerConfigError", cpus);
   const attemptOfSandbox = host.runtimePod().sandboxes[0]?.attempt ?? 0;
   const sandbox = sandboxConfig({ ...world.sandboxes, pod, attempt: attemptOfSandbox, hostIds });
   const config = containerConfig({
@@ -81,6 +83,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     imageUid: user.imageUid,
     imageUsername: user.imageUsername,
     targetId,
+    cpus,
     hostIds,
   });
   // The container may have been resized since its last run.
@@ -98,7 +101,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     span.end(error);
     return fail("CreateContainerError", messageOf(error));
   }
-  note(world, host, "Normal", "Created", `Created container: ${container.name}`, container);
+  note(world, host, "Normal", "Created", "Container created", container);
   try {
     await world.runtime.startContainer(created);
   } catch (error) {
@@ -110,7 +113,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     return host.setMemory(startFailed(host.memory(), container.name, { ...failure, replacedFinishedMs }));
   }
   span.end();
-  note(world, host, "Normal", "Started", `Started container ${container.name}`, container);
+  note(world, host, "Normal", "Started", "Container started", container);
   host.setMemory(containerStarted(host.memory(), container.name, action.replacesFinishedMs));
   const hook = container.lifecycle?.postStart;
   if (hook === undefined) return;

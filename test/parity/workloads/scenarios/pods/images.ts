@@ -152,7 +152,7 @@ export const scenarios: readonly Scenario[] = [
   }),
   reports("a missing pull secret is reported", "FailedToRetrieveImagePullSecret", {
     spec: secrets("absent", "lost"),
-    container: { image: pulled("public", "app:1"), imagePullPolicy: "Always" },
+    container: privateImage("d"),
   }),
   scenario("a pull succeeds once its Secret is created", { slow: true }, async (t) => {
     await createPod(t, idle, { spec: secrets("late"), container: privateImage("e") });

@@ -1,0 +1,74 @@
+// The kubelet's flags for exclusive CPUs.
+import type { Reservation } from "@keelson/pods";
+import { parseCpuList } from "@keelson/pods/internal";
+import type { FlagSpec, FlagValues } from "@keelson/process";
+
+const supportedOptions = ["full-pcpus-only", "strict-cpu-reservation"];
+
+export const cpuFlags = {
+  "cpu-manager-policy": {
+    kind: "string",
+    default: "none",
+    oneOf: ["none", "static"],
+    help: "static gives exclusive CPUs to the containers of Guaranteed pods that request whole CPUs",
+  },
+  "cpu-manager-policy-options": {
+    kind: "list",
+    default: [],
+    help: `options of the static policy, as name=true: ${supportedOptions.join(", ")}`,
+  },
+  "cpu-manager-reconcile-period": {
+    kind: "duration",
+    default: 10_000,
+    help: "how often the CPUs of running containers are updated",
+  },
+  "reserved-cpus": {
+    kind: "string",
+    default: "",
+    help: "CPUs for the host's own processes, e.g. 0-1; replaces the cpu of --kube-reserved and --system-reserved",
+  },
+} as const satisfies FlagSpec;
+
+export type StaticCpuPolicy = {
+  /** The CPUs that no container gets exclusively, or their number if the kubelet chooses them. */
+  readonly reserved: readonly number[] | number;
+  readonly wholeCoresOnly: boolean;
+  /** No container runs on the reserved CPUs. */
+  readonly isStrict: boolean;
+  readonly reconcileEveryMs: number;
+};
+
+/** Takes the total of the other reservations, and returns it with that of --reserved-cpus. */
+export function cpuConfigOf(
+  values: FlagValues<typeof cpuFlags>,
+  { reserved, problems }: { readonly reserved: Reservation; readonly problems: string[] },
+): { readonly reserved: Reservation; readonly staticCpus: StaticCpuPolicy | undefined } {
+  const listed = parseCpuList(values["reserved-cpus"]);
+  if (listed === undefined)
+    problems.push(`--reserved-cpus must be a list such as 0-1,4, not "${values["reserved-cpus"]}"`);
+  const ids = listed?.length === 0 ? undefined : listed;
+  const total = ids === undefined ? reserved : { ...reserved, cpu: ids.length * 1_000 };
+  const options = enabledOptions(values["cpu-manager-policy-options"], problems);
+  if (values["cpu-manager-policy"] === "none") {
+    if (options.length > 0) problems.push("--cpu-manager-policy-options needs --cpu-manager-policy=static");
+    return { reserved: total, staticCpus: undefined };
+  }
+  const count = Math.ceil((total.cpu ?? 0) / 1_000);
+  if (count === 0)
+    problems.push("--cpu-manager-policy=static needs --reserved-cpus, or cpu in --kube-reserved or --system-reserved");
+  const reconcileEveryMs = values["cpu-manager-reconcile-period"];
+  if (reconcileEveryMs < 1_000) problems.push("--cpu-manager-reconcile-period must be at least 1s");
+  const wholeCoresOnly = options.includes("full-pcpus-only");
+  const isStrict = options.includes("strict-cpu-reservation");
+  return { reserved: total, staticCpus: { reserved: ids ?? count, wholeCoresOnly, isStrict, reconcileEveryMs } };
+}
+
+function enabledOptions(items: readonly string[], problems: string[]): readonly string[] {
+  const enabled = items.filter((item) => !/=false$/i.test(item)).map((item) => item.replace(/=true$/i, ""));
+  for (const item of items)
+    if (!/=false$/i.test(item) && !supportedOptions.some((name) => item.toLowerCase() === `${name}=true`))
+      problems.push(
+        `--cpu-manager-policy-options can set ${supportedOptions.join(" and ")} to true or false, not "${item}"`,
+      );
+  return enabled;
+}
