@@ -3,7 +3,7 @@
 // same revision share one read. A range that is too large to buffer is scanned twice: for its size, and then piece by
 // piece as the client consumes it.
 import { emptyBytes } from "@keelson/base";
-import type { Outcome, PinnedRevision, RangeAnswer, StoreState } from "@keelson/etcd";
+import type { PinnedRevision, RangeAnswer, StoreState } from "@keelson/etcd";
 import type { RangeSlice } from "@keelson/mvcc";
 import { type Clock, type RpcCallContext, RpcPieces } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
@@ -15,7 +15,7 @@ import { answerHeldBytesMax, pieceBufferBytes } from "./limits.ts";
 import { encodeKvs, encodeRangeResponse, kvsBytes, type KvsField } from "./range-answer.ts";
 import { SharedAnswers } from "./shared-answers.ts";
 import { withReaderTimeout } from "./stalled-readers.ts";
-import { loopErrors, toRpcError } from "./store-errors.ts";
+import { loopErrors, toRpcError, valueOf } from "./store-errors.ts";
 
 type Request = etcdserverpb.RangeRequest;
 type Answer = Uint8Array | RpcPieces;
@@ -209,9 +209,4 @@ function estimate(request: Request, first: RangeAnswer, bytes: number): number {
 
 async function* iterate(parts: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
   yield* parts;
-}
-
-function valueOf<T>(outcome: Outcome<T>): T {
-  if (outcome.ok) return outcome.value;
-  throw toRpcError(outcome.error);
 }

@@ -1,7 +1,7 @@
 // Maps errors of the state machine, the Raft group and the member's loops to etcd's statuses and texts. Go clients map
 // errors by text, so the texts must match exactly.
 import { AppError } from "@keelson/base";
-import type { EtcdError } from "@keelson/etcd";
+import type { EtcdError, Outcome } from "@keelson/etcd";
 import type { MemberChangeRefusal } from "@keelson/replication";
 import { RpcError, rpcStatus } from "@keelson/ports";
 
@@ -69,6 +69,12 @@ const refusals: Readonly<Record<MemberChangeRefusal, EtcdError>> = {
 
 export function toRpcError(error: EtcdError): RpcError {
   return new RpcError(error.code, error.text);
+}
+
+/** Throws the RpcError of an outcome that failed. */
+export function valueOf<T>(outcome: Outcome<T>): T {
+  if (outcome.ok) return outcome.value;
+  throw toRpcError(outcome.error);
 }
 
 /**

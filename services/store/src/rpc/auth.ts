@@ -1,7 +1,7 @@
 // etcdserverpb.Auth: users, roles, permissions, and tokens for passwords. Changes go through the log with passwords
 // already hashed; policy.ts says who may call what.
-import { decodeBase64, type Init } from "@keelson/base";
-import { etcdErrors, type Actor } from "@keelson/etcd";
+import { decodeBase64, emptyBytes, type Init } from "@keelson/base";
+import { etcdErrors } from "@keelson/etcd";
 import { unary, type RpcCallContext, type RpcMethod, type RpcRegistration, type Secrets } from "@keelson/ports";
 import { toRpcError } from "../member/store-errors.ts";
 import type { StoreNode } from "../member/store-node.ts";
@@ -10,7 +10,6 @@ import { refuse, valueOf } from "./outcome.ts";
 import { PasswordGate } from "./password-gate.ts";
 
 const { Auth } = etcdserverpb;
-const noBytes = new Uint8Array(0);
 
 /** How often a login is retried when users or roles change during it. */
 const loginAttemptsMax = 5;
@@ -35,7 +34,7 @@ export function authService(node: StoreNode, secrets: Secrets): RpcRegistration[
     changing(node, Auth.UserAdd, async ({ name, password, options }) => {
       if (name === "") throw toRpcError(etcdErrors.userEmpty);
       const noPassword = options?.noPassword ?? false;
-      const hashed = noPassword ? noBytes : await hash(password);
+      const hashed = noPassword ? emptyBytes : await hash(password);
       return { userAdd: { name, noPassword, password: hashed } };
     }),
     unary(Auth.UserGet, async ({ name }) => {
@@ -78,7 +77,7 @@ function changing<Request>(
   changeOf: (request: Request) => Promise<Init<storepb.AuthChange>>,
 ): RpcRegistration {
   return unary(method, async (request: Request, context: RpcCallContext) => {
-    const actor: Actor = node.tokens.of(context);
+    const actor = node.tokens.of(context);
     const { outcome, revision } = await node.proposer.propose({ auth: await changeOf(request), actor });
     valueOf(outcome);
     return { header: node.headers.at(revision) };

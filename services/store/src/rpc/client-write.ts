@@ -1,5 +1,5 @@
 // What surrounds a client's write: its cause, with the logged-in user as the author, and its spans.
-import { type ApplyResult, rootName } from "@keelson/etcd";
+import { type Actor, type ApplyResult, rootName } from "@keelson/etcd";
 import { endRpcSpan, rpcAttributes } from "@keelson/feeds/internal";
 import { type RpcCallContext, type RpcMethod, type RpcRegistration, type Span, unary } from "@keelson/ports";
 import { readCause, traceOf, withAuthor, withTrace } from "../member/cause.ts";
@@ -7,6 +7,7 @@ import type { StoreNode } from "../member/store-node.ts";
 
 export type ClientWrite = {
   readonly context: RpcCallContext;
+  readonly actor: Actor;
   /** The cause to store with the revision. */
   readonly cause: Uint8Array | undefined;
   /** Takes a proposal that was just made, and returns it. In a trace, it gets a span until it is applied. */
@@ -25,15 +26,16 @@ export function writeMethod<Request, Response>(
 ): RpcRegistration {
   const { telemetry } = node.options;
   return unary(method, (request, context) => {
-    const { user } = node.tokens.of(context);
+    const actor = node.tokens.of(context);
+    const { user } = actor;
     const given = readCause(context.metadata);
     const cause = user === "" ? given : authoredBy(node, user, given);
     const parent = telemetry.recording === true ? traceOf(context.metadata, cause) : undefined;
-    if (parent === undefined) return handle(request, { context, cause, commit: untraced });
+    if (parent === undefined) return handle(request, { context, actor, cause, commit: untraced });
     const span = telemetry.span(spanName, { kind: "server", parent, attributes: rpcAttributes(method.path) });
     if (user !== "") span.set("user.name", user);
     const commit: ClientWrite["commit"] = (proposed) => traceCommit(node, span, proposed);
-    const answer = handle(request, { context, cause: withTrace(cause, span.traceparent), commit });
+    const answer = handle(request, { context, actor, cause: withTrace(cause, span.traceparent), commit });
     endRpcSpan(span, "server", answer);
     return answer;
   });

@@ -26,22 +26,13 @@ export function clusterService(node: StoreNode): RpcRegistration[] {
     }),
     unary(Cluster.MemberAdd, async (request, context) => {
       const id = replacedBy(context);
-      const member: Member = {
-        id: newMemberId(node, "member"),
-        name: "",
-        peerUrls: peerUrls(request.peerURLs),
-        clientUrls: [],
-        isLearner: request.isLearner,
-      };
-      const members = await change(
-        node,
-        id === undefined ? { kind: "add", member } : { kind: "replace", id, by: { ...member, isLearner: false } },
-      );
+      const member = newMember(node, "member", request);
+      const by = { ...member, isLearner: false };
+      const members = await change(node, id === undefined ? { kind: "add", member } : { kind: "replace", id, by });
       return { ...answer(members), member: toWire(member) };
     }),
     unary(storepb.Replicas.Add, async (request) => {
-      const id = newMemberId(node, "replica");
-      const member: Member = { id, name: "", peerUrls: peerUrls(request.peerUrls), clientUrls: [], isLearner: true };
+      const member = newMember(node, "replica", { peerURLs: request.peerUrls, isLearner: true });
       const members = await change(node, { kind: "add", member });
       return { member: toWire(member), members: members.map(toWire) };
     }),
@@ -107,7 +98,8 @@ function peerUrls(urls: readonly string[]): string[] {
   return [...urls].sort();
 }
 
-/** Random, so that an id is never reused and a removed member never counts again. */
-function newMemberId(node: StoreNode, kind: "replica" | "member"): bigint {
-  return memberIdFrom((BigInt(node.random32()) << 32n) | BigInt(node.random32()), kind);
+/** Its ID is random, so that an ID is never reused and a removed member never counts again. */
+function newMember(node: StoreNode, kind: "replica" | "member", request: etcdserverpb.MemberAddRequest): Member {
+  const id = memberIdFrom((BigInt(node.random32()) << 32n) | BigInt(node.random32()), kind);
+  return { id, name: "", peerUrls: peerUrls(request.peerURLs), clientUrls: [], isLearner: request.isLearner };
 }

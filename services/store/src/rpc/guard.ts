@@ -17,7 +17,7 @@ import { etcdserverpb, storepb, v3electionpb, v3lockpb } from "@keelson/wire";
 
 import { isDenial, isRead, authorizedMessages, serveAuthorized } from "./authorization.ts";
 import { reflectionMethods } from "./reflection.ts";
-import { RpcMetrics } from "./rpc-metrics.ts";
+import { type RpcMetrics, rpcMetricsOf } from "./rpc-metrics.ts";
 import { sessionTxnOf } from "./sessions.ts";
 import { SlowRequests } from "./slow-requests.ts";
 
@@ -58,14 +58,11 @@ export function guarded(
   registrations: readonly RpcRegistration[],
   { slowMs, timed }: GuardOptions,
 ): RpcRegistration[] {
-  const slow = new SlowRequests({ ...node.options.telemetry, clock: node.options.clock, slowMs });
-  const rpcMetrics = new RpcMetrics({
-    metrics: node.options.telemetry.metrics,
-    methods: registrations.map(({ method }) => method),
-    timed,
-  });
+  const { clock, telemetry } = node.options;
+  const slow = new SlowRequests({ ...telemetry, clock, slowMs });
   return registrations.map((registration): RpcRegistration => {
     const { path } = registration.method;
+    const rpcMetrics = rpcMetricsOf(registration.method, { metrics: telemetry.metrics, timed });
     const handler =
       registration.kind === "unary"
         ? guardedUnary(node, path, { rpcMetrics, slow, inner: registration.handler as unknown as Unary })
@@ -82,16 +79,18 @@ function guardedUnary(node: StoreNode, path: string, { rpcMetrics, slow, inner }
   const gate = node.admission.gateOf(path);
   // A single async function, because each additional one would cost every request a promise.
   return async (request, context) => {
-    rpcMetrics.started(path);
+    rpcMetrics.started();
     const sinceMs = slow.now();
-    const entry: Entry = { cost: 0, ticket: undefined };
+    // A call enters its lane on the fast path at this cost, or with a ticket after queuing.
+    let enteredCost = 0;
+    let ticket: LaneTicket | undefined;
     let code: number = rpcStatus.ok;
     let failure: string | undefined;
     try {
       if (gate !== undefined) {
         const cost = gate.costOf(request as never);
-        if (gate.lane.tryEnter(cost)) entry.cost = cost;
-        else entry.ticket = await node.admission.enter(gate.lane, context, cost);
+        if (gate.lane.tryEnter(cost)) enteredCost = cost;
+        else ticket = await node.admission.enter(gate.lane, context, cost);
       }
       admit(node, path, request);
       const leader = awaitedLeader(node, context);
@@ -114,20 +113,17 @@ function guardedUnary(node: StoreNode, path: string, { rpcMetrics, slow, inner }
       failure = messageOf(error);
       throw error;
     } finally {
-      if (entry.cost > 0) gate?.lane.leaveUnnamed(entry.cost);
-      if (entry.ticket !== undefined) gate?.lane.leave(entry.ticket);
+      if (enteredCost > 0) gate?.lane.leaveUnnamed(enteredCost);
+      if (ticket !== undefined) gate?.lane.leave(ticket);
       slow.ended(path, sinceMs, context, failure);
-      rpcMetrics.handled(path, code, slow.now() - sinceMs);
+      rpcMetrics.handled(code, slow.now() - sinceMs);
     }
   };
 }
 
-/** How a call was admitted: on the fast path at this cost, or with a ticket after queuing. */
-type Entry = { cost: number; ticket: LaneTicket | undefined };
-
 function guardedStream(node: StoreNode, path: string, { rpcMetrics, slow, inner }: Guarded<Stream>): Stream {
   return async (requests, sink, context) => {
-    rpcMetrics.started(path);
+    rpcMetrics.started();
     const sinceMs = slow.now();
     let code: number = rpcStatus.ok;
     try {
@@ -139,7 +135,7 @@ function guardedStream(node: StoreNode, path: string, { rpcMetrics, slow, inner 
       code = codeOf(error);
       throw error;
     } finally {
-      rpcMetrics.handled(path, code, slow.now() - sinceMs);
+      rpcMetrics.handled(code, slow.now() - sinceMs);
     }
   };
 }

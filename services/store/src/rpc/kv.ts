@@ -20,14 +20,13 @@ import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import { isDiskFull } from "@keelson/replication";
 import { etcdserverpb } from "@keelson/wire";
 import { writeMethod } from "./client-write.ts";
-import { messageOf, refuse, valueOf } from "./outcome.ts";
+import { messageOf, refuse, responseOf, valueOf } from "./outcome.ts";
 
 const { KV, CompactionResponse, DeleteRangeResponse, PutResponse, TxnResponse } = etcdserverpb;
 
 export function kvService(node: StoreNode): RpcRegistration[] {
   const { state, admission } = node;
   const reader = new RangeReader({ state, admission, clock: node.options.clock, header: () => node.headers.at() });
-  const limits = { maxTxnOps: node.options.maxTxnOps };
   return [
     unary(KV.Range, async (request, context) => {
       refuse(checkRange(request));
@@ -38,38 +37,26 @@ export function kvService(node: StoreNode): RpcRegistration[] {
     streaming(KV.RangeStream, async (requests, sink, context) => {
       for await (const request of requests) await streamRange(node, request, { sink, context });
     }),
-    writeMethod(node, { method: KV.Put, spanName: "store.put" }, async (request, { context, cause, commit }) => {
+    writeMethod(node, { method: KV.Put, spanName: "store.put" }, async (request, { actor, cause, commit }) => {
       refuse(checkPut(request));
-      const result = await commit(node.proposeGrowth({ put: request, cause, actor: node.tokens.of(context) }));
+      const result = await commit(node.proposeGrowth({ put: request, cause, actor }));
       const { prevKv } = messageOf("put", result);
       return PutResponse.encode({ header: node.headers.at(result.revision), prevKv });
     }),
-    writeMethod(
-      node,
-      { method: KV.DeleteRange, spanName: "store.delete" },
-      async (request, { context, cause, commit }) => {
-        refuse(checkDeleteRange(request));
-        const result = await commit(
-          node.proposer.propose({ deleteRange: request, cause, actor: node.tokens.of(context) }),
-        );
-        const { outcome, revision } = result;
-        const front = DeleteRangeResponse.encode({
-          ...messageOf("deleteRange", result),
-          header: node.headers.at(revision),
-        });
-        const isIncomplete = outcome.ok && outcome.value.op === "deleteRange" && outcome.value.omitsPrevKvs === true;
-        return isIncomplete ? reader.readDeleted(request, context, { revision, front }) : front;
-      },
-    ),
-    writeMethod(node, { method: KV.Txn, spanName: "store.txn" }, async (request, { context, cause, commit }) => {
-      refuse(checkTxn(request, limits));
+    writeMethod(node, { method: KV.DeleteRange, spanName: "store.delete" }, async (request, write) => {
+      const { context, actor, cause, commit } = write;
+      refuse(checkDeleteRange(request));
+      const result = await commit(node.proposer.propose({ deleteRange: request, cause, actor }));
+      const { outcome, revision } = result;
+      const front = DeleteRangeResponse.encode(responseOf(node, "deleteRange", result));
+      const isIncomplete = outcome.ok && outcome.value.op === "deleteRange" && outcome.value.omitsPrevKvs === true;
+      return isIncomplete ? reader.readDeleted(request, context, { revision, front }) : front;
+    }),
+    writeMethod(node, { method: KV.Txn, spanName: "store.txn" }, async (request, { context, actor, cause, commit }) => {
+      refuse(checkTxn(request, node.options));
       if (isReadOnlyTxn(request)) return readTxn(node, request, context);
-      const actor = node.tokens.of(context);
-      const result = await commit(
-        txnGrows(request)
-          ? node.proposeGrowth({ txn: request, cause, actor })
-          : node.proposer.propose({ txn: request, cause, actor }),
-      );
+      const proposal = { txn: request, cause, actor };
+      const result = await commit(txnGrows(request) ? node.proposeGrowth(proposal) : node.proposer.propose(proposal));
       const { succeeded, responses } = messageOf("txn", result);
       return TxnResponse.encode({ header: node.headers.at(result.revision), succeeded, responses });
     }),

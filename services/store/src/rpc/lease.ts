@@ -1,13 +1,13 @@
 // etcdserverpb.Lease. Deadlines live in the replicated state; a keepalive is a write that is batched with others.
 import { checkLeaseGrant, prepareLeaseGrant, timeToLive } from "@keelson/etcd";
-import { streaming, unary, type RpcRegistration } from "@keelson/ports";
+import { streaming, unary, type RpcRegistration, type RpcSink } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
 import { writeMethod } from "./client-write.ts";
-import { messageOf, refuse } from "./outcome.ts";
+import { refuse, responseOf } from "./outcome.ts";
 import type { StopSignal } from "./stop-signal.ts";
 
-const { Lease, LeaseGrantResponse, LeaseRevokeResponse, LeaseTimeToLiveResponse } = etcdserverpb;
+const { Lease, LeaseTimeToLiveResponse } = etcdserverpb;
 
 /** Keepalives in flight per stream. The next request is read when there are fewer. */
 const keepAlivesInFlightMax = 1_000;
@@ -20,20 +20,14 @@ export function leaseService(node: StoreNode, stop: StopSignal): RpcRegistration
       refuse(checkLeaseGrant(request));
       const leaseGrant = prepareLeaseGrant(request, { minTtlSeconds, newId: createLeaseId(node) });
       const result = await node.proposeGrowth({ leaseGrant });
-      return LeaseGrantResponse.encode({
-        ...messageOf("leaseGrant", result),
-        header: node.headers.at(result.revision),
-      });
+      return responseOf(node, "leaseGrant", result);
     }),
-    writeMethod(node, { method: Lease.LeaseRevoke, spanName: "lease.revoke" }, async (request, call) => {
-      const actor = node.tokens.of(call.context);
-      const result = await call.commit(node.proposer.propose({ leaseRevoke: request, cause: call.cause, actor }));
-      return LeaseRevokeResponse.encode({
-        ...messageOf("leaseRevoke", result),
-        header: node.headers.at(result.revision),
-      });
+    writeMethod(node, { method: Lease.LeaseRevoke, spanName: "lease.revoke" }, async (leaseRevoke, write) => {
+      const { cause, actor, commit } = write;
+      const result = await commit(node.proposer.propose({ leaseRevoke, cause, actor }));
+      return responseOf(node, "leaseRevoke", result);
     }),
-    streaming(Lease.LeaseKeepAlive, (requests, sink) => keepAlive(node, stop, requests, sink)),
+    streaming(Lease.LeaseKeepAlive, (requests, sink) => stop.race(keepAlive(node, requests, sink))),
     unary(Lease.LeaseTimeToLive, async (request) => {
       await node.barrier.wait();
       // A large entry that has begun since may have detached a part of the keys.
@@ -52,20 +46,14 @@ export function leaseService(node: StoreNode, stop: StopSignal): RpcRegistration
   ];
 }
 
-type KeepAliveArguments = Parameters<
-  Parameters<typeof streaming<etcdserverpb.LeaseKeepAliveRequest, etcdserverpb.LeaseKeepAliveResponse>>[1]
->;
-
 /** Responds in request order, with several renewals in flight. */
 async function keepAlive(
   node: StoreNode,
-  stop: StopSignal,
-  requests: KeepAliveArguments[0],
-  sink: KeepAliveArguments[1],
+  requests: AsyncIterable<etcdserverpb.LeaseKeepAliveRequest>,
+  sink: RpcSink<etcdserverpb.LeaseKeepAliveResponse>,
 ): Promise<void> {
   sink.flushHeaders();
   const failed = Promise.withResolvers<never>();
-  const forget = stop.onStop(failed.reject);
   let inFlight = 0;
   let previous: Promise<unknown> = Promise.resolve();
   const answer = async (before: Promise<unknown>, id: bigint): Promise<void> => {
@@ -84,11 +72,7 @@ async function keepAlive(
     }
     await previous;
   };
-  try {
-    await Promise.race([serve(), failed.promise]);
-  } finally {
-    forget();
-  }
+  await Promise.race([serve(), failed.promise]);
 }
 
 /** A positive 63-bit id. */

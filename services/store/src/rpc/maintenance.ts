@@ -13,12 +13,11 @@ import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import { purgeLog } from "../member/reclaim-loop.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
-import { messageOf, valueOf } from "./outcome.ts";
+import { responseOf, valueOf } from "./outcome.ts";
 import { sendSnapshot } from "./snapshot.ts";
 import { apiVersion, clusterVersion, storageVersion } from "../version.ts";
 
-const { AlarmType, Maintenance } = etcdserverpb;
-const AlarmAction = etcdserverpb.AlarmAction;
+const { AlarmAction, AlarmType, Maintenance } = etcdserverpb;
 
 const hashSeconds = [0.01, 0.1, 0.5, 1, 2, 5, 10, 30, 60];
 
@@ -48,7 +47,7 @@ export function maintenanceService(node: StoreNode, secrets: Secrets): RpcRegist
         return { header: node.headers.at(), alarms: alarms(node).filter(({ alarm }) => wanted(alarm)) };
       }
       const result = await node.proposer.propose({ alarm: request, actor: node.tokens.of(context) });
-      return { ...messageOf("alarm", result), header: node.headers.at(result.revision) };
+      return responseOf(node, "alarm", result);
     }),
     unary(Maintenance.Defragment, async () => {
       inFlight.set(++defragmentations);

@@ -1,17 +1,15 @@
 // Converts the state machine's outcomes for handlers: errors become RpcErrors, and results are narrowed to the proposed
 // operation.
 import { assert, unreachable } from "@keelson/base";
-import type { ApplyResponse, ApplyResult, EtcdError, Outcome } from "@keelson/etcd";
-import { toRpcError } from "../member/store-errors.ts";
+import type { ApplyResponse, ApplyResult, EtcdError } from "@keelson/etcd";
+import { toRpcError, valueOf } from "../member/store-errors.ts";
+import type { StoreNode } from "../member/store-node.ts";
+
+export { valueOf };
 
 /** Throws the error, if there is one. */
 export function refuse(error: EtcdError | undefined): void {
   if (error !== undefined) throw toRpcError(error);
-}
-
-export function valueOf<T>(outcome: Outcome<T>): T {
-  if (outcome.ok) return outcome.value;
-  throw toRpcError(outcome.error);
 }
 
 type Message<Op extends ApplyResponse["op"]> = Extract<
@@ -25,4 +23,9 @@ export function messageOf<Op extends ApplyResponse["op"]>(op: Op, result: ApplyR
   assert(response.op === op, "the result is that of the operation proposed", { op, result: response.op });
   if (!("message" in response)) return unreachable(response as never);
   return response.message as Message<Op>;
+}
+
+/** That message, with the header of its revision. */
+export function responseOf<Op extends ApplyResponse["op"]>(node: StoreNode, op: Op, result: ApplyResult) {
+  return { ...messageOf(op, result), header: node.headers.at(result.revision) };
 }

@@ -1,5 +1,6 @@
 // The authorization policy of each RPC while auth is enabled. An RPC without one is denied. `request` policies check
 // every message. Watch reports a denial inside its own response, so it calls `mayRead` itself.
+import { emptyBytes } from "@keelson/base";
 import {
   type EtcdError,
   etcdErrors,
@@ -105,7 +106,9 @@ checked(Auth.RoleGet, "read", (authContext, { role }) =>
 );
 // The recipes read all claims on a name and write one of them.
 checked(Lock.Lock, "write", (authContext, { name, lease }) => mayClaim(authContext, name, lease));
-checked(Lock.Unlock, "write", (authContext, { key }) => mayDelete(authContext, { key, rangeEnd: none, prevKv: false }));
+checked(Lock.Unlock, "write", (authContext, { key }) =>
+  mayDelete(authContext, { key, rangeEnd: emptyBytes, prevKv: false }),
+);
 checked(Election.Campaign, "write", (authContext, { name, lease }) => mayClaim(authContext, name, lease));
 checked(Election.Leader, "read", (authContext, { name }) => mayRead(authContext, claimRange(name)));
 checked(Election.Observe, "read", (authContext, { name }) => mayRead(authContext, claimRange(name)));
@@ -119,8 +122,6 @@ checked(
 );
 checked(Election.Resign, "write", (authContext, { leader }) => mayHold(authContext, leader));
 
-const none = new Uint8Array(0);
-
 function mayClaim(authContext: AuthContext, name: Uint8Array, lease: bigint): EtcdError | undefined {
   const range = claimRange(name);
   return (
@@ -133,7 +134,7 @@ function mayClaim(authContext: AuthContext, name: Uint8Array, lease: bigint): Et
 
 function mayHold(authContext: AuthContext, leader: v3electionpb.LeaderKey | undefined): EtcdError | undefined {
   if (leader === undefined) return mayAskAnything(authContext);
-  const range = { key: leader.key, rangeEnd: none };
+  const range = { key: leader.key, rangeEnd: emptyBytes };
   return mayRead(authContext, range) ?? mayDelete(authContext, { ...range, prevKv: false });
 }
 

@@ -1,8 +1,8 @@
 // What the lock and election recipes share: claims (leased keys under a name), queuing by create revision, and leases
 // that last as long as a call.
-import { AppError, concatBytes, prefixEnd, utf8 } from "@keelson/base";
+import { AppError, concatBytes, type Init, prefixEnd, utf8 } from "@keelson/base";
 import type { RangeAnswer } from "@keelson/etcd";
-import { RpcError, rpcStatus, type RpcCallContext, type UnaryHandler } from "@keelson/ports";
+import { RpcError, rpcStatus, type RpcCallContext, unary } from "@keelson/ports";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
@@ -19,6 +19,7 @@ const claimsAtOnceMax = 32;
 
 export type Claim = {
   readonly key: Uint8Array;
+  readonly lease: bigint;
   /** Creation revision of the claim: its place in the queue. */
   readonly revision: number;
   /** Revision of the store when the claim was made or found. */
@@ -27,30 +28,50 @@ export type Claim = {
   readonly existing: mvccpb.KeyValue | undefined;
 };
 
-/** What all claims on `name` begin with. */
-export function claimPrefix(name: Uint8Array): Uint8Array {
-  return concatBytes([name, utf8("/")]);
-}
+type Claimant = {
+  readonly name: Uint8Array;
+  /** With 0, the claim gets a lease that is renewed for as long as the call waits. */
+  readonly lease: bigint;
+  readonly value?: Uint8Array;
+  /** Runs before the wait. */
+  readonly onClaimed?: (own: Claim) => Promise<void>;
+};
 
 /** All claims on `name`, as a request's range. */
 export function claimRange(name: Uint8Array): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
-  const key = claimPrefix(name);
+  const key = concatBytes([name, utf8("/")]);
   return { key, rangeEnd: prefixEnd(key) };
 }
 
-/** Creates the caller's key under `name`, or returns the existing one. */
-export async function claim(node: StoreNode, name: Uint8Array, lease: bigint, value: Uint8Array): Promise<Claim> {
-  const key = concatBytes([claimPrefix(name), utf8(lease.toString(16))]);
-  const result = await node.proposeGrowth({
-    txn: {
-      compare: [{ key, target: CompareTarget.CREATE, result: CompareResult.EQUAL, createRevision: 0 }],
-      success: [{ requestPut: { key, value, lease } }],
-      failure: [{ requestRange: { key } }],
-    },
+/** Claims a name and waits until the claim is the oldest. Resolves with undefined if its key was deleted meanwhile. */
+export function acquire(node: StoreNode, claimant: Claimant, context: RpcCallContext): Promise<Claim | undefined> {
+  return withLease(node, claimant.lease, async (lease) => {
+    const own = await claim(node, { ...claimant, lease });
+    try {
+      await claimant.onClaimed?.(own);
+      await waitForTurn(node, claimant.name, { revision: own.revision, isOwnLease: claimant.lease === 0n }, context);
+    } catch (error) {
+      await release(node, own.key);
+      throw error;
+    }
+    return readOne(node, { key: own.key })?.createRevision === own.revision ? own : undefined;
   });
+}
+
+/** Creates the caller's key under `name`, or returns the existing one. */
+async function claim(node: StoreNode, { name, lease, value }: Claimant): Promise<Claim> {
+  const key = concatBytes([claimRange(name).key, utf8(lease.toString(16))]);
+  const success = [{ requestPut: { key, value, lease } }];
+  const failure = [{ requestRange: { key } }];
+  const result = await node.proposeGrowth({ txn: { compare: createdAt(key, 0), success, failure } });
   const response = TxnResponse.decode(TxnResponse.encode(messageOf("txn", result)));
   const existing = response.succeeded ? undefined : response.responses[0]?.responseRange?.kvs[0];
-  return { key, revision: existing?.createRevision ?? result.revision, seenAt: result.revision, existing };
+  return { key, lease, revision: existing?.createRevision ?? result.revision, seenAt: result.revision, existing };
+}
+
+/** The condition of a transaction that `key` was created at this revision. With 0, that it does not exist. */
+export function createdAt(key: Uint8Array, createRevision: number): Init<etcdserverpb.Compare>[] {
+  return [{ key, target: CompareTarget.CREATE, result: CompareResult.EQUAL, createRevision }];
 }
 
 export type Turn = {
@@ -63,38 +84,33 @@ export type Turn = {
 /** Waits until every claim older than this one is gone; the newest of these first, so that waiters form a chain. */
 export async function waitForTurn(
   node: StoreNode,
-  prefix: Uint8Array,
+  name: Uint8Array,
   { revision, isOwnLease }: Turn,
   context: RpcCallContext,
 ): Promise<void> {
-  const claims = { key: prefix, rangeEnd: prefixEnd(prefix) };
+  const claims = claimRange(name);
   for (;;) {
     await node.barrier.wait();
     // The read sorts all claims, and one barrier releases many waiters. Together they would block the event loop.
     if (read(node, { ...claims, countOnly: true }).count > claimsAtOnceMax) await node.admission.turns.next();
     // A claim under the caller's own lease may already belong to its next call.
     if (context.cancelled && isOwnLease) throw toRpcError(loopErrors.callerGone);
-    const before = readOne(node, {
-      ...claims,
-      limit: 1,
-      sortOrder: SortOrder.DESCEND,
-      sortTarget: SortTarget.CREATE,
-      maxCreateRevision: revision - 1,
-    });
+    const before = firstClaim(node, { ...claims, sortOrder: SortOrder.DESCEND, maxCreateRevision: revision - 1 });
     if (before === undefined) return;
-    await deleted(node, before.key, context);
+    const startRevision = node.state.revision + 1;
+    await watchUntil(node, { key: before.key, startRevision }, context, ({ type }) => type === mvccpb.EventType.DELETE);
   }
-}
-
-/** False when the claim's key was deleted while it waited, usually because its lease ended. */
-export function isStillHeld(node: StoreNode, { key, revision }: Claim): boolean {
-  return readOne(node, { key })?.createRevision === revision;
 }
 
 type ReadOptions = Parameters<typeof etcdserverpb.RangeRequest.encode>[0];
 
+/** The first key of a range, in the order of creation or its reverse. */
+export function firstClaim(node: StoreNode, request: ReadOptions): mvccpb.KeyValue | undefined {
+  return readOne(node, { limit: 1, sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.CREATE, ...request });
+}
+
 /** First key of a local range read. */
-export function readOne(node: StoreNode, request: ReadOptions): mvccpb.KeyValue | undefined {
+function readOne(node: StoreNode, request: ReadOptions): mvccpb.KeyValue | undefined {
   const [kv] = read(node, request).kvs;
   return kv === undefined ? undefined : mvccpb.KeyValue.decode(kv);
 }
@@ -112,8 +128,7 @@ export function watchUntil(
 ): Promise<void> {
   return new Promise<void>((resolve, reject) => {
     // The call holds its callbacks until it ends, maybe months later, so this reference must be cleared.
-    let canceled: (() => void) | undefined = () =>
-      finish(() => reject(new RpcError(rpcStatus.canceled, "context canceled")));
+    let canceled: (() => void) | undefined = () => finish(() => reject(toRpcError(loopErrors.callerGone)));
     const finish = (settle: () => void): void => {
       canceled = undefined;
       // After the current dispatch: a stream must not be closed from within its own delivery.
@@ -136,12 +151,6 @@ export function watchUntil(
   });
 }
 
-/** Resolves when `key`, which is there now, has been deleted. */
-function deleted(node: StoreNode, key: Uint8Array, context: RpcCallContext): Promise<void> {
-  const startRevision = node.state.revision + 1;
-  return watchUntil(node, { key, startRevision }, context, (event) => event.type === mvccpb.EventType.DELETE);
-}
-
 /** Deletes a key whatever happens next. */
 export async function release(node: StoreNode, key: Uint8Array): Promise<number> {
   const result = await node.proposer.propose({ deleteRange: { key } });
@@ -150,19 +159,18 @@ export async function release(node: StoreNode, key: Uint8Array): Promise<number>
 }
 
 /**
- * Makes a handler's errors use code UNKNOWN: etcd runs these recipes through an internal client, which keeps an error's
- * text but loses its code. CANCELED, UNAVAILABLE and DEADLINE_EXCEEDED are kept.
+ * As `unary`, but the handler's errors get code UNKNOWN: etcd runs these recipes through an internal client, which keeps
+ * an error's text but loses its code. CANCELED, UNAVAILABLE and DEADLINE_EXCEEDED are kept.
  */
-export function recipe<Request, Response>(handler: UnaryHandler<Request, Response>): UnaryHandler<Request, Response> {
-  return async (request, context) => {
+export const recipeMethod: typeof unary = (method, handler) =>
+  unary(method, async (request, context) => {
     try {
       return await handler(request, context);
     } catch (error) {
       if (!(error instanceof RpcError) || keptStatus.has(error.status)) throw error;
       throw new RpcError(rpcStatus.unknown, error.message);
     }
-  };
-}
+  });
 
 const keptStatus: ReadonlySet<number> = new Set([
   rpcStatus.canceled,
@@ -171,7 +179,7 @@ const keptStatus: ReadonlySet<number> = new Set([
 ]);
 
 /** Runs `work` with the caller's lease, or with one that is kept alive for as long as the work takes. */
-export async function withLease<T>(node: StoreNode, lease: bigint, work: (lease: bigint) => Promise<T>): Promise<T> {
+async function withLease<T>(node: StoreNode, lease: bigint, work: (lease: bigint) => Promise<T>): Promise<T> {
   if (lease !== 0n) return work(lease);
   const id = createLeaseId(node);
   messageOf("leaseGrant", await node.proposeGrowth({ leaseGrant: { ID: id, TTL: callLeaseSeconds } }));

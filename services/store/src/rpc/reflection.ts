@@ -23,9 +23,7 @@ export function withReflection(registrations: readonly RpcRegistration[], stop: 
         }
       };
       // Tools keep this stream open while they run, which must not delay a shutdown.
-      const stopped = Promise.withResolvers<never>();
-      const forget = stop.onStop(stopped.reject);
-      await Promise.race([serve(), stopped.promise]).finally(forget);
+      await stop.race(serve());
     }),
   );
   return [...registrations, ...reflection];

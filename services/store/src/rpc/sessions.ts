@@ -16,10 +16,11 @@ const { Sessions, WithheldReason } = storepb;
 const emptyTxn = etcdserverpb.TxnRequest.decode(emptyBytes);
 
 type Response = Init<storepb.SessionTxnResponse>;
-type Attempt = { readonly request: storepb.SessionTxnRequest; readonly context: RpcCallContext };
+type SessionTxn = storepb.SessionTxnRequest;
+type Attempt = { readonly request: SessionTxn; readonly context: RpcCallContext };
 
 /** An absent transaction is an empty one, as everywhere in protobuf. */
-export function sessionTxnOf(request: storepb.SessionTxnRequest): etcdserverpb.TxnRequest {
+export function sessionTxnOf(request: SessionTxn): etcdserverpb.TxnRequest {
   return request.txn ?? emptyTxn;
 }
 
@@ -32,9 +33,8 @@ export function sessionsService(node: StoreNode): RpcRegistration[] {
     "Repeated transactions that this member answered with their first outcome.",
   );
 
-  const write = async (request: Attempt["request"], { context, cause, commit }: ClientWrite): Promise<Response> => {
+  const write = async (request: SessionTxn, { context, actor, cause, commit }: ClientWrite): Promise<Response> => {
     const txn = sessionTxnOf(request);
-    const actor = node.tokens.of(context);
     const { session, sequence, lowestOpen } = request;
     const sessionWrite = { session, sequence, lowestOpen, user: actor.user };
     const offer = { write: sessionWrite, proposal: encodeProposal({ txn, cause, actor, sessionWrite }) };

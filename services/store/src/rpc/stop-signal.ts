@@ -16,6 +16,12 @@ export class StopSignal {
     return () => this.#listeners.delete(end);
   }
 
+  /** Settles as `work` does, or rejects when the server stops first. */
+  async race(work: Promise<void>): Promise<void> {
+    const stopped = Promise.withResolvers<never>();
+    await Promise.race([work, stopped.promise]).finally(this.onStop(stopped.reject));
+  }
+
   stop(): void {
     this.#stopped = true;
     for (const end of [...this.#listeners]) end(toRpcError(loopErrors.stopped));

@@ -19,8 +19,7 @@ export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration
         fail: ended.reject,
         ...(sink.sendPieces !== undefined && { sendPieces: sink.sendPieces.bind(sink) }),
       });
-      const forget = [stop.onStop(ended.reject)];
-      if (context.metadata["hasleader"] === "true") forget.push(node.leaderWatch.depend(ended.reject));
+      const forget = context.metadata["hasleader"] === "true" ? node.leaderWatch.depend(ended.reject) : undefined;
       const serve = async (): Promise<void> => {
         for await (const request of requests) {
           stream.handle(request, await refusalOf(node, request, context));
@@ -30,10 +29,10 @@ export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration
         await new Promise<void>((resolve) => context.onCancel(resolve));
       };
       try {
-        await Promise.race([serve(), ended.promise]);
+        await stop.race(Promise.race([serve(), ended.promise]));
       } finally {
         stream.close();
-        for (const take of forget) take();
+        forget?.();
       }
     }),
   ];
