@@ -3,6 +3,7 @@
 // issued.
 import { type Actor, type AuthEvent, type AuthView, etcdErrors, type Outcome } from "@keelson/etcd";
 import type { Clock, RpcCallContext, TokenSigner } from "@keelson/ports";
+import { BoundedMap } from "./bounded-map.ts";
 import { authTokensMax, simpleTokenTtlMs } from "./limits.ts";
 
 export type AuthTokenKind =
@@ -30,7 +31,7 @@ export const nobody: Actor = { user: "", revision: 0 };
 export class AuthTokens {
   readonly #options: AuthTokensOptions;
   /** In order of issue. */
-  readonly #simple = new Map<string, Known>();
+  readonly #simple = new BoundedMap<string, Known>(authTokensMax);
   readonly #actors = new WeakMap<RpcCallContext, Actor>();
 
   constructor(options: AuthTokensOptions) {
@@ -49,7 +50,6 @@ export class AuthTokens {
   handle(event: AuthEvent): void {
     switch (event.kind) {
       case "token":
-        if (this.#simple.size >= authTokensMax) this.#forgetOldest();
         this.#simple.set(event.token, { user: event.user, usedMs: this.#options.clock.monoMs() });
         return;
       case "forget-user":
@@ -109,12 +109,5 @@ export class AuthTokens {
     if (typeof user !== "string" || user === "" || !Number.isSafeInteger(revision)) return undefined;
     if (typeof exp !== "number" || exp * 1000 <= this.#options.clock.wallMs()) return undefined;
     return { user, revision: revision as number };
-  }
-
-  #forgetOldest(): void {
-    for (const token of this.#simple.keys()) {
-      this.#simple.delete(token);
-      return;
-    }
   }
 }

@@ -2,7 +2,7 @@
 // leader knows the age of its revisions, and the leader proposes the compaction. The samples are stored on disk,
 // because a cluster that restarts every morning would otherwise never compact.
 import type { StoreState } from "@keelson/etcd";
-import { AppError, Deque } from "@keelson/base";
+import { AppError, Deque, must } from "@keelson/base";
 import type { Clock, Logger, OrderedStorage, OrderedTable, Scope } from "@keelson/ports";
 import { lowestHold } from "./history-keys.ts";
 import { compactionCheckMaxMs, compactionSamplesMax } from "./limits.ts";
@@ -117,7 +117,7 @@ class RevisionSamples {
   }
 
   add(revision: number): void {
-    const last = this.#samples.size === 0 ? undefined : this.#samples.at(this.#samples.size - 1);
+    const last = this.#samples.peekBack();
     if (last?.revision === revision) return;
     const atMs = Math.max(this.#nowMs(), last?.atMs ?? 0);
     this.#samples.pushBack({ atMs, revision });
@@ -127,16 +127,11 @@ class RevisionSamples {
   /** The revision that was current `ageMs` ago; 0 when unknown. Drops older samples. */
   currentBefore(ageMs: number): number {
     const untilMs = this.#nowMs() - ageMs;
+    const isOutdated = (): boolean => this.#samples.size > 1 && this.#samples.at(1).atMs <= untilMs;
     const dropped: Sample[] = [];
-    while (this.#samples.size > 1 && this.#samples.at(1).atMs <= untilMs) {
-      const sample = this.#samples.popFront();
-      if (sample !== undefined) dropped.push(sample);
-    }
-    if (dropped.length > 0)
-      this.#keep(() => {
-        for (const { atMs } of dropped) this.#table.delete(encode(atMs));
-      });
-    const oldest = this.#samples.size === 0 ? undefined : this.#samples.at(0);
+    while (isOutdated()) dropped.push(must(this.#samples.popFront(), "there are two samples"));
+    if (dropped.length > 0) this.#keep(() => dropped.forEach(({ atMs }) => this.#table.delete(encode(atMs))));
+    const oldest = this.#samples.peekFront();
     return oldest !== undefined && oldest.atMs <= untilMs ? oldest.revision : 0;
   }
 

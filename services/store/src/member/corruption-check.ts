@@ -1,55 +1,45 @@
 // The periodic corruption check. The leader compares the members' state hashes at one revision. The most common hash is
 // taken as correct, and every other member gets the CORRUPT alarm, which blocks writes until an operator disarms it. A
 // lagging or unreachable member is compared next time.
-import type { StoreState } from "@keelson/etcd";
-import type { Logger, Metrics, Scope } from "@keelson/ports";
+import type { Member } from "@keelson/replication";
 import { etcdserverpb } from "@keelson/wire";
-import type { RaftGroup } from "@keelson/replication";
 import { corruptionCheckMs, corruptionSettleMs } from "./limits.ts";
-import type { Proposer } from "./proposer.ts";
-
-export type CorruptionCheckOptions = {
-  readonly scope: Scope;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
-  readonly state: Pick<StoreState, "revision" | "openRevision" | "alarms">;
-  readonly group: Pick<RaftGroup, "status" | "isConfirmedLeader" | "askStateHash">;
-  readonly proposer: Pick<Proposer, "propose">;
-};
+import type { StoreNode } from "./store-node.ts";
 
 const { CORRUPT } = etcdserverpb.AlarmType;
 const { ACTIVATE } = etcdserverpb.AlarmAction;
 
-/** Runs until the scope stops. */
-export function runCorruptionCheck(options: CorruptionCheckOptions): void {
-  const checks = options.metrics.counter("keelson_store_corruption_checks_total", "Corruption checks run.");
+/** Runs until the member stops. */
+export function runCorruptionCheck(node: StoreNode): void {
+  const { state, group, options } = node;
+  const checks = options.telemetry.metrics.counter("keelson_store_corruption_checks_total", "Corruption checks run.");
   options.scope.run("corruption-check", async (scope) => {
     while (!scope.stopped) {
       await scope.sleep(corruptionCheckMs);
-      if (scope.stopped || !options.group.isConfirmedLeader()) continue;
-      const { revision } = options.state;
+      if (scope.stopped || !group.isConfirmedLeader()) continue;
+      const { revision } = state;
       await scope.sleep(corruptionSettleMs); // let the others apply it
-      const hashes = await collect(options, revision);
+      const hashes = await collect(node, revision);
       checks.add(1);
-      for (const member of disagreeing(hashes)) await raise(options, member, revision);
+      for (const member of disagreeing(hashes)) await raise(node, member, revision);
     }
   });
 }
 
-async function collect(options: CorruptionCheckOptions, revision: number): Promise<Map<bigint, number>> {
-  const { memberId, members } = options.group.status();
-  const hashes = new Map<bigint, number>();
-  const own = options.state.openRevision(revision)?.stateHash;
-  if (own === undefined) return hashes; // nothing was written yet, or it was swept
-  hashes.set(memberId, own);
-  const others = members.filter(({ id }) => id !== memberId);
-  const answers = await Promise.allSettled(others.map((member) => options.group.askStateHash(member, revision)));
-  answers.forEach((answer, i) => {
-    const id = others[i]?.id;
-    if (answer.status === "rejected")
-      options.logger.log("debug", "could not get a member's state hash", { cause: answer.reason });
-    else if (answer.value !== undefined && id !== undefined) hashes.set(id, answer.value);
-  });
+async function collect({ state, group, options }: StoreNode, revision: number): Promise<Map<bigint, number>> {
+  const { memberId, members } = group.status();
+  const own = state.openRevision(revision)?.stateHash;
+  if (own === undefined) return new Map(); // nothing was written yet, or it was swept
+  const hashes = new Map([[memberId, own]]);
+  const ask = async (member: Member): Promise<void> => {
+    try {
+      const hash = await group.askStateHash(member, revision);
+      if (hash !== undefined) hashes.set(member.id, hash);
+    } catch (error) {
+      options.telemetry.logger.log("debug", "could not get a member's state hash", { cause: error });
+    }
+  };
+  await Promise.all(members.filter(({ id }) => id !== memberId).map(ask));
   return hashes;
 }
 
@@ -63,11 +53,8 @@ export function disagreeing(hashes: ReadonlyMap<bigint, number>): bigint[] {
   return [...hashes].filter(([, hash]) => commonest.length > 1 || hash !== commonest[0]).map(([id]) => id);
 }
 
-async function raise(
-  { logger, proposer, state }: CorruptionCheckOptions,
-  member: bigint,
-  revision: number,
-): Promise<void> {
+async function raise({ state, proposer, options }: StoreNode, member: bigint, revision: number): Promise<void> {
+  const { logger } = options.telemetry;
   if (state.alarms.some(({ alarm, memberID }) => alarm === CORRUPT && memberID === member)) return;
   logger.log("error", "a member's state hash differs from the others'", { member: member.toString(16), revision });
   try {

@@ -7,24 +7,16 @@ import type { RaftGroup } from "@keelson/replication";
 import { mvccpb } from "@keelson/wire";
 import { publishedStepsMax } from "./limits.ts";
 
-export type EventSourceOptions = {
-  readonly clusterId: bigint;
-  readonly state: Pick<
-    StoreState,
-    "revision" | "compactedRevision" | "heads" | "openRevision" | "stepSize" | "lineage"
-  >;
-  readonly group: Pick<RaftGroup, "status" | "onStatus" | "isConfirmedLeader" | "linearizable">;
-  /** Registers a callback that runs after each applied batch. */
-  readonly onApplied: (callback: () => void) => void;
-};
-
 export type MemberEventSource = EventSource & {
   /** What the publisher finds wrong with the event log. */
   problems(): readonly string[];
 };
 
-export function createEventSource(options: EventSourceOptions): MemberEventSource {
-  const { state, group } = options;
+/** `onApplied` registers a callback that runs after each applied batch. */
+export function createEventSource(
+  { state, group }: { readonly state: StoreState; readonly group: RaftGroup },
+  onApplied: (callback: () => void) => void,
+): MemberEventSource {
   let readProblems = (): readonly string[] => [];
   return {
     problems: () => readProblems(),
@@ -32,7 +24,7 @@ export function createEventSource(options: EventSourceOptions): MemberEventSourc
       readProblems = read;
     },
     lineage: () => state.lineage,
-    clusterId: options.clusterId.toString(16).padStart(16, "0"),
+    clusterId: group.status().clusterId.toString(16).padStart(16, "0"),
     appliedRevision: () => state.revision,
     compactRevision: () => Math.max(0, state.compactedRevision),
     heads: () => state.heads,
@@ -40,7 +32,7 @@ export function createEventSource(options: EventSourceOptions): MemberEventSourc
       const stored = revision < state.compactedRevision ? undefined : state.openRevision(revision);
       return stored && toWire(stored, publishedStepsMax * state.stepSize.rows);
     },
-    onApplied: options.onApplied,
+    onApplied,
     isLeader: () => ({ leader: group.isConfirmedLeader(), term: group.status().term }),
     onLeadership: (callback) => void group.onStatus(() => callback()),
     confirmedLeader: async () => {

@@ -28,7 +28,9 @@ class Member {
       throw error;
     },
   });
-  readonly #sweep = new SweepLoop(this.#state, this.#scope, {
+  readonly #sweep = new SweepLoop({
+    state: this.#state,
+    scope: this.#scope,
     clock: this.clock,
     metrics: silentTelemetry.metrics,
     storage: {},

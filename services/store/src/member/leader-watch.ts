@@ -10,7 +10,8 @@ export class LeaderWatch {
   /** `leader` is the last reported value, so a loss of the leader within one turn is never seen. */
   readonly #group: Pick<RaftGroup, "leader" | "onStatus">;
   readonly #dependents = new Set<(error: unknown) => void>();
-  readonly #waiting = new Set<PromiseWithResolvers<void>>();
+  /** The calls that wait for the next leader share this. */
+  #nextLeader: PromiseWithResolvers<void> | undefined;
   #missedTooLong = false;
 
   constructor(options: {
@@ -27,8 +28,8 @@ export class LeaderWatch {
         timer?.cancel();
         timer = undefined;
         this.#missedTooLong = false;
-        for (const waiting of this.#waiting) waiting.resolve();
-        this.#waiting.clear();
+        this.#nextLeader?.resolve();
+        this.#nextLeader = undefined;
       } else {
         timer ??= clock.after(leaderlessElectionsMax * electionMs, () => this.#endAll());
       }
@@ -48,9 +49,8 @@ export class LeaderWatch {
   awaited(): Promise<void> | undefined {
     if (this.#group.leader !== undefined) return undefined;
     if (this.#missedTooLong) return Promise.reject(toRpcError(loopErrors.noLeader));
-    const waiting = Promise.withResolvers<void>();
-    this.#waiting.add(waiting);
-    return waiting.promise;
+    this.#nextLeader ??= Promise.withResolvers<void>();
+    return this.#nextLeader.promise;
   }
 
   /** Calls `end` once the leader has been missing for too long. Returns a function that unsubscribes. */
@@ -62,7 +62,7 @@ export class LeaderWatch {
   #endAll(): void {
     this.#missedTooLong = true;
     for (const end of [...this.#dependents]) end(toRpcError(loopErrors.noLeader));
-    for (const waiting of this.#waiting) waiting.reject(toRpcError(loopErrors.noLeader));
-    this.#waiting.clear();
+    this.#nextLeader?.reject(toRpcError(loopErrors.noLeader));
+    this.#nextLeader = undefined;
   }
 }

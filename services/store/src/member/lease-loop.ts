@@ -2,58 +2,36 @@
 // the leases that are due. The state machine checks the deadline again on apply, so a proposal that is late, repeated
 // or from a deposed leader has no effect. While leases exist and nothing else is written, a time mark records cluster
 // time in the log.
-import type { LeaseView } from "@keelson/etcd";
-import type { Counter, Logger, Metrics, Scope } from "@keelson/ports";
 import { leaseExpiriesInFlightMax, leaseExpiriesPerTurnMax, leaseExpiryMs, timeMarkMs } from "./limits.ts";
-import type { Proposer } from "./proposer.ts";
+import type { StoreNode } from "./store-node.ts";
 
-export type LeaseLoopOptions = {
-  readonly scope: Scope;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
-  readonly proposer: Pick<Proposer, "propose">;
-  readonly leases: LeaseView;
-  /** The leader's cluster time now. */
-  readonly now: () => number;
-  /** Cluster time of the newest entry applied. */
-  readonly appliedTime: () => number;
-  readonly leads: () => boolean;
-};
-
-/** Runs until the scope stops. */
-export function runLeaseLoop(options: LeaseLoopOptions): void {
-  const expired = options.metrics.counter("etcd_debugging_server_lease_expired_total", "Leases expired.");
+/** Runs until the member stops. */
+export function runLeaseLoop(node: StoreNode): void {
+  const { state, group, proposer, options } = node;
+  const { logger, metrics } = options.telemetry;
+  const expired = metrics.counter("etcd_debugging_server_lease_expired_total", "Leases expired.");
+  const expire = async ({ id }: { readonly id: bigint }): Promise<void> => {
+    try {
+      const { outcome } = await proposer.propose({ leaseExpire: { id } });
+      if (outcome.ok && outcome.value.op === "leaseExpire" && outcome.value.expired) expired.add(1);
+    } catch (error) {
+      // The lease is still due: the next turn, or the next leader, tries again.
+      logger.log("warn", "could not expire a lease", { lease: id, cause: error });
+    }
+  };
   options.scope.run("leases", async (scope) => {
     while (!scope.stopped) {
       await scope.sleep(leaseExpiryMs);
-      if (scope.stopped || !options.leads() || options.leases.count === 0) continue;
-      await expireDue(options, expired);
-      if (options.now() - options.appliedTime() > timeMarkMs) await markTime(options);
+      // Installing a snapshot replaces the lease store, so each turn asks for it.
+      const { leases } = state;
+      if (scope.stopped || !group.isConfirmedLeader() || leases.count === 0) continue;
+      const due = [...leases.due(node.clusterTimeMs(), leaseExpiriesPerTurnMax)];
+      while (due.length > 0 && group.isConfirmedLeader())
+        await Promise.all(due.splice(0, leaseExpiriesInFlightMax).map(expire));
+      if (node.clusterTimeMs() - state.clusterTimeMs <= timeMarkMs) continue;
+      await proposer.propose({ timeMark: {} }).catch((error: unknown) => {
+        logger.log("debug", "could not propose a time mark", { cause: error });
+      });
     }
   });
-}
-
-async function expireDue(options: LeaseLoopOptions, expired: Counter): Promise<void> {
-  const due = [...options.leases.due(options.now(), leaseExpiriesPerTurnMax)];
-  while (due.length > 0 && options.leads()) {
-    await Promise.all(due.splice(0, leaseExpiriesInFlightMax).map((lease) => expireOne(lease.id, options, expired)));
-  }
-}
-
-async function expireOne(id: bigint, options: LeaseLoopOptions, expired: Counter): Promise<void> {
-  try {
-    const { outcome } = await options.proposer.propose({ leaseExpire: { id } });
-    if (outcome.ok && outcome.value.op === "leaseExpire" && outcome.value.expired) expired.add(1);
-  } catch (error) {
-    // The lease is still due: the next turn, or the next leader, tries again.
-    options.logger.log("warn", "could not expire a lease", { lease: id, cause: error });
-  }
-}
-
-async function markTime(options: LeaseLoopOptions): Promise<void> {
-  try {
-    await options.proposer.propose({ timeMark: {} });
-  } catch (error) {
-    options.logger.log("debug", "could not propose a time mark", { cause: error });
-  }
 }

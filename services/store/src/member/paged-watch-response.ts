@@ -81,13 +81,9 @@ async function sendWhole(response: PagedResponse): Promise<number> {
     yield front;
     for await (const events of stepsOf(response)) if (events.length > 0) yield WatchResponse.encode({ events });
   };
-  if (sink.sendPieces !== undefined) {
+  if (sink.sendPieces !== undefined)
     await sink.sendPieces(new RpcPieces(byteLength, withReaderTimeout(pieces(), clock, pinned.release)));
-    return count;
-  }
-  const parts: Uint8Array[] = [];
-  for await (const piece of pieces()) parts.push(piece);
-  if (!sink.send(concatBytes(parts))) await taken(sink, clock);
+  else if (!sink.send(concatBytes(await Array.fromAsync(pieces())))) await taken(sink, clock);
   return count;
 }
 

@@ -1,13 +1,15 @@
 // Proposes a request to the Raft group and resolves with the result from this member's own state machine. Every write
 // uses it. The apply loop supplies the results.
-import { type AppError, type Init, type LogIndex, must } from "@keelson/base";
+import type { Init, LogIndex } from "@keelson/base";
 import { encodeProposal, type ApplyResult } from "@keelson/etcd";
-import type { Counter, Gauge, Metrics } from "@keelson/ports";
+import type { Counter, Metrics } from "@keelson/ports";
 import type { storepb } from "@keelson/wire";
-import type { ProposalWaiter, RaftGroup } from "@keelson/replication";
+import type { RaftGroup } from "@keelson/replication";
 import { loopErrors, raftFailure, toRpcError } from "./store-errors.ts";
 
 export type ProposerOptions = {
+  /** The group is created after the state machine, which needs the proposer. */
+  readonly group: () => RaftGroup;
   readonly metrics: Metrics;
   readonly maxRequestBytes: number;
   readonly timeoutMs: number;
@@ -15,61 +17,45 @@ export type ProposerOptions = {
 
 export class Proposer {
   readonly #options: ProposerOptions;
-  readonly #pending: Gauge;
   readonly #failed: Counter;
-  #group: RaftGroup | undefined;
   #waiting = 0;
   /** The results of the last applied batch. The group reports each local proposal before the next batch. */
   #results: readonly ApplyResult[] = [];
 
   constructor(options: ProposerOptions) {
     this.#options = options;
-    this.#pending = options.metrics.gauge("etcd_server_proposals_pending", "Proposals that wait for their result.");
+    const pending = options.metrics.gauge("etcd_server_proposals_pending", "Proposals that wait for their result.");
     this.#failed = options.metrics.counter("etcd_server_proposals_failed_total", "Proposals that failed.");
-    options.metrics.onCollect(() => this.#pending.set(this.#waiting));
-  }
-
-  /** Sets the group, which is created after the state machine that needs this object. */
-  attach(group: RaftGroup): void {
-    this.#group = group;
+    options.metrics.onCollect(() => pending.set(this.#waiting));
   }
 
   /** Rejects with etcd's RpcError. Resolves with the result, which may itself be an error. */
   propose(proposal: Init<storepb.Proposal>): Promise<ApplyResult> {
-    const group = must(this.#group, "the raft group is attached before requests come");
+    const group = this.#options.group();
+    const { leader } = group;
     return new Promise((resolve, reject) => {
       const payload = encodeProposal(proposal);
-      if (payload.length > this.#options.maxRequestBytes) {
-        reject(toRpcError(loopErrors.requestTooLarge));
-        return;
-      }
+      if (payload.length > this.#options.maxRequestBytes) throw toRpcError(loopErrors.requestTooLarge);
+      const applied = (index: LogIndex): void => {
+        this.#waiting--;
+        const result = this.#resultOf(index);
+        // It was applied as part of a snapshot, so it took effect but its response is unknown.
+        if (result === undefined) reject(toRpcError(loopErrors.timeout));
+        else resolve(result);
+      };
+      const failed = (error: unknown): void => {
+        this.#waiting--;
+        this.#failed.add(1);
+        reject(raftFailure(error, group.leader !== leader || leader === undefined));
+      };
       this.#waiting++;
-      group.submit(payload, this.#waiter(group, resolve, reject), this.#options);
+      group.submit(payload, { applied, failed }, this.#options);
     });
   }
 
   /** Stores the results of one step, or those known ahead, just before the group notifies their callers. */
   applied(results: readonly ApplyResult[]): void {
     this.#results = results;
-  }
-
-  #waiter(group: RaftGroup, resolve: (result: ApplyResult) => void, reject: (error: unknown) => void): ProposalWaiter {
-    const before = group.leader;
-    return {
-      applied: (index) => {
-        this.#waiting--;
-        const result = this.#resultOf(index);
-        // It was applied as part of a snapshot, so it took effect but its response is unknown.
-        if (result === undefined) reject(toRpcError(loopErrors.timeout));
-        else resolve(result);
-      },
-      failed: (error: AppError) => {
-        this.#waiting--;
-        this.#failed.add(1);
-        const after = group.leader;
-        reject(raftFailure(error, before !== after || after === undefined));
-      },
-    };
   }
 
   #resultOf(index: LogIndex): ApplyResult | undefined {

@@ -2,7 +2,7 @@
 // once. A larger one waits for admission and is read slice by slice at a pinned revision, and identical requests at the
 // same revision share one read. A range that is too large to buffer is scanned twice: for its size, and then piece by
 // piece as the client consumes it.
-import { emptyBytes } from "@keelson/base";
+import { concatBytes, emptyBytes } from "@keelson/base";
 import type { PinnedRevision, RangeAnswer, StoreState } from "@keelson/etcd";
 import type { RangeSlice } from "@keelson/mvcc";
 import { type Clock, type RpcCallContext, RpcPieces } from "@keelson/ports";
@@ -52,14 +52,20 @@ export class RangeReader {
 
   /** Serves a validated request from the applied state. Throws or rejects with an RpcError. */
   read(request: Request, context: RpcCallContext): Answer | Promise<Answer> {
-    if (request.rangeEnd.length === 0) return this.#atOnce(request);
-    const known = request.countOnly ? undefined : this.#sizes.of(request);
+    const { state, header, admission } = this.#options;
+    if (request.rangeEnd.length === 0)
+      return encodeRangeResponse({ header: header(), ...valueOf(state.range(request)) });
+    const known = this.#sizes.of(request);
     if (known !== undefined) return this.#large(request, context, known);
-    const first = valueOf(this.#options.state.firstSlice(request, withReferences));
-    const bytes = kvsBytes(first);
-    if (!first.isLast) return this.#large(request, context, estimate(request, first, bytes));
-    if (bytes < heldAnswerBytesMin) return encodeRangeResponse({ header: this.#options.header(), ...first });
-    return this.#small(request, context, first);
+    const first = valueOf(state.firstSlice(request, withReferences));
+    if (!first.isLast) return this.#large(request, context, estimate(request, first));
+    const response = encodeRangeResponse({ header: header(), ...first });
+    if (response.length >= heldAnswerBytesMin) {
+      // The response is already read, so it is only accounted for, until the client has received it.
+      this.#sizes.note(request, response.length);
+      admission.holdUntilClosed(admission.answers.force(context.peer, response.length), context);
+    }
+    return response;
   }
 
   /**
@@ -84,20 +90,6 @@ export class RangeReader {
     }
   }
 
-  #atOnce(request: Request): Uint8Array {
-    const { state, header } = this.#options;
-    return encodeRangeResponse({ header: header(), ...valueOf(state.range(request)) });
-  }
-
-  /** Accounts for a response that is already read, until the client has received it. */
-  #small(request: Request, context: RpcCallContext, first: RangeAnswer): Uint8Array {
-    const { header, admission } = this.#options;
-    const bytes = encodeRangeResponse({ header: header(), ...first });
-    this.#sizes.note(request, bytes.length);
-    admission.holdUntilClosed(admission.answers.force(context.peer, bytes.length), context);
-    return bytes;
-  }
-
   async #large(request: Request, context: RpcCallContext, cost: number): Promise<Answer> {
     const { admission } = this.#options;
     const inPieces = cost > answerHeldBytesMax;
@@ -105,25 +97,20 @@ export class RangeReader {
     try {
       if (inPieces) {
         const answer = await this.#pieces(this.#layoutOf(request), context, ticket);
-        this.#noteSize(request, answer.byteLength);
+        this.#sizes.note(request, answer.byteLength);
         return answer;
       }
       const held = await this.#shared.of(request, this.#options.header(), () => this.#whole(request));
-      this.#noteSize(request, held.byteLength);
+      this.#sizes.note(request, held.byteLength);
       held.join(ticket);
       admission.holdUntilClosed(ticket, context, () => held.leave(ticket));
-      return held.byteLength > sliceBytesMax ? new RpcPieces(held.byteLength, iterate(held.parts)) : held.whole();
+      return held.byteLength > sliceBytesMax
+        ? new RpcPieces(held.byteLength, iterate(held.parts))
+        : concatBytes(held.parts);
     } catch (error) {
       admission.answers.leave(ticket);
       throw error;
     }
-  }
-
-  /** Small answers need no waiting and are not shared. */
-  #noteSize(request: Request, bytes: number): void {
-    if (request.countOnly) return;
-    if (bytes < heldAnswerBytesMin) this.#sizes.forget(request);
-    else this.#sizes.note(request, bytes);
   }
 
   /** Pins the request's revision. */
@@ -142,9 +129,7 @@ export class RangeReader {
   async #whole(request: Request): Promise<Uint8Array[]> {
     const layout = this.#layoutOf(request);
     try {
-      const parts: Uint8Array[] = [];
-      for await (const part of this.#parts(layout)) parts.push(part);
-      return parts;
+      return await Array.fromAsync(this.#parts(layout));
     } finally {
       layout.pinned.release();
     }
@@ -161,10 +146,9 @@ export class RangeReader {
       let size = front.length;
       let kept: Uint8Array[] | undefined = [front];
       const measure = (slice: RangeSlice): void => {
-        const back = slice.isLast ? layout.back(slice) : emptyBytes;
-        size += kvsBytes(slice) + back.length;
+        size += kvsBytes(slice) + (slice.isLast ? layout.back(slice).length : 0);
         if (size > pieceBufferBytes) kept = undefined;
-        kept?.push(...[encodeKvs(slice, layout.field), back].filter(({ length }) => length > 0));
+        kept?.push(...encodeSlice(slice, layout));
       };
       for await (const _ of this.#slices(layout, measure))
         if (context.cancelled) throw toRpcError(loopErrors.callerGone);
@@ -178,12 +162,8 @@ export class RangeReader {
   }
 
   async *#parts(layout: Layout): AsyncGenerator<Uint8Array> {
-    const encode = (slice: RangeSlice): Uint8Array[] => [
-      encodeKvs(slice, layout.field),
-      slice.isLast ? layout.back(slice) : emptyBytes,
-    ];
     yield layout.front;
-    for await (const parts of this.#slices(layout, encode)) yield* parts.filter(({ length }) => length > 0);
+    for await (const parts of this.#slices(layout, (slice) => encodeSlice(slice, layout))) yield* parts;
   }
 
   /** What `use` makes of each slice, in the turn in which it is read. */
@@ -199,12 +179,16 @@ export class RangeReader {
   }
 }
 
+function encodeSlice(slice: RangeSlice, { field, back }: Layout): Uint8Array[] {
+  return [encodeKvs(slice, field), slice.isLast ? back(slice) : emptyBytes].filter(({ length }) => length > 0);
+}
+
 /** The size of the response, judged by its first slice; infinite if that has no key. */
-function estimate(request: Request, first: RangeAnswer, bytes: number): number {
+function estimate(request: Request, first: RangeAnswer): number {
   if (request.countOnly) return 0;
   if (first.kvs.length === 0) return Number.POSITIVE_INFINITY;
   const keys = request.limit > 0 ? Math.min(request.limit, first.count) : first.count;
-  return Math.ceil((bytes / first.kvs.length) * keys);
+  return Math.ceil((kvsBytes(first) / first.kvs.length) * keys);
 }
 
 async function* iterate(parts: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {

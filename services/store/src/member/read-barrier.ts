@@ -1,15 +1,13 @@
 // Linearizable reads. All waiting reads share one ReadIndex round. A read joins the next round to start, never one in
 // flight, so it cannot get an index from before it arrived.
-import { must } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
 import type { Clock } from "@keelson/ports";
 import type { RaftGroup } from "@keelson/replication";
 import { pastReadWaitMs } from "./limits.ts";
 import { raftFailure } from "./store-errors.ts";
 
-type Round = PromiseWithResolvers<void>;
-
 export type ReadBarrierOptions = {
+  readonly group: Pick<RaftGroup, "leader" | "linearizable">;
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly state: Pick<StoreState, "revision" | "isApplying">;
@@ -17,18 +15,13 @@ export type ReadBarrierOptions = {
 
 export class ReadBarrier {
   readonly #options: ReadBarrierOptions;
-  #group: RaftGroup | undefined;
-  #next: Round | undefined;
+  #next: PromiseWithResolvers<void> | undefined;
   #running = false;
   /** Rounds that failed. */
   failures = 0;
 
   constructor(options: ReadBarrierOptions) {
     this.#options = options;
-  }
-
-  attach(group: RaftGroup): void {
-    this.#group = group;
   }
 
   /** After it resolves, local state holds every write finished before the call. Rejects with an RpcError. */
@@ -60,18 +53,17 @@ export class ReadBarrier {
   }
 
   async #run(): Promise<void> {
-    const group = must(this.#group, "the raft group is attached before requests come");
+    const { group } = this.#options;
     this.#running = true;
     for (let round = this.#next; round !== undefined; round = this.#next) {
       this.#next = undefined;
-      const before = group.leader;
+      const { leader } = group;
       try {
         await group.linearizable({ timeoutMs: this.#options.timeoutMs });
         round.resolve();
       } catch (error) {
-        const after = group.leader;
         this.failures++;
-        round.reject(raftFailure(error, before !== after || after === undefined));
+        round.reject(raftFailure(error, group.leader !== leader || leader === undefined));
       }
     }
     this.#running = false;

@@ -1,24 +1,17 @@
 // Rewrites the files of the log without their swept and erased values, and checks them for damage. It works in steps
 // between batches, so that neither writes nor reads wait for it.
 import { AppError } from "@keelson/base";
-import type { StoreState } from "@keelson/etcd";
-import type { OrderedStorage, Scope } from "@keelson/ports";
 import { isDiskFull } from "@keelson/replication";
 import { logScrubMs, reclaimCheckMs, reclaimLagPauseMs, stopPurgeStepsMax, sweepPauseMs } from "./limits.ts";
+import type { StoreNode } from "./store-node.ts";
 
-export interface ReclaimParts {
-  readonly state: Pick<StoreState, "logMaintenance" | "flush">;
-  readonly storage: Pick<OrderedStorage, "pressure" | "isFull">;
-  readonly scope: Scope;
-}
-
-/** Runs until the scope stops. */
-export function runReclaimLoop(parts: ReclaimParts): void {
-  const { logMaintenance } = parts.state;
-  parts.scope.run("reclaim", async (scope) => {
+/** Runs until the member stops. */
+export function runReclaimLoop(node: StoreNode): void {
+  const { logMaintenance } = node.state;
+  node.options.scope.run("reclaim", async (scope) => {
     try {
       for (let round = 1; !scope.stopped; round++) {
-        while (!scope.stopped && mayWrite(parts) && logMaintenance.reclaim()) await pause({ ...parts, scope });
+        while (!scope.stopped && mayWrite(node) && logMaintenance.reclaim()) await pause(node);
         if (round % (logScrubMs / reclaimCheckMs) === 0) {
           const steps = logMaintenance.scrub();
           while (!scope.stopped && steps.next().done !== true) await scope.sleep(sweepPauseMs);
@@ -33,14 +26,14 @@ export function runReclaimLoop(parts: ReclaimParts): void {
 }
 
 /** Returns the space of all swept values. Throws AppError `storage.defragment-failed` if the disk has no room for a copy. */
-export async function purgeLog(parts: ReclaimParts): Promise<void> {
-  const { state, scope } = parts;
+export async function purgeLog(node: StoreNode): Promise<void> {
+  const { state, options } = node;
   const { logMaintenance } = state;
   const failure = (why: string): AppError => new AppError("storage.defragment-failed", `cannot defragment: ${why}`);
   logMaintenance.purge();
-  for (let hasFlushed = false; logMaintenance.isPurging; await pause(parts)) {
-    if (scope.stopped) throw failure("the member is stopping");
-    if (mayWrite(parts) && logMaintenance.reclaim()) {
+  for (let hasFlushed = false; logMaintenance.isPurging; await pause(node)) {
+    if (options.scope.stopped) throw failure("the member is stopping");
+    if (mayWrite(node) && logMaintenance.reclaim()) {
       hasFlushed = false;
       continue;
     }
@@ -54,17 +47,17 @@ export async function purgeLog(parts: ReclaimParts): Promise<void> {
 }
 
 /** A member may stop right after an erasure, as that of a recording does. What is left after this, its next start does. */
-export function purgeBeforeStop(parts: ReclaimParts): void {
-  const { logMaintenance } = parts.state;
+export function purgeBeforeStop(node: StoreNode): void {
+  const { logMaintenance } = node.state;
   for (let step = 0; step < stopPurgeStepsMax && logMaintenance.isPurging; step++)
-    if (!mayWrite(parts) || !logMaintenance.reclaim()) return;
+    if (!mayWrite(node) || !logMaintenance.reclaim()) return;
 }
 
-function mayWrite({ storage }: ReclaimParts): boolean {
+function mayWrite({ options: { storage } }: StoreNode): boolean {
   return storage.isFull !== true && storage.pressure !== "critical";
 }
 
 /** While commits lag, the work slows down. It does not stop, or a store under constant load would grow without end. */
-function pause({ storage, scope }: ReclaimParts): Promise<unknown> {
+function pause({ options: { storage, scope } }: StoreNode): Promise<unknown> {
   return scope.sleep(storage.pressure === "high" ? reclaimLagPauseMs : sweepPauseMs);
 }

@@ -2,7 +2,7 @@
 // once, for example after a restart, the rows are read and buffered once. A response is dropped at the next revision,
 // unless clients are still reading it. Its first holder is charged for it in the admission lane, and the charge passes
 // to the next holder.
-import { byteString, concatBytes } from "@keelson/base";
+import { byteString } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { FairLane, LaneTicket } from "./admission/fair-lane.ts";
 import { heldAnswerBytesMin } from "./admission/limits.ts";
@@ -13,8 +13,8 @@ export class HeldAnswer {
   readonly byteLength: number;
   readonly parts: readonly Uint8Array[];
   readonly #lane: FairLane;
+  /** In the order of joining. The first is charged for the bytes. */
   readonly #tickets = new Set<LaneTicket>();
-  #payer: LaneTicket | undefined;
 
   constructor(parts: readonly Uint8Array[], lane: FairLane) {
     this.parts = parts;
@@ -22,28 +22,16 @@ export class HeldAnswer {
     this.#lane = lane;
   }
 
-  whole(): Uint8Array {
-    const [only] = this.parts;
-    return this.parts.length === 1 && only !== undefined ? only : concatBytes(this.parts);
-  }
-
   join(ticket: LaneTicket): void {
+    const isFirst = this.#tickets.size === 0;
     this.#tickets.add(ticket);
-    if (this.#payer === undefined) this.#pay(ticket);
-    else this.#lane.recost(ticket, Math.min(heldAnswerBytesMin, this.byteLength));
+    this.#lane.recost(ticket, isFirst ? this.byteLength : Math.min(heldAnswerBytesMin, this.byteLength));
   }
 
   leave(ticket: LaneTicket): void {
+    const [first, second] = this.#tickets;
     this.#tickets.delete(ticket);
-    if (this.#payer !== ticket) return;
-    this.#payer = undefined;
-    const next = this.#tickets.values().next().value;
-    if (next !== undefined) this.#pay(next);
-  }
-
-  #pay(ticket: LaneTicket): void {
-    this.#payer = ticket;
-    this.#lane.recost(ticket, this.byteLength);
+    if (ticket === first && second !== undefined) this.#lane.recost(second, this.byteLength);
   }
 }
 

@@ -51,10 +51,8 @@ export async function writeIdentity(disk: Disk, path: string, identity: StoreIde
   const { clusterId, memberId, name } = identity;
   const fields = { version: identityVersion, clusterId: hex(clusterId), memberId: hex(memberId), name };
   const forced = identity.isForced === true ? { forced: true } : {};
-  await writeAtomically(disk, {
-    path,
-    text: `${JSON.stringify({ ...fields, ...joinedField(identity), ...forced })}\n`,
-  });
+  const json = JSON.stringify({ ...fields, ...joinedField(identity), ...forced });
+  await writeAtomically(disk, { path, text: `${json}\n` });
 }
 
 /** The membership at the time of the join, which the flags cannot reproduce. Needed until the member has a WAL. */

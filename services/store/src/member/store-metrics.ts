@@ -1,20 +1,9 @@
 // Gauges of the store under etcd's names, where they mean the same. Read at collection, never on the hot path.
-import type { StoreState } from "@keelson/etcd";
-import type { Metrics, Scope } from "@keelson/ports";
-import type { RaftGroup } from "@keelson/replication";
 import { countTotal } from "./running-total.ts";
+import type { StoreNode } from "./store-node.ts";
 
-export type StoreMetricsOptions = {
-  readonly metrics: Metrics;
-  readonly state: StoreState;
-  readonly group: Pick<RaftGroup, "status" | "onStatus">;
-  readonly scope: Scope;
-  readonly barrier: { readonly failures: number };
-  readonly quotaBytes: number | undefined;
-};
-
-export function registerStoreMetrics(options: StoreMetricsOptions): void {
-  const { metrics, state, group } = options;
+export function registerStoreMetrics({ state, group, barrier, options }: StoreNode): void {
+  const { metrics } = options.telemetry;
   const { memberId } = group.status();
   metrics.gauge("etcd_server_id", "Id of this member, as a label.").set(1, { server_id: memberId.toString(16) });
   const gauge = (name: string, help: string, read: () => number): void => {
@@ -33,7 +22,6 @@ export function registerStoreMetrics(options: StoreMetricsOptions): void {
   gauge("etcd_server_is_leader", "1 on the leader.", () => (group.status().role === "leader" ? 1 : 0));
   gauge("etcd_server_is_learner", "1 on a learner.", () => (group.status().isLearner ? 1 : 0));
   gauge("etcd_server_proposals_committed_total", "Highest committed log index.", () => group.status().commitIndex);
-  const { barrier } = options;
   countTotal(
     metrics,
     "etcd_server_read_indexes_failed_total",

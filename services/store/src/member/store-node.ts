@@ -21,7 +21,7 @@ import { createStoreStateMachine } from "./apply-loop.ts";
 import { MemberArchive } from "./archive/member-archive.ts";
 import type { ArchiveSettings } from "./archive/parts.ts";
 import { registerArchiveMetrics } from "./archive/status.ts";
-import { ApplyCounters } from "./apply-counters.ts";
+import { createApplyCounter } from "./apply-counters.ts";
 import { AuthTokens, type AuthTokenKind } from "./auth-tokens.ts";
 import { runAutoCompaction, type AutoCompactionPolicy } from "./auto-compaction.ts";
 import { ClusterClock } from "./cluster-clock.ts";
@@ -123,17 +123,17 @@ export interface StoreNode {
 }
 
 export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNode> {
-  const { clock, scope, telemetry, raft } = options;
+  const { clock, scope, telemetry, raft, storage } = options;
   const { metrics, logger } = telemetry;
   const timeoutMs = requestTimeoutBaseMs + 2 * raft.electionMs;
-  const random32 = (): number => randomU32(options.entropy);
+  const random32 = (): number => options.entropy.bytes(4).reduce((value, byte) => value * 256 + byte, 0);
   const state = await openState(options);
   const time = new ClusterClock({ monoMs: () => clock.monoMs(), appliedMs: () => state.clusterTimeMs });
-  const proposer = new Proposer({ metrics, maxRequestBytes: options.maxRequestBytes, timeoutMs });
-  const barrier = new ReadBarrier({ timeoutMs, clock, state });
-  const sweep = new SweepLoop(state, scope, { clock, metrics, storage: options.storage });
+  const proposer = new Proposer({ group: () => group, metrics, maxRequestBytes: options.maxRequestBytes, timeoutMs });
+  const sweep = new SweepLoop({ state, storage, scope, clock, metrics });
   const erasures = new EraseLoop(state, scope);
   const admission = new Admission({ clock, metrics });
+  const { turns } = admission;
   const archive =
     options.archive &&
     new MemberArchive({
@@ -141,27 +141,13 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       ...options.archive,
       state,
       clusterId: raft.clusterId,
-      turns: admission.turns,
+      turns,
       diskSpace: () => options.disks?.()[0],
       onReleased: () => sweep.poke(),
     });
-  const term = { current: 0 };
-  const headers = new ResponseHeaders({
-    clusterId: raft.clusterId,
-    memberId: raft.memberId,
-    revision: () => state.revision,
-    term: () => term.current,
-  });
-  const hub = new WatchHub({
-    state,
-    clock,
-    metrics,
-    seed: random32(),
-    header: headers.at,
-    maxRequestBytes: options.maxRequestBytes,
-    progressNotifyMs: options.progressNotifyMs,
-    turns: admission.turns,
-  });
+  let term = 0;
+  const headers = new ResponseHeaders({ ...raft, revision: () => state.revision, term: () => term });
+  const hub = new WatchHub({ ...options, state, metrics, turns, seed: random32(), header: headers.at });
   const tokens = new AuthTokens({
     clock,
     auth: () => state.auth,
@@ -169,27 +155,27 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     certificateUsers: options.certificateUsers,
     caughtUp: () => barrier.wait(),
   });
-  const counters = new ApplyCounters(metrics);
+  const countApplied = createApplyCounter(metrics);
   const appliedListeners: (() => void)[] = archive === undefined ? [] : [() => archive.applied()];
   const copyExpiry = new CopyExpiry(state, scope);
   copyExpiry.start();
-  const snapshotRoom = new SnapshotRoom({ clock, logger, storage: options.storage });
+  const snapshotRoom = new SnapshotRoom({ clock, logger, storage });
   const stateMachine = createStoreStateMachine({
     snapshotRoom,
     copyExpiry,
     state,
     clock,
     metrics,
-    storage: options.storage,
-    turns: admission.turns,
+    storage,
+    turns,
     onForeseen: (results) => proposer.applied(results),
     onApplied: (results) => {
       time.applied();
       hub.publish(results);
       for (const { outcome } of results) {
-        if (outcome.ok) counters.count(outcome.value);
-        if (outcome.ok && outcome.value.op === "auth" && outcome.value.event !== undefined)
-          tokens.handle(outcome.value.event);
+        if (!outcome.ok) continue;
+        countApplied(outcome.value);
+        if (outcome.value.op === "auth" && outcome.value.event !== undefined) tokens.handle(outcome.value.event);
       }
       proposer.applied(results);
       sweep.poke();
@@ -211,56 +197,25 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     },
   });
   const duplicates = new DuplicateFilter(state);
-  const group = await createRaftGroup({
-    clock,
-    scope,
-    telemetry,
+  const group: RaftGroup = await createRaftGroup({
+    ...options,
     stateMachine,
-    entropy: options.entropy,
-    disk: options.disk,
-    transport: options.transport,
     config: raft,
     proposalStamp: (leads) => clusterTimeStamp(time.stamp(leads)),
     proposalFilter: (payload, leads, index) => duplicates.filter(payload, leads, index),
     hasWatchers: () => hub.hasStreams,
-    onFatal: options.onFatal,
     stateHash: (revision) => state.openRevision(revision)?.stateHash,
-    ...(options.onRemoved === undefined ? {} : { onRemoved: options.onRemoved }),
   });
-  const follow = ({ term: newest, role }: RaftStatus): void => {
-    term.current = newest;
-    time.leadership(role === "leader" ? newest : undefined);
+  const follow = (status: RaftStatus): void => {
+    term = status.term;
+    time.leadership(status.role === "leader" ? term : undefined);
   };
   follow(group.status());
   scope.onStop(group.onStatus(follow));
-  proposer.attach(group);
-  barrier.attach(group);
   sweep.poke();
   erasures.poke();
-  const leads = (): boolean => group.isConfirmedLeader();
-  runLeaseLoop({
-    scope,
-    logger,
-    metrics,
-    proposer,
-    // A getter, because installing a snapshot replaces the lease store.
-    get leases() {
-      return state.leases;
-    },
-    now: time.now,
-    appliedTime: () => state.clusterTimeMs,
-    leads,
-  });
-  runReclaimLoop({ state, scope, storage: options.storage });
   logDataFormat(state, logger);
-  runCorruptionCheck({ scope, logger, metrics, state, group, proposer });
-  if (options.autoCompaction !== undefined) {
-    const { storage, autoCompaction: policy } = options;
-    const { quotaBytes } = options;
-    const hasArchive = archive !== undefined;
-    runAutoCompaction({ scope, logger, clock, storage, state, leads, proposer, policy, quotaBytes, hasArchive });
-  }
-  registerStoreMetrics({ metrics, state, group, scope, barrier, quotaBytes: options.quotaBytes });
+  const barrier = new ReadBarrier({ group, timeoutMs, clock, state });
   const { NOSPACE, CORRUPT } = etcdserverpb.AlarmType;
   const raised = (kind: number): boolean => state.alarms.length > 0 && state.alarms.some(({ alarm }) => alarm === kind);
   const quota = new Quota({ clock, state, bytesMax: options.quotaBytes });
@@ -269,16 +224,10 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     telemetry,
     disks: options.disks ?? (() => []),
     sizes: () => state.sizes(),
-    isWaiting: () => group.isWalFull || options.storage.isFull === true || snapshotRoom.problem !== undefined,
+    isWaiting: () => group.isWalFull || storage.isFull === true || snapshotRoom.problem !== undefined,
   });
-  runWalPurgeLoop({ state, group, scope, isDiskFull: () => diskAlarm.isRaised });
   const overQuota = (): boolean => quota.exceeded || diskAlarm.isRaised || raised(NOSPACE);
-  if (archive !== undefined) {
-    scope.onStop(registerArchiveMetrics(metrics, archive));
-    const peers = { status: () => group.status(), connect: (id: bigint) => options.archive?.peers.connect(id) };
-    await archive.start({ peers, caughtUp: () => barrier.wait(), isOutOfSpace: overQuota });
-  }
-  return {
+  const node: StoreNode = {
     options,
     state,
     group,
@@ -299,12 +248,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     overQuota,
     renewals: new LeaseRenewals(proposer, clock),
     leaderWatch: new LeaderWatch({ group, clock, scope, electionMs: raft.electionMs }),
-    events: createEventSource({
-      clusterId: raft.clusterId,
-      state,
-      group,
-      onApplied: (callback) => void appliedListeners.push(callback),
-    }),
+    events: createEventSource({ state, group }, (callback) => void appliedListeners.push(callback)),
     clusterTimeMs: time.now,
     proposeGrowth: (proposal) =>
       overQuota() ? Promise.reject(toRpcError(loopErrors.noSpace)) : proposer.propose(proposal),
@@ -312,15 +256,30 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       await group.stop();
       await scope.stop();
       await archive?.close();
-      purgeBeforeStop({ state, scope, storage: options.storage });
-      await flushIfItFits(options.storage); // otherwise the next start replays the WAL
-      await options.storage.close();
+      purgeBeforeStop(node);
+      await flushIfItFits(storage); // otherwise the next start replays the WAL
+      await storage.close();
     },
   };
+  await startBackgroundWork(node);
+  return node;
 }
 
-function randomU32(entropy: Entropy): number {
-  let value = 0;
-  for (const byte of entropy.bytes(4)) value = value * 256 + byte;
-  return value;
+/** Starts the loops that need the Raft group. They end with the member's scope. */
+async function startBackgroundWork(node: StoreNode): Promise<void> {
+  const { state, group, proposer, barrier, archive, options } = node;
+  const { logger, metrics } = options.telemetry;
+  registerStoreMetrics(node);
+  runLeaseLoop(node);
+  runReclaimLoop(node);
+  runCorruptionCheck(node);
+  const policy = options.autoCompaction;
+  const leads = (): boolean => group.isConfirmedLeader();
+  if (policy !== undefined)
+    runAutoCompaction({ ...options, logger, state, leads, proposer, policy, hasArchive: archive !== undefined });
+  runWalPurgeLoop(node);
+  if (archive === undefined) return;
+  options.scope.onStop(registerArchiveMetrics(metrics, archive));
+  const peers = { status: () => group.status(), connect: (id: bigint) => options.archive?.peers.connect(id) };
+  await archive.start({ peers, caughtUp: () => barrier.wait(), isOutOfSpace: () => node.overQuota() });
 }

@@ -18,7 +18,7 @@ test.each([
     sweepPending: true,
     sweep: (): boolean => (state.sweepPending = false),
   };
-  new SweepLoop(state as never, scope, { clock, metrics: silentTelemetry.metrics, storage: {} }).poke();
+  new SweepLoop({ state: state as never, scope, clock, metrics: silentTelemetry.metrics, storage: {} }).poke();
   await clock.advance(deletedRowsWait.totalMs / 2);
   expect(state.sweepPending).toBe(true);
   state.compactedRevision = compactedRevision;

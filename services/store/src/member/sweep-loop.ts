@@ -6,13 +6,16 @@ import { deletedRowsWait, heldSweepRetryMs, sweepPauseMs, sweepRowsPerRevision, 
 
 const sweepMs = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 4096, 16_384, 65_536];
 
-type SweptState = Pick<StoreState, "sweep" | "sweepPending" | "revision" | "retainedRevision" | "compactedRevision">;
+export type SweepLoopOptions = {
+  readonly state: Pick<StoreState, "sweep" | "sweepPending" | "revision" | "retainedRevision" | "compactedRevision">;
+  readonly storage: Pick<OrderedStorage, "pressure">;
+  readonly scope: Scope;
+  readonly clock: Clock;
+  readonly metrics: Metrics;
+};
 
 export class SweepLoop {
-  readonly #state: SweptState;
-  readonly #scope: Scope;
-  readonly #clock: Clock;
-  readonly #storage: Pick<OrderedStorage, "pressure">;
+  readonly #options: SweepLoopOptions;
   readonly #stepMs: Histogram;
   readonly #totalMs: Histogram;
   /** While the storage's commits lag: the revision at which that began, and the rows removed since. */
@@ -20,19 +23,9 @@ export class SweepLoop {
   #running: Promise<void> | undefined;
   #isRetryScheduled = false;
 
-  constructor(
-    state: SweptState,
-    scope: Scope,
-    {
-      clock,
-      metrics,
-      storage,
-    }: { readonly clock: Clock; readonly metrics: Metrics; readonly storage: Pick<OrderedStorage, "pressure"> },
-  ) {
-    this.#state = state;
-    this.#scope = scope;
-    this.#clock = clock;
-    this.#storage = storage;
+  constructor(options: SweepLoopOptions) {
+    this.#options = options;
+    const { metrics } = options;
     const named = (name: string, help: string): Histogram =>
       metrics.histogram(`etcd_debugging_mvcc_db_compaction_${name}_duration_milliseconds`, help, sweepMs);
     this.#stepMs = named("pause", "Time of one step of removing compacted rows.");
@@ -43,19 +36,20 @@ export class SweepLoop {
 
   /** Starts a sweep when there is something to remove. Called after each applied batch. */
   poke(): void {
+    const { state, scope, clock } = this.#options;
     if (this.#running !== undefined) return;
-    if (!this.#state.sweepPending) return this.#retryIfHeld();
+    if (!state.sweepPending) return this.#retryIfHeld();
     const done = Promise.withResolvers<void>();
     this.#running = done.promise;
-    this.#scope.run("sweep", async (scope) => {
+    scope.run("sweep", async () => {
       // The callers of the batch that was just applied may still want to pin the revisions that it compacted.
       await scope.sleep(0);
       const { totalMs, pollMs } = deletedRowsWait;
       for (let ms = 0; ms < totalMs && !scope.stopped && !this.#hasCompactedRows; ms += pollMs)
         await scope.sleep(pollMs);
-      const since = this.#clock.monoMs();
+      const since = clock.monoMs();
       while (!scope.stopped && this.#step()) await scope.sleep(sweepPauseMs);
-      this.#totalMs.record(this.#clock.monoMs() - since);
+      this.#totalMs.record(clock.monoMs() - since);
       this.#running = undefined;
       done.resolve();
       this.#retryIfHeld();
@@ -63,14 +57,16 @@ export class SweepLoop {
   }
 
   get #hasCompactedRows(): boolean {
-    return this.#state.retainedRevision < this.#state.compactedRevision;
+    const { state } = this.#options;
+    return state.retainedRevision < state.compactedRevision;
   }
 
   /** A reader may hold compacted revisions back. In an idle store, no batch would start the sweep after it has ended. */
   #retryIfHeld(): void {
-    if (!this.#hasCompactedRows || this.#isRetryScheduled || this.#scope.stopped) return;
+    const { scope } = this.#options;
+    if (!this.#hasCompactedRows || this.#isRetryScheduled || scope.stopped) return;
     this.#isRetryScheduled = true;
-    this.#scope.run("sweep-retry", async (scope) => {
+    scope.run("sweep-retry", async () => {
       await scope.sleep(heldSweepRetryMs);
       this.#isRetryScheduled = false;
       if (!scope.stopped) this.poke();
@@ -82,8 +78,8 @@ export class SweepLoop {
    * not fall behind the writers either, or the database would grow without end. So it then goes at their pace.
    */
   #mayStep(): boolean {
-    const { pressure = "low" } = this.#storage;
-    const { revision } = this.#state;
+    const { pressure = "low" } = this.#options.storage;
+    const { revision } = this.#options.state;
     this.#lag = pressure === "low" ? undefined : (this.#lag ?? { revision, rows: 0 });
     if (this.#lag === undefined) return true;
     if (pressure === "critical" || this.#lag.rows >= sweepRowsPerRevision * (revision - this.#lag.revision))
@@ -94,10 +90,11 @@ export class SweepLoop {
 
   /** Returns whether rows are left. */
   #step(): boolean {
+    const { state, clock } = this.#options;
     if (!this.#mayStep()) return true;
-    const since = this.#clock.monoMs();
-    const more = this.#state.sweep(sweepRowsPerStep);
-    this.#stepMs.record(this.#clock.monoMs() - since);
+    const since = clock.monoMs();
+    const more = state.sweep(sweepRowsPerStep);
+    this.#stepMs.record(clock.monoMs() - since);
     return more;
   }
 

@@ -6,11 +6,11 @@
 import { createPrng, type Prng } from "@keelson/base";
 import { type ApplyResult, encodeEvents, type StoreState } from "@keelson/etcd";
 import type { RevisionRecord, StoredRevision } from "@keelson/mvcc";
-import type { Clock, Metrics } from "@keelson/ports";
+import type { Clock, Counter, Metrics } from "@keelson/ports";
 import { Turns } from "@keelson/process/internal";
 import type { ExactInt64 } from "@keelson/wire";
-import { CatchUpCache } from "./catch-up-cache.ts";
-import { watchResponseBytes } from "./limits.ts";
+import { BoundedMap } from "./bounded-map.ts";
+import { catchUpCacheMax, watchResponseBytes } from "./limits.ts";
 import type { WatchSink } from "./paged-watch-response.ts";
 import { RecentLog } from "./recent-log.ts";
 import { type Audience, AudienceIndex } from "./watch-index.ts";
@@ -36,19 +36,28 @@ export type WatchHubOptions = {
 /** The events of one batch for one group of watchers, each with its revision. */
 type Gathered = { readonly events: Uint8Array[]; readonly revisions: number[] };
 
+/** An encoded response for a watcher that catches up. `next` is the first revision after it. */
+type CatchUpResponse = { readonly response: Uint8Array; readonly events: number; readonly next: number };
+
+/** Its public fields are the state that all streams share. Only `WatchStream` changes them. */
 export class WatchHub {
   readonly options: WatchHubOptions;
   readonly prng: Prng;
   readonly recent = new RecentLog();
-  readonly #synced = new AudienceIndex<Watcher>();
-  readonly catchUps = new CatchUpCache();
+  /** The watchers at the head. */
+  readonly synced = new AudienceIndex<Watcher>();
+  /**
+   * Responses that watchers share when they fall behind together. One stays valid whatever is applied later, because it
+   * is a prefix of what follows. Only its header's revision gets old.
+   */
+  readonly catchUps = new BoundedMap<string, CatchUpResponse>(catchUpCacheMax);
   /** Time-slices the streams that are catching up, so that many of them cannot delay requests. */
   readonly turns: Turns;
-  readonly #streams = new Set<WatchStream>();
+  readonly streams = new Set<WatchStream>();
   /** Streams with an unanswered progress request. */
-  readonly #owing = new Set<WatchStream>();
-  readonly #eventsTotal;
-  #watchers = 0;
+  readonly owingProgress = new Set<WatchStream>();
+  readonly eventsSent: Counter;
+  watcherCount = 0;
   /** The last revision offered to the watchers at the head. */
   #published: number;
 
@@ -58,43 +67,35 @@ export class WatchHub {
     this.turns = options.turns ?? new Turns(options.clock);
     this.#published = options.state.revision;
     const { metrics } = options;
-    this.#eventsTotal = metrics.counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.");
+    this.eventsSent = metrics.counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.");
     const watchers = metrics.gauge("etcd_debugging_mvcc_watcher_total", "Watchers.");
     const slow = metrics.gauge("etcd_debugging_mvcc_slow_watcher_total", "Watchers that are behind the head.");
     const streams = metrics.gauge("etcd_debugging_mvcc_watch_stream_total", "Watch streams.");
     metrics.onCollect(() => {
-      watchers.set(this.#watchers);
-      streams.set(this.#streams.size);
-      slow.set([...this.#streams].reduce((sum, stream) => sum + stream.laggingCount, 0));
+      watchers.set(this.watcherCount);
+      streams.set(this.streams.size);
+      slow.set([...this.streams].reduce((sum, stream) => sum + stream.laggingCount, 0));
     });
   }
 
-  get revision(): number {
-    return this.options.state.revision;
-  }
-
-  get compactedRevision(): number {
-    return this.options.state.compactedRevision;
-  }
-
   get hasStreams(): boolean {
-    return this.#streams.size > 0;
+    return this.streams.size > 0;
   }
 
   /** A stream that writes to `sink`; the owner passes requests in and closes it. */
   open(sink: WatchSink): WatchStream {
     const stream = new WatchStream(this, sink);
-    this.#streams.add(stream);
+    this.streams.add(stream);
     return stream;
   }
 
   /** Hands applied revisions to all watchers at the head. Called in the same turn in which they were applied. */
   publish(results: readonly Pick<ApplyResult, "record" | "large">[]): void {
     const first = this.#published + 1;
-    this.#published = this.revision;
-    if (this.#watchers > 0) this.#offer(results, first);
+    this.#published = this.options.state.revision;
+    if (this.watcherCount > 0) this.#offer(results, first);
     else this.recent.clear();
-    for (const stream of this.#owing) stream.answerProgress();
+    for (const stream of this.owingProgress) stream.answerProgress();
   }
 
   /** The state was replaced by a snapshot: revisions in between were never seen here. */
@@ -102,34 +103,8 @@ export class WatchHub {
     const next = this.#published + 1;
     this.recent.clear();
     this.catchUps.clear();
-    this.#published = this.revision;
-    for (const stream of this.#streams) stream.fallBehind(next);
-  }
-
-  joinHead(watcher: Watcher): void {
-    this.#synced.add(watcher.selection, watcher);
-  }
-
-  leaveHead(watcher: Watcher): void {
-    this.#synced.delete(watcher.selection, watcher);
-  }
-
-  countWatchers(change: number): void {
-    this.#watchers += change;
-  }
-
-  countEvents(count: number): void {
-    this.#eventsTotal.add(count);
-  }
-
-  owesProgress(stream: WatchStream, owes: boolean): void {
-    if (owes) this.#owing.add(stream);
-    else this.#owing.delete(stream);
-  }
-
-  closed(stream: WatchStream): void {
-    this.#streams.delete(stream);
-    this.#owing.delete(stream);
+    this.#published = this.options.state.revision;
+    for (const stream of this.streams) stream.fallBehind(next);
   }
 
   /** `first` is the first revision of the batch. */
@@ -140,7 +115,7 @@ export class WatchHub {
       if (large !== undefined) {
         this.#dispatch(records.splice(0));
         this.#passOver(large);
-        for (const stream of this.#streams) stream.pinHistory(first);
+        for (const stream of this.streams) stream.pinHistory(first);
         continue;
       }
       const { record } = result;
@@ -155,7 +130,7 @@ export class WatchHub {
   #passOver(large: StoredRevision): void {
     const { revision } = large;
     this.recent.push({ revision });
-    for (const { selection, members } of this.#synced.all()) {
+    for (const { selection, members } of this.synced.all()) {
       if (large.eventsIn(selection.range).next().done === true) continue;
       for (const watcher of members) if (watcher.next <= revision) watcher.stream.lag(watcher, revision);
     }
@@ -165,17 +140,15 @@ export class WatchHub {
     const gathered = new Map<Audience<Watcher>, Gathered>();
     for (const record of records) {
       record.events.forEach((event, i) => {
-        this.#synced.forEach(event.key, (audience) => {
+        this.synced.forEach(event.key, (audience) => {
           const { selection } = audience;
           if (event.type === "put" ? !selection.puts : !selection.deletes) return;
           const bytes = encodeEvents(record, selection)[i];
           if (bytes === undefined) return;
-          const entry = gathered.get(audience);
-          if (entry === undefined) gathered.set(audience, { events: [bytes], revisions: [record.revision] });
-          else {
-            entry.events.push(bytes);
-            entry.revisions.push(record.revision);
-          }
+          let batch = gathered.get(audience);
+          if (batch === undefined) gathered.set(audience, (batch = { events: [], revisions: [] }));
+          batch.events.push(bytes);
+          batch.revisions.push(record.revision);
         });
       });
     }
@@ -192,25 +165,19 @@ export class WatchHub {
     const first = events.slice(0, end);
     const rest = revisions[end];
     for (const watcher of audience.members) {
-      const unseen = firstAtLeast(revisions, watcher.next);
+      const unseen = revisions.findIndex((revision) => revision >= watcher.next);
       const firstRevision = revisions[unseen];
       if (firstRevision === undefined) continue;
-      if (watcher.stream.blocked) watcher.stream.lag(watcher, firstRevision);
-      else if (unseen >= end) watcher.stream.lag(watcher, firstRevision);
-      else {
-        if (unseen > 0) watcher.stream.sendEvents(watcher, first.slice(unseen));
-        else watcher.stream.sendEvents(watcher, first, responses);
-        if (rest !== undefined) watcher.stream.lag(watcher, rest);
+      const { stream } = watcher;
+      if (stream.blocked || unseen >= end) {
+        stream.lag(watcher, firstRevision);
+        continue;
       }
+      if (unseen > 0) stream.sendEvents(watcher, first.slice(unseen));
+      else stream.sendEvents(watcher, first, responses);
+      if (rest !== undefined) stream.lag(watcher, rest);
     }
   }
-}
-
-/** Index of the first revision that is not below `least`. */
-function firstAtLeast(revisions: readonly number[], least: number): number {
-  let at = 0;
-  while (at < revisions.length && (revisions[at] as number) < least) at++;
-  return at;
 }
 
 /** How many of the events one response takes; whole revisions, at least one. */

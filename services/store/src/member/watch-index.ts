@@ -1,6 +1,7 @@
 // An index from keys to the watchers that cover them: a hash map for exact keys and a linear scan for ranges. Watchers
 // with the same range, filters and options form one audience, so a thousand of them cost one comparison and one
 // encoding.
+import { byteString } from "@keelson/base";
 import { inKeyRange, type KeyRange, type WatchSelection } from "@keelson/etcd";
 
 /** Watchers that see the same events. */
@@ -12,11 +13,12 @@ export interface Audience<Member> {
 type Group<Member> = { readonly range: KeyRange; readonly audiences: Map<string, Audience<Member>> };
 
 /** Watchers, indexed by their selection. */
-export class AudienceIndex<Member> {
+export class AudienceIndex<Member extends { readonly selection: WatchSelection }> {
   readonly #exact = new Map<string, Group<Member>>();
   readonly #ranges = new Map<string, Group<Member>>();
 
-  add(selection: WatchSelection, member: Member): void {
+  add(member: Member): void {
+    const { selection } = member;
     const { range } = selection;
     const table = range.single ? this.#exact : this.#ranges;
     const name = groupName(range);
@@ -28,7 +30,8 @@ export class AudienceIndex<Member> {
     else audience.members.add(member);
   }
 
-  delete(selection: WatchSelection, member: Member): void {
+  delete(member: Member): void {
+    const { selection } = member;
     const { range } = selection;
     const table = range.single ? this.#exact : this.#ranges;
     const name = groupName(range);
@@ -48,7 +51,7 @@ export class AudienceIndex<Member> {
 
   /** Calls `visit` for every audience whose range holds `key`. */
   forEach(key: Uint8Array, visit: (audience: Audience<Member>) => void): void {
-    if (this.#exact.size > 0) this.#exact.get(binaryString(key))?.audiences.forEach(visit);
+    if (this.#exact.size > 0) this.#exact.get(byteString(key))?.audiences.forEach(visit);
     for (const group of this.#ranges.values()) {
       if (inKeyRange(group.range, key)) group.audiences.forEach(visit);
     }
@@ -66,13 +69,6 @@ function formName({ puts, deletes, prevKv }: WatchSelection): string {
 }
 
 function groupName(range: KeyRange): string {
-  const from = binaryString(range.from);
-  return range.single ? from : `${from.length}:${from}${range.to === undefined ? "" : `<${binaryString(range.to)}`}`;
-}
-
-/** One character per byte: equal strings for equal bytes, unlike text decoding. */
-function binaryString(bytes: Uint8Array): string {
-  let result = "";
-  for (const byte of bytes) result += String.fromCharCode(byte);
-  return result;
+  const from = byteString(range.from);
+  return range.single ? from : `${from.length}:${from}${range.to === undefined ? "" : `<${byteString(range.to)}`}`;
 }

@@ -21,7 +21,7 @@ import {
 } from "./limits.ts";
 import { sendPagedResponse, type WatchSink } from "./paged-watch-response.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
-import type { WatchHub } from "./watch-hub.ts";
+import type { WatchHub, WatchHubOptions } from "./watch-hub.ts";
 import { selectionName } from "./watch-index.ts";
 
 type Response = Omit<Parameters<typeof etcdserverpb.WatchResponse.encode>[0], "header">;
@@ -38,36 +38,22 @@ const reasons = {
   tooMany: "etcdserver: too many requests",
 } as const;
 
-export class Watcher {
+export interface Watcher {
   readonly stream: WatchStream;
   readonly id: ExactInt64;
   readonly selection: WatchSelection;
-  readonly selectionName: string;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
   /** The lowest revision it has not seen. Exact only while it lags; at the head it is a lower bound. */
   next: number;
-  lagging = false;
+  lagging: boolean;
   /** Got events since the last progress tick. */
-  active = false;
-
-  constructor(
-    stream: WatchStream,
-    id: ExactInt64,
-    options: { selection: WatchSelection; request: CreateRequest; next: number },
-  ) {
-    this.stream = stream;
-    this.id = id;
-    this.selection = options.selection;
-    this.selectionName = selectionName(options.selection);
-    this.fragment = options.request.fragment;
-    this.progressNotify = options.request.progressNotify;
-    this.next = options.next;
-  }
+  active: boolean;
 }
 
 export class WatchStream {
   readonly #hub: WatchHub;
+  readonly #state: WatchHubOptions["state"];
   readonly #sink: WatchSink;
   readonly #watchers = new Map<ExactInt64, Watcher>();
   readonly #lagging = new Set<Watcher>();
@@ -80,11 +66,11 @@ export class WatchStream {
   #history: { readonly pinned: PinnedRevision; readonly expiry: Timer } | undefined;
   #pumping = false;
   #closed = false;
-  #owesProgress = false;
   #progressTimer: Timer | undefined;
 
   constructor(hub: WatchHub, sink: WatchSink) {
     this.#hub = hub;
+    this.#state = hub.options.state;
     this.#sink = sink;
   }
 
@@ -108,25 +94,23 @@ export class WatchStream {
     if (request.createRequest !== undefined) this.#create(request.createRequest, refusal);
     else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
     else if (request.progressRequest !== undefined) {
-      this.#owesProgress = true;
-      this.#hub.owesProgress(this, true);
+      this.#hub.owingProgress.add(this);
       this.answerProgress();
     }
   }
 
   /** Answers a waiting progress request as soon as every watcher has seen everything up to now. */
   answerProgress(): void {
-    if (!this.#owesProgress || this.#lagging.size > 0) return;
-    for (const watcher of this.#watchers.values()) if (watcher.next > this.#hub.revision + 1) return;
-    this.#owesProgress = false;
-    this.#hub.owesProgress(this, false);
+    if (!this.#hub.owingProgress.has(this) || this.#lagging.size > 0) return;
+    for (const watcher of this.#watchers.values()) if (watcher.next > this.#state.revision + 1) return;
+    this.#hub.owingProgress.delete(this);
     this.#send({ watchId: noWatchId });
   }
 
   /** `shared` caches the encoded response by watch id, for other watchers with the same events. */
   sendEvents(watcher: Watcher, events: readonly Uint8Array[], shared?: Map<ExactInt64, Uint8Array>): void {
     watcher.active = true;
-    this.#hub.countEvents(events.length);
+    this.#hub.eventsSent.add(events.length);
     const limit = this.#hub.options.maxRequestBytes + fragmentHeadroomBytes;
     if (!watcher.fragment || events.length < 2 || totalBytes(events) < limit) {
       let response = shared?.get(watcher.id);
@@ -155,7 +139,7 @@ export class WatchStream {
   lag(watcher: Watcher, next: number): void {
     watcher.next = Math.max(watcher.next, next);
     watcher.lagging = true;
-    this.#hub.leaveHead(watcher);
+    this.#hub.synced.delete(watcher);
     this.#lagging.add(watcher);
     this.#pump();
   }
@@ -187,7 +171,8 @@ export class WatchStream {
     this.#closed = true;
     this.#progressTimer?.cancel();
     for (const watcher of [...this.#watchers.values()]) this.#remove(watcher);
-    this.#hub.closed(this);
+    this.#hub.streams.delete(this);
+    this.#hub.owingProgress.delete(this);
   }
 
   #create(request: CreateRequest, refusal: string | undefined): void {
@@ -198,29 +183,22 @@ export class WatchStream {
       return;
     }
     const id = request.watchId === 0 ? this.#freeId() : request.watchId;
-    const { revision, compactedRevision } = this.#hub;
+    const { revision, compactedRevision } = this.#state;
     this.#send({ watchId: id, created: true });
     const start = creation.startRevision;
     if (start > 0 && start < compactedRevision) {
       this.#send({ watchId: id, canceled: true, compactRevision: compactedRevision });
       return;
     }
-    const watcher = new Watcher(this, id, {
-      selection: creation.selection,
-      request,
-      next: start === 0 ? revision + 1 : start,
-    });
+    const { selection } = creation;
+    const { fragment, progressNotify } = request;
+    const next = start === 0 ? revision + 1 : start;
+    const watcher = { stream: this, id, selection, fragment, progressNotify, next, lagging: false, active: false };
     this.#watchers.set(id, watcher);
-    this.#hub.countWatchers(1);
-    if (watcher.next > revision) this.#hub.joinHead(watcher);
-    else this.#startBehind(watcher);
+    this.#hub.watcherCount++;
+    if (next > revision) this.#hub.synced.add(watcher);
+    else this.lag(watcher, next);
     if (watcher.progressNotify) this.#progressTimer ??= this.#scheduleProgress();
-  }
-
-  #startBehind(watcher: Watcher): void {
-    watcher.lagging = true;
-    this.#lagging.add(watcher);
-    this.#pump();
   }
 
   #refusal(request: CreateRequest): string | undefined {
@@ -243,9 +221,9 @@ export class WatchStream {
 
   #remove(watcher: Watcher): void {
     if (watcher.lagging) this.#lagging.delete(watcher);
-    else this.#hub.leaveHead(watcher);
+    else this.#hub.synced.delete(watcher);
     this.#watchers.delete(watcher.id);
-    this.#hub.countWatchers(-1);
+    this.#hub.watcherCount--;
     if (this.#lagging.size === 0) this.#releaseHistory();
   }
 
@@ -270,18 +248,18 @@ export class WatchStream {
 
   /** Sends the next piece of history. Returns whether the watcher still lags. */
   #catchUp(watcher: Watcher): boolean {
-    const name = `${watcher.next}/${watcher.id}/${watcher.selectionName}`;
+    const name = `${watcher.next}/${watcher.id}/${selectionName(watcher.selection)}`;
     const known = watcher.fragment ? undefined : this.#hub.catchUps.get(name);
     if (known !== undefined) {
       watcher.active = true;
       watcher.next = known.next;
-      this.#hub.countEvents(known.events);
+      this.#hub.eventsSent.add(known.events);
       this.#write(known.response);
       return this.#stillLags(watcher);
     }
-    const { compactedRevision, options, recent } = this.#hub;
-    const records = recent.read(watcher.next, catchUpRevisionsMax);
-    const oldest = this.#history === undefined ? compactedRevision : options.state.retainedRevision;
+    const { compactedRevision, retainedRevision } = this.#state;
+    const records = this.#hub.recent.read(watcher.next, catchUpRevisionsMax);
+    const oldest = this.#history === undefined ? compactedRevision : retainedRevision;
     if (records === undefined && watcher.next < oldest) {
       this.#remove(watcher);
       this.#send({ watchId: watcher.id, canceled: true, compactRevision: compactedRevision });
@@ -297,7 +275,7 @@ export class WatchStream {
       this.sendEvents(watcher, events, responses);
       const response = responses.get(watcher.id);
       if (response !== undefined && !watcher.fragment) {
-        this.#hub.catchUps.put(name, { response, events: events.length, next: watcher.next });
+        this.#hub.catchUps.set(name, { response, events: events.length, next: watcher.next });
       }
     }
     return this.#stillLags(watcher);
@@ -305,7 +283,7 @@ export class WatchStream {
 
   /** Selects a response's events from storage, and moves the watcher past them. */
   #readStored(watcher: Watcher): Selected {
-    const { state } = this.#hub.options;
+    const state = this.#state;
     const events: Uint8Array[] = [];
     for (let bytes = 0, examined = 0; bytes < watchResponseBytes && examined < catchUpEventsMax;) {
       const stored = state.openRevisionFrom(watcher.next);
@@ -349,7 +327,7 @@ export class WatchStream {
           if (this.#closed) throw toRpcError(loopErrors.callerGone);
         },
       });
-      this.#hub.countEvents(events);
+      this.#hub.eventsSent.add(events);
       watcher.active ||= events > 0;
       watcher.next = stored.revision + 1;
       this.#held = undefined;
@@ -364,9 +342,9 @@ export class WatchStream {
 
   /** Returns a caught-up watcher to the head. True when it still lags. */
   #stillLags(watcher: Watcher): boolean {
-    if (watcher.next <= this.#hub.revision) return true;
+    if (watcher.next <= this.#state.revision) return true;
     watcher.lagging = false;
-    this.#hub.joinHead(watcher);
+    this.#hub.synced.add(watcher);
     return false;
   }
 
@@ -375,7 +353,7 @@ export class WatchStream {
     return clock.after(progressNotifyMs * (1 + this.#hub.prng.float() / 10), () => {
       for (const watcher of this.#watchers.values()) {
         if (!watcher.progressNotify) continue;
-        const due = !watcher.active && !watcher.lagging && watcher.next <= this.#hub.revision + 1;
+        const due = !watcher.active && !watcher.lagging && watcher.next <= this.#state.revision + 1;
         watcher.active = false;
         if (due && !this.blocked) this.#send({ watchId: watcher.id });
       }

@@ -82,12 +82,11 @@ function replacedBy({ metadata }: RpcCallContext): bigint | undefined {
 }
 
 async function change(node: StoreNode, memberChange: MemberChange): Promise<readonly Member[]> {
-  const before = node.group.status().leader;
+  const { leader } = node.group;
   try {
     return await node.group.proposeMemberChange(memberChange, { timeoutMs: node.requestTimeoutMs });
   } catch (error) {
-    const after = node.group.status().leader;
-    throw raftFailure(error, before !== after || after === undefined);
+    throw raftFailure(error, node.group.leader !== leader || leader === undefined);
   }
 }
 

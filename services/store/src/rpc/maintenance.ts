@@ -126,7 +126,7 @@ async function defragment(node: StoreNode): Promise<void> {
   await node.archive?.releaseCompacted();
   await node.sweep.finished();
   try {
-    await purgeLog({ ...node.options, state: node.state });
+    await purgeLog(node);
     await node.options.storage.defragment?.();
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== "storage.defragment-failed") throw error;

@@ -24,6 +24,7 @@ export type AdmissionOptions = {
 
 const { KV, Lease, Maintenance } = etcdserverpb;
 
+const sessionTxnCost = ({ txn }: storepb.SessionTxnRequest): number => (txn ? txnCost(txn) : baseCost());
 const oneWalk = (): number => 1;
 
 export class Admission {
@@ -46,10 +47,7 @@ export class Admission {
       [KV.Put.path, { lane: writes, costOf: putCost }],
       [KV.Txn.path, { lane: writes, costOf: txnCost }],
       [storepb.Sessions.Open.path, { lane: writes, costOf: baseCost }],
-      [
-        storepb.Sessions.Txn.path,
-        { lane: writes, costOf: ({ txn }: storepb.SessionTxnRequest) => (txn ? txnCost(txn) : baseCost()) },
-      ],
+      [storepb.Sessions.Txn.path, { lane: writes, costOf: sessionTxnCost }],
       [KV.DeleteRange.path, { lane: writes, costOf: baseCost }],
       [KV.Compact.path, { lane: writes, costOf: baseCost }],
       [KV.Range.path, { lane: reads, costOf: baseCost }],

@@ -1,27 +1,22 @@
 // An LRU cache of each range's last response size, so that a repeated request waits for capacity before it is read.
 import { byteString } from "@keelson/base";
 import type { etcdserverpb } from "@keelson/wire";
-import { rangeSizesMax } from "./limits.ts";
+import { BoundedMap } from "../bounded-map.ts";
+import { heldAnswerBytesMin, rangeSizesMax } from "./limits.ts";
 
 export class RangeSizes {
-  readonly #bytes = new Map<string, number>();
+  readonly #bytes = new BoundedMap<string, number>(rangeSizesMax);
 
   /** The size of the last response; undefined for a range that was small or never requested. */
   of(request: etcdserverpb.RangeRequest): number | undefined {
-    return this.#bytes.size === 0 ? undefined : this.#bytes.get(nameOf(request));
+    return request.countOnly || this.#bytes.size === 0 ? undefined : this.#bytes.get(nameOf(request));
   }
 
+  /** Small responses need no waiting, so their ranges are not kept. */
   note(request: etcdserverpb.RangeRequest, bytes: number): void {
-    const name = nameOf(request);
-    this.#bytes.delete(name);
-    this.#bytes.set(name, bytes);
-    if (this.#bytes.size <= rangeSizesMax) return;
-    const oldest = this.#bytes.keys().next().value;
-    if (oldest !== undefined) this.#bytes.delete(oldest);
-  }
-
-  forget(request: etcdserverpb.RangeRequest): void {
-    if (this.#bytes.size > 0) this.#bytes.delete(nameOf(request));
+    if (request.countOnly) return;
+    if (bytes >= heldAnswerBytesMin) this.#bytes.set(nameOf(request), bytes);
+    else this.#bytes.delete(nameOf(request));
   }
 }
 
