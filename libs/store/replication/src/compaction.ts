@@ -1,7 +1,6 @@
 // Raft log compaction, triggered by the number of applied entries or by the log's size in memory. Entries that an
 // active follower still needs are kept, including those after a snapshot it is receiving. Otherwise that follower would
 // need one snapshot after another for as long as writes continue.
-import type { RaftGroupOptions } from "./contract.ts";
 import { isDiskFull } from "./disk-space.ts";
 import {
   catchUpBytesMax,
@@ -17,17 +16,9 @@ import type { MemberId } from "./member.ts";
 import { encodeLogMark } from "./membership.ts";
 import type { RaftMember } from "./raft-member.ts";
 import { isReplica } from "./replica-id.ts";
-import type { WalWriter } from "./wal-writer.ts";
-
-export interface CompactionParts {
-  readonly options: RaftGroupOptions;
-  readonly member: RaftMember;
-  readonly wal: WalWriter;
-  readonly incarnation: bigint;
-}
 
 export class Compaction {
-  readonly #parts: CompactionParts;
+  readonly #member: RaftMember;
   #compactedAt: number;
   /** The size that triggers the next compaction. Raised while entries are kept, so that not every batch retries. */
   #pressureBytes = logBytesSoftMax;
@@ -38,15 +29,15 @@ export class Compaction {
   /** Ends the wait for the WAL, which has no end while the disk is full. */
   #abandon: (() => void) | undefined;
 
-  constructor(parts: CompactionParts) {
-    this.#parts = parts;
-    this.#compactedAt = parts.member.raft.view().applied;
+  constructor(member: RaftMember) {
+    this.#member = member;
+    this.#compactedAt = member.raft.view().applied;
   }
 
   /** Call after entries were applied. */
   whenDue(): void {
-    const { options, member } = this.#parts;
-    const { applied, logBytes } = member.raft.view();
+    const { options, raft } = this.#member.parts;
+    const { applied, logBytes } = raft.view();
     const isDue =
       logBytes > this.#pressureBytes || applied - this.#compactedAt >= (options.config.snapshotCount ?? 10_000);
     if (isDue && !this.#running && !this.#stopped) this.#start();
@@ -55,14 +46,14 @@ export class Compaction {
 
   /** See `RaftGroup.purgeLog`. It polls, so that a stop ends it whatever it waits for. */
   async purge(): Promise<boolean> {
-    const { options, member, wal } = this.#parts;
+    const { options, raft, wal } = this.#member.parts;
     const rotation: { segment?: number; lastIndex: number } = { lastIndex: 0 };
     if (this.#stopped) return false;
-    wal.rotate(() => Object.assign(rotation, { segment: wal.segment, lastIndex: member.raft.view().lastIndex }));
+    wal.rotate(() => Object.assign(rotation, { segment: wal.segment, lastIndex: raft.view().lastIndex }));
     for (; !this.#stopped && !options.scope.stopped; await options.scope.sleep(purgePollMs)) {
       if (rotation.segment === undefined || this.#running) continue;
       // A new leader may have replaced the uncommitted end of the log with fewer entries.
-      const through = Math.min(rotation.lastIndex, member.raft.view().lastIndex);
+      const through = Math.min(rotation.lastIndex, raft.view().lastIndex);
       if (wal.startIndex >= through) return await this.#removeBefore(rotation.segment);
       this.#start(through);
     }
@@ -73,7 +64,7 @@ export class Compaction {
   async #removeBefore(segment: number): Promise<boolean> {
     this.#running = true;
     try {
-      await this.#parts.wal.removeBefore(segment);
+      await this.#member.parts.wal.removeBefore(segment);
       return true;
     } catch (error) {
       this.#failed(error);
@@ -85,7 +76,7 @@ export class Compaction {
 
   /** The entries up to `purged` are kept only for followers that are connected. */
   #start(purged = 0): void {
-    const { options, member } = this.#parts;
+    const { options, raft } = this.#member.parts;
     this.#running = true;
     options.scope.run("raft-compaction", async () => {
       try {
@@ -94,7 +85,7 @@ export class Compaction {
         this.#failed(error);
       } finally {
         this.#running = false;
-        this.#pressureBytes = Math.max(logBytesSoftMax, member.raft.view().logBytes + logBytesStep);
+        this.#pressureBytes = Math.max(logBytesSoftMax, raft.view().logBytes + logBytesStep);
       }
     });
   }
@@ -109,38 +100,34 @@ export class Compaction {
   #hurry(): void {
     if (!this.#awaitsCommit) return;
     this.#awaitsCommit = false;
-    this.#parts.options.stateMachine.flush().catch((error: unknown) => this.#failed(error));
+    this.#member.parts.options.stateMachine.flush().catch((error: unknown) => this.#failed(error));
   }
 
   /** While the disk is full the state cannot be made durable, so the log stays whole until a later compaction. */
   #failed(error: unknown): void {
-    if (!isDiskFull(error)) this.#parts.member.fatal(error);
+    if (!isDiskFull(error)) this.#member.fatal(error);
   }
 
   /** For how many election timeouts of silence a follower's entries are kept. With 0 they are not kept at all. */
   #patienceWith(id: MemberId, logBytes: number): number {
-    const isForReplica = this.#parts.member.members.some((member) => member.id === id && isReplica(member));
+    const isForReplica = this.#member.members.some((member) => member.id === id && isReplica(member));
     if (isForReplica) return logBytes > replicaLogBytesMax ? 0 : replicaPatience;
     return logBytes > logBytesHeldMax ? 0 : 1;
   }
 
   /** Makes the state durable, records the log's new start in the WAL, and only then deletes entries and segments. */
   async #compact(purged: number): Promise<void> {
-    const { options, member, wal, incarnation } = this.#parts;
-    const { applied, firstIndex, logBytes } = member.raft.view();
+    const { options, raft, wal, incarnation } = this.#member.parts;
+    const { applied, firstIndex, logBytes } = raft.view();
     const wanted = Math.min(
-      member.raft.wantedAfter((id) => this.#patienceWith(id, logBytes)),
-      member.snapshots.wantedAfter((id) => this.#patienceWith(id, logBytes) > 0),
+      raft.wantedAfter((id) => this.#patienceWith(id, logBytes)),
+      this.#member.snapshots.wantedAfter((id) => this.#patienceWith(id, logBytes) > 0),
     );
     const kept = options.config.snapshotCatchupEntries ?? 5_000;
-    const index = Math.min(
-      Math.max(applied - kept, member.raft.appliedWithin(catchUpBytesMax), purged),
-      wanted,
-      applied,
-    );
+    const index = Math.min(Math.max(applied - kept, raft.appliedWithin(catchUpBytesMax), purged), wanted, applied);
     this.#compactedAt = applied;
     if (index < firstIndex) return;
-    const data = encodeLogMark(member.describe(), incarnation);
+    const data = encodeLogMark(this.#member.describe(), incarnation);
     this.#awaitsCommit = true;
     try {
       await options.stateMachine.flush("soon");
@@ -148,15 +135,15 @@ export class Compaction {
       this.#awaitsCommit = false;
     }
     if (this.#stopped) return;
-    const term = member.raft.termAt(index);
+    const term = raft.termAt(index);
     if (term === undefined) return;
     await new Promise<void>((resolve) => {
       this.#abandon = resolve;
       wal.append([{ kind: "compacted", index, term, data }], resolve);
     });
     if (this.#stopped) return;
-    if (member.raft.view().firstIndex > index) return; // a snapshot was installed meanwhile
-    member.raft.compactTo(index);
+    if (raft.view().firstIndex > index) return; // a snapshot was installed meanwhile
+    raft.compactTo(index);
     await wal.removeUpTo(index);
   }
 }

@@ -1,31 +1,14 @@
 // Counts the bytes of the frames exchanged between members, under etcd's metric names.
-import type { Metrics, RpcMethod } from "@keelson/ports";
+import type { Counter, Metrics, RpcMethod } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
 import type { MemberId } from "./member.ts";
 
-/** Keeps plain sums on the hot path and adds them to the counters when metrics are collected. */
-export class PeerBytes {
-  readonly #sent = new Map<MemberId, number>();
-  readonly #received = new Map<MemberId, number>();
-
-  constructor(metrics: Metrics) {
-    const sent = metrics.counter("etcd_network_peer_sent_bytes_total", "Bytes sent to other members.");
-    const received = metrics.counter("etcd_network_peer_received_bytes_total", "Bytes received from other members.");
-    metrics.onCollect(() => {
-      for (const [to, bytes] of this.#sent) sent.add(bytes, { To: peerLabel(to) });
-      for (const [from, bytes] of this.#received) received.add(bytes, { From: peerLabel(from) });
-      this.#sent.clear();
-      this.#received.clear();
-    });
-  }
-
-  sent(to: MemberId, bytes: number): void {
-    this.#sent.set(to, (this.#sent.get(to) ?? 0) + bytes);
-  }
-
-  received(from: MemberId, bytes: number): void {
-    this.#received.set(from, (this.#received.get(from) ?? 0) + bytes);
-  }
+/** The counters have the labels `To` and `From`. */
+export function peerByteCounters(metrics: Metrics): { readonly sent: Counter; readonly received: Counter } {
+  return {
+    sent: metrics.counter("etcd_network_peer_sent_bytes_total", "Bytes sent to other members."),
+    received: metrics.counter("etcd_network_peer_received_bytes_total", "Bytes received from other members."),
+  };
 }
 
 /** Hex, as etcd labels its metrics. */

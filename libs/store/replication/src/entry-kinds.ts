@@ -23,6 +23,10 @@ export function decodeEntry(kind: number, position: { index: number; term: numbe
     case entryKinds.membership:
       return { index, term, kind: "membership", data, change: changeOfEntryData(data) };
     default:
-      throw new AppError("raft.malformed", `malformed peer data: entry kind ${kind}`);
+      throw malformed(`entry kind ${kind}`);
   }
+}
+
+export function malformed(what: string): AppError {
+  return new AppError("raft.malformed", `malformed peer data: ${what}`);
 }

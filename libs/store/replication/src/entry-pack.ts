@@ -1,13 +1,13 @@
 // Packs the entries of an append message back to back, without their indexes, which follow from the message. Followers
 // usually get the same entries, so the last result is cached. Unpacking validates its input.
-import { AppError, putVarint } from "@keelson/base";
+import { emptyBytes, putVarint } from "@keelson/base";
 import type { Entry } from "@keelson/raft";
-import { decodeEntry, entryKinds } from "./entry-kinds.ts";
+import { decodeEntry, entryKinds, malformed } from "./entry-kinds.ts";
 
 const last: { entries: readonly Entry[]; bytes: Uint8Array } = { entries: [], bytes: new Uint8Array(0) };
 
 export function packEntries(entries: readonly Entry[]): Uint8Array {
-  if (entries.length === 0) return nothing;
+  if (entries.length === 0) return emptyBytes;
   if (!sameEntries(entries, last.entries)) {
     last.bytes = pack(entries);
     last.entries = entries;
@@ -44,14 +44,13 @@ export function unpackEntries(bytes: Uint8Array, prevIndex: number): Entry[] {
     const kind = bytes[place.at++];
     const length = varint(bytes, place);
     const end = place.at + length;
-    if (kind === undefined || end > bytes.length) throw malformed();
+    if (kind === undefined || end > bytes.length) throw malformed("cannot decode entries");
     entries.push(decodeEntry(kind, { index, term }, bytes.subarray(place.at, end)));
     place.at = end;
   }
   return entries;
 }
 
-const nothing = new Uint8Array(0);
 /** The longest varint of a safe integer. */
 const varintBytesMax = 8;
 
@@ -65,9 +64,5 @@ function varint(bytes: Uint8Array, place: { at: number }): number {
     if (byte < 0x80 && Number.isSafeInteger(value)) return value;
     scale *= 128;
   }
-  throw malformed();
-}
-
-function malformed(): AppError {
-  return new AppError("raft.malformed", "malformed peer data: cannot decode entries");
+  throw malformed("cannot decode entries");
 }

@@ -1,17 +1,9 @@
 // The gauges of a running member, read when the metrics are collected.
-import type { Metrics } from "@keelson/ports";
 import type { AdaptiveTimeout } from "./adaptive-timeout.ts";
-import type { RaftMember } from "./raft-member.ts";
-import type { WalWriter } from "./wal-writer.ts";
+import type { MemberParts } from "./raft-member.ts";
 
-export interface MeasuredParts {
-  readonly member: RaftMember;
-  readonly wal: WalWriter;
-  readonly timeout: AdaptiveTimeout;
-  readonly electionMs: number;
-}
-
-export function registerGroupMetrics(metrics: Metrics, { member, wal, timeout, electionMs }: MeasuredParts): void {
+export function registerGroupMetrics({ options, raft, wal, electionMs }: MemberParts, timeout: AdaptiveTimeout): void {
+  const { metrics } = options.telemetry;
   const term = metrics.gauge("keelson_raft_term", "Current term.");
   const lag = metrics.gauge("keelson_raft_apply_lag", "Entries committed and not yet applied.");
   const logBytes = metrics.gauge("keelson_raft_log_bytes", "Bytes of the log kept in memory.");
@@ -24,7 +16,7 @@ export function registerGroupMetrics(metrics: Metrics, { member, wal, timeout, e
     "The election timeout, as extended for measured latency.",
   );
   metrics.onCollect(() => {
-    const view = member.raft.view();
+    const view = raft.view();
     term.set(view.term);
     lag.set(view.committed - view.applied);
     logBytes.set(view.logBytes);

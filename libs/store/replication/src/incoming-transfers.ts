@@ -1,5 +1,10 @@
-// The receiving end of a Raft snapshot that outlives its connection (outgoing-transfer.ts). The installer reads one
-// stream of chunks, and a cut is only a pause in it. The installer also limits that pause (snapshot-header.ts).
+// The receiving end of a Raft snapshot that outlives its connection. The sending end is outgoing-transfer.ts.
+//
+//   1. The first call starts the installer, which reads one stream of chunks. Each chunk is acknowledged by its offset.
+//   2. The connection breaks. The installer sees only a pause, which it limits itself (snapshot-header.ts).
+//   3. The sender calls again, is told the offset, and continues there. This call replaces the earlier one, whether or
+//      not the break has been noticed here.
+//   4. The installation ends, and the latest call reports its outcome.
 import { AppError, messageOf } from "@keelson/base";
 import { RpcError, type RpcSink, rpcStatus } from "@keelson/ports";
 import type { raftpb } from "@keelson/wire";
@@ -20,23 +25,22 @@ export class IncomingTransfers {
   #current: Transfer | undefined;
 
   /**
-   * Ends the current transfer if it is cut off, or if its sender is about to begin another. One that still arrives from
-   * a former leader is as valid as a new one and further along, so this then throws RpcError.
+   * Ends the current transfer, so that `sender` can begin one. Throws RpcError instead if the current one still arrives
+   * from a former leader, because that snapshot is as valid as a new one, and further along.
    */
   async makeRoomFor(sender: MemberId): Promise<void> {
     const current = this.#current;
     if (current === undefined) return;
-    if (current.isConnected && current.id.from !== sender) throw busy();
+    if (current.call !== undefined && current.id.from !== sender) throw busy();
     current.abandon();
-    await current.outcome;
+    await current.ended;
   }
 
-  /** Resolves when the call is over. Throws RpcError if the installation has failed. */
+  /** Serves the first call of a transfer. Throws RpcError if the installation fails, or a later call replaces this one. */
   async begin(id: TransferId, call: TransferCall, install: Install): Promise<void> {
     if (this.#current !== undefined) throw busy();
-    const transfer = new Transfer(id, (chunks) => install(chunks).finally(() => (this.#current = undefined)));
-    this.#current = transfer;
-    await transfer.serve(call);
+    this.#current = new Transfer(id, (chunks) => install(chunks).finally(() => (this.#current = undefined)));
+    await this.#current.serve(call);
   }
 
   /** As `begin`, for a later call of the same transfer. */
@@ -55,53 +59,50 @@ export class IncomingTransfers {
 
 class Transfer {
   readonly id: TransferId;
-  /** Resolves at the end of the installation, with its failure if there was one. */
-  readonly outcome: Promise<RpcError | undefined>;
-  /** The bytes that were handed to the installer. */
+  /** Resolves when the installation has succeeded or failed. */
+  readonly ended: Promise<void>;
+  /** The call that brings the chunks. Undefined from a noticed break until the next call. */
+  call: TransferCall | undefined;
+  /** The number of bytes that the installer has got. */
   #offset = 0;
-  #call: TransferCall | undefined;
   #isAbandoned = false;
-  /** Ends the wait for a part, which a connection that broke unnoticed would never end. */
-  #interrupt: () => void = () => undefined;
-  /** Ends `serve` for the latest call. */
-  #endCall: (failure: RpcError | undefined) => void = () => undefined;
+  /** What the latest call answers at its end. */
+  #callOutcome: PromiseWithResolvers<void> | undefined;
+  /** The part that the installer waits for. A connection that broke unnoticed never brings it. */
+  #nextPart: PromiseWithResolvers<raftpb.TransferPart | undefined> | undefined;
 
   constructor(id: TransferId, install: Install) {
     this.id = id;
-    this.outcome = install(this.#chunks()).then(
-      () => undefined,
-      (error: unknown) => new RpcError(rpcStatus.internal, messageOf(error)),
+    this.ended = install(this.#chunks()).then(
+      () => this.#callOutcome?.resolve(),
+      (error: unknown) => this.#callOutcome?.reject(new RpcError(rpcStatus.internal, messageOf(error))),
     );
-    void this.outcome.then((failure) => this.#endCall(failure));
-  }
-
-  get isConnected(): boolean {
-    return this.#call !== undefined;
   }
 
   async serve(call: TransferCall): Promise<void> {
-    this.#endCall(new RpcError(rpcStatus.unavailable, "another connection continues the snapshot"));
-    this.#call = call;
-    this.#interrupt();
+    this.#callOutcome?.reject(new RpcError(rpcStatus.unavailable, "another connection continues the snapshot"));
+    this.#callOutcome = Promise.withResolvers();
+    this.call = call;
+    this.#nextPart?.resolve(undefined);
     call.sink.send({ offset: this.#offset });
-    const failure = await new Promise<RpcError | undefined>((resolve) => (this.#endCall = resolve));
-    if (failure !== undefined) throw failure;
+    await this.#callOutcome.promise;
     call.sink.send({ isDone: true });
   }
 
   abandon(): void {
     this.#isAbandoned = true;
-    this.#interrupt();
+    this.#nextPart?.resolve(undefined);
   }
 
+  /** The chunks of all calls, each byte once and in order. */
   async *#chunks(): AsyncGenerator<Uint8Array> {
     while (!this.#isAbandoned) {
-      const call = this.#call;
-      const part = await this.#nextPart(call);
+      const { call } = this;
+      const part = await this.#read(call);
       // A newer call was told the offset before this part, and so brings it again.
-      if (call === undefined || call !== this.#call) continue;
+      if (call === undefined || call !== this.call) continue;
       if (part === undefined) {
-        this.#call = undefined;
+        this.call = undefined;
         continue;
       }
       if (part.offset !== this.#offset) throw failed(`continues at ${part.offset} instead of ${this.#offset}`);
@@ -113,12 +114,15 @@ class Transfer {
     throw failed("was abandoned");
   }
 
-  /** Resolves with undefined when the call ends in any way, or at an interruption. */
-  #nextPart(call: TransferCall | undefined): Promise<raftpb.TransferPart | undefined> {
-    return new Promise((resolve) => {
-      this.#interrupt = () => resolve(undefined);
-      call?.parts.next().then((next) => resolve(next.done === true ? undefined : next.value), this.#interrupt);
-    });
+  /** Resolves with undefined if the call ends in any way, a newer one arrives, or the transfer is abandoned. */
+  #read(call: TransferCall | undefined): Promise<raftpb.TransferPart | undefined> {
+    this.#nextPart = Promise.withResolvers();
+    const { promise, resolve } = this.#nextPart;
+    call?.parts.next().then(
+      (next) => resolve(next.done === true ? undefined : next.value),
+      () => resolve(undefined),
+    );
+    return promise;
   }
 }
 

@@ -99,7 +99,7 @@ export const transferReconnectMs = 100;
 export const transferResumeMs = snapshotStallMs;
 /** How long a peer may take to say what kind of snapshot it wants. */
 export const snapshotPrepareMs = 5_000;
-/** The bytes of a snapshot after which its sender asks for a sign of life (send-snapshot.ts). */
+/** The bytes of a snapshot after which its sender asks for a sign of life (legacy-install.ts). */
 export const snapshotProbeBytes = 128 << 10;
 /** Larger terms, indexes and rounds from peers are malformed. No cluster gets there, and arithmetic stays exact. */
 export const positionMax = 2 ** 48;

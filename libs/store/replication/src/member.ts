@@ -3,6 +3,11 @@
 /** Raft member id: random or derived 64 bits, never 0. */
 export type MemberId = bigint;
 
+/** All 16 digits, as files and commands have an ID. */
+export function hexId(id: bigint): string {
+  return id.toString(16).padStart(16, "0");
+}
+
 /** One member as the cluster knows it; the replicated log is the only source of it. */
 export interface Member {
   readonly id: MemberId;

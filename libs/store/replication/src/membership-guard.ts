@@ -3,51 +3,41 @@
 // acknowledgements, and a removed member may never have been told. Either one exits with a message that says what to
 // do.
 import { AppError, must } from "@keelson/base";
-import type { RaftGroupOptions } from "./contract.ts";
-import type { MemberId } from "./member.ts";
+import { hexId, type MemberId } from "./member.ts";
 import { describeIntervalMs, leaderlessTimeoutsMax } from "./limits.ts";
-import type { PeerRecords } from "./peer-records.ts";
 import { type PeerAddress, peerAddress, type PeerDescription } from "./peer-transport.ts";
 import type { RaftMember } from "./raft-member.ts";
 
-export interface MembershipGuardParts {
-  readonly options: RaftGroupOptions;
-  readonly member: RaftMember;
-  readonly peerRecords: PeerRecords;
-  readonly incarnation: bigint;
-  readonly electionMs: number;
-}
-
 export class MembershipGuard {
-  readonly #parts: MembershipGuardParts;
+  readonly #member: RaftMember;
   #leaderSeenMs: number;
   #askAgainMs = 0;
   #asked = 0;
 
-  constructor(parts: MembershipGuardParts) {
-    this.#parts = parts;
-    this.#leaderSeenMs = parts.options.clock.monoMs();
+  constructor(member: RaftMember) {
+    this.#member = member;
+    this.#leaderSeenMs = member.parts.options.clock.monoMs();
   }
 
   /** Handles a peer's handshake. Returns false when the peer's data directory is not the one recorded for it. */
   async meet(peer: MemberId, incarnation: bigint): Promise<boolean> {
-    const { options, member, peerRecords } = this.#parts;
+    const { options, peerRecords } = this.#member.parts;
     try {
       const known = await peerRecords.meet(peer, incarnation);
       const fields = { peer: peer.toString(16) };
       if (!known) options.telemetry.logger.log("warn", "rejected a member whose data directory was lost", fields);
       return known;
     } catch (error) {
-      member.fatal(error);
+      this.#member.fatal(error);
       throw error;
     }
   }
 
   /** Stops this member: a peer has recorded a different data directory for it. */
   rejectedBy(by: MemberId): void {
-    const { options, member } = this.#parts;
+    const { options } = this.#member.parts;
     options.telemetry.logger.log("error", "a peer rejected this member", { by: by.toString(16) });
-    member.fatal(dataLost(options.config.memberId));
+    this.#member.fatal(dataLost(options.config.memberId));
   }
 
   /**
@@ -56,7 +46,7 @@ export class MembershipGuard {
    * rejects its handshake later.
    */
   async checkForDataLoss(peers: readonly PeerAddress[]): Promise<void> {
-    const { transport, telemetry, config } = this.#parts.options;
+    const { transport, telemetry, config } = this.#member.parts.options;
     const known = peers.map(async (peer) => {
       try {
         return this.#showsDataLoss(await transport.describe(peer));
@@ -69,12 +59,14 @@ export class MembershipGuard {
   }
 
   #showsDataLoss({ mark, met }: PeerDescription): boolean {
-    const { options, member, incarnation } = this.#parts;
+    const { options, incarnation } = this.#member.parts;
     const { memberId } = options.config;
     const self = met.find(({ id }) => id === memberId);
     if (self !== undefined) return self.incarnation !== incarnation;
     // A member publishes its name only after it has applied an entry, so it had data.
-    return member.raft.view().applied === 0 && mark.members.some(({ id, name }) => id === memberId && name !== "");
+    return (
+      this.#member.raft.view().applied === 0 && mark.members.some(({ id, name }) => id === memberId && name !== "")
+    );
   }
 
   /**
@@ -83,11 +75,11 @@ export class MembershipGuard {
    * lost data, if that peer was unreachable at startup and has a different id by now.
    */
   checkForRemoval(): void {
-    const { options, member, electionMs } = this.#parts;
+    const { options, electionMs } = this.#member.parts;
     const now = options.clock.monoMs();
-    if (member.raft.view().leader !== undefined) this.#leaderSeenMs = now;
+    if (this.#member.raft.view().leader !== undefined) this.#leaderSeenMs = now;
     const { memberId } = options.config;
-    const others = member.members.filter((m) => m.id !== memberId);
+    const others = this.#member.members.filter((m) => m.id !== memberId);
     if (now - this.#leaderSeenMs < leaderlessTimeoutsMax * electionMs || now < this.#askAgainMs || others.length === 0)
       return;
     this.#askAgainMs = now + describeIntervalMs;
@@ -96,8 +88,8 @@ export class MembershipGuard {
       (description) => {
         if (this.#showsDataLoss(description)) return this.rejectedBy(asked.id);
         const { mark: theirs } = description;
-        const newer = theirs.confIndex > member.describe().confIndex;
-        if (newer && theirs.members.every((m) => m.id !== memberId)) member.removed();
+        const newer = theirs.confIndex > this.#member.describe().confIndex;
+        if (newer && theirs.members.every((m) => m.id !== memberId)) this.#member.removed();
       },
       (error: unknown) => options.telemetry.logger.log("debug", "failed to query a peer", { cause: error }),
     );
@@ -105,7 +97,7 @@ export class MembershipGuard {
 }
 
 function dataLost(id: MemberId): AppError {
-  const name = id.toString(16).padStart(16, "0");
+  const name = hexId(id);
   const what = `data directory lost: the cluster has recorded a different data directory for member ${name}`;
   return new AppError("raft.data-lost", `${what}; remove and add this member, then start it with an empty directory`);
 }

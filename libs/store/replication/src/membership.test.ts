@@ -36,9 +36,9 @@ const replace = (options: Partial<Member> = {}) => ({
 function strict(members: readonly Member[], change: MemberChange, heard: readonly bigint[]): string | undefined {
   const voters = members.filter((m) => !m.isLearner);
   const hears = (id: bigint): boolean => heard.includes(id);
-  const quorumWithout = (without: bigint | undefined): boolean =>
+  const quorumHeardWithout = (without: bigint | undefined): boolean =>
     voters.filter(({ id }) => id !== without && hears(id)).length > voters.length / 2;
-  return strictProblem(members, change, { hears, quorumWithout });
+  return strictProblem(members, change, { hears, quorumHeardWithout });
 }
 
 describe("a change that makes no sense", () => {

@@ -1,11 +1,11 @@
 // The member list. Only applied membership entries change it, so it is the same on every member. Also validates member
 // changes and maps them to the core's configuration changes.
-import { AppError, type Init } from "@keelson/base";
-import { type ConfChange, type ConfState, confOf } from "@keelson/raft";
+import { AppError } from "@keelson/base";
+import { type ConfChange, type ConfState, confOf, type Raft } from "@keelson/raft";
 import { raftpb } from "@keelson/wire";
 import { replicasMax } from "./limits.ts";
 import type { Member, MemberChange, MemberChangeRefusal, MemberId } from "./member.ts";
-import { decodeProposal } from "./proposals.ts";
+import { payloadOf } from "./proposals.ts";
 import { isReplica } from "./replica-id.ts";
 
 const { MemberChangeKind } = raftpb;
@@ -21,8 +21,7 @@ export interface LogMark {
 
 /** `incarnation` identifies the data directory that stores the mark. It is 0 for a mark that is not stored. */
 export function encodeLogMark(mark: LogMark, incarnation = 0n): Uint8Array {
-  const { conf, members, confIndex } = mark;
-  return raftpb.LogMark.encode({ conf, members, confIndex, incarnation });
+  return raftpb.LogMark.encode({ ...mark, incarnation });
 }
 
 /** The incarnation stored with a mark; 0 when an older version wrote it. */
@@ -48,21 +47,20 @@ export function encodeMemberChange(change: MemberChange): Uint8Array {
     case "add":
       return raftpb.MemberChange.encode({ kind: MemberChangeKind.ADD, member: change.member });
     case "promote":
-      return raftpb.MemberChange.encode({ kind: MemberChangeKind.PROMOTE, member: { ...noMember, id: change.id } });
+      return raftpb.MemberChange.encode({ kind: MemberChangeKind.PROMOTE, member: { id: change.id } });
     case "remove":
-      return raftpb.MemberChange.encode({ kind: MemberChangeKind.REMOVE, member: { ...noMember, id: change.id } });
+      return raftpb.MemberChange.encode({ kind: MemberChangeKind.REMOVE, member: { id: change.id } });
     case "replace":
       return raftpb.MemberChange.encode({ kind: MemberChangeKind.REPLACE, member: change.by, replaced: change.id });
     case "update": {
       const { id, name, peerUrls, clientUrls } = change;
-      const message: Init<raftpb.MemberChange> = {
+      return raftpb.MemberChange.encode({
         kind: MemberChangeKind.UPDATE,
-        member: { id, name: name ?? "", peerUrls: peerUrls ?? [], clientUrls: clientUrls ?? [] },
+        member: { id, name, peerUrls, clientUrls },
         setName: name !== undefined,
         setPeerUrls: peerUrls !== undefined,
         setClientUrls: clientUrls !== undefined,
-      };
-      return raftpb.MemberChange.encode(message);
+      });
     }
   }
 }
@@ -115,8 +113,8 @@ export function toConfChange(change: MemberChange): ConfChange {
 
 /** The configuration change of a membership entry. An entry without a proposal is the core leaving a joint change. */
 export function changeOfEntryData(data: Uint8Array): ConfChange {
-  const proposal = decodeProposal(data);
-  return proposal === undefined ? { mode: "leave-joint" } : toConfChange(decodeMemberChange(proposal.payload));
+  const payload = payloadOf(data);
+  return payload === undefined ? { mode: "leave-joint" } : toConfChange(decodeMemberChange(payload));
 }
 
 /** The reason why a change is invalid for these members, or undefined. */
@@ -162,14 +160,6 @@ function urlsTaken(members: readonly Member[], id: MemberId, urls: readonly stri
   return members.some((other) => other.id !== id && other.peerUrls.some((url) => urls.includes(url)));
 }
 
-/** What the leader knows about the voters' health when it validates a change. */
-export interface QuorumFacts {
-  /** Whether the member answered within the last election timeout. */
-  readonly hears: (id: MemberId) => boolean;
-  /** Whether a quorum is active, not counting `without`. */
-  readonly quorumWithout: (without: MemberId | undefined) => boolean;
-}
-
 /**
  * etcd's strict reconfiguration check: a change must not lose quorum. A voter is added only when the started members
  * are a quorum of the larger cluster, and removed only when the rest keep a quorum.
@@ -177,22 +167,20 @@ export interface QuorumFacts {
 export function strictProblem(
   members: readonly Member[],
   change: MemberChange,
-  facts: QuorumFacts,
+  facts: Pick<Raft, "hears" | "quorumHeardWithout">,
 ): MemberChangeRefusal | undefined {
   const voters = members.filter((m) => !m.isLearner);
   const started = voters.filter((m) => m.name !== "");
-  if (change.kind === "promote" || (change.kind === "add" && !change.member.isLearner)) {
-    const fewest = voters.length === 1 && started.length === 1 ? 1 : quorumOf(voters.length + 1);
-    if (started.length < fewest) return "too-few-started";
-    if (!facts.quorumWithout(undefined)) return "unhealthy";
+  if (change.kind === "promote" || change.kind === "add") {
+    if (change.kind === "promote" || !change.member.isLearner) {
+      const fewest = voters.length === 1 && started.length === 1 ? 1 : quorumOf(voters.length + 1);
+      if (started.length < fewest) return "too-few-started";
+      if (!facts.quorumHeardWithout(undefined)) return "unhealthy";
+    }
     // A new voter is down until it starts, so the active ones must be a quorum without it, except from one to two.
-    const here = voters.filter((m) => facts.hears(m.id)).length + (change.kind === "promote" ? 1 : 0);
-    return voters.length === 1 || here >= quorumOf(voters.length + 1) ? undefined : "unhealthy";
-  }
-  if (change.kind === "add") {
     // As in etcd, a learner needs as many active voters as a new voter would.
-    const here = voters.filter((m) => facts.hears(m.id)).length;
-    return voters.length === 1 || here >= quorumOf(voters.length + 1) ? undefined : "unhealthy";
+    const active = voters.filter((m) => facts.hears(m.id)).length + (change.kind === "promote" ? 1 : 0);
+    return voters.length === 1 || active >= quorumOf(voters.length + 1) ? undefined : "unhealthy";
   }
   if (change.kind === "replace") {
     // Both voter sets need an active quorum now. The new member counts only if it is already an active learner.
@@ -237,9 +225,8 @@ export function applyMemberChange(members: readonly Member[], change: MemberChan
 
 /** The member list after a membership entry with this data. An entry without a proposal ends a joint change. */
 export function membersAfterEntry(members: readonly Member[], data: Uint8Array): readonly Member[] {
-  const proposal = decodeProposal(data);
-  if (proposal === undefined) return withoutLeaving(members);
-  return applyMemberChange(members, decodeMemberChange(proposal.payload));
+  const payload = payloadOf(data);
+  return payload === undefined ? withoutLeaving(members) : applyMemberChange(members, decodeMemberChange(payload));
 }
 
 /** The member list after a joint change has ended; unchanged when no member was leaving. */

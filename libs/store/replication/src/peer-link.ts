@@ -2,18 +2,7 @@
 // find out whether the process is dead, and then dialled again. A false positive is harmless, because members that
 // still hear from their leader do not vote for another.
 import { messageOf, nextBackoffMs } from "@keelson/base";
-import {
-  type NetProbe,
-  type OwnedScope,
-  type RpcChannel,
-  type RpcClient,
-  RpcError,
-  type RpcStream,
-  rpcStatus,
-  type Scope,
-  type Telemetry,
-  type TlsMaterial,
-} from "@keelson/ports";
+import { type OwnedScope, type RpcChannel, RpcError, type RpcStream, rpcStatus, type Scope } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
 import { countedExchange } from "./counted-frames.ts";
 import {
@@ -24,16 +13,13 @@ import {
   reconnectMaxMs,
   reconnectMinMs,
 } from "./limits.ts";
-import type { PeerAddress, PeerIdentity, PeerMessage } from "./peer-transport.ts";
+import type { PeerAddress, PeerHandler, PeerIdentity, PeerMessage } from "./peer-transport.ts";
 import { encodePeerMessage } from "./raft-codec.ts";
+import type { RpcPeerTransportOptions } from "./rpc-peer-transport.ts";
 import { dialTargetOf } from "./store-url.ts";
 
-export interface PeerLinkOptions {
-  readonly client: RpcClient;
-  readonly probe: NetProbe;
-  readonly scope: Scope;
-  readonly telemetry: Telemetry;
-  readonly clientTls: Partial<TlsMaterial> | undefined;
+export interface PeerLinkOptions extends RpcPeerTransportOptions {
+  readonly handler: Pick<PeerHandler, "isKnownAs" | "onDisowned">;
   readonly identity: PeerIdentity;
   readonly peer: PeerAddress;
   readonly urlsOf: (peer: PeerAddress) => readonly string[];
@@ -42,12 +28,8 @@ export interface PeerLinkOptions {
   /** Where this member listens. */
   readonly ownUrls: () => readonly string[];
   readonly onGreeting: (bootId: bigint) => void;
-  /** Whether this incarnation matches the one recorded for the peer. */
-  readonly isKnownAs: (incarnation: bigint) => boolean;
   /** The peer's port no longer accepts connections. */
   readonly onGone: () => void;
-  /** The peer has recorded a different incarnation for this member. */
-  readonly onDisowned: () => void;
 }
 
 type FrameStream = RpcStream<raftpb.Frame, raftpb.Greeting>;
@@ -68,13 +50,11 @@ export class PeerLink {
   /** The URL of the established connection. */
   #reachedAt: string | undefined;
 
+  /** Begins to dial at once. */
   constructor(options: PeerLinkOptions) {
     this.#options = options;
     this.peer = options.peer;
-  }
-
-  start(): void {
-    this.#options.scope.run(`raft-link-${this.peer.id.toString(16)}`, (scope) => this.#run(scope));
+    options.scope.run(`raft-link-${this.peer.id.toString(16)}`, (scope) => this.#run(scope));
   }
 
   /** Ends the backoff, because the peer has just connected to this member. */
@@ -151,14 +131,14 @@ export class PeerLink {
     const off = scope.onStop(() => this.stop());
     while (!this.#stopped && !scope.stopped) {
       const greeted = await this.#runConnection(scope, timeoutMs);
-      if (this.#ended()) break;
+      if (this.#stopped) break;
       if (greeted) {
         pauseMs = 0;
         refusedBefore = false;
       }
       const { address } = dialTargetOf(this.#nextUrl);
       const answer = await this.#options.probe.probe(address, greeted ? probeTimeoutMs : handshakeTimeoutMs);
-      if (this.#ended()) break;
+      if (this.#stopped) break;
       // A handshake takes three round trips, and the first one with a peer also waits for its disk.
       const mayBeSlow = !greeted && answer === "accepted";
       timeoutMs = mayBeSlow ? Math.min(2 * timeoutMs, handshakeTimeoutMaxMs) : handshakeTimeoutMs;
@@ -178,15 +158,11 @@ export class PeerLink {
     off();
   }
 
-  #ended(): boolean {
-    return this.#stopped;
-  }
-
   /** Runs one connection from handshake to close. Returns true when the handshake succeeded. */
   async #runConnection(scope: Scope, timeoutMs: number): Promise<boolean> {
     const { peer } = this;
     const url = this.#nextUrl;
-    const { identity, ownUrls, onGreeting, isKnownAs, onDisowned, telemetry } = this.#options;
+    const { identity, ownUrls, onGreeting, handler, telemetry } = this.#options;
     let greeted = false;
     const dialling = scope.child("dialling");
     try {
@@ -203,7 +179,7 @@ export class PeerLink {
           telemetry.logger.log("warn", "a different member responded at a peer's address", { url });
           break;
         }
-        if (!isKnownAs(greeting.incarnation)) break;
+        if (!handler.isKnownAs(peer.id, greeting.incarnation)) break;
         greeted = true;
         this.#reachedAt = url;
         void dialling.stop();
@@ -213,7 +189,8 @@ export class PeerLink {
         onGreeting(greeting.bootId);
       }
     } catch (error) {
-      if (error instanceof RpcError && error.status === rpcStatus.dataLoss && !this.#stopped) onDisowned();
+      if (error instanceof RpcError && error.status === rpcStatus.dataLoss && !this.#stopped)
+        handler.onDisowned(peer.id);
       const expected =
         error instanceof RpcError && (error.status === rpcStatus.unavailable || error.status === rpcStatus.canceled);
       if (!expected)

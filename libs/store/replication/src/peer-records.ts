@@ -5,112 +5,95 @@
 import { AppError, strictText } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
-import type { MemberId } from "./member.ts";
+import { hexId, type MemberId } from "./member.ts";
 import { peersKnownMax } from "./limits.ts";
 import type { MetPeer } from "./peer-transport.ts";
+import { readFile } from "./wal-files.ts";
 
 const fileName = "peers.json";
 
 /** Throws AppError `raft.peers-damaged` when the file exists but cannot be parsed. */
 export async function openPeerRecords(disk: Disk, directory: string): Promise<PeerRecords> {
   const path = `${directory}/${fileName}`;
-  const content = (await disk.exists(path))
-    ? parse(await readAll(disk, path), path)
-    : { own: undefined, publishedUrls: undefined, known: [] };
-  return new PeerRecords({ disk, directory, ...content });
+  const empty: Content = { own: undefined, publishedUrls: undefined, known: new Map() };
+  const content = (await disk.exists(path)) ? parse(strictText(await readFile(disk, path)) ?? "", path) : empty;
+  return new PeerRecords(content, (text) => writeAtomically(disk, { path, text }));
 }
 
 interface Content {
-  readonly own: bigint | undefined;
-  readonly publishedUrls: readonly string[] | undefined;
-  readonly known: readonly (readonly [MemberId, bigint])[];
+  own: bigint | undefined;
+  publishedUrls: readonly string[] | undefined;
+  readonly known: Map<MemberId, bigint>;
 }
 
 export class PeerRecords {
-  readonly #disk: Disk;
-  readonly #directory: string;
-  readonly #known: Map<MemberId, bigint>;
-  #own: bigint | undefined;
-  #publishedUrls: readonly string[] | undefined;
+  readonly #content: Content;
+  readonly #write: (text: string) => Promise<void>;
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(parts: Content & { readonly disk: Disk; readonly directory: string }) {
-    this.#disk = parts.disk;
-    this.#directory = parts.directory;
-    this.#own = parts.own;
-    this.#publishedUrls = parts.publishedUrls;
-    this.#known = new Map(parts.known);
+  constructor(content: Content, write: (text: string) => Promise<void>) {
+    this.#content = content;
+    this.#write = write;
   }
 
   /** This directory's incarnation as recorded here. The one in the WAL takes precedence (restore.ts). */
   get own(): bigint | undefined {
-    return this.#own;
+    return this.#content.own;
   }
 
   /** Stores a copy of the incarnation, because an older version may rewrite the WAL's marks without it. */
   async saveOwn(incarnation: bigint): Promise<void> {
-    if (this.#own === incarnation) return;
-    this.#own = incarnation;
-    this.#writing = this.#writing.then(() => this.#write());
-    await this.#writing;
+    if (this.#content.own === incarnation) return;
+    this.#content.own = incarnation;
+    await this.#save();
   }
 
   /** The peer URLs that this member last published; undefined when none were recorded. */
   get publishedUrls(): readonly string[] | undefined {
-    return this.#publishedUrls;
+    return this.#content.publishedUrls;
   }
 
   async savePublishedUrls(urls: readonly string[]): Promise<void> {
-    this.#publishedUrls = urls;
-    this.#writing = this.#writing.then(() => this.#write());
-    await this.#writing;
+    this.#content.publishedUrls = urls;
+    await this.#save();
   }
 
   /** The peers whose incarnations are recorded. */
   get met(): MetPeer[] {
-    return [...this.#known].map(([id, incarnation]) => ({ id, incarnation }));
+    return [...this.#content.known].map(([id, incarnation]) => ({ id, incarnation }));
   }
 
   /** False when a different incarnation is recorded for the peer. Older versions send 0, which always passes. */
   isKnownAs(peer: MemberId, incarnation: bigint): boolean {
-    const known = this.#known.get(peer);
+    const known = this.#content.known.get(peer);
     return known === undefined || incarnation === 0n || known === incarnation;
   }
 
   /** Like `isKnownAs`, but durably records a peer's first incarnation. Rejects when the write fails. */
   async meet(peer: MemberId, incarnation: bigint): Promise<boolean> {
     if (!this.isKnownAs(peer, incarnation)) return false;
-    if (incarnation !== 0n && !this.#known.has(peer)) {
-      this.#known.set(peer, incarnation);
-      this.#forgetOldest();
-      this.#writing = this.#writing.then(() => this.#write());
+    const { known } = this.#content;
+    if (incarnation !== 0n && !known.has(peer)) {
+      known.set(peer, incarnation);
+      // Ids are never reused, so the oldest entries belong to members that left long ago.
+      for (const id of [...known.keys()].slice(0, -peersKnownMax)) known.delete(id);
+      await this.#save();
     }
-    await this.#writing;
+    await this.#writing; // an earlier handshake of this peer may still be recording it
     return true;
   }
 
-  /** Ids are never reused, so the oldest entries belong to members that left long ago. */
-  #forgetOldest(): void {
-    for (const id of this.#known.keys()) {
-      if (this.#known.size <= peersKnownMax) return;
-      this.#known.delete(id);
-    }
-  }
-
-  async #write(): Promise<void> {
-    const peers = Object.fromEntries([...this.#known].map(([id, incarnation]) => [hex(id), hex(incarnation)]));
-    const own = this.#own === undefined ? {} : { own: hex(this.#own) };
-    const told = this.#publishedUrls === undefined ? {} : { told: this.#publishedUrls };
-    const json = JSON.stringify({ version: 1, ...own, ...told, peers });
-    await writeAtomically(this.#disk, { path: `${this.#directory}/${fileName}`, text: `${json}\n` });
+  /** Writes follow each other, and none follows one that has failed. */
+  #save(): Promise<void> {
+    this.#writing = this.#writing.then(() => this.#write(format(this.#content)));
+    return this.#writing;
   }
 }
 
-async function readAll(disk: Disk, path: string): Promise<string> {
-  const file = await disk.open(path);
-  const bytes = await file.read(0, await file.size());
-  await file.close();
-  return strictText(bytes) ?? "";
+function format({ own, publishedUrls, known }: Content): string {
+  const peers = Object.fromEntries([...known].map(([id, incarnation]) => [hexId(id), hexId(incarnation)]));
+  const json = { version: 1, own: own === undefined ? undefined : hexId(own), told: publishedUrls, peers };
+  return `${JSON.stringify(json)}\n`;
 }
 
 function parse(json: string, path: string): Content {
@@ -128,18 +111,10 @@ function parse(json: string, path: string): Content {
   const { own, peers, told } = fields as Record<"own" | "peers" | "told", unknown>;
   if (typeof peers !== "object" || peers === null) throw damaged(json);
   const idOf = (text: unknown): bigint => {
-    if (typeof text !== "string" || !isHex(text)) throw damaged(json);
+    if (typeof text !== "string" || !/^[0-9a-f]{16}$/.test(text)) throw damaged(json);
     return BigInt(`0x${text}`);
   };
-  const known = Object.entries(peers).map(([id, incarnation]) => [idOf(id), idOf(incarnation)] as const);
+  const known = new Map(Object.entries(peers).map(([id, incarnation]) => [idOf(id), idOf(incarnation)]));
   const publishedUrls = Array.isArray(told) ? told.map(String) : undefined;
   return { own: own === undefined ? undefined : idOf(own), publishedUrls, known };
-}
-
-function isHex(text: string): boolean {
-  return /^[0-9a-f]{16}$/.test(text);
-}
-
-function hex(id: bigint): string {
-  return id.toString(16).padStart(16, "0");
 }

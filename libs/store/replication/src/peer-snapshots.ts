@@ -20,8 +20,8 @@ import { snapshotPrepareMs } from "./limits.ts";
 import type { MemberId } from "./member.ts";
 import { OutgoingTransfer } from "./outgoing-transfer.ts";
 import type { PeerHandler, PeerIdentity } from "./peer-transport.ts";
-import { checkPositions, decodeConf, decodeMembers, encodeConf } from "./raft-codec.ts";
-import { sendSnapshot } from "./send-snapshot.ts";
+import { decodeSnapshotHeader, validated } from "./raft-codec.ts";
+import { sendInstall } from "./legacy-install.ts";
 import type { SnapshotHeader } from "./snapshot-header.ts";
 
 export interface PeerSnapshotsOptions {
@@ -31,8 +31,8 @@ export interface PeerSnapshotsOptions {
     readonly identity: Pick<PeerIdentity, "clusterId" | "memberId">;
     readonly handler: Pick<PeerHandler, "onSnapshot" | "onPrepareSnapshot">;
   };
-  /** Opens a new connection. Undefined if the peer is not a member. */
-  readonly connect: (peer: MemberId) => RpcChannel | undefined;
+  /** Opens a new connection. Throws if the peer is not a member. */
+  readonly connect: (peer: MemberId) => RpcChannel;
   readonly hasGreeted: (peer: MemberId) => boolean;
 }
 
@@ -68,7 +68,7 @@ export class PeerSnapshots {
 
   async prepare(to: MemberId): Promise<Uint8Array> {
     this.#requireIdle(to);
-    const channel = this.#connect(to);
+    const channel = this.#options.connect(to);
     try {
       return (await channel.unary(Transport.Prepare, this.#route(to), { timeoutMs: snapshotPrepareMs })).request;
     } catch (error) {
@@ -82,8 +82,8 @@ export class PeerSnapshots {
   async send(to: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { scope, telemetry } = this.#options;
     const { confState, ...position } = header;
-    const snapshot = { head: { ...this.#route(to), ...position, conf: encodeConf(confState) }, chunks, scope };
-    const connect = (): RpcChannel => this.#connect(to);
+    const snapshot = { head: { ...this.#route(to), ...position, conf: confState }, chunks, scope };
+    const connect = (): RpcChannel => this.#options.connect(to);
     const onResumed = (offset: number): void => {
       this.#resumed.add(1, { To: peerLabel(to) });
       telemetry.logger.log("info", "resumed a snapshot transfer", { to: peerLabel(to), offset });
@@ -93,7 +93,7 @@ export class PeerSnapshots {
     try {
       if (await new OutgoingTransfer({ ...snapshot, sequence: ++this.#sequence, connect, onResumed }).run()) return;
       const channel = connect();
-      await sendSnapshot(channel, snapshot).finally(() => channel.close());
+      await sendInstall(channel, snapshot).finally(() => channel.close());
     } finally {
       this.#receivers.delete(to);
     }
@@ -108,12 +108,6 @@ export class PeerSnapshots {
   #route(to: MemberId): raftpb.PrepareRequest {
     const { clusterId, memberId } = this.#options.running().identity;
     return { clusterId, from: memberId, to };
-  }
-
-  #connect(to: MemberId): RpcChannel {
-    const channel = this.#options.connect(to);
-    if (channel === undefined) throw new AppError("raft.unreachable", "the peer is not a member", { retryable: true });
-    return channel;
   }
 
   async #serveTransfer(parts: AsyncIterator<raftpb.TransferPart>, sink: RpcSink<raftpb.TransferAck>): Promise<void> {
@@ -142,7 +136,7 @@ export class PeerSnapshots {
       throw new RpcError(rpcStatus.invalidArgument, "a snapshot must begin with its header");
     const { head } = next.value;
     this.#admit(head);
-    return { first: next.value, from: head.from, header: decodeSnapshotHeader(head) };
+    return { first: next.value, from: head.from, header: validated(() => decodeSnapshotHeader(head)) };
   }
 
   #admit({ clusterId, from, to }: raftpb.PrepareRequest): void {
@@ -151,17 +145,6 @@ export class PeerSnapshots {
       throw new RpcError(rpcStatus.failedPrecondition, "the snapshot is for another cluster or member");
     if (!this.#options.hasGreeted(from))
       throw new RpcError(rpcStatus.failedPrecondition, "the sender has not completed a handshake");
-  }
-}
-
-/** Throws RpcError for an invalid header. */
-function decodeSnapshotHeader(head: raftpb.ImageHead): SnapshotHeader {
-  const { index, term, leaderTerm } = head;
-  try {
-    checkPositions(index, term, leaderTerm);
-    return { index, term, leaderTerm, confState: decodeConf(head.conf), members: decodeMembers(head.members) };
-  } catch (error) {
-    throw new RpcError(rpcStatus.invalidArgument, messageOf(error));
   }
 }
 

@@ -1,6 +1,6 @@
 // Converts a persist effect to WAL records, in write order.
-import type { Entry, PersistEffect } from "@keelson/raft";
-import type { EntryRecord, WalRecord } from "@keelson/wal";
+import type { PersistEffect } from "@keelson/raft";
+import type { WalRecord } from "@keelson/wal";
 import type { Member } from "./member.ts";
 import { entryKinds } from "./entry-kinds.ts";
 import { encodeLogMark } from "./membership.ts";
@@ -12,21 +12,14 @@ export function persistRecords(
   const records: WalRecord[] = [];
   if (effect.snapshot !== undefined) {
     const { index, term, conf } = effect.snapshot;
-    records.push({
-      kind: "restored",
-      index,
-      term,
-      data: encodeLogMark({ conf, members: owner.members, confIndex: index }, owner.incarnation),
-    });
+    const data = encodeLogMark({ conf, members: owner.members, confIndex: index }, owner.incarnation);
+    records.push({ kind: "restored", index, term, data });
   }
-  for (const entry of effect.entries) records.push(toRecord(entry));
+  for (const { index, term, kind, data } of effect.entries)
+    records.push({ kind: "entry", index, term, entryKind: entryKinds[kind], data });
   if (effect.hardState !== undefined) {
     const { term, vote, commit } = effect.hardState;
     records.push({ kind: "hard-state", term, vote: vote ?? 0n, commit });
   }
   return records;
-}
-
-function toRecord(entry: Entry): EntryRecord {
-  return { kind: "entry", index: entry.index, term: entry.term, entryKind: entryKinds[entry.kind], data: entry.data };
 }

@@ -2,46 +2,37 @@
 // every term, because proposals are addressed to a term and those for earlier terms are rejected.
 import type { MemberId } from "./member.ts";
 
-interface Taken {
+/** A process that forwards proposals. */
+interface Origin {
   readonly member: MemberId;
   readonly bootId: bigint;
   /** Proposals below this sequence have an outcome at their origin. Late duplicates are ignored. */
   lowest: number;
-  readonly sequences: Set<number>;
+  /** The sequences from `lowest` on that the leader has appended. */
+  readonly appended: Set<number>;
 }
 
 export class ProposalIntake {
   #term = 0;
-  /** One for each process that has forwarded proposals in this term, the newest last. */
-  #taken: Taken[] = [];
+  /** The processes that have forwarded proposals in this term, the newest last. */
+  #origins: Origin[] = [];
 
-  /** Sets the term and the origin's lowest pending sequence. Call it before `isDuplicate`. */
-  begin(term: number, origin: { readonly member: MemberId; readonly bootId: bigint; readonly lowest: number }): void {
-    if (term !== this.#term) {
-      this.#term = term;
-      this.#taken = [];
+  /** The record of a message's sender, brought up to date with the lowest sequence that it has pending. */
+  of(term: number, { member, bootId, lowest }: Omit<Origin, "appended">): Origin {
+    if (term !== this.#term) this.#origins = [];
+    this.#term = term;
+    let origin = this.#origins.findLast((one) => one.member === member && one.bootId === bootId);
+    if (origin === undefined) {
+      origin = { member, bootId, lowest, appended: new Set() };
+      this.#origins.push(origin);
     }
-    const taken = this.#of(origin.member, origin.bootId);
-    if (origin.lowest <= taken.lowest) return;
-    taken.lowest = origin.lowest;
-    for (const sequence of taken.sequences) if (sequence < origin.lowest) taken.sequences.delete(sequence);
+    if (lowest <= origin.lowest) return origin;
+    origin.lowest = lowest;
+    for (const sequence of origin.appended) if (sequence < lowest) origin.appended.delete(sequence);
+    return origin;
   }
+}
 
-  isDuplicate(member: MemberId, bootId: bigint, sequence: number): boolean {
-    const taken = this.#of(member, bootId);
-    return sequence < taken.lowest || taken.sequences.has(sequence);
-  }
-
-  took(member: MemberId, bootId: bigint, sequence: number): void {
-    this.#of(member, bootId).sequences.add(sequence);
-  }
-
-  #of(member: MemberId, bootId: bigint): Taken {
-    let taken = this.#taken.findLast((one) => one.member === member && one.bootId === bootId);
-    if (taken === undefined) {
-      taken = { member, bootId, lowest: 0, sequences: new Set() };
-      this.#taken.push(taken);
-    }
-    return taken;
-  }
+export function isDuplicate({ lowest, appended }: Origin, sequence: number): boolean {
+  return sequence < lowest || appended.has(sequence);
 }

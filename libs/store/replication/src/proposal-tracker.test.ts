@@ -2,7 +2,7 @@
 // caller is told.
 import { utf8 } from "@keelson/base";
 import { describe, expect, test } from "vitest";
-import { ProposalIntake } from "./proposal-intake.ts";
+import { isDuplicate, ProposalIntake } from "./proposal-intake.ts";
 import { ProposalTracker } from "./proposal-tracker.ts";
 
 const leaderWaitMs = 1_000;
@@ -14,9 +14,12 @@ function tracker(): {
 } {
   const tracker = new ProposalTracker(leaderWaitMs);
   let outcome = "pending";
-  tracker.add({ kind: "command", payload: utf8("x"), nowMs: 0, timeoutMs: 5_000 }).then(
-    (index) => (outcome = `applied at ${index}`),
-    (error: { code: string }) => (outcome = error.code),
+  tracker.submit(
+    { kind: "command", payload: utf8("x"), nowMs: 0, timeoutMs: 5_000 },
+    {
+      applied: (index) => (outcome = `applied at ${index}`),
+      failed: (error) => (outcome = error.code),
+    },
   );
   const handOut = (term: number, to: bigint): number[] => {
     const handed: number[] = [];
@@ -92,12 +95,11 @@ describe("a proposal", () => {
 
 test("a leader takes a repeated proposal once in its term, and none that its origin has settled", () => {
   const intake = new ProposalIntake();
-  intake.begin(5, { member: 2n, bootId: 77n, lowest: 3 });
-  expect(intake.isDuplicate(2n, 77n, 3)).toBe(false);
-  intake.took(2n, 77n, 3);
-  expect(intake.isDuplicate(2n, 77n, 3)).toBe(true);
-  expect(intake.isDuplicate(2n, 78n, 3)).toBe(false);
-  expect(intake.isDuplicate(2n, 77n, 2)).toBe(true);
-  intake.begin(6, { member: 2n, bootId: 77n, lowest: 3 });
-  expect(intake.isDuplicate(2n, 77n, 3)).toBe(false);
+  const sender = { member: 2n, bootId: 77n, lowest: 3 };
+  expect(isDuplicate(intake.of(5, sender), 3)).toBe(false);
+  intake.of(5, sender).appended.add(3);
+  expect(isDuplicate(intake.of(5, sender), 3)).toBe(true);
+  expect(isDuplicate(intake.of(5, { ...sender, bootId: 78n }), 3)).toBe(false);
+  expect(isDuplicate(intake.of(5, { ...sender, lowest: 1 }), 2)).toBe(true);
+  expect(isDuplicate(intake.of(6, sender), 3)).toBe(false);
 });

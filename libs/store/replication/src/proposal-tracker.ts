@@ -4,7 +4,7 @@
 //      because no entry of term T can follow that one. So it is sent again.
 //   3. Within T it may be sent twice, after a reconnect. The leader deduplicates it (proposal-intake.ts).
 // A proposal is therefore applied at most once, and a leader failure costs latency, not an error.
-import { AppError, InFlightMap, logIndex, type LogIndex } from "@keelson/base";
+import { AppError, InFlightMap, logIndex } from "@keelson/base";
 import type { ProposalWaiter } from "./contract.ts";
 import type { MemberId } from "./member.ts";
 import { pendingProposalBytesMax, pendingProposalsMax, tickMs } from "./limits.ts";
@@ -51,10 +51,6 @@ export class ProposalTracker {
   get lowest(): number {
     for (const sequence of this.#pending.keys()) return sequence;
     return this.#nextSequence;
-  }
-
-  add(request: ProposeRequest): Promise<LogIndex> {
-    return new Promise((resolve, reject) => this.submit(request, { applied: resolve, failed: reject }));
   }
 
   submit(request: ProposeRequest, waiter: ProposalWaiter): void {
@@ -124,19 +120,16 @@ export class ProposalTracker {
       return;
     }
     if (handed.attempts > 1) return; // another attempt may have been accepted; only a later term's entry can tell
-    switch (answer.outcome) {
-      case "not-leader":
-        this.#waitAgain(pending, nowMs);
-        this.#waiting.sort((a, b) => a - b);
-        this.#heldUntilMs = nowMs + tickMs;
-        return;
-      case "overloaded":
-        this.fail(answer.sequence, overloaded());
-        return;
-      case "refused":
-        this.fail(answer.sequence, refused(answer.why));
-        return;
-    }
+    if (answer.outcome !== "not-leader") return this.failIfRejected(answer);
+    this.#waitAgain(pending, nowMs);
+    this.#waiting.sort((a, b) => a - b);
+    this.#heldUntilMs = nowMs + tickMs;
+  }
+
+  /** Fails the proposal if the leader has rejected it for good. */
+  failIfRejected({ sequence, outcome, why }: ProposalAnswer): void {
+    if (outcome === "overloaded") this.#fail(sequence, overloaded());
+    if (outcome === "refused") this.#fail(sequence, new AppError("raft.refused", why, { details: { refusal: why } }));
   }
 
   /** The entry of a proposal of this process was applied. */
@@ -163,13 +156,13 @@ export class ProposalTracker {
   }
 
   /** A snapshot replaced the state, so the outcome of the proposals already sent is unknown. */
-  imageInstalled(): void {
+  snapshotInstalled(): void {
     for (const pending of [...this.#pending.values()]) {
-      if (pending.handed !== undefined) this.fail(pending.sequence, outcomeUnknown());
+      if (pending.handed !== undefined) this.#fail(pending.sequence, outcomeUnknown());
     }
   }
 
-  fail(sequence: number, error: AppError): void {
+  #fail(sequence: number, error: AppError): void {
     this.#settle(sequence)?.waiter.failed(error);
   }
 
@@ -178,14 +171,14 @@ export class ProposalTracker {
     for (const pending of this.#pending.values()) {
       const leaderless = pending.handed === undefined && nowMs - pending.waitingSinceMs >= this.#leaderWaitMs;
       if (!leaderless && nowMs < pending.deadlineMs) continue;
-      this.fail(pending.sequence, pending.handed === undefined ? noLeader() : outcomeUnknown());
+      this.#fail(pending.sequence, pending.handed === undefined ? noLeader() : outcomeUnknown());
     }
     if (this.#waiting.length > this.#pending.size)
       this.#waiting = this.#waiting.filter((sequence) => this.#pending.has(sequence));
   }
 
   failAll(error: AppError): void {
-    for (const sequence of [...this.#pending.keys()]) this.fail(sequence, error);
+    for (const sequence of [...this.#pending.keys()]) this.#fail(sequence, error);
   }
 
   #waitAgain(pending: Pending, nowMs: number): void {
@@ -209,10 +202,6 @@ export function noLeader(): AppError {
 
 export function overloaded(): AppError {
   return new AppError("raft.overloaded", "too many proposals are in progress", { retryable: true });
-}
-
-export function refused(why: string): AppError {
-  return new AppError("raft.refused", why, { details: { refusal: why } });
 }
 
 export function outcomeUnknown(): AppError {

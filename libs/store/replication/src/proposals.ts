@@ -49,8 +49,8 @@ export function encodeProposal(
 }
 
 /** A view of an entry's payload; undefined for an entry that the core itself appended. */
-export function decodeProposal(data: Uint8Array): { readonly payload: Uint8Array } | undefined {
-  return data.length < identityBytes ? undefined : { payload: data.subarray(identityBytes) };
+export function payloadOf(data: Uint8Array): Uint8Array | undefined {
+  return data.length < identityBytes ? undefined : data.subarray(identityBytes);
 }
 
 /** The sequence of an entry that the process with this mark proposed; undefined for others. */

@@ -1,14 +1,16 @@
 // Converts peer messages, entries and configurations to and from the wire format (proto keelson.raft.v1). Decoding
 // validates its input: an unknown type or kind throws AppError `raft.malformed`, which closes the connection.
-import { AppError, type Init, unreachable } from "@keelson/base";
-import type { ConfState, Message } from "@keelson/raft";
+import { type Init, messageOf, unreachable } from "@keelson/base";
+import { RpcError, rpcStatus } from "@keelson/ports";
+import type { Message } from "@keelson/raft";
 import { raftpb } from "@keelson/wire";
-import type { Member } from "./member.ts";
+import { malformed } from "./entry-kinds.ts";
 import { packEntries, unpackEntries } from "./entry-pack.ts";
 import { positionMax } from "./limits.ts";
 import { decodeMemberChange } from "./membership.ts";
 import type { PeerMessage } from "./peer-transport.ts";
-import type { ProposalAnswer } from "./proposals.ts";
+import type { ForwardedProposal, ProposalAnswer } from "./proposals.ts";
+import type { SnapshotHeader } from "./snapshot-header.ts";
 
 const { MessageType, ProposalOutcome } = raftpb;
 
@@ -29,10 +31,6 @@ const messageTypes = {
   "newer-term": MessageType.NEWER_TERM,
 } as const satisfies Record<Message["type"], number>;
 
-const messageTypeNames = new Map(
-  Object.entries(messageTypes).map(([name, number]) => [number as number, name as Message["type"]]),
-);
-
 const outcomes = {
   accepted: ProposalOutcome.ACCEPTED,
   overloaded: ProposalOutcome.OVERLOADED,
@@ -40,35 +38,25 @@ const outcomes = {
   refused: ProposalOutcome.REFUSED,
 } as const satisfies Record<ProposalAnswer["outcome"], number>;
 
-const outcomeNames = new Map(
-  Object.entries(outcomes).map(([name, number]) => [number as number, name as ProposalAnswer["outcome"]]),
-);
+const messageTypeOf = nameOfNumber(messageTypes, "message type");
+const outcomeOf = nameOfNumber(outcomes, "proposal outcome");
 
 export function encodePeerMessage(message: PeerMessage): Init<raftpb.PeerMessage> {
   switch (message.kind) {
     case "raft":
       return { raft: encodeRaftMessage(message.message), acceptsBatches: message.acceptsBatches };
-    case "proposals":
-      return {
-        proposals: {
-          bootId: message.bootId,
-          term: message.term,
-          lowest: message.lowest,
-          proposals: message.proposals.map((proposal) => ({
-            sequence: proposal.sequence,
-            membership: proposal.kind === "membership",
-            payload: proposal.payload,
-          })),
-        },
-      };
-    case "proposal-answers":
-      return {
-        answers: {
-          bootId: message.bootId,
-          term: message.term,
-          answers: message.answers.map(({ sequence, outcome, why }) => ({ sequence, outcome: outcomes[outcome], why })),
-        },
-      };
+    case "proposals": {
+      const proposals = message.proposals.map(({ sequence, kind, payload }) => ({
+        sequence,
+        membership: kind === "membership",
+        payload,
+      }));
+      return { proposals: { ...message, proposals } };
+    }
+    case "proposal-answers": {
+      const answers = message.answers.map((answer) => ({ ...answer, outcome: outcomes[answer.outcome] }));
+      return { answers: { ...message, answers } };
+    }
   }
 }
 
@@ -76,78 +64,48 @@ export function decodePeerMessage(message: raftpb.PeerMessage): PeerMessage {
   const { raft, proposals, answers, acceptsBatches } = message;
   if (raft !== undefined)
     return { kind: "raft", message: decodeRaftMessage(raft), ...(acceptsBatches && { acceptsBatches }) };
-  if (proposals !== undefined) {
-    return {
-      kind: "proposals",
-      bootId: proposals.bootId,
-      term: proposals.term,
-      lowest: proposals.lowest,
-      proposals: proposals.proposals.map(({ sequence, membership, payload }) => {
-        if (membership) decodeMemberChange(payload); // throw here, where an error only closes the connection
-        return { sequence, kind: membership ? "membership" : "command", payload };
-      }),
-    };
-  }
+  if (proposals !== undefined)
+    return { kind: "proposals", ...proposals, proposals: proposals.proposals.map(decodeProposal) };
   if (answers === undefined) throw malformed("empty peer message");
-  return {
-    kind: "proposal-answers",
-    bootId: answers.bootId,
-    term: answers.term,
-    answers: answers.answers.map(({ sequence, outcome, why }) => {
-      const name = outcomeNames.get(outcome);
-      if (name === undefined) throw malformed(`proposal outcome ${outcome}`);
-      return { sequence, outcome: name, why };
-    }),
-  };
+  const named = answers.answers.map((answer) => ({ ...answer, outcome: outcomeOf(answer.outcome) }));
+  return { kind: "proposal-answers", ...answers, answers: named };
 }
 
+function decodeProposal({ sequence, membership, payload }: raftpb.Proposal): ForwardedProposal {
+  if (membership) decodeMemberChange(payload); // throw here, where an error only closes the connection
+  return { sequence, kind: membership ? "membership" : "command", payload };
+}
+
+/** The wire format has the same names as the core for all fields but those below. */
 function encodeRaftMessage(message: Message): Init<raftpb.RaftMessage> {
   const { from, to, term } = message;
-  const head = { type: messageTypes[message.type], from, to, term };
+  const type = messageTypes[message.type];
   switch (message.type) {
     case "vote":
     case "pre-vote":
-      return { ...head, index: message.lastIndex, logTerm: message.lastTerm, flag: message.transfer };
+      return { type, from, to, term, index: message.lastIndex, logTerm: message.lastTerm, flag: message.transfer };
     case "vote-response":
     case "pre-vote-response":
-      return { ...head, flag: message.granted };
-    case "append":
-      return {
-        ...head,
-        index: message.prevIndex,
-        logTerm: message.prevTerm,
-        entries: packEntries(message.entries),
-        commit: message.commit,
-      };
-    case "append-accepted":
-      return { ...head, index: message.index };
+      return { type, from, to, term, flag: message.granted };
+    case "append": {
+      const { prevIndex, prevTerm, entries, commit } = message;
+      return { type, from, to, term, index: prevIndex, logTerm: prevTerm, entries: packEntries(entries), commit };
+    }
     case "append-rejected":
-      return { ...head, index: message.prevIndex, hintIndex: message.hintIndex, hintTerm: message.hintTerm };
-    case "heartbeat":
-      return { ...head, commit: message.commit, round: message.round };
-    case "heartbeat-response":
-      return { ...head, round: message.round };
-    case "read-index":
-      return { ...head, context: message.context };
-    case "read-index-response":
-      return { ...head, context: message.context, index: message.index };
-    case "transfer":
-      return { ...head, transferee: message.transferee };
-    case "timeout-now":
-    case "newer-term":
-      return head;
+      return { ...message, type, index: message.prevIndex };
+    default:
+      return { ...message, type };
   }
 }
 
 /** Rejects numbers so large that incrementing them could become inexact. No correct member sends them. */
-export function checkPositions(...positions: readonly number[]): void {
+function checkPositions(...positions: readonly number[]): void {
   for (const position of positions) if (position > positionMax) throw malformed(`position ${position}`);
 }
 
 function decodeRaftMessage(m: raftpb.RaftMessage): Message {
   checkPositions(m.term, m.index, m.logTerm, m.commit, m.hintIndex, m.hintTerm, m.round);
-  const type = messageTypeNames.get(m.type);
-  if (type === undefined) throw malformed(`message type ${m.type}`);
+  const type = messageTypeOf(m.type);
   const head = { from: m.from, to: m.to, term: m.term };
   switch (type) {
     case "vote":
@@ -183,26 +141,27 @@ function decodeRaftMessage(m: raftpb.RaftMessage): Message {
   }
 }
 
-export function encodeConf(conf: ConfState): Init<raftpb.ConfState> {
-  return conf;
-}
-
-export function decodeConf(conf: raftpb.ConfState | undefined): ConfState {
+export function decodeSnapshotHeader({ index, term, leaderTerm, conf, members }: raftpb.ImageHead): SnapshotHeader {
+  checkPositions(index, term, leaderTerm);
   if (conf === undefined) throw malformed("no configuration");
-  return conf;
+  return { index, term, leaderTerm, confState: conf, members };
 }
 
-export function decodeMembers(members: readonly raftpb.Member[]): Member[] {
-  return members.map(({ id, name, peerUrls, clientUrls, isLearner, leaving }) => ({
-    id,
-    name,
-    peerUrls,
-    clientUrls,
-    isLearner,
-    ...(leaving ? { leaving } : {}),
-  }));
+/** Runs a decoder in an RPC handler, whose caller gets INVALID_ARGUMENT for malformed data. */
+export function validated<T>(decode: () => T): T {
+  try {
+    return decode();
+  } catch (error) {
+    throw new RpcError(rpcStatus.invalidArgument, messageOf(error));
+  }
 }
 
-function malformed(what: string): AppError {
-  return new AppError("raft.malformed", `malformed peer data: ${what}`);
+/** The inverse of a table of numbers. It throws for any other number. */
+function nameOfNumber<Name extends string>(numbers: Record<Name, number>, what: string): (number: number) => Name {
+  const names = new Map(Object.entries<number>(numbers).map(([name, number]) => [number, name as Name]));
+  return (number) => {
+    const name = names.get(number);
+    if (name === undefined) throw malformed(`${what} ${number}`);
+    return name;
+  };
 }

@@ -24,13 +24,13 @@ import { AdaptiveTimeout } from "./adaptive-timeout.ts";
 import { ApplyWaiters } from "./apply-waiters.ts";
 import { registerGroupMetrics } from "./group-metrics.ts";
 import { Handover } from "./handover.ts";
-import { openPeerRecords, type PeerRecords } from "./peer-records.ts";
-import { ProposalTracker, stopped } from "./proposal-tracker.ts";
+import { openPeerRecords } from "./peer-records.ts";
+import { type ProposeRequest, ProposalTracker, stopped } from "./proposal-tracker.ts";
 import { peerAddress, type PeerHandler } from "./peer-transport.ts";
-import { RaftMember } from "./raft-member.ts";
+import { type MemberParts, RaftMember } from "./raft-member.ts";
 import { ReadTracker } from "./read-tracker.ts";
 import { requireStateMatchesLog, restoreMember } from "./restore.ts";
-import { openWal, type WalWriter } from "./wal-writer.ts";
+import { openWal } from "./wal-writer.ts";
 
 /**
  * Starts a member. Rejects with AppError `wal.damaged`, `wal.foreign` or `raft.state-mismatch` when the directory
@@ -38,15 +38,12 @@ import { openWal, type WalWriter } from "./wal-writer.ts";
  * transport's error when it cannot listen.
  */
 export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGroup> {
-  const { config, clock, disk, telemetry, stateMachine, entropy } = options;
+  const { config, disk, telemetry, stateMachine, entropy } = options;
   const owner = { clusterId: config.clusterId, memberId: config.memberId };
   const { recovered, wal } = await openWal({
-    disk,
-    clock,
-    telemetry,
+    ...options,
     directory: config.directory,
     owner,
-    onFatal: options.onFatal,
     segmentBytes: config.walSegmentBytes,
     judge: (log) => requireStateMatchesLog(log, stateMachine.appliedIndex),
   });
@@ -83,13 +80,20 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
   const reads = new ReadTracker({ firstContext: identity.getBigUint64(8), retryMs: electionMs / 2, leaderWaitMs });
   const avoidsLeadership = config.avoidsLeadership === true;
   const handover = new Handover({ raft, logger: telemetry.logger, electionMs, avoidsLeadership });
-  const member = new RaftMember({ options, bootId, raft, wal, proposals, reads, handover, ...restored });
-  const { incarnation, isNew } = restored;
-  const guard = new MembershipGuard({ options, member, peerRecords, incarnation, electionMs });
-  const parts = { options, member, wal, peerRecords, guard, handover, incarnation, proposals, reads, electionMs };
-  const group = new Group(parts);
+  const group = new Group({
+    options,
+    electionMs,
+    bootId,
+    raft,
+    wal,
+    peerRecords,
+    proposals,
+    reads,
+    handover,
+    ...restored,
+  });
   try {
-    await group.start({ bootId, isNew });
+    await group.start(restored);
   } catch (error) {
     await group.stop();
     throw error;
@@ -97,21 +101,13 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
   return group;
 }
 
-interface GroupParts {
-  readonly options: RaftGroupOptions;
-  readonly member: RaftMember;
-  readonly wal: WalWriter;
-  readonly peerRecords: PeerRecords;
-  readonly guard: MembershipGuard;
-  readonly handover: Handover;
-  readonly incarnation: bigint;
-  readonly proposals: ProposalTracker;
-  readonly reads: ReadTracker;
-  readonly electionMs: number;
-}
+type RequestOptions = { readonly timeoutMs?: number };
+type Submission = Pick<ProposeRequest, "kind" | "payload"> & { readonly timeoutMs: number | undefined };
 
 class Group implements RaftGroup {
-  readonly #parts: GroupParts;
+  readonly #parts: MemberParts;
+  readonly #member: RaftMember;
+  readonly #guard: MembershipGuard;
   readonly #requestTimeoutMs: number;
   readonly #compaction: Compaction;
   readonly #entry: OwnEntry;
@@ -128,118 +124,119 @@ class Group implements RaftGroup {
   /** While the peers are being asked whether this member has lost its data, their messages are ignored. */
   #checkingForDataLoss = false;
 
-  constructor(parts: GroupParts) {
+  constructor(parts: MemberParts) {
+    const { options, raft, peerRecords, electionMs } = parts;
+    const member = new RaftMember(parts);
     this.#parts = parts;
-    this.#requestTimeoutMs = 5_000 + 2 * parts.electionMs;
-    const { term } = parts.member.raft.view();
-    this.#adaptiveTimeout = new AdaptiveTimeout(parts.electionMs, { nowMs: this.#now(), term });
-    this.#compaction = new Compaction(parts);
-    const { peerRecords, member, options } = parts;
+    this.#member = member;
+    this.#guard = new MembershipGuard(member);
+    this.#requestTimeoutMs = 5_000 + 2 * electionMs;
+    this.#adaptiveTimeout = new AdaptiveTimeout(electionMs, { nowMs: this.#now(), term: raft.view().term });
+    this.#compaction = new Compaction(member);
     this.#entry = new OwnEntry({ config: options.config, peerRecords, onFatal: (error) => member.fatal(error) });
+    member.onApplied = (index) => {
+      this.#applyWaiters.applied(index);
+      this.#compaction.whenDue();
+    };
+    registerGroupMetrics(parts, this.#adaptiveTimeout);
   }
 
-  async start(own: { readonly bootId: bigint; readonly isNew: boolean }): Promise<void> {
-    const { options, member, incarnation } = this.#parts;
+  async start({ isNew }: { readonly isNew: boolean }): Promise<void> {
+    const { options, raft, incarnation, bootId } = this.#parts;
     const { config, transport } = options;
-    member.onApplied = (index) => this.#onApplied(index);
-    registerGroupMetrics(options.telemetry.metrics, { ...this.#parts, timeout: this.#adaptiveTimeout });
     const { clusterId, memberId, avoidsLeadership = false } = config;
-    const peers = member.members.filter((m) => m.id !== memberId).map(peerAddress);
-    this.#checkingForDataLoss = own.isNew;
-    await transport.start({ clusterId, memberId, bootId: own.bootId, incarnation, avoidsLeadership }, this.#handler());
-    if (own.isNew) await this.#parts.guard.checkForDataLoss(peers);
+    const peers = this.#member.members.filter((m) => m.id !== memberId).map(peerAddress);
+    this.#checkingForDataLoss = isNew;
+    await transport.start({ clusterId, memberId, bootId, incarnation, avoidsLeadership }, this.#handler());
+    if (isNew) await this.#guard.checkForDataLoss(peers);
     this.#checkingForDataLoss = false;
-    member.updateTransportPeers();
-    member.onStatus((status) => {
+    this.#member.updateTransportPeers();
+    this.#member.onStatus((status) => {
       this.#adaptiveTimeout.starvation.turn(this.#now());
       this.#logStatus(status);
       this.#endIdle();
     });
-    if (member.members.length === 1) member.raft.campaign();
+    if (this.#member.members.length === 1) raft.campaign();
     this.#lastTickMs = options.clock.monoMs();
     this.#scheduleTick();
-    member.wake();
+    this.#member.wake();
   }
 
   #handler(): PeerHandler {
-    const { options, member, peerRecords, guard, handover } = this.#parts;
+    const { options, raft, peerRecords, handover } = this.#parts;
     return {
       onGreeting: (from, incarnation, avoidsLeadership = false) => {
         handover.greeted(from, avoidsLeadership);
-        return guard.meet(from, incarnation);
+        return this.#guard.meet(from, incarnation);
       },
       isKnownAs: (peer, incarnation) => peerRecords.isKnownAs(peer, incarnation),
-      onDisowned: (by) => guard.rejectedBy(by),
+      onDisowned: (by) => this.#guard.rejectedBy(by),
       onMessages: (from, messages) => {
         if (this.#checkingForDataLoss || this.#parts.wal.isFull) return; // behind a full WAL they would pile up
-        const { leader, role } = member.raft.view();
+        const { leader, role } = raft.view();
         if (leader === from || role === "leader") this.#adaptiveTimeout.starvation.heard(this.#now());
-        this.#guarded(() => {
+        this.#member.guarded(() => {
           this.#deliverDeferredTicks();
-          member.receive(from, messages);
+          this.#member.receive(from, messages);
           if (role === "follower") this.#extendIdle();
         });
       },
-      onConnected: (peer) => this.#guarded(() => member.connected(peer)),
+      onConnected: (peer) => this.#member.guarded(() => this.#member.connected(peer)),
       onGone: (peer) =>
-        this.#guarded(() => {
+        this.#member.guarded(() => {
           options.telemetry.logger.log("info", "peer process ended", { peer: peer.toString(16) });
           this.#endIdle();
-          member.raft.peerGone(peer);
-          member.wake();
+          raft.peerGone(peer);
+          this.#member.wake();
         }),
-      onDescribe: () => ({ mark: member.describe(), met: peerRecords.met }),
+      onDescribe: () => ({ mark: this.#member.describe(), met: peerRecords.met }),
       onStateHash: (revision) => options.stateHash?.(revision),
       onPrepareSnapshot: () => options.stateMachine.snapshotRequest?.(),
-      onSnapshot: (from, header, chunks) => member.installSnapshot(from, header, chunks),
+      onSnapshot: (from, header, chunks) => this.#member.installSnapshot(from, header, chunks),
     };
   }
 
-  propose(payload: Uint8Array, options: { readonly timeoutMs?: number } = {}): Promise<LogIndex> {
-    return this.#submit("command", payload, options.timeoutMs);
+  propose(payload: Uint8Array, options: RequestOptions = {}): Promise<LogIndex> {
+    return new Promise((applied, failed) => this.submit(payload, { applied, failed }, options));
   }
 
-  submit(payload: Uint8Array, waiter: ProposalWaiter, options: { readonly timeoutMs?: number } = {}): void {
-    if (this.#stopping) return waiter.failed(stopped());
-    const timeoutMs = options.timeoutMs ?? this.#requestTimeoutMs;
-    this.#endIdle();
-    this.#parts.proposals.submit({ kind: "command", payload, nowMs: this.#now(), timeoutMs }, waiter);
-    this.#parts.member.wake();
+  submit(payload: Uint8Array, waiter: ProposalWaiter, options: RequestOptions = {}): void {
+    this.#submit({ kind: "command", payload, timeoutMs: options.timeoutMs }, waiter);
   }
 
-  async proposeMemberChange(
-    change: MemberChange,
-    options: { readonly timeoutMs?: number } = {},
-  ): Promise<readonly Member[]> {
-    await this.#submit("membership", encodeMemberChange(change), options.timeoutMs);
-    return this.#parts.member.members;
+  async proposeMemberChange(change: MemberChange, { timeoutMs }: RequestOptions = {}): Promise<readonly Member[]> {
+    const payload = encodeMemberChange(change);
+    await new Promise((applied, failed) =>
+      this.#submit({ kind: "membership", payload, timeoutMs }, { applied, failed }),
+    );
+    return this.#member.members;
   }
 
-  async readIndex(options: { readonly timeoutMs?: number } = {}): Promise<LogIndex> {
+  async readIndex(options: RequestOptions = {}): Promise<LogIndex> {
     if (this.#stopping) throw stopped();
     const index = this.#parts.reads.add(this.#now(), options.timeoutMs ?? this.#requestTimeoutMs);
-    this.#parts.member.wake();
+    this.#member.wake();
     return index;
   }
 
-  waitApplied(index: LogIndex, options: { readonly timeoutMs?: number } = {}): Promise<void> {
-    if (this.#parts.member.raft.view().applied >= index) return Promise.resolve();
+  waitApplied(index: LogIndex, options: RequestOptions = {}): Promise<void> {
+    if (this.#parts.raft.view().applied >= index) return Promise.resolve();
     if (this.#stopping) return Promise.reject(stopped());
     return this.#applyWaiters.add(index, this.#now() + (options.timeoutMs ?? this.#requestTimeoutMs));
   }
 
-  async linearizable(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+  async linearizable(options: RequestOptions = {}): Promise<void> {
     await this.waitApplied(await this.readIndex(options), options);
   }
 
   async transferLeadership(to?: MemberId): Promise<void> {
-    const { member, handover } = this.#parts;
+    const { raft, handover } = this.#parts;
     const target = to ?? handover.successor();
     if (target === undefined) throw new AppError("raft.no-successor", "no other member can take over");
-    const before = member.raft.view().leader;
+    const before = raft.view().leader;
     if (before === target) return;
-    member.raft.transferLeadership(target);
-    member.wake();
+    raft.transferLeadership(target);
+    this.#member.wake();
     await this.#leaderOtherThan(before);
   }
 
@@ -252,11 +249,11 @@ class Group implements RaftGroup {
   }
 
   status(): RaftStatus {
-    return this.#parts.member.status();
+    return this.#member.status();
   }
 
   get leader(): MemberId | undefined {
-    return this.#parts.member.cachedStatus.leader;
+    return this.#member.cachedStatus.leader;
   }
 
   get isWalFull(): boolean {
@@ -264,32 +261,32 @@ class Group implements RaftGroup {
   }
 
   get isLearner(): boolean {
-    return this.#parts.member.cachedStatus.isLearner;
+    return this.#member.cachedStatus.isLearner;
   }
 
   onStatus(callback: (status: RaftStatus) => void): () => void {
-    return this.#parts.member.onStatus(callback);
+    return this.#member.onStatus(callback);
   }
 
   isConfirmedLeader(): boolean {
     // After a process pause the core has not ticked yet, so its view of the quorum is stale.
-    this.#guarded(() => this.#deliverDeferredTicks());
+    this.#member.guarded(() => this.#deliverDeferredTicks());
     const paused = this.#now() - this.#lastTickMs >= this.#parts.electionMs;
-    return !paused && this.#parts.member.raft.confirmedLeader;
+    return !paused && this.#parts.raft.confirmedLeader;
   }
 
   async stop(): Promise<void> {
     if (this.#stopping) return;
     this.#stopping = true;
     this.#compaction.stop();
-    const { member, proposals, reads, wal, options } = this.#parts;
-    if (member.raft.view().role === "leader" && member.raft.bestSuccessor() !== undefined) {
+    const { raft, proposals, reads, wal, options } = this.#parts;
+    if (raft.view().role === "leader" && raft.bestSuccessor() !== undefined) {
       await this.transferLeadership().catch((error: unknown) => {
         options.telemetry.logger.log("warn", "leadership transfer failed", { error: messageOf(error) });
       });
     }
     this.#timer?.cancel();
-    member.end();
+    this.#member.end();
     proposals.failAll(stopped());
     reads.failAll(stopped());
     this.#applyWaiters.failAll(stopped());
@@ -297,23 +294,22 @@ class Group implements RaftGroup {
     await wal.close();
   }
 
-  #submit(kind: "command" | "membership", payload: Uint8Array, timeoutMs = this.#requestTimeoutMs): Promise<LogIndex> {
-    if (this.#stopping) return Promise.reject(stopped());
+  #submit({ kind, payload, timeoutMs = this.#requestTimeoutMs }: Submission, waiter: ProposalWaiter): void {
+    if (this.#stopping) return waiter.failed(stopped());
     this.#endIdle();
-    const outcome = this.#parts.proposals.add({ kind, payload, nowMs: this.#now(), timeoutMs });
-    this.#parts.member.wake();
-    return outcome;
+    this.#parts.proposals.submit({ kind, payload, nowMs: this.#now(), timeoutMs }, waiter);
+    this.#member.wake();
   }
 
   #leaderOtherThan(before: MemberId | undefined): Promise<void> {
-    const { member, options } = this.#parts;
+    const { options } = this.#parts;
     const extensionMs = this.#stopping ? 0 : this.#adaptiveTimeout.requestExtensionMs;
     return new Promise((resolve, reject) => {
       const timer = options.clock.after(transferTimeoutMs + extensionMs, () => {
         off();
         reject(new AppError("raft.timeout", "leadership transfer timed out", { retryable: true }));
       });
-      const off = member.onStatus(({ leader }) => {
+      const off = this.#member.onStatus(({ leader }) => {
         if (leader === undefined || leader === before) return;
         timer.cancel();
         off();
@@ -334,10 +330,9 @@ class Group implements RaftGroup {
   }
 
   #tick(elapsedMs: number): void {
-    if (this.#stopping && this.#parts.member.raft.view().role !== "leader") return;
-    this.#guarded(() => {
-      const { member, electionMs, handover, wal } = this.#parts;
-      const { raft } = member;
+    if (this.#stopping && this.#parts.raft.view().role !== "leader") return;
+    this.#member.guarded(() => {
+      const { raft, electionMs, handover, wal } = this.#parts;
       const nowMs = this.#now();
       this.#lastTickMs = nowMs;
       this.#checkedMs = nowMs;
@@ -354,29 +349,29 @@ class Group implements RaftGroup {
       for (let i = 0; i < ticks; i++) raft.tick();
       this.#expireRequests(nowMs);
       this.#announce();
-      this.#parts.guard.checkForRemoval();
-      member.wake();
+      this.#guard.checkForRemoval();
+      this.#member.wake();
     });
     this.#scheduleTick(this.#ticksToSleep(elapsedMs));
   }
 
   #expireRequests(nowMs: number): void {
-    const { member, proposals, reads } = this.#parts;
+    const { proposals, reads } = this.#parts;
     const { requestExtensionMs } = this.#adaptiveTimeout;
-    const dueMs = nowMs - requestExtensionMs - member.applier.extensionMs(nowMs);
+    const dueMs = nowMs - requestExtensionMs - this.#member.applier.extensionMs(nowMs);
     proposals.expire(dueMs);
-    reads.expire(nowMs, member.cachedStatus.leader !== undefined, requestExtensionMs);
+    reads.expire(nowMs, this.#member.cachedStatus.leader !== undefined, requestExtensionMs);
     this.#applyWaiters.expire(dueMs);
   }
 
   /** Ticks until the next wake-up. A member that is busy or starved of CPU defers none. */
   #ticksToSleep(elapsedMs: number): number {
-    const { electionMs, handover, member, proposals, wal } = this.#parts;
+    const { electionMs, handover, raft, proposals, wal } = this.#parts;
     const { factor, isMeasuring } = this.#adaptiveTimeout;
     if (elapsedMs > 2 * tickMs || proposals.size > 0 || wal.stalledMs > 0 || factor > 1) return 1;
     if (isMeasuring || handover.isMeasuring) return 1;
-    if (member.members.length === 1 && member.raft.view().role === "leader") return soleMemberIdleMs / tickMs;
-    return Math.max(1, Math.min(member.raft.quietTicks, Math.floor((electionMs * idleFractionMax) / tickMs)));
+    if (this.#member.members.length === 1 && raft.view().role === "leader") return soleMemberIdleMs / tickMs;
+    return Math.max(1, Math.min(raft.quietTicks, Math.floor((electionMs * idleFractionMax) / tickMs)));
   }
 
   /** Delivers the deferred ticks that are due, or all of them. The core's time must be current before any input. */
@@ -386,8 +381,8 @@ class Group implements RaftGroup {
     const ticks = all ? this.#deferredTicks : Math.min(this.#deferredTicks, passed);
     this.#deferredTicks -= ticks;
     this.#lastTickMs += ticks * tickMs;
-    for (let i = 0; i < ticks; i++) this.#parts.member.raft.tick();
-    if (ticks > 0) this.#parts.member.wake();
+    for (let i = 0; i < ticks; i++) this.#parts.raft.tick();
+    if (ticks > 0) this.#member.wake();
   }
 
   /** Extends a follower's idle period after a message, unless the periodic checks are due. */
@@ -405,16 +400,11 @@ class Group implements RaftGroup {
     this.#scheduleTick();
   }
 
-  #onApplied(index: number): void {
-    this.#applyWaiters.applied(index);
-    this.#compaction.whenDue();
-  }
-
   /** Publishes this member's attributes in the membership. */
   #announce(): void {
-    const { options, member } = this.#parts;
-    const { leader, applied } = member.raft.view();
-    const known = member.members.find((m) => m.id === options.config.memberId);
+    const { options, raft } = this.#parts;
+    const { leader, applied } = raft.view();
+    const known = this.#member.members.find((m) => m.id === options.config.memberId);
     if (this.#announcing || this.#stopping || leader === undefined || known === undefined) return;
     if (applied === 0) return; // a published name must imply that there is data (membership-guard.ts)
     const change = this.#entry.next(known);
@@ -425,14 +415,6 @@ class Group implements RaftGroup {
       options.clock.after(announceRetryMs, () => (this.#announcing = false));
     };
     this.proposeMemberChange(change).then(() => again(), again);
-  }
-
-  #guarded(body: () => void): void {
-    try {
-      body();
-    } catch (error) {
-      this.#parts.member.fatal(error);
-    }
   }
 
   #logStatus({ role, leader, term, members }: RaftStatus): void {

@@ -3,16 +3,16 @@
 // arrive together form one batch, and no tick or message waits for the disk.
 import { AppError, logIndex, term as toTerm } from "@keelson/base";
 import { type Effect, type Entry, type PersistEffect, Raft, type RaftView } from "@keelson/raft";
-import type { WalRecord } from "@keelson/wal";
 import { Applier } from "./applier.ts";
 import type { RaftGroupOptions, RaftStatus } from "./contract.ts";
 import type { Handover } from "./handover.ts";
 import type { Member, MemberId } from "./member.ts";
 import { decodeMemberChange, encodeLogMark, type LogMark, toConfChange } from "./membership.ts";
 import { Outbox } from "./outbox.ts";
+import type { PeerRecords } from "./peer-records.ts";
 import { peerAddress, type PeerMessage } from "./peer-transport.ts";
-import { ProposalIntake } from "./proposal-intake.ts";
-import { overloaded, type ProposalTracker, refused } from "./proposal-tracker.ts";
+import { isDuplicate, ProposalIntake } from "./proposal-intake.ts";
+import type { ProposalTracker } from "./proposal-tracker.ts";
 import { encodeProposal, type ForwardedProposal, type ProposalAnswer, proposerMark } from "./proposals.ts";
 import { persistRecords } from "./persist-records.ts";
 import type { ReadTracker } from "./read-tracker.ts";
@@ -22,12 +22,15 @@ import { validateMemberChange } from "./validate-member-change.ts";
 import { readersRememberedMs, removedLingerMs } from "./limits.ts";
 import type { WalWriter } from "./wal-writer.ts";
 
+/** What `createRaftGroup` opens and builds. The classes around the loop read it from `RaftMember.parts`. */
 export interface MemberParts {
   readonly options: RaftGroupOptions;
+  readonly electionMs: number;
   readonly bootId: bigint;
   readonly incarnation: bigint;
   readonly raft: Raft;
   readonly wal: WalWriter;
+  readonly peerRecords: PeerRecords;
   readonly proposals: ProposalTracker;
   readonly reads: ReadTracker;
   readonly handover: Handover;
@@ -36,12 +39,23 @@ export interface MemberParts {
   readonly confIndex: number;
 }
 
+/** How each result of the core's `propose` is answered. After `not-leader` the origin tries again. */
+const outcomes = {
+  appended: "accepted",
+  "not-leader": "not-leader",
+  transferring: "not-leader",
+  busy: "not-leader",
+  overloaded: "overloaded",
+  refused: "refused",
+} as const;
+
 export class RaftMember {
-  readonly #parts: MemberParts;
+  readonly parts: MemberParts;
+  readonly raft: Raft;
   readonly #intake = new ProposalIntake();
   readonly #outbox: Outbox;
   readonly applier: Applier;
-  readonly snapshots: SnapshotSends;
+  readonly snapshots = new SnapshotSends(this);
   /** The prefix of the entries that this process proposes. */
   readonly #mark: Uint8Array;
   readonly #statusCallbacks = new Set<(status: RaftStatus) => void>();
@@ -58,11 +72,11 @@ export class RaftMember {
   #readAtMs = Number.NEGATIVE_INFINITY;
   #scheduled = false;
   #ended = false;
-  #reported: { role: string; leader: MemberId | undefined; term: number; members: readonly Member[] } | undefined;
-  #cachedStatus: { readonly leader: MemberId | undefined; readonly isLearner: boolean };
+  #reported: RaftStatus | undefined;
 
   constructor(parts: MemberParts) {
-    this.#parts = parts;
+    this.parts = parts;
+    this.raft = parts.raft;
     const { clock, transport, hasWatchers } = parts.options;
     this.#outbox = new Outbox({
       clock,
@@ -73,38 +87,37 @@ export class RaftMember {
       acceptsBatches: () => hasWatchers?.() === false && this.#now() - this.#readAtMs > readersRememberedMs,
     });
     this.#mark = proposerMark(parts.raft.view().id, parts.bootId);
-    this.#cachedStatus = parts.raft.view();
     this.#members = parts.members;
     this.#confIndex = parts.confIndex;
     this.#committedTerm = parts.raft.termAt(parts.raft.view().applied) ?? 0;
-    this.snapshots = new SnapshotSends({ ...parts, members: () => this.#members, wake: () => this.wake() });
     this.applier = new Applier({
       ...parts,
       position: () => ({ mark: this.#mark, members: this.#members, confIndex: this.#confIndex }),
       onMembers: (members) => this.#adoptMembers(members),
-      onApplied: (last) => this.#applied(last),
-      onForeseen: (last) => this.#foreseen(last),
+      onApplied: (last) => {
+        this.#resendLostProposals(last);
+        this.onApplied(last.index);
+      },
+      // A lease renewal that was lost with its leader must not wait until a large entry has been applied.
+      onForeseen: (last) => this.#resendLostProposals(last),
       guarded: (step) => this.#unlessEnded(step),
     });
   }
 
-  get raft(): Raft {
-    return this.#parts.raft;
-  }
   get members(): readonly Member[] {
     return this.#members;
   }
 
   /** The last reported status, cached for callers that need it on every request. */
-  get cachedStatus(): { readonly leader: MemberId | undefined; readonly isLearner: boolean } {
-    return this.#cachedStatus;
+  get cachedStatus(): RaftStatus {
+    return this.#reported ?? this.status();
   }
 
   status(): RaftStatus {
     const view = this.raft.view();
     return {
       memberId: view.id,
-      clusterId: this.#parts.options.config.clusterId,
+      clusterId: this.parts.options.config.clusterId,
       role: view.role,
       isLearner: view.isLearner,
       leader: this.#usableLeader(view),
@@ -125,15 +138,20 @@ export class RaftMember {
   wake(): void {
     if (this.#scheduled || this.#ended) return;
     this.#scheduled = true;
-    this.#parts.options.clock.soon(() => {
+    this.parts.options.clock.soon(() => {
       this.#scheduled = false;
       this.#unlessEnded(() => this.#turn());
     });
   }
 
   #unlessEnded(step: () => void): void {
+    if (!this.#ended) this.guarded(step);
+  }
+
+  /** Runs a step that changes the core. An error leaves the core in an unknown state, and so ends the member. */
+  guarded(step: () => void): void {
     try {
-      if (!this.#ended) step();
+      step();
     } catch (error) {
       this.fatal(error);
     }
@@ -147,7 +165,7 @@ export class RaftMember {
   fatal(error: unknown): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#parts.options.onFatal(error);
+    this.parts.options.onFatal(error);
   }
 
   receive(from: MemberId, messages: readonly PeerMessage[]): void {
@@ -163,9 +181,9 @@ export class RaftMember {
           this.#takeForwarded(from, message);
           break;
         case "proposal-answers":
-          if (message.bootId !== this.#parts.bootId) break;
+          if (message.bootId !== this.parts.bootId) break;
           for (const answer of message.answers) {
-            this.#parts.proposals.answered({ from, term: message.term }, answer, this.#now());
+            this.parts.proposals.answered({ from, term: message.term }, answer, this.#now());
           }
       }
     }
@@ -176,49 +194,44 @@ export class RaftMember {
     this.raft.peerReconnected(peer);
     const view = this.raft.view();
     if (view.leader === peer && peer !== view.id)
-      this.#forward(view, this.#parts.proposals.unconfirmed(peer, view.term));
+      this.#forward(view, this.parts.proposals.unconfirmed(peer, view.term));
     this.wake();
   }
 
   /** Receives a snapshot. Resolves when it is installed or declined. */
   async installSnapshot(from: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { raft } = this;
-    const { stateMachine, wal, clock } = { ...this.#parts, ...this.#parts.options };
+    const { stateMachine, clock } = this.parts.options;
+    const { index, term, confState: conf, members, leaderTerm } = header;
     // The two would write to the same state. The leader tries again.
     if (this.applier.isBehind) throw new AppError("raft.overloaded", "entries are being applied", { retryable: true });
     const offer = ++this.#snapshotOffers;
-    const isSuperseded = (): boolean => offer < this.#snapshotOffers || raft.view().term > header.leaderTerm;
-    const accepted = raft.offerImage(from, header.leaderTerm, {
-      index: header.index,
-      term: header.term,
-      conf: header.confState,
-    });
+    const isSuperseded = (): boolean => offer < this.#snapshotOffers || raft.view().term > leaderTerm;
+    const accepted = raft.offerImage(from, leaderTerm, { index, term, conf });
     this.wake();
     if (!accepted) return;
     try {
-      const mark = { conf: header.confState, members: header.members, confIndex: header.index };
-      const data = encodeLogMark(mark, this.#parts.incarnation);
-      const intent: WalRecord = { kind: "restoring", index: header.index, term: header.term, data };
-      await new Promise<void>((resolve) => wal.append([intent], resolve));
-      const position = { index: logIndex(header.index), term: toTerm(header.term) };
+      const data = encodeLogMark({ conf, members, confIndex: index }, this.parts.incarnation);
+      await new Promise<void>((resolve) => this.parts.wal.append([{ kind: "restoring", index, term, data }], resolve));
+      const position = { index: logIndex(index), term: toTerm(term) };
       await stateMachine.installSnapshot(position, withStallTimeout(chunks, { clock, isSuperseded }));
     } catch (error) {
       raft.imageFailed();
       this.wake();
       throw error;
     }
-    this.#adoptMembers(header.members);
-    this.#confIndex = header.index;
-    this.#committedTerm = header.term;
+    this.#adoptMembers(members);
+    this.#confIndex = index;
+    this.#committedTerm = term;
     raft.imageInstalled();
-    this.#parts.proposals.imageInstalled();
-    this.onApplied(header.index);
+    this.parts.proposals.snapshotInstalled();
+    this.onApplied(index);
     this.wake();
   }
 
   #turn(): void {
     this.#handOutProposals();
-    this.#parts.reads.ask(this.#now(), (context) => this.raft.readIndex(context));
+    this.parts.reads.ask(this.#now(), (context) => this.raft.readIndex(context));
     for (const effect of this.raft.takeEffects()) this.#execute(effect);
     this.applier.answerAhead();
     this.#outbox.flush();
@@ -240,10 +253,10 @@ export class RaftMember {
         return;
       case "read-confirmed":
         this.#readAtMs = this.#now();
-        this.#parts.reads.confirmed(effect.context, effect.index);
+        this.parts.reads.confirmed(effect.context, effect.index);
         return;
       case "read-dropped":
-        this.#parts.reads.dropped(effect.context);
+        this.parts.reads.dropped(effect.context);
         return;
       case "send-snapshot":
         this.snapshots.start(effect.to);
@@ -252,12 +265,12 @@ export class RaftMember {
   }
 
   #persist(effect: PersistEffect): void {
-    const records = persistRecords(effect, { members: this.#members, incarnation: this.#parts.incarnation });
+    const records = persistRecords(effect, { members: this.#members, incarnation: this.parts.incarnation });
     const begunMs = this.#now();
     const last = effect.entries.at(-1)?.index;
-    this.#parts.wal.append(records, () => {
+    this.parts.wal.append(records, () => {
       if (this.#ended) return;
-      if (last !== undefined) this.#parts.handover.wrote(last, this.#now() - begunMs, this.#now());
+      if (last !== undefined) this.parts.handover.wrote(last, this.#now() - begunMs, this.#now());
       this.#outbox.addRaft(effect.messages);
       this.#outbox.flush();
       this.raft.persisted(effect.ack);
@@ -265,22 +278,12 @@ export class RaftMember {
     });
   }
 
-  #applied(last: Entry): void {
-    this.#resendLostProposals(last);
-    this.onApplied(last.index);
-    this.wake();
-  }
-
-  /** A lease renewal that was lost with its leader must not wait until a large entry has been applied. */
-  #foreseen(last: Entry): void {
-    this.#resendLostProposals(last);
-    this.wake();
-  }
-
+  /** Call it when the entries up to this one were applied or foreseen. */
   #resendLostProposals({ term }: Entry): void {
+    this.wake();
     if (term <= this.#committedTerm) return;
     this.#committedTerm = term;
-    this.#parts.proposals.termCommitted(term, this.#now());
+    this.parts.proposals.termCommitted(term, this.#now());
   }
 
   #adoptMembers(members: readonly Member[]): void {
@@ -289,14 +292,14 @@ export class RaftMember {
     const removed = isAmong(this.#members, me) && !isAmong(members, me);
     this.#members = members;
     this.updateTransportPeers();
-    if (removed) this.#parts.options.clock.after(removedLingerMs, () => this.removed());
+    if (removed) this.parts.options.clock.after(removedLingerMs, () => this.removed());
   }
 
   /** Stops this member because the cluster has removed it. */
   removed(): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#parts.options.onRemoved?.();
+    this.parts.options.onRemoved?.();
   }
 
   /** This member's view of the membership. `confIndex` is the last applied index. */
@@ -307,7 +310,7 @@ export class RaftMember {
 
   /** Appends waiting proposals to the local log, or forwards them to the leader. */
   #handOutProposals(): void {
-    const { proposals } = this.#parts;
+    const { proposals } = this.parts;
     if (!proposals.wantsHandOut(this.#now())) return;
     const view = this.raft.view();
     if (view.role === "leader") {
@@ -322,84 +325,61 @@ export class RaftMember {
     }
   }
 
+  /** Returns false if the proposal has to wait. */
   #appendOwn(term: number, proposal: ForwardedProposal): boolean {
-    const { proposals } = this.#parts;
     const answer = this.#append(term, this.#mark, proposal);
-    if (answer.outcome === "not-leader") return false;
-    if (answer.outcome === "overloaded") proposals.fail(proposal.sequence, overloaded());
-    else if (answer.outcome === "refused") proposals.fail(proposal.sequence, refused(answer.why));
-    return true;
+    this.parts.proposals.failIfRejected(answer);
+    return answer.outcome !== "not-leader";
   }
 
   /** What was sent before a connection broke may be lost: `connected` sends it again. */
   #forward(view: RaftView, batch: readonly ForwardedProposal[]): void {
     if (batch.length === 0 || view.leader === undefined) return;
-    const { bootId, proposals, options } = this.#parts;
+    const { bootId, proposals, options } = this.parts;
     options.transport.send(view.leader, [
       { kind: "proposals", bootId, term: view.term, lowest: proposals.lowest, proposals: batch },
     ]);
   }
 
   #takeForwarded(from: MemberId, message: Extract<PeerMessage, { kind: "proposals" }>): void {
+    const { bootId, term, lowest, proposals } = message;
     const view = this.raft.view();
-    const { bootId, lowest } = message;
-    const mine = view.role === "leader" && view.term === message.term;
-    if (mine) this.#intake.begin(view.term, { member: from, bootId, lowest });
-    const answers: ProposalAnswer[] = [];
+    const isAddressee = view.role === "leader" && view.term === term;
+    const origin = isAddressee ? this.#intake.of(term, { member: from, bootId, lowest }) : undefined;
     const mark = proposerMark(from, bootId);
-    for (const proposal of message.proposals) {
+    const answers = proposals.map((proposal): ProposalAnswer => {
       const { sequence } = proposal;
-      if (!mine) answers.push({ sequence, outcome: "not-leader", why: "" });
-      else if (this.#intake.isDuplicate(from, bootId, sequence))
-        answers.push({ sequence, outcome: "accepted", why: "" });
-      else {
-        const answer = this.#append(view.term, mark, proposal);
-        if (answer.outcome === "accepted") {
-          this.#intake.took(from, bootId, sequence);
-          this.#outbox.notices.awaited(from, this.raft.view().lastIndex);
-        }
-        answers.push(answer);
+      if (origin === undefined) return { sequence, outcome: "not-leader", why: "" };
+      if (isDuplicate(origin, sequence)) return { sequence, outcome: "accepted", why: "" };
+      const answer = this.#append(term, mark, proposal);
+      if (answer.outcome === "accepted") {
+        origin.appended.add(sequence);
+        this.#outbox.notices.awaited(from, this.raft.view().lastIndex);
       }
-    }
-    this.#outbox.add(from, { kind: "proposal-answers", bootId, term: message.term, answers });
+      return answer;
+    });
+    this.#outbox.add(from, { kind: "proposal-answers", bootId, term, answers });
   }
 
   /** Appends a proposal as the leader of `term`. */
-  #append(term: number, mark: Uint8Array, proposal: ForwardedProposal): ProposalAnswer {
-    const { sequence } = proposal;
-    const refuse = (why: string): ProposalAnswer => ({ sequence, outcome: "refused", why });
+  #append(term: number, mark: Uint8Array, { sequence, kind, payload }: ForwardedProposal): ProposalAnswer {
+    const { config, proposalFilter, proposalStamp } = this.parts.options;
     let result;
-    if (proposal.kind === "membership") {
-      const change = decodeMemberChange(proposal.payload);
-      const { strictReconfigCheck: strict = true, maxLearners } = this.#parts.options.config;
-      const verdict = validateMemberChange(this.raft, this.#members, { change, strict, maxLearners });
-      if (verdict.kind === "refuse") return refuse(verdict.why);
-      if (verdict.kind === "later") return { sequence, outcome: "not-leader", why: "" };
-      const data = encodeProposal(mark, sequence, proposal.payload);
-      result = this.raft.propose({ kind: "membership", data, change: toConfChange(change) });
+    if (kind === "membership") {
+      const change = decodeMemberChange(payload);
+      result =
+        validateMemberChange(this.raft, change, { ...config, members: this.#members }) ??
+        this.raft.propose({ kind, data: encodeProposal(mark, sequence, payload), change: toConfChange(change) });
     } else {
-      const { proposalFilter, proposalStamp } = this.#parts.options;
-      const payload = proposalFilter?.(proposal.payload, term, this.raft.view().lastIndex + 1) ?? proposal.payload;
-      const stamp = proposalStamp?.(term);
-      result = this.raft.propose({ kind: "command", data: encodeProposal(mark, sequence, payload, stamp) });
+      const filtered = proposalFilter?.(payload, term, this.raft.view().lastIndex + 1) ?? payload;
+      result = this.raft.propose({ kind, data: encodeProposal(mark, sequence, filtered, proposalStamp?.(term)) });
     }
-    switch (result.kind) {
-      case "appended":
-        return { sequence, outcome: "accepted", why: "" };
-      case "not-leader":
-      case "transferring":
-      case "busy":
-        return { sequence, outcome: "not-leader", why: "" };
-      case "overloaded":
-        return { sequence, outcome: "overloaded", why: "" };
-      case "refused":
-        return refuse(result.why);
-    }
+    return { sequence, outcome: outcomes[result.kind], why: result.kind === "refused" ? result.why : "" };
   }
 
   /** Gives the transport the peers and this member's own URLs, which its entry may not contain yet. */
   updateTransportPeers(): void {
-    const { transport, config } = this.#parts.options;
+    const { transport, config } = this.parts.options;
     const me = this.raft.view().id;
     const peers = this.#members.filter((member) => member.id !== me);
     const known = this.#members.find((member) => member.id === me)?.peerUrls ?? [];
@@ -416,23 +396,22 @@ export class RaftMember {
     if (reported?.role === role && reported.leader === leader && reported.term === term && reported.members === members)
       return;
     if (reported?.leader !== leader || reported?.term !== term) {
-      this.#parts.reads.leaderChanged();
-      this.#parts.proposals.leaderChanged();
+      this.parts.reads.leaderChanged();
+      this.parts.proposals.leaderChanged();
       this.wake();
     }
-    this.#reported = { role, leader, term, members };
     const status = this.status();
-    this.#cachedStatus = status;
+    this.#reported = status;
     for (const callback of this.#statusCallbacks) callback(status);
   }
 
   /** A member whose WAL is full falls behind. It reports no leader, so that its clients move to another member. */
   #usableLeader(view: RaftView): MemberId | undefined {
-    return this.#parts.wal.isFull ? undefined : view.leader;
+    return this.parts.wal.isFull ? undefined : view.leader;
   }
 
   #now(): number {
-    return this.#parts.options.clock.monoMs();
+    return this.parts.options.clock.monoMs();
   }
 }
 

@@ -1,13 +1,13 @@
 // Decodes a batch of committed entries in one pass: the input for the state machine, the entries that this process is
 // waiting for, and the resulting member list. Used by `raft-member.ts`.
-import { logIndex, term as toTerm } from "@keelson/base";
+import { emptyBytes, logIndex, term as toTerm } from "@keelson/base";
 import type { Entry } from "@keelson/raft";
 import type { RecoveredLog } from "@keelson/wal";
 import type { CommittedEntry } from "./contract.ts";
 import { decodeEntry } from "./entry-kinds.ts";
 import type { Member } from "./member.ts";
 import { membersAfterEntry } from "./membership.ts";
-import { decodeProposal, sequenceFor } from "./proposals.ts";
+import { payloadOf, sequenceFor } from "./proposals.ts";
 
 export interface CommittedBatch {
   readonly committed: readonly CommittedEntry[];
@@ -15,8 +15,6 @@ export interface CommittedBatch {
   readonly own: readonly number[];
   readonly members: readonly Member[];
 }
-
-const noPayload = new Uint8Array(0);
 
 export function readCommitted(
   entries: readonly Entry[],
@@ -39,7 +37,7 @@ export function readCommitted(
       index: logIndex(index),
       term: toTerm(term),
       kind,
-      payload: kind === "command" ? (decodeProposal(data)?.payload ?? noPayload) : noPayload,
+      payload: kind === "command" ? (payloadOf(data) ?? emptyBytes) : emptyBytes,
       own: sequence !== undefined,
     });
   }
@@ -49,8 +47,5 @@ export function readCommitted(
 /** All entries of a recovered WAL, committed or not. For tools that read a stopped member's data. */
 export function loggedEntries(log: RecoveredLog): readonly CommittedEntry[] {
   const entries = log.entries.map((record) => decodeEntry(record.entryKind, record, record.data));
-  return readCommitted(entries, { mark: noProcess, members: [], confIndex: Number.MAX_SAFE_INTEGER }).committed;
+  return readCommitted(entries, { mark: emptyBytes, members: [], confIndex: Number.MAX_SAFE_INTEGER }).committed;
 }
-
-/** A placeholder prefix, since no running process is waiting for these entries. */
-const noProcess = new Uint8Array(0);

@@ -59,20 +59,24 @@ export function requireStateMatchesLog(log: RecoveredLog, applied: number): void
 
 /** The log and the applied index must have passed `requireStateMatchesLog`. */
 export function restoreMember(log: RecoveredLog, applied: number, initial: FirstMember): RestoredMember {
-  if (log.start.data.length === 0) return freshMember(log, initial);
+  const hasLog = log.start.data.length > 0;
   const adopted = unrecordedSnapshot(log, applied);
   const start = adopted ?? log.start;
-  const entries = (adopted === undefined ? log.entries : []).map((record) =>
-    decodeEntry(record.entryKind, record, record.data),
-  );
+  const records = hasLog && adopted === undefined ? log.entries : [];
+  const entries = records.map((record) => decodeEntry(record.entryKind, record, record.data));
   const last = start.index + entries.length;
   const { alone } = initial;
-  const mark = alone === undefined ? decodeLogMark(start.data) : markOf(alone, last);
-  const { conf, members } = membersAt(mark, entries, applied);
-  const { term, vote, commit } = log.hardState;
-  const known = incarnationOf(start.data);
-  const incarnation = known === 0n ? (initial.keptIncarnation ?? initial.incarnation) : known;
+  let mark = markOf(initial.members, initial.confIndex);
+  if (hasLog) mark = alone === undefined ? decodeLogMark(start.data) : markOf([alone], last);
+  const stored = incarnationOf(start.data);
+  // A member whose log is gone must get a new incarnation, even if `peers.json` is still there.
+  const kept = hasLog ? initial.keptIncarnation : undefined;
+  const incarnation = stored === 0n ? (kept ?? initial.incarnation) : stored;
   const data = encodeLogMark(mark, incarnation);
+  const firstRecords: WalRecord[] = [];
+  if (adopted !== undefined) firstRecords.push({ ...adopted, kind: "restored", data });
+  else if (stored === 0n || alone !== undefined) firstRecords.push({ ...log.start, kind: "compacted", data });
+  const { term, vote, commit } = log.hardState;
   return {
     incarnation,
     isNew: last === 0 && term === 0,
@@ -80,21 +84,15 @@ export function restoreMember(log: RecoveredLog, applied: number, initial: First
     snapshot: { index: start.index, term: start.term },
     entries,
     applied,
-    conf,
-    members,
+    ...membersAt(mark, entries, applied),
     confIndex: Math.max(mark.confIndex, applied),
-    firstRecords:
-      adopted !== undefined
-        ? [{ ...adopted, kind: "restored", data }]
-        : known === 0n || alone !== undefined
-          ? [{ ...log.start, kind: "compacted", data }]
-          : [],
+    firstRecords,
   };
 }
 
-/** A single-member configuration that supersedes every membership change in the log. */
-function markOf(alone: Member, last: number): LogMark {
-  return { conf: confOfMembers([alone]), members: [alone], confIndex: last };
+/** These members supersede every membership change in the log up to `confIndex`. */
+function markOf(members: readonly Member[], confIndex: number): LogMark {
+  return { conf: confOfMembers(members), members, confIndex };
 }
 
 /**
@@ -108,30 +106,8 @@ function unrecordedSnapshot(log: RecoveredLog, applied: number): MarkRecord | un
   return log.entries[applied - log.start.index - 1]?.term === mark.term ? undefined : mark;
 }
 
-function freshMember(log: RecoveredLog, { members, confIndex, incarnation }: FirstMember): RestoredMember {
-  const conf = confOfMembers(members);
-  const data = encodeLogMark({ conf, members, confIndex }, incarnation);
-  const { term, vote } = log.hardState;
-  return {
-    incarnation,
-    isNew: term === 0,
-    hardState: { term, vote: vote === 0n ? undefined : vote, commit: 0 },
-    snapshot: { index: 0, term: 0 },
-    entries: [],
-    applied: 0,
-    conf,
-    members,
-    confIndex,
-    firstRecords: [{ kind: "compacted", index: 0, term: 0, data }],
-  };
-}
-
 /** Membership entries between the mark and the applied index took effect before the last stop. */
-function membersAt(
-  mark: LogMark,
-  entries: readonly Entry[],
-  applied: number,
-): { conf: ConfState; members: readonly Member[] } {
+function membersAt(mark: LogMark, entries: readonly Entry[], applied: number): Pick<LogMark, "conf" | "members"> {
   let { conf, members } = mark;
   for (const entry of entries) {
     if (entry.kind !== "membership" || entry.index <= mark.confIndex || entry.index > applied) continue;

@@ -2,7 +2,7 @@
 // each pair has one connection per direction. The handshake (`Greeting`) carries the cluster, member and boot ids, and
 // a mismatch is rejected. A peer counts as dead when its connection ends and its port accepts no new one, or when it
 // presents a new boot id. A broken connection alone proves nothing.
-import { AppError, messageOf } from "@keelson/base";
+import { AppError } from "@keelson/base";
 import {
   type NetProbe,
   type RpcCallContext,
@@ -22,10 +22,10 @@ import {
   unary,
 } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
-import { PeerBytes, sizedExchange, type SizedFrame } from "./counted-frames.ts";
+import { peerByteCounters, peerLabel, sizedExchange, type SizedFrame } from "./counted-frames.ts";
 import type { MemberId } from "./member.ts";
 import { describeCluster } from "./describe-cluster.ts";
-import { decodePeerMessage } from "./raft-codec.ts";
+import { decodePeerMessage, validated } from "./raft-codec.ts";
 import { describeTimeoutMs, frameBytesMax } from "./limits.ts";
 import { GuestLinks, usableUrls } from "./guest-links.ts";
 import { PeerLink } from "./peer-link.ts";
@@ -71,29 +71,27 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
   readonly #links = new Map<MemberId, PeerLink>();
   readonly #boots = new Map<MemberId, bigint>();
   readonly #guests = new GuestLinks((peer) => this.#dial(peer, { isGuest: true }));
-  readonly #bytes: PeerBytes;
+  readonly #bytes: ReturnType<typeof peerByteCounters>;
   readonly #snapshots: PeerSnapshots;
   readonly #urlsOf: (peer: PeerAddress) => readonly string[];
   #ownUrls: readonly string[] = [];
   #listeners: RpcListener[] = [];
-  #identity: PeerIdentity | undefined;
-  #handler: PeerHandler | undefined;
+  #started: { readonly identity: PeerIdentity; readonly handler: PeerHandler } | undefined;
 
   constructor(options: RpcPeerTransportOptions) {
     this.#options = options;
-    this.#bytes = new PeerBytes(options.telemetry.metrics);
+    this.#bytes = peerByteCounters(options.telemetry.metrics);
     this.#snapshots = new PeerSnapshots({
       ...options,
       running: () => this.#running(),
-      connect: (peer) => this.connect(peer),
+      connect: (peer) => this.#connectToMember(peer),
       hasGreeted: (peer) => this.#boots.has(peer),
     });
     this.#urlsOf = options.urlsOf ?? (({ urls }) => urls);
   }
 
   async start(identity: PeerIdentity, handler: PeerHandler): Promise<void> {
-    this.#identity = identity;
-    this.#handler = handler;
+    this.#started = { identity, handler };
     const registrations = [
       streaming(sizedExchange, (frames, sink, context) => this.#serveExchange(frames, sink, context)),
       ...this.#snapshots.registrations,
@@ -107,14 +105,9 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
       }),
       ...(this.#options.registrations ?? []),
     ];
-    for (const address of this.#options.listenAddresses) {
-      this.#listeners.push(
-        await this.#options.server.listen(
-          { address, tls: this.#options.serverTls, maxRequestBytes: frameBytesMax },
-          registrations,
-        ),
-      );
-    }
+    const { server, listenAddresses, serverTls: tls } = this.#options;
+    for (const address of listenAddresses)
+      this.#listeners.push(await server.listen({ address, tls, maxRequestBytes: frameBytesMax }, registrations));
   }
 
   setPeers(peers: readonly PeerAddress[], ownUrls: readonly string[]): void {
@@ -140,25 +133,23 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
   /** A guest's connects and exits are not reported, since it is not a known member yet. */
   #dial(peer: PeerAddress, { isGuest }: { readonly isGuest: boolean }): PeerLink {
     const { identity, handler } = this.#running();
-    const link = new PeerLink({
+    const labels = { To: peerLabel(peer.id) };
+    return new PeerLink({
       ...this.#options,
       identity,
+      handler,
       peer,
       urlsOf: this.#urlsOf,
-      onSent: (bytes) => this.#bytes.sent(peer.id, bytes),
+      onSent: (bytes) => this.#bytes.sent.add(bytes, labels),
       ownUrls: () => this.#ownUrls,
       onGreeting: (bootId) => {
         this.#noteBoot(peer.id, bootId);
         if (!isGuest) handler.onConnected(peer.id);
       },
-      isKnownAs: (incarnation) => handler.isKnownAs(peer.id, incarnation),
       onGone: () => {
         if (!isGuest) this.#noteGone(peer.id);
       },
-      onDisowned: () => handler.onDisowned(peer.id),
     });
-    link.start();
-    return link;
   }
 
   send(to: MemberId, messages: readonly PeerMessage[]): boolean {
@@ -195,18 +186,17 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
 
   async stateHash(peer: PeerAddress, revision: number): Promise<number | undefined> {
     const { clusterId } = this.#running().identity;
-    const link = this.#links.get(peer.id);
-    if (link === undefined) throw new AppError("raft.unreachable", "the peer is not a member", { retryable: true });
-    const channel = link.connect();
-    try {
-      const request = { clusterId, revision };
-      const { known, hash } = await channel.unary(raftpb.Transport.StateHash, request, {
-        timeoutMs: describeTimeoutMs,
-      });
-      return known ? hash : undefined;
-    } finally {
-      channel.close();
-    }
+    const channel = this.#connectToMember(peer.id);
+    const { known, hash } = await channel
+      .unary(raftpb.Transport.StateHash, { clusterId, revision }, { timeoutMs: describeTimeoutMs })
+      .finally(() => channel.close());
+    return known ? hash : undefined;
+  }
+
+  #connectToMember(peer: MemberId): RpcChannel {
+    const channel = this.connect(peer);
+    if (channel === undefined) throw new AppError("raft.unreachable", "the peer is not a member", { retryable: true });
+    return channel;
   }
 
   async stop(): Promise<void> {
@@ -224,10 +214,12 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
   ): Promise<void> {
     const { identity, handler } = this.#running();
     let from: MemberId | undefined;
+    const labels = { From: "" };
     try {
       for await (const frame of frames) {
         if (from === undefined) {
           from = await this.#admit(frame.greeting, context);
+          labels.From = peerLabel(from);
           const publishedUrls = usableUrls(frame.greeting?.peerUrls ?? []);
           const link = this.#links.get(from);
           if (link === undefined) this.#guests.enter(from, publishedUrls);
@@ -237,9 +229,12 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
           }
           sink.send({ ...identity, to: from, peerUrls: [] });
         }
-        this.#bytes.received(from, frame.frameBytes);
-        if (frame.messages.length === 0) continue;
-        handler.onMessages(from, this.#decode(frame));
+        this.#bytes.received.add(frame.frameBytes, labels);
+        if (frame.messages.length > 0)
+          handler.onMessages(
+            from,
+            validated(() => frame.messages.map(decodePeerMessage)),
+          );
       }
     } finally {
       if (from !== undefined) this.#guests.leave(from);
@@ -267,14 +262,6 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     return memberId;
   }
 
-  #decode(frame: raftpb.Frame): PeerMessage[] {
-    try {
-      return frame.messages.map(decodePeerMessage);
-    } catch (error) {
-      throw new RpcError(rpcStatus.invalidArgument, messageOf(error));
-    }
-  }
-
   /** A new boot id proves that the peer's previous process has exited. */
   #noteBoot(peer: MemberId, bootId: bigint): void {
     const known = this.#boots.get(peer);
@@ -288,10 +275,7 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
   }
 
   #running(): { identity: PeerIdentity; handler: PeerHandler } {
-    const identity = this.#identity;
-    const handler = this.#handler;
-    if (identity === undefined || handler === undefined)
-      throw new AppError("raft.stopped", "the transport has not started");
-    return { identity, handler };
+    if (this.#started === undefined) throw new AppError("raft.stopped", "the transport has not started");
+    return this.#started;
   }
 }

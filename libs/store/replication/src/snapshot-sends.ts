@@ -2,30 +2,19 @@
 // A transfer can outlast the core's record of it, which an election or the end of the peer's process resets. So this class
 // knows which transfers are under way, and which entries their receivers will need.
 import { AppError } from "@keelson/base";
-import type { Raft } from "@keelson/raft";
-import type { RaftGroupOptions } from "./contract.ts";
 import { snapshotCatchUpMs, snapshotRetryMs } from "./limits.ts";
-import type { Member, MemberId } from "./member.ts";
-import type { SnapshotHeader } from "./snapshot-header.ts";
-
-export interface SnapshotSource {
-  readonly options: RaftGroupOptions;
-  readonly raft: Raft;
-  /** The members as of the applied index. */
-  readonly members: () => readonly Member[];
-  /** Schedules a turn of the member's loop. */
-  readonly wake: () => void;
-}
+import type { MemberId } from "./member.ts";
+import type { RaftMember } from "./raft-member.ts";
 
 export class SnapshotSends {
-  readonly #source: SnapshotSource;
+  readonly #member: RaftMember;
   /** The peers with an attempt whose outcome has not been reported. */
   readonly #pending = new Set<MemberId>();
   /** The snapshots that are being sent, or were delivered a moment ago. */
   readonly #recent = new Set<{ readonly to: MemberId; readonly index: number }>();
 
-  constructor(source: SnapshotSource) {
-    this.#source = source;
+  constructor(member: RaftMember) {
+    this.#member = member;
   }
 
   /** The index after which the chosen receivers need the log; infinity if there are none. */
@@ -37,12 +26,12 @@ export class SnapshotSends {
   start(to: MemberId): void {
     if (this.#pending.has(to)) return;
     this.#pending.add(to);
-    const { options, raft, wake } = this.#source;
+    const { options, raft } = this.#member.parts;
     const { transport, clock, scope, telemetry } = options;
     const report = (isDelivered: boolean): void => {
       this.#pending.delete(to);
       if (raft.view().role === "leader") raft.snapshotSent(to, isDelivered);
-      wake();
+      this.#member.wake();
     };
     scope.run("raft-image", async () => {
       try {
@@ -60,14 +49,14 @@ export class SnapshotSends {
 
   /** The snapshot may be newer than the one that the core asked for, which the core allows. */
   async #takeAndSend(to: MemberId, request: Uint8Array | undefined): Promise<void> {
-    const { options, raft, members } = this.#source;
+    const { options, raft } = this.#member.parts;
     const { conf, applied, term: leaderTerm } = raft.view();
     const { index, term, chunks } = options.stateMachine.readSnapshot(request);
     const sent = { to, index };
     this.#recent.add(sent);
     try {
       if (index !== applied) throw new AppError("raft.state-mismatch", "the snapshot is not at the applied index");
-      const header: SnapshotHeader = { index, term, confState: conf, members: members(), leaderTerm };
+      const header = { index, term, confState: conf, members: this.#member.members, leaderTerm };
       await options.transport.sendSnapshot(to, header, chunks);
       options.clock.after(snapshotCatchUpMs, () => this.#recent.delete(sent));
     } catch (error) {

@@ -1,50 +1,34 @@
 // The leader's validation of a membership change, just before it is appended. Called only by `raft-member.ts`.
 import type { Raft } from "@keelson/raft";
+import type { RaftGroupConfig } from "./contract.ts";
 import { learnersMax } from "./limits.ts";
 import type { Member, MemberChange, MemberChangeRefusal } from "./member.ts";
 import { learnerLimitProblem, memberChangeProblem, strictProblem } from "./membership.ts";
 
-export type ChangeVerdict =
-  | { readonly kind: "append" }
-  | { readonly kind: "refuse"; readonly why: MemberChangeRefusal }
-  /** Leadership is being transferred. Retry with the next leader. */
-  | { readonly kind: "later" };
+/** The same results as the core's `propose` has. With `transferring`, the next leader gets the change. */
+type Objection = { readonly kind: "refused"; readonly why: MemberChangeRefusal } | { readonly kind: "transferring" };
 
-type ChangeRules = {
-  readonly change: MemberChange;
-  readonly strict: boolean;
-  readonly maxLearners?: number | undefined;
+type ChangeRules = Pick<RaftGroupConfig, "strictReconfigCheck" | "maxLearners"> & {
+  readonly members: readonly Member[];
 };
 
-/** On a non-leader every change passes, and the core then rejects it. */
-export function validateMemberChange(
-  raft: Raft,
-  members: readonly Member[],
-  { change, strict, maxLearners = learnersMax }: ChangeRules,
-): ChangeVerdict {
+/** Undefined if the change may be appended. On a non-leader every change passes, and the core then rejects it. */
+export function validateMemberChange(raft: Raft, change: MemberChange, rules: ChangeRules): Objection | undefined {
+  const { members, strictReconfigCheck = true, maxLearners = learnersMax } = rules;
   const view = raft.view();
-  if (view.role !== "leader") return { kind: "append" };
-  const facts = {
-    hears: (id: bigint) => raft.hears(id),
-    quorumWithout: (without: bigint | undefined) => raft.quorumHeardWithout(without),
-  };
+  if (view.role !== "leader") return undefined;
   const why =
     memberChangeProblem(members, change) ??
     learnerLimitProblem(members, change, maxLearners) ??
-    (strict ? strictProblem(members, change, facts) : undefined);
-  if (why !== undefined) return { kind: "refuse", why };
-  if (change.kind === "promote" && !raft.isCaughtUp(change.id)) return { kind: "refuse", why: "learner-behind" };
-  if (change.kind === "replace" && isLearner(members, change.by.id) && !raft.isCaughtUp(change.by.id))
-    return { kind: "refuse", why: "learner-behind" };
-  const goes = change.kind === "remove" || change.kind === "replace" ? change.id : undefined;
-  if (goes !== view.id) return { kind: "append" };
+    (strictReconfigCheck ? strictProblem(members, change, raft) : undefined);
+  if (why !== undefined) return { kind: "refused", why };
+  const promoted = change.kind === "replace" ? change.by.id : change.kind === "promote" ? change.id : undefined;
+  if (members.some(({ id, isLearner }) => id === promoted && isLearner && !raft.isCaughtUp(id)))
+    return { kind: "refused", why: "learner-behind" };
   // A leader does not propose its own removal: it would stop before the others learn that the change is committed.
-  const successor = raft.bestSuccessor();
-  if (successor === undefined) return { kind: "append" };
+  const removesLeader = (change.kind === "remove" || change.kind === "replace") && change.id === view.id;
+  const successor = removesLeader ? raft.bestSuccessor() : undefined;
+  if (successor === undefined) return undefined;
   raft.transferLeadership(successor);
-  return { kind: "later" };
-}
-
-function isLearner(members: readonly Member[], id: bigint): boolean {
-  return members.some((member) => member.id === id && member.isLearner);
+  return { kind: "transferring" };
 }

@@ -17,6 +17,7 @@ import {
 } from "@keelson/wal";
 import { isDiskFull } from "./disk-space.ts";
 import { zeroFillBytes } from "./limits.ts";
+import { hexId } from "./member.ts";
 
 const copySuffix = ".broken";
 
@@ -41,16 +42,15 @@ export class WalFiles {
     const recovery = new LogRecovery(owner);
     const sequences = await this.#sequences();
     // Read the next file while the current one is being scanned.
-    let ahead = sequences[0] === undefined ? undefined : this.#read(sequences[0]);
+    let ahead = sequences[0] === undefined ? undefined : readFile(this.#disk, this.#path(sequences[0]));
     for (const [i, sequence] of sequences.entries()) {
       const bytes = must(await ahead, "a segment is read ahead");
       const following = sequences[i + 1];
-      ahead = following === undefined ? undefined : this.#read(following);
+      ahead = following === undefined ? undefined : readFile(this.#disk, this.#path(following));
       ahead?.catch(() => undefined); // the error surfaces where it is awaited
       const report = recovery.feed(sequence, bytes);
       if (bytes.length === this.#segmentBytes) this.#unused.add(sequence);
-      if (report === undefined) continue;
-      throw this.#unusable(report, owner);
+      if (report !== undefined) throw this.#unusable(report, owner);
     }
     const result = recovery.finish();
     if (result.kind === "damaged") throw this.#unusable(result.report, owner);
@@ -58,21 +58,12 @@ export class WalFiles {
     return result.log;
   }
 
-  async #read(sequence: number): Promise<Uint8Array> {
-    const file = await this.#disk.open(this.#path(sequence));
-    try {
-      return await file.read(0, await file.size());
-    } finally {
-      await file.close();
-    }
-  }
-
   /** The error for a damage report, with advice for the operator. */
   #unusable(report: DamageReport, owner: LogOwner): AppError {
     const what = `${this.#directory}: ${describeDamage(report)}`;
     const details = { ...report };
     if (!isLoss(report)) return new AppError("wal.foreign", what, { details });
-    const member = owner.memberId.toString(16).padStart(16, "0");
+    const member = hexId(owner.memberId);
     const advice = `member ${member} may have acknowledged the lost entries and must not be restarted with this data: replace it (keelson store member replace ${member} PEER-URL), then start it with an empty directory`;
     return new AppError("wal.damaged", `${what}; ${advice}`, { details });
   }
@@ -156,7 +147,7 @@ export class WalFiles {
   /** The copy is only evidence, so a full disk does without it. */
   async #keepCopy(sequence: number): Promise<void> {
     const path = `${this.#path(sequence)}${copySuffix}`;
-    const bytes = await this.#read(sequence);
+    const bytes = await readFile(this.#disk, this.#path(sequence));
     try {
       const copy = await this.#disk.open(path, { create: true });
       await closingOnError(copy, async () => {
@@ -172,6 +163,15 @@ export class WalFiles {
 
   #path(sequence: number): string {
     return `${this.#directory}/${segmentName(sequence)}`;
+  }
+}
+
+export async function readFile(disk: Disk, path: string): Promise<Uint8Array> {
+  const file = await disk.open(path);
+  try {
+    return await file.read(0, await file.size());
+  } finally {
+    await file.close();
   }
 }
 

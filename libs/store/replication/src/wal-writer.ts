@@ -9,7 +9,6 @@ import {
   type LogOwner,
   type RawRecord,
   type RecoveredLog,
-  type SegmentInfo,
   toRaw,
   walBatchBytesMax,
   walBatchRecordsMax,
@@ -83,7 +82,7 @@ export class WalWriter {
     this.#space = new SpaceWaiter(options.clock);
     this.#segmentBytes = options.segmentBytes ?? walSegmentBytes;
     this.#batchBytesMax = Math.min(walBatchBytesMax, this.#segmentBytes / 2);
-    this.#segments = recovered.segments.map((info: SegmentInfo) => ({ ...info }));
+    this.#segments = recovered.segments.map((info) => ({ ...info }));
     this.#batch = recovered.tail?.batch ?? 1;
     this.#hardState = toRaw(recovered.hardState);
     this.#mark = toRaw({ ...recovered.start, kind: "compacted" });

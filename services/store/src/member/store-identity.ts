@@ -3,6 +3,7 @@ import { decodeBase64, encodeBase64 } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
 import { type Member, confOfMembers, decodeLogMark, encodeLogMark } from "@keelson/replication";
+import { hexId } from "@keelson/replication/internal";
 import { clusterId, memberId } from "./member-ids.ts";
 
 export type StoreIdentity = {
@@ -49,7 +50,7 @@ export function firstIdentity(options: {
 /** Atomic, and durable when it resolves. */
 export async function writeIdentity(disk: Disk, path: string, identity: StoreIdentity): Promise<void> {
   const { clusterId, memberId, name } = identity;
-  const fields = { version: identityVersion, clusterId: hex(clusterId), memberId: hex(memberId), name };
+  const fields = { version: identityVersion, clusterId: hexId(clusterId), memberId: hexId(memberId), name };
   const forced = identity.isForced === true ? { forced: true } : {};
   const json = JSON.stringify({ ...fields, ...joinedField(identity), ...forced });
   await writeAtomically(disk, { path, text: `${json}\n` });
@@ -67,8 +68,4 @@ export function membersAtJoin(joined: unknown): Pick<StoreIdentity, "initialMemb
   if (bytes?.ok !== true) return undefined;
   const { members, confIndex } = decodeLogMark(bytes.bytes);
   return { initialMembers: members, initialConfIndex: confIndex };
-}
-
-function hex(id: bigint): string {
-  return id.toString(16).padStart(16, "0");
 }

@@ -1,18 +1,15 @@
-// Sends a Raft snapshot to a member of a release up to 0.6. Such a transfer cannot resume, so one that makes progress
-// must never time out, however slow the link is.
-import { AppError, type Init } from "@keelson/base";
-import type { RpcChannel, Scope } from "@keelson/ports";
+// Sends a Raft snapshot with the call `Install`, which is all that a member of a release up to 0.6 has. Such a transfer
+// cannot resume, so one that makes progress must never time out, however slow the link is.
+import { AppError } from "@keelson/base";
+import type { RpcChannel } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
 import { snapshotMessageBytes, snapshotProbeBytes, snapshotSendStallMs } from "./limits.ts";
+import type { TransferOptions } from "./outgoing-transfer.ts";
 
-export type OutgoingSnapshot = {
-  readonly head: Init<raftpb.ImageHead>;
-  readonly chunks: AsyncIterable<Uint8Array>;
-  readonly scope: Scope;
-};
+type Snapshot = Pick<TransferOptions, "head" | "chunks" | "scope">;
 
 /** Resolves when the peer has installed or declined the snapshot. The caller closes the channel. */
-export async function sendSnapshot(channel: RpcChannel, { head, chunks, scope }: OutgoingSnapshot): Promise<void> {
+export async function sendInstall(channel: RpcChannel, { head, chunks, scope }: Snapshot): Promise<void> {
   const stream = channel.stream(raftpb.Transport.Install);
   stream.send({ head });
   let isOver = false;

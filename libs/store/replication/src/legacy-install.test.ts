@@ -4,7 +4,7 @@ import { createScope } from "@keelson/process";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { snapshotSendStallMs, snapshotStallMs, supersededSnapshotStallMs } from "./limits.ts";
-import { sendSnapshot } from "./send-snapshot.ts";
+import { sendInstall } from "./legacy-install.ts";
 import { withStallTimeout } from "./snapshot-header.ts";
 
 const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
@@ -33,7 +33,7 @@ async function transfer(mebibytes: number, bytesPerMs: number) {
     for (let i = 0; i < mebibytes; i++) yield new Uint8Array(1 << 20);
   })();
   let outcome = "";
-  sendSnapshot(channel, { head: {}, chunks, scope }).then(
+  sendInstall(channel, { head: {}, chunks, scope }).then(
     () => (outcome = "sent"),
     () => (outcome = "failed"),
   );
