@@ -1,6 +1,11 @@
 // A busy leader sends at once only to the followers that it needs for a quorum. The others get the same messages in
 // batches, which saves each of them a wake-up and a disk sync for most rounds. To Raft that is a slower link.
-// A follower gets batches only while it accepts them, which it does not while clients read from it or watch it.
+//
+// In each turn, `add` holds the messages of every follower that may wait, and `flush` releases those of the fastest
+// followers until they are a quorum. The rest go out when a batch is due or full. A follower may wait only if:
+//   - the leader is busy, so that a lone write reaches all members at once;
+//   - its last acknowledgement accepted batches, which it does not while clients read from it or watch it;
+//   - none of its own clients waits for a write that it has forwarded.
 import type { Clock, Timer } from "@keelson/ports";
 import { entryBytes, type Message } from "@keelson/raft";
 import { busyLeader, followerBatchBytesMax, followerBatchMs, slowerFollower } from "./limits.ts";
@@ -19,8 +24,11 @@ export class FollowerBatches {
   /** The followers that have acknowledged entries of `#term`. */
   readonly #followers = new Map<MemberId, Follower>();
   #term = 0;
-  /** The rounds of appends in the current window, and the last index of the latest. */
-  #rounds = { count: 0, windowEndMs: 0, index: 0 };
+  /** For each member that has forwarded proposals: its last entry, until the member is told that this is committed. */
+  readonly #awaited = new Map<MemberId, number>();
+  /** The last entry that was added for any follower. Each rise counts as one round of replication. */
+  #lastIndex = 0;
+  #window = { rounds: 0, endMs: 0 };
   #busyUntilMs = 0;
 
   constructor(options: FollowerBatchesOptions) {
@@ -34,7 +42,7 @@ export class FollowerBatches {
       for (const follower of this.#followers.values()) this.#release(follower);
       this.#followers.clear();
       this.#term = term;
-      this.#rounds.index = 0;
+      this.#lastIndex = 0;
     }
     const follower = this.#followers.get(from) ?? new Follower(from);
     this.#followers.set(from, follower);
@@ -42,18 +50,25 @@ export class FollowerBatches {
     follower.accepted(index, this.#options.clock.monoMs());
   }
 
-  /** Sends messages, or holds them; `flush` must follow. `isAwaited` means that a client of that member waits for them. */
-  add(to: MemberId, messages: readonly PeerMessage[], isAwaited: boolean): void {
+  /** Records that a client of `member` waits for the entry at `index`. */
+  awaited(member: MemberId, index: number): void {
+    this.#awaited.set(member, index);
+  }
+
+  /** Sends messages, or holds them. `flush` must follow. */
+  add(to: MemberId, messages: readonly PeerMessage[]): void {
+    const { clock, send } = this.#options;
+    const awaited = this.#awaited.get(to);
+    if (awaited !== undefined && messages.some((one) => commits(one, awaited))) this.#awaited.delete(to);
     const follower = this.#followers.get(to);
-    if (follower === undefined) return this.#options.send(to, messages);
+    if (follower === undefined) return send(to, messages);
     for (const message of messages) follower.hold(message);
-    if (follower.index > this.#rounds.index) this.#countRound(follower.index);
-    const { clock } = this.#options;
     const nowMs = clock.monoMs();
-    const waitMs = follower.sentMs + followerBatchMs - nowMs;
-    const hasRoom = waitMs > 0 && follower.heldBytes < followerBatchBytesMax;
-    const mayWait = nowMs < this.#busyUntilMs && follower.acceptsBatches && !isAwaited && messages.every(isReplication);
-    if (hasRoom && mayWait) follower.timer ??= clock.after(waitMs, () => this.#release(follower));
+    if (follower.lastIndex > this.#lastIndex) this.#countRound(follower.lastIndex, nowMs);
+    const mayWait = nowMs < this.#busyUntilMs && follower.acceptsBatches && awaited === undefined;
+    const dueInMs = follower.sentMs + followerBatchMs - nowMs;
+    const isDue = dueInMs <= 0 || follower.heldBytes >= followerBatchBytesMax || !messages.every(isReplication);
+    if (mayWait && !isDue) follower.timer ??= clock.after(dueInMs, () => this.#release(follower));
     else this.#release(follower);
   }
 
@@ -63,8 +78,8 @@ export class FollowerBatches {
     const holding = [...this.#followers.values()].filter(({ needsResponse }) => needsResponse);
     if (holding.length === 0) return;
     const nowMs = this.#options.clock.monoMs();
-    for (const follower of holding.sort((a, b) => a.latencyMs(nowMs) - b.latencyMs(nowMs)))
-      if (!this.#hasQuorumWithout(follower, nowMs)) this.#release(follower);
+    const fastestFirst = holding.sort((a, b) => a.latencyMs(nowMs) - b.latencyMs(nowMs));
+    for (const follower of fastestFirst) if (!this.#hasQuorumWithout(follower, nowMs)) this.#release(follower);
   }
 
   /** Whether a quorum has been sent everything, and responds about as fast as this follower would. */
@@ -72,15 +87,16 @@ export class FollowerBatches {
     const slowestMs = slowerFollower.factor * follower.latencyMs(nowMs) + slowerFollower.marginMs;
     return this.#options.isQuorumWith((id) => {
       const other = this.#followers.get(id);
-      return other?.needsResponse === false && other.index >= follower.index && other.latencyMs(nowMs) <= slowestMs;
+      if (other === undefined || other.needsResponse) return false;
+      return other.lastIndex >= follower.lastIndex && other.latencyMs(nowMs) <= slowestMs;
     });
   }
 
-  #countRound(index: number): void {
-    const nowMs = this.#options.clock.monoMs();
-    if (nowMs >= this.#rounds.windowEndMs) this.#rounds = { count: 0, windowEndMs: nowMs + busyLeader.windowMs, index };
-    this.#rounds.index = index;
-    if (++this.#rounds.count >= busyLeader.rounds) this.#busyUntilMs = this.#rounds.windowEndMs + busyLeader.windowMs;
+  #countRound(lastIndex: number, nowMs: number): void {
+    this.#lastIndex = lastIndex;
+    if (nowMs >= this.#window.endMs) this.#window = { rounds: 0, endMs: nowMs + busyLeader.windowMs };
+    this.#window.rounds++;
+    if (this.#window.rounds >= busyLeader.rounds) this.#busyUntilMs = this.#window.endMs + busyLeader.windowMs;
   }
 
   #release(follower: Follower): void {
@@ -94,14 +110,17 @@ class Follower {
   acceptsBatches = false;
   held: PeerMessage[] = [];
   heldBytes = 0;
-  /** Whether more than commit notices is held. */
+  /** Whether entries or a heartbeat are held. An append that only advances the commit index needs no response. */
   needsResponse = false;
   /** The last entry that was sent or is held. */
-  index = 0;
+  lastIndex = 0;
+  /** When its last frame was sent. */
   sentMs = 0;
+  /** Releases the held messages when the next batch is due. */
   timer: Timer | undefined;
+  /** The moving average of the time from sending entries to their acknowledgement. */
   #averageMs = 0;
-  /** The oldest unacknowledged frame that is being timed, and the last index that was sent. */
+  /** One frame is timed at a time: its last entry, and when it was sent. */
   #timed: { readonly index: number; readonly sentMs: number } | undefined;
   #sentIndex = 0;
 
@@ -112,15 +131,16 @@ class Follower {
   hold(next: PeerMessage): void {
     if (next.kind === "raft" && next.message.type === "append") {
       const { prevIndex, entries } = next.message;
-      this.index = prevIndex + entries.length;
+      this.lastIndex = prevIndex + entries.length;
       for (const entry of entries) this.heldBytes += entryBytes(entry);
     }
     this.needsResponse ||= this.heldBytes > 0 || (next.kind === "raft" && next.message.type === "heartbeat");
     this.held.push(next);
   }
 
+  /** Returns the held messages, which the caller sends now. */
   take(nowMs: number): readonly PeerMessage[] {
-    const { held, index } = this;
+    const { held, lastIndex: index } = this;
     if (this.heldBytes > 0) this.#timed ??= { index, sentMs: nowMs };
     this.#sentIndex = index;
     this.sentMs = nowMs;
@@ -135,6 +155,7 @@ class Follower {
   accepted(index: number, nowMs: number): void {
     if (this.#timed === undefined || index < this.#timed.index) return;
     this.#averageMs += (nowMs - this.#timed.sentMs - this.#averageMs) / 4;
+    // If more was sent meanwhile, the latest frame is timed next.
     this.#timed = index < this.#sentIndex ? { index: this.#sentIndex, sentMs: this.sentMs } : undefined;
   }
 
@@ -144,15 +165,21 @@ class Follower {
   }
 }
 
+/** Whether a message tells its receiver that the entry at `index` is committed. */
+function commits(one: PeerMessage, index: number): boolean {
+  return one.kind === "raft" && one.message.type === "append" && one.message.commit >= index;
+}
+
 function isReplication(one: PeerMessage): boolean {
   return one.kind === "raft" && (one.message.type === "append" || one.message.type === "heartbeat");
 }
 
-/** Drops the heartbeats and commit notices that a later message supersedes. */
+/** Drops the heartbeats and the appends without entries that a later message supersedes. */
 function coalesce(messages: readonly PeerMessage[]): PeerMessage[] {
   const lastOf = (type: Message["type"]) =>
     messages.findLast((one) => one.kind === "raft" && one.message.type === type);
-  const [heartbeat, append] = [lastOf("heartbeat"), lastOf("append")];
+  const heartbeat = lastOf("heartbeat");
+  const append = lastOf("append");
   return messages.filter((one) => {
     if (one.kind !== "raft") return true;
     if (one.message.type === "heartbeat") return one === heartbeat;

@@ -105,8 +105,6 @@ export const snapshotProbeBytes = 128 << 10;
 export const positionMax = 2 ** 48;
 /** Largest peer frame: an append message of the core plus one entry of any size that the store accepts. */
 export const frameBytesMax = 256 << 20;
-/** How long a commit notice waits for entries to be sent with. */
-export const commitNoticeMs = 3;
 /** A leader is busy once it has replicated this many rounds in a window, and until the next window ends. */
 export const busyLeader = { rounds: 10, windowMs: 500 } as const;
 /** A follower that a busy leader does not need for its quorum gets a batch this often, or at this size. */

@@ -1,7 +1,6 @@
 // Collects a member's messages until the next flush, so that those for one peer share a frame. With one write in flight,
 // frames are most of its cost, so the messages that can wait for a later one are held back.
 import type { Message } from "@keelson/raft";
-import { CommitNotices } from "./commit-notices.ts";
 import { FollowerBatches, type FollowerBatchesOptions } from "./follower-batches.ts";
 import type { MemberId } from "./member.ts";
 import type { PeerMessage } from "./peer-transport.ts";
@@ -16,16 +15,12 @@ export class Outbox {
   readonly #options: OutboxOptions;
   readonly #waiting = new Map<MemberId, PeerMessage[]>();
   readonly #acks: RepeatedAcks;
-  readonly notices: CommitNotices;
   readonly batches: FollowerBatches;
 
   constructor(options: OutboxOptions) {
     const { clock, send } = options;
     this.#options = options;
     this.batches = new FollowerBatches(options);
-    this.notices = new CommitNotices(clock, (to, messages) =>
-      this.batches.add(to, messages, this.notices.isAwaitedBy(to)),
-    );
     this.#acks = new RepeatedAcks(clock, (message) => send(message.to, [this.#wrap(message)]));
   }
 
@@ -40,7 +35,7 @@ export class Outbox {
   }
 
   flush(): void {
-    for (const [to, messages] of this.#waiting) this.notices.send(to, messages);
+    for (const [to, messages] of this.#waiting) this.batches.add(to, messages);
     this.#waiting.clear();
     this.batches.flush();
   }

@@ -354,7 +354,7 @@ export class RaftMember {
       const answer = this.#append(term, mark, proposal);
       if (answer.outcome === "accepted") {
         origin.appended.add(sequence);
-        this.#outbox.notices.awaited(from, this.raft.view().lastIndex);
+        this.#outbox.batches.awaited(from, this.raft.view().lastIndex);
       }
       return answer;
     });

@@ -1,6 +1,6 @@
-// Delays an acknowledgement that repeats the previous one. A follower answers every commit notice with one, which costs
-// both sides a message and tells the leader nothing. It cannot be dropped, because the first may have been lost, but the
-// acknowledgement of the next entries replaces it.
+// Delays an acknowledgement that repeats the previous one. A follower sends one for each append that only advances its
+// commit index, which costs both sides a message and tells the leader nothing. It cannot be dropped, because the first
+// may have been lost, but the acknowledgement of the next entries replaces it.
 import type { Clock, Timer } from "@keelson/ports";
 import type { Message } from "@keelson/raft";
 import { repeatedAckMs } from "./limits.ts";
