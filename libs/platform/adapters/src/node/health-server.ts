@@ -5,6 +5,7 @@ import { AppError, messageOf } from "@keelson/base";
 import type { Telemetry } from "@keelson/ports";
 import { healthCheckMetrics } from "@keelson/process";
 import type { ZPages } from "@keelson/process/internal";
+import { keepAliveTimeoutMs } from "../http/limits.ts";
 import { createServer } from "../http/node-http.ts";
 
 /** The lifeline's path. It sends the boot id and, with `?beats`, heartbeats. */
@@ -40,38 +41,41 @@ export async function serveHealth(
   followers?: LifelineFollowers,
   zPages?: ZPages,
 ): Promise<void> {
-  const server = createServer({ requestTimeout: 5_000, headersTimeout: 5_000 }, (request, response) => {
-    const [path, query] = request.url?.split("?") ?? [];
-    const reply = (status: number, body: string): void => {
-      response.writeHead(status, { "content-type": "text/plain; charset=utf-8" }).end(body);
-    };
-    if (request.method !== "GET") reply(405, "method not allowed\n");
-    else if (path === "/livez" || path === "/healthz") reply(200, "ok");
-    else if (path === "/metrics") reply(200, telemetry.metrics.expose());
-    else if (path === "/metrics/slis") {
-      const isReady = notReady().length === 0;
-      reply(
-        200,
-        healthCheckMetrics([
-          { name: "ping", type: "livez", ok: true },
-          { name: "ready", type: "readyz", ok: isReady },
-        ]),
-      );
-    } else if (path === "/readyz") {
-      const reasons = notReady();
-      reply(reasons.length === 0 ? 200 : 503, reasons.length === 0 ? "ok" : `${reasons.join("\n")}\n`);
-    } else if (path === lifelinePath && boot !== undefined) {
-      response.writeHead(200, { "content-type": "text/plain; charset=utf-8" });
-      response.write(`${boot}\n`);
-      if (query === "beats") followers?.add(response);
-    } else {
-      // This port authenticates no client.
-      const isLocal = /^(::1$|(::ffff:)?127\.)/.test(request.socket.remoteAddress ?? "");
-      const page = isLocal ? zPages?.({ path: path ?? "", accept: request.headers.accept, otherPaths }) : undefined;
-      if (page === undefined) reply(404, "not found\n");
-      else response.writeHead(page.status, page.headers).end(page.body);
-    }
-  });
+  const server = createServer(
+    { requestTimeout: 5_000, headersTimeout: 5_000, keepAliveTimeout: keepAliveTimeoutMs },
+    (request, response) => {
+      const [path, query] = request.url?.split("?") ?? [];
+      const reply = (status: number, body: string): void => {
+        response.writeHead(status, { "content-type": "text/plain; charset=utf-8" }).end(body);
+      };
+      if (request.method !== "GET") reply(405, "method not allowed\n");
+      else if (path === "/livez" || path === "/healthz") reply(200, "ok");
+      else if (path === "/metrics") reply(200, telemetry.metrics.expose());
+      else if (path === "/metrics/slis") {
+        const isReady = notReady().length === 0;
+        reply(
+          200,
+          healthCheckMetrics([
+            { name: "ping", type: "livez", ok: true },
+            { name: "ready", type: "readyz", ok: isReady },
+          ]),
+        );
+      } else if (path === "/readyz") {
+        const reasons = notReady();
+        reply(reasons.length === 0 ? 200 : 503, reasons.length === 0 ? "ok" : `${reasons.join("\n")}\n`);
+      } else if (path === lifelinePath && boot !== undefined) {
+        response.writeHead(200, { "content-type": "text/plain; charset=utf-8" });
+        response.write(`${boot}\n`);
+        if (query === "beats") followers?.add(response);
+      } else {
+        // This port authenticates no client.
+        const isLocal = /^(::1$|(::ffff:)?127\.)/.test(request.socket.remoteAddress ?? "");
+        const page = isLocal ? zPages?.({ path: path ?? "", accept: request.headers.accept, otherPaths }) : undefined;
+        if (page === undefined) reply(404, "not found\n");
+        else response.writeHead(page.status, page.headers).end(page.body);
+      }
+    },
+  );
   const [host, port] = splitAddress(address);
   await new Promise<void>((resolve, reject) => {
     server.once("error", (error) =>
