@@ -3,3 +3,9 @@ export { type Behaviour, behaviourAnnotation, behaviourWarnings, parseBehaviour 
 export { isHelmTest, isSimulatedNode, realContainersHint } from "./simulation/simulated-nodes.ts";
 export { domainPrefixedPathProblems } from "./validation/names.ts";
 export { referencedResource, uses } from "./object/pod-references.ts";
+export {
+  deviceClassResourcePrefix,
+  extendedClaimAnnotation,
+  hasResourceClaims,
+  isExtendedResourceClaim,
+} from "./devices/resource-claims.ts";

@@ -1,4 +1,4 @@
-// The `pods/resize` subresource, which changes the CPU and memory of containers and init containers.
+// The `pods/resize` subresource, which changes the CPU and memory of a pod, its containers and its init containers.
 import { isMirrorPod } from "../../../object/node-pods.ts";
 import type { Container, Pod, ResourceRequirements } from "../../../gen/core-v1.ts";
 import type { SubresourceSpec } from "../../../strategies/strategy.ts";
@@ -22,7 +22,8 @@ export const resizeSubresource: SubresourceSpec<Pod> = {
 function resized(pod: Pod, old: Pod): Pod {
   const spec = { ...(old.spec ?? emptyPodSpec) };
   // What may not change is taken over as well, for validation to reject it.
-  if (pod.spec?.resources !== undefined) spec.resources = pod.spec.resources;
+  if (pod.spec?.resources === undefined) delete spec.resources;
+  else spec.resources = pod.spec.resources;
   for (const list of lists) {
     const [wanted, before] = [pod.spec?.[list] ?? [], spec[list] ?? []];
     if (wanted.length + before.length === 0) continue;
@@ -39,8 +40,7 @@ function validateResize(pod: Pod, old: Pod, problems: Problems): void {
   const at = problems.at("spec");
   if (computeQosClass(pod) !== qosClassOf(old))
     at.invalid(qosClassOf(old), "Pod QOS Class may not change as a result of resizing");
-  if (!jsonEqual(pod.spec?.resources, old.spec?.resources))
-    at.at("resources").forbidden("pod-level resources cannot be resized");
+  validatePodLevelResize(pod.spec?.resources, old.spec?.resources, at);
   for (const list of lists) {
     const [now, before] = [pod.spec?.[list] ?? [], old.spec?.[list] ?? []];
     if (now.length !== before.length) return at.at(list).forbidden(`${list} may not be added or removed on resize`);
@@ -50,7 +50,12 @@ function validateResize(pod: Pod, old: Pod, problems: Problems): void {
       if (container.name !== earlier.name)
         containerAt.at("name").forbidden(`${list} may not be renamed or reordered on resize`);
       else {
-        validateNothingRemoved(container.resources ?? {}, earlier.resources ?? {}, containerAt.at("resources"));
+        validateNothingRemoved(
+          container.resources ?? {},
+          earlier.resources ?? {},
+          "resource",
+          containerAt.at("resources"),
+        );
         if (!jsonEqual(fixedPart(container), fixedPart(earlier)))
           at.forbidden("only cpu and memory resources are mutable");
       }
@@ -58,13 +63,33 @@ function validateResize(pod: Pod, old: Pod, problems: Problems): void {
   }
 }
 
-function validateNothingRemoved(now: ResourceRequirements, before: ResourceRequirements, problems: Problems): void {
-  for (const list of ["requests", "limits"] as const)
-    if (Object.keys(before[list] ?? {}).some((name) => now[list]?.[name] === undefined))
-      problems.at(list).forbidden(`resource ${list} cannot be removed`);
+function validatePodLevelResize(
+  now: ResourceRequirements | undefined,
+  before: ResourceRequirements | undefined,
+  problems: Problems,
+): void {
+  if (now === undefined && before !== undefined)
+    return problems.at("resources").forbidden("pod-level resources cannot be removed");
+  validateNothingRemoved(now ?? {}, before ?? {}, "pod-level resource", problems.at("resources"));
+  if (!jsonEqual(fixedPart({ resources: now }), fixedPart({ resources: before })))
+    problems.forbidden("only cpu and memory resources are mutable at pod-level");
 }
 
-function fixedPart({ resizePolicy, resources: { claims, limits, requests } = {} }: Container): unknown {
+function validateNothingRemoved(
+  now: ResourceRequirements,
+  before: ResourceRequirements,
+  noun: string,
+  problems: Problems,
+): void {
+  for (const list of ["requests", "limits"] as const)
+    if (Object.keys(before[list] ?? {}).some((name) => now[list]?.[name] === undefined))
+      problems.at(list).forbidden(`${noun} ${list} cannot be removed`);
+}
+
+function fixedPart({
+  resizePolicy,
+  resources: { claims, limits, requests } = {},
+}: Pick<Container, "resizePolicy" | "resources">): unknown {
   const resizable = { cpu: undefined, memory: undefined };
   return { resizePolicy, claims, limits: { ...limits, ...resizable }, requests: { ...requests, ...resizable } };
 }
