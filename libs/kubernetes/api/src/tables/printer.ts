@@ -25,7 +25,8 @@ export type RowCondition = {
 export type Row = { readonly cells: readonly Cell[]; readonly conditions?: readonly RowCondition[] | undefined };
 export type Printer<T extends KubeObject = KubeObject> = {
   readonly columns: readonly Column[];
-  readonly row: (object: T, nowMs: number) => Row;
+  /** `table` has the objects of all rows, for a cell that depends on the others. */
+  readonly row: (object: T, nowMs: number, table?: readonly T[]) => Row;
 };
 /** A printer of some kind; the strategy that names it decides which objects it gets. */
 export type AnyPrinter = Printer;
@@ -33,10 +34,10 @@ export type AnyPrinter = Printer;
 /** Declares a printer. `columns` are names; a leading `#` makes it a number, a trailing `+` a wide column. */
 export function printer<T extends KubeObject>(
   columns: readonly string[],
-  cells: (object: T, nowMs: number) => readonly Cell[] | Row,
+  cells: (object: T, nowMs: number, table: readonly T[]) => readonly Cell[] | Row,
 ): AnyPrinter {
-  const row = (object: T, nowMs: number): Row => {
-    const out = cells(object, nowMs);
+  const row = (object: T, nowMs: number, table: readonly T[] = [object]): Row => {
+    const out = cells(object, nowMs, table);
     return "cells" in out ? out : { cells: out };
   };
   // A strategy pairs each printer with its own kind, so that objects are of type T.

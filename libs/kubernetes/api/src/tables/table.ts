@@ -2,7 +2,16 @@
 import { builtinStrategies } from "../groups/builtin-strategies.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { KubeObject } from "../object/kube-object.ts";
-import { ageOf, nameOf, printer, type AnyPrinter, type Cell, type Column, type RowCondition } from "./printer.ts";
+import {
+  ageOf,
+  nameOf,
+  printer,
+  type AnyPrinter,
+  type Cell,
+  type Column,
+  type Row,
+  type RowCondition,
+} from "./printer.ts";
 
 export type TableRow = {
   readonly cells: readonly Cell[];
@@ -29,11 +38,13 @@ export function tableOf(
   options: TableFormOptions,
 ): TableColumns {
   const chosen = options.printer ?? builtinStrategies[kind.definition ?? ""]?.printer ?? plainPrinter;
-  return { columnDefinitions: chosen.columns, rows: objects.map((object) => rowOf(chosen, object, options)) };
+  return {
+    columnDefinitions: chosen.columns,
+    rows: objects.map((object) => rowOf(chosen.row(object, options.nowMs, objects), object, options)),
+  };
 }
 
-function rowOf(chosen: AnyPrinter, object: KubeObject, { nowMs, includeObject }: TableFormOptions): TableRow {
-  const { cells, conditions } = chosen.row(object, nowMs);
+function rowOf({ cells, conditions }: Row, object: KubeObject, { includeObject }: TableFormOptions): TableRow {
   const beside =
     includeObject === "None"
       ? undefined

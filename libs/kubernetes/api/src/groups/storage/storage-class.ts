@@ -1,5 +1,6 @@
 // The strategy of StorageClass.
 import type { StorageClass } from "../../gen/storage-v1.ts";
+import { defaultClass } from "../../volumes/default-class.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
 import { labelKeyProblems } from "../../validation/names.ts";
@@ -9,12 +10,9 @@ import { forbidUpdates, validateParameters, validateProvisioner } from "./provis
 
 const storageClassPrinter = printer<StorageClass>(
   ["Name", "Provisioner", "ReclaimPolicy", "VolumeBindingMode", "AllowVolumeExpansion", "Age"],
-  (entry, nowMs) => {
-    const annotations = entry.metadata.annotations ?? {};
-    const isDefault = [
-      "storageclass.kubernetes.io/is-default-class",
-      "storageclass.beta.kubernetes.io/is-default-class",
-    ].some((key) => annotations[key] === "true");
+  (entry, nowMs, table) => {
+    // Of several classes with the annotation, only the one that new claims get is marked.
+    const isDefault = defaultClass("storage", [entry]) !== undefined && defaultClass("storage", table) === entry;
     const name = isDefault ? `${nameOf(entry)} (default)` : nameOf(entry);
     return [
       name,
