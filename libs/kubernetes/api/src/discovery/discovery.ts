@@ -1,7 +1,8 @@
 // Discovery documents, computed from the kind table: the legacy lists and both versions of aggregated discovery. The
 // API server picks one by the Accept header.
+import { encodeBase64 } from "@keelson/base";
 import { formatApiVersion } from "../object/kube-object.ts";
-import type { Kind, Subresource } from "../kinds/kind.ts";
+import { isStored, type Kind, type Subresource } from "../kinds/kind.ts";
 import type { GroupInfo, KindTable } from "../kinds/kind-table.ts";
 
 type Document = Readonly<Record<string, unknown>>;
@@ -35,12 +36,26 @@ function groupEntry({ group, versions }: GroupInfo): Document {
   return { name: group, versions: entries, preferredVersion: entries[0] };
 }
 
-/** `GET /api/v1`, `GET /apis/<group>/<version>`; undefined for an unknown group version. */
-export function apiResourceListDocument(kinds: KindTable, group: string, version: string): Document | undefined {
+/** SHA-256 in hex. */
+type Sha256 = (text: string) => string;
+
+/**
+ * `GET /api/v1`, `GET /apis/<group>/<version>`; undefined for an unknown group version. With `sha256`, each stored
+ * resource has its `storageVersionHash`.
+ */
+export function apiResourceListDocument(
+  kinds: KindTable,
+  group: string,
+  version: string,
+  sha256?: Sha256,
+): Document | undefined {
   const known = kinds.ofGroupVersion(group, version);
   if (known.length === 0) return undefined;
   const resources = known.flatMap((kind) => [
-    resourceEntry(kind),
+    {
+      ...resourceEntry(kind),
+      ...(sha256 && isStored(kind) && { storageVersionHash: storageVersionHash(kind, kinds, sha256) }),
+    },
     ...kind.subresources.map((subresource) => subresourceEntry(kind, subresource)),
   ]);
   resources.sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -58,6 +73,14 @@ function resourceEntry(kind: Kind): { readonly name: string } & Document {
     ...(kind.shortNames.length === 0 ? {} : { shortNames: kind.shortNames }),
     ...(kind.categories.length === 0 ? {} : { categories: kind.categories }),
   };
+}
+
+/** Equal for all resources and versions that are stored as the same kind. It changes with a CRD's storage version. */
+function storageVersionHash(kind: Kind, kinds: KindTable, sha256: Sha256): string {
+  const stored = kinds.all.find(({ keyPrefix }) => keyPrefix === kind.keyPrefix) ?? kind;
+  const groupVersion = kind.custom?.storedAs ?? `${stored.group}/${stored.version}`;
+  const firstBytes = sha256(`${groupVersion}/${kind.kind}`).slice(0, 16).match(/../g) ?? [];
+  return encodeBase64(Uint8Array.from(firstBytes, (pair) => Number.parseInt(pair, 16)));
 }
 
 function subresourceEntry(kind: Kind, subresource: Subresource): { readonly name: string } & Document {
