@@ -8,6 +8,7 @@ import protobuf from "protobufjs";
 export const externalFiles = [
   "cri/v1.proto",
   "etcd/health.proto",
+  "externaljwt/v1.proto",
   "kms/v2.proto",
   "plugins/csi.proto",
   "plugins/device-plugin.proto",

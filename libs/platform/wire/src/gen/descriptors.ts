@@ -1,4 +1,4 @@
-// Generated from proto/ (cri/v1.proto, etcd/health.proto, kms/v2.proto, plugins/csi.proto, plugins/device-plugin.proto, plugins/dra.proto, plugins/pod-resources.proto, plugins/pods.proto, plugins/registration.proto) by libs/platform/wire/gen. Do not edit; run `npm run gen`.
+// Generated from proto/ (cri/v1.proto, etcd/health.proto, externaljwt/v1.proto, kms/v2.proto, plugins/csi.proto, plugins/device-plugin.proto, plugins/dra.proto, plugins/pod-resources.proto, plugins/pods.proto, plugins/registration.proto) by libs/platform/wire/gen. Do not edit; run `npm run gen`.
 export const externalApis: object = { nested: {
   runtime: { nested: {
     v1: { nested: {
@@ -162,6 +162,29 @@ export const externalApis: object = { nested: {
       } },
     } },
   } },
+  v1: { nested: {
+    ExternalJWTSigner: {"methods":{"Sign":{"requestType":"SignJWTRequest","responseType":"SignJWTResponse"},"FetchKeys":{"requestType":"FetchKeysRequest","responseType":"FetchKeysResponse"},"Metadata":{"requestType":"MetadataRequest","responseType":"MetadataResponse"}}},
+    SignJWTRequest: {"fields":{"claims":{"type":"string","id":1}}},
+    SignJWTResponse: {"fields":{"header":{"type":"string","id":1},"signature":{"type":"string","id":2}}},
+    FetchKeysRequest: {"fields":{}},
+    FetchKeysResponse: {"fields":{"keys":{"rule":"repeated","type":"Key","id":1},"refreshHintSeconds":{"type":"int64","id":3,"protoName":"refresh_hint_seconds"}}},
+    Key: {"fields":{"keyId":{"type":"string","id":1,"protoName":"key_id"},"key":{"type":"bytes","id":2},"excludeFromOidcDiscovery":{"type":"bool","id":3,"protoName":"exclude_from_oidc_discovery"}}},
+    MetadataRequest: {"fields":{}},
+    MetadataResponse: {"fields":{"maxTokenExpirationSeconds":{"type":"int64","id":1,"protoName":"max_token_expiration_seconds"}}},
+    PodResourcesLister: {"methods":{"List":{"requestType":"ListPodResourcesRequest","responseType":"ListPodResourcesResponse"},"GetAllocatableResources":{"requestType":"AllocatableResourcesRequest","responseType":"AllocatableResourcesResponse"},"Get":{"requestType":"GetPodResourcesRequest","responseType":"GetPodResourcesResponse"}}},
+    ListPodResourcesRequest: {"fields":{}},
+    ListPodResourcesResponse: {"fields":{"podResources":{"rule":"repeated","type":"PodResources","id":1,"protoName":"pod_resources"}}},
+    AllocatableResourcesRequest: {"fields":{}},
+    AllocatableResourcesResponse: {"fields":{"devices":{"rule":"repeated","type":"ContainerDevices","id":1},"cpuIds":{"rule":"repeated","type":"int64","id":2,"protoName":"cpu_ids"}}},
+    GetPodResourcesRequest: {"fields":{"podName":{"type":"string","id":1,"protoName":"pod_name"},"podNamespace":{"type":"string","id":2,"protoName":"pod_namespace"}}},
+    GetPodResourcesResponse: {"fields":{"podResources":{"type":"PodResources","id":1,"protoName":"pod_resources"}}},
+    PodResources: {"fields":{"name":{"type":"string","id":1},"namespace":{"type":"string","id":2},"containers":{"rule":"repeated","type":"ContainerResources","id":3}}},
+    ContainerResources: {"fields":{"name":{"type":"string","id":1},"devices":{"rule":"repeated","type":"ContainerDevices","id":2},"cpuIds":{"rule":"repeated","type":"int64","id":3,"protoName":"cpu_ids"},"dynamicResources":{"rule":"repeated","type":"DynamicResource","id":5,"protoName":"dynamic_resources"}}},
+    DynamicResource: {"fields":{"claimName":{"type":"string","id":2,"protoName":"claim_name"},"claimNamespace":{"type":"string","id":3,"protoName":"claim_namespace"},"claimResources":{"rule":"repeated","type":"ClaimResource","id":4,"protoName":"claim_resources"}}},
+    ClaimResource: {"fields":{"cdiDevices":{"rule":"repeated","type":"CDIDevice","id":1,"protoName":"cdi_devices"},"driverName":{"type":"string","id":2,"protoName":"driver_name"},"poolName":{"type":"string","id":3,"protoName":"pool_name"},"deviceName":{"type":"string","id":4,"protoName":"device_name"}}},
+    CDIDevice: {"fields":{"name":{"type":"string","id":1}}},
+    ContainerDevices: {"fields":{"resourceName":{"type":"string","id":1,"protoName":"resource_name"},"deviceIds":{"rule":"repeated","type":"string","id":2,"protoName":"device_ids"}}},
+  } },
   v2: { nested: {
     KeyManagementService: {"methods":{"Status":{"requestType":"StatusRequest","responseType":"StatusResponse"},"Decrypt":{"requestType":"DecryptRequest","responseType":"DecryptResponse"},"Encrypt":{"requestType":"EncryptRequest","responseType":"EncryptResponse"}}},
     StatusRequest: {"fields":{}},
@@ -250,21 +273,6 @@ export const externalApis: object = { nested: {
         } },
       } },
     } },
-  } },
-  v1: { nested: {
-    PodResourcesLister: {"methods":{"List":{"requestType":"ListPodResourcesRequest","responseType":"ListPodResourcesResponse"},"GetAllocatableResources":{"requestType":"AllocatableResourcesRequest","responseType":"AllocatableResourcesResponse"},"Get":{"requestType":"GetPodResourcesRequest","responseType":"GetPodResourcesResponse"}}},
-    ListPodResourcesRequest: {"fields":{}},
-    ListPodResourcesResponse: {"fields":{"podResources":{"rule":"repeated","type":"PodResources","id":1,"protoName":"pod_resources"}}},
-    AllocatableResourcesRequest: {"fields":{}},
-    AllocatableResourcesResponse: {"fields":{"devices":{"rule":"repeated","type":"ContainerDevices","id":1},"cpuIds":{"rule":"repeated","type":"int64","id":2,"protoName":"cpu_ids"}}},
-    GetPodResourcesRequest: {"fields":{"podName":{"type":"string","id":1,"protoName":"pod_name"},"podNamespace":{"type":"string","id":2,"protoName":"pod_namespace"}}},
-    GetPodResourcesResponse: {"fields":{"podResources":{"type":"PodResources","id":1,"protoName":"pod_resources"}}},
-    PodResources: {"fields":{"name":{"type":"string","id":1},"namespace":{"type":"string","id":2},"containers":{"rule":"repeated","type":"ContainerResources","id":3}}},
-    ContainerResources: {"fields":{"name":{"type":"string","id":1},"devices":{"rule":"repeated","type":"ContainerDevices","id":2},"cpuIds":{"rule":"repeated","type":"int64","id":3,"protoName":"cpu_ids"},"dynamicResources":{"rule":"repeated","type":"DynamicResource","id":5,"protoName":"dynamic_resources"}}},
-    DynamicResource: {"fields":{"claimName":{"type":"string","id":2,"protoName":"claim_name"},"claimNamespace":{"type":"string","id":3,"protoName":"claim_namespace"},"claimResources":{"rule":"repeated","type":"ClaimResource","id":4,"protoName":"claim_resources"}}},
-    ClaimResource: {"fields":{"cdiDevices":{"rule":"repeated","type":"CDIDevice","id":1,"protoName":"cdi_devices"},"driverName":{"type":"string","id":2,"protoName":"driver_name"},"poolName":{"type":"string","id":3,"protoName":"pool_name"},"deviceName":{"type":"string","id":4,"protoName":"device_name"}}},
-    CDIDevice: {"fields":{"name":{"type":"string","id":1}}},
-    ContainerDevices: {"fields":{"resourceName":{"type":"string","id":1,"protoName":"resource_name"},"deviceIds":{"rule":"repeated","type":"string","id":2,"protoName":"device_ids"}}},
   } },
   v1alpha1: { nested: {
     Pods: {"methods":{"WatchPods":{"requestType":"WatchPodsRequest","responseType":"WatchPodsEvent","responseStream":true},"ListPods":{"requestType":"ListPodsRequest","responseType":"ListPodsResponse"},"GetPod":{"requestType":"GetPodRequest","responseType":"GetPodResponse"}}},

@@ -1,8 +1,302 @@
 // Generated from proto/ (package v1) by libs/platform/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
+
+export type SignJWTRequest = {
+  readonly claims: string;
+};
+
+export const SignJWTRequest = {
+  write(m: Init<SignJWTRequest>, w: ByteWriter): void {
+    if (m.claims !== undefined && m.claims !== "") {
+      w.uint32(10);
+      w.string(m.claims);
+    }
+  },
+  encode(message: Init<SignJWTRequest>): Uint8Array {
+    const w = new ByteWriter();
+    SignJWTRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SignJWTRequest {
+    let claims: string = "";
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          claims = r.string();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { claims };
+  },
+  decode(bytes: Uint8Array): SignJWTRequest {
+    return SignJWTRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SignJWTResponse = {
+  readonly header: string;
+  readonly signature: string;
+};
+
+export const SignJWTResponse = {
+  write(m: Init<SignJWTResponse>, w: ByteWriter): void {
+    if (m.header !== undefined && m.header !== "") {
+      w.uint32(10);
+      w.string(m.header);
+    }
+    if (m.signature !== undefined && m.signature !== "") {
+      w.uint32(18);
+      w.string(m.signature);
+    }
+  },
+  encode(message: Init<SignJWTResponse>): Uint8Array {
+    const w = new ByteWriter();
+    SignJWTResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SignJWTResponse {
+    let header: string = "";
+    let signature: string = "";
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          header = r.string();
+          break;
+        }
+        case 18: {
+          signature = r.string();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { header, signature };
+  },
+  decode(bytes: Uint8Array): SignJWTResponse {
+    return SignJWTResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type FetchKeysRequest = {
+
+};
+
+export const FetchKeysRequest = {
+  write(_m: Init<FetchKeysRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<FetchKeysRequest>): Uint8Array {
+    const w = new ByteWriter();
+    FetchKeysRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): FetchKeysRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): FetchKeysRequest {
+    return FetchKeysRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type FetchKeysResponse = {
+  readonly keys: readonly Key[];
+  readonly refreshHintSeconds: number;
+};
+
+export const FetchKeysResponse = {
+  write(m: Init<FetchKeysResponse>, w: ByteWriter): void {
+    if (m.keys !== undefined) {
+      for (const item of m.keys) {
+        w.uint32(10);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        Key.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.refreshHintSeconds !== undefined && m.refreshHintSeconds !== 0) {
+      w.uint32(24);
+      w.int64(m.refreshHintSeconds);
+    }
+  },
+  encode(message: Init<FetchKeysResponse>): Uint8Array {
+    const w = new ByteWriter();
+    FetchKeysResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): FetchKeysResponse {
+    let keys: Key[] = [];
+    let refreshHintSeconds: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          keys.push(Key.read(r.nested()));
+          break;
+        }
+        case 24: {
+          refreshHintSeconds = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { keys, refreshHintSeconds };
+  },
+  decode(bytes: Uint8Array): FetchKeysResponse {
+    return FetchKeysResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type Key = {
+  readonly keyId: string;
+  readonly key: Uint8Array;
+  readonly excludeFromOidcDiscovery: boolean;
+};
+
+export const Key = {
+  write(m: Init<Key>, w: ByteWriter): void {
+    if (m.keyId !== undefined && m.keyId !== "") {
+      w.uint32(10);
+      w.string(m.keyId);
+    }
+    if (m.key !== undefined && m.key.length > 0) {
+      w.uint32(18);
+      w.bytes(m.key);
+    }
+    if (m.excludeFromOidcDiscovery === true) {
+      w.uint32(24);
+      w.bool(m.excludeFromOidcDiscovery);
+    }
+  },
+  encode(message: Init<Key>): Uint8Array {
+    const w = new ByteWriter();
+    Key.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): Key {
+    let keyId: string = "";
+    let keyValue: Uint8Array = emptyBytes;
+    let excludeFromOidcDiscovery: boolean = false;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          keyId = r.string();
+          break;
+        }
+        case 18: {
+          keyValue = r.bytes();
+          break;
+        }
+        case 24: {
+          excludeFromOidcDiscovery = r.bool();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { keyId, key: keyValue, excludeFromOidcDiscovery };
+  },
+  decode(bytes: Uint8Array): Key {
+    return Key.read(new ByteReader(bytes));
+  },
+};
+
+
+export type MetadataRequest = {
+
+};
+
+export const MetadataRequest = {
+  write(_m: Init<MetadataRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<MetadataRequest>): Uint8Array {
+    const w = new ByteWriter();
+    MetadataRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): MetadataRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): MetadataRequest {
+    return MetadataRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type MetadataResponse = {
+  readonly maxTokenExpirationSeconds: number;
+};
+
+export const MetadataResponse = {
+  write(m: Init<MetadataResponse>, w: ByteWriter): void {
+    if (m.maxTokenExpirationSeconds !== undefined && m.maxTokenExpirationSeconds !== 0) {
+      w.uint32(8);
+      w.int64(m.maxTokenExpirationSeconds);
+    }
+  },
+  encode(message: Init<MetadataResponse>): Uint8Array {
+    const w = new ByteWriter();
+    MetadataResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): MetadataResponse {
+    let maxTokenExpirationSeconds: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          maxTokenExpirationSeconds = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { maxTokenExpirationSeconds };
+  },
+  decode(bytes: Uint8Array): MetadataResponse {
+    return MetadataResponse.read(new ByteReader(bytes));
+  },
+};
+
 
 export type ListPodResourcesRequest = {
 
@@ -633,6 +927,37 @@ export const ContainerDevices = {
   decode(bytes: Uint8Array): ContainerDevices {
     return ContainerDevices.read(new ByteReader(bytes));
   },
+};
+
+
+export const ExternalJWTSigner = {
+  Sign: {
+    path: "/v1.ExternalJWTSigner/Sign",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: SignJWTRequest.encode,
+    decodeRequest: SignJWTRequest.decode,
+    encodeResponse: SignJWTResponse.encode,
+    decodeResponse: SignJWTResponse.decode,
+  } satisfies RpcMethod<SignJWTRequest, SignJWTResponse> as RpcMethod<SignJWTRequest, SignJWTResponse>,
+  FetchKeys: {
+    path: "/v1.ExternalJWTSigner/FetchKeys",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: FetchKeysRequest.encode,
+    decodeRequest: FetchKeysRequest.decode,
+    encodeResponse: FetchKeysResponse.encode,
+    decodeResponse: FetchKeysResponse.decode,
+  } satisfies RpcMethod<FetchKeysRequest, FetchKeysResponse> as RpcMethod<FetchKeysRequest, FetchKeysResponse>,
+  Metadata: {
+    path: "/v1.ExternalJWTSigner/Metadata",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: MetadataRequest.encode,
+    decodeRequest: MetadataRequest.decode,
+    encodeResponse: MetadataResponse.encode,
+    decodeResponse: MetadataResponse.decode,
+  } satisfies RpcMethod<MetadataRequest, MetadataResponse> as RpcMethod<MetadataRequest, MetadataResponse>,
 };
 
 
