@@ -207,6 +207,11 @@ export class Connection implements StreamHost {
     this.#ping(drainPing, false);
   }
 
+  /** After `drain`: stops waiting for the peer's acknowledgement, and serves only the streams that it has opened so far. */
+  refuseNewStreams(): void {
+    if (!this.#over && this.#lastServed === streamIdMax) this.#drained();
+  }
+
   /** Ends at once, with GOAWAY. */
   end(code: number, text: string): void {
     if (!this.#over) this.#fail({ code, text });

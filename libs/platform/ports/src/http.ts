@@ -24,6 +24,8 @@ export interface HttpRequest {
         readonly organizations: readonly string[];
         /** The certificate's SHA-256, in hex. */
         readonly fingerprint?: string;
+        /** The values of Kubernetes' UID attribute in the subject, if it has any. */
+        readonly uids?: readonly string[];
         /** When it expires. */
         readonly endsMs?: number;
       }
@@ -44,6 +46,8 @@ export interface HttpResponse {
   readonly closed: boolean;
   /** Called once when the client went away before `end`; at once if it already has. */
   onClose(callback: () => void): void;
+  /** Present only for HTTP/2: the connection takes no further requests, and closes after those in progress. */
+  closeHttp2Connection?(): void;
   /**
    * Present only for an `Upgrade` request: responds with 101 and hands over the connection. For a WebSocket,
    * `sec-websocket-accept` is added unless it is given.
@@ -57,7 +61,7 @@ export interface HttpListenOptions {
   /** `host:port`. */
   readonly address: string;
   /** A client certificate is requested and verified if sent, but not required. */
-  readonly tls: (TlsMaterial & Pick<ServerTls, "ciphers" | "minVersion" | "onChange">) | undefined;
+  readonly tls: (TlsMaterial & Pick<ServerTls, "ciphers" | "curves" | "minVersion" | "onChange">) | undefined;
   /** False: TLS clients are offered only HTTP/1.1. */
   readonly hasHttp2?: boolean;
   /** Extends the minute in which an HTTP/1.1 request must arrive, once its handler has called `pieces`. */
@@ -85,6 +89,8 @@ export interface HttpClientRequest {
   readonly body?: Uint8Array;
   /** A streamed body of any length, instead of `body`. */
   readonly pieces?: AsyncIterable<Uint8Array>;
+  /** Sending it twice does no harm, so it is sent again if a kept-alive connection closes before any response. */
+  readonly isIdempotent?: boolean;
   /** Timeout until the response headers arrive. */
   readonly timeoutMs?: number;
 }
@@ -124,11 +130,24 @@ export type ClientTls = { readonly [Name in keyof TlsMaterial]?: TlsMaterial[Nam
 };
 
 /** The proxy that `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` choose, or an `http`, `https` or `socks5` proxy. */
-export type ProxyChoice = "environment" | { readonly url: string };
+export type ProxyChoice =
+  | "environment"
+  | {
+      readonly url: string;
+      /** Every connection is opened with CONNECT, also one for plain HTTP. */
+      readonly tunnel?: {
+        /** A Unix socket that takes the place of the URL's address. */
+        readonly socketPath?: string;
+        /** For the connection to the proxy, instead of the server's settings. */
+        readonly tls?: ClientTls;
+      };
+    };
 
 export type OriginOptions = {
   /** Without one, connections are direct. */
   readonly proxy?: ProxyChoice | undefined;
+  /** The network that the server is in, for a client that has a route for each. */
+  readonly network?: "cluster" | "controlplane" | undefined;
   /** The server was written for Go's HTTP client, as a webhook is: redirects are followed, and gzip is decoded. */
   readonly isThirdParty?: boolean;
   /** Follows redirects, but none that would change the method or the query of a write. */

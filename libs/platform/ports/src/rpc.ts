@@ -157,6 +157,8 @@ export interface ServerTls extends TlsMaterial {
   readonly allowedHostnames?: readonly string[] | undefined;
   /** Cipher suites of TLS 1.2 by OpenSSL's names, joined by colons; absent: the platform's. */
   readonly ciphers?: string | undefined;
+  /** Key exchange groups by OpenSSL's names, joined by colons; absent: the platform's. */
+  readonly curves?: string | undefined;
   /** Default: TLSv1.2 and TLSv1.3. */
   readonly minVersion?: "TLSv1.2" | "TLSv1.3";
   readonly maxVersion?: "TLSv1.2" | "TLSv1.3";

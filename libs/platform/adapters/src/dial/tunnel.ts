@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect, isIPv4, type Socket } from "node:net";
 import { unescape } from "node:querystring";
 import { connect as connectTls } from "node:tls";
-import type { ClientTls } from "@keelson/ports";
+import type { ClientTls, ProxyChoice } from "@keelson/ports";
 import { connectProblem, hostOf, portOf, tcpOptions, tlsOptionsFor } from "./client-options.ts";
 import { tunnelHeadBytesMax, tunnelTimeoutMs } from "./limits.ts";
 
@@ -12,6 +12,7 @@ export type ProxyRoute = {
   readonly proxy: URL;
   /** Also verifies a proxy that has TLS, as in Go. */
   readonly tls: ClientTls;
+  readonly tunnel?: Exclude<ProxyChoice, string>["tunnel"];
   readonly signal: AbortSignal;
 };
 
@@ -31,13 +32,15 @@ export function proxyAuthorization(proxy: URL): Readonly<Record<string, string>>
 
 /**
  * A connection that leads to `server`. For plain HTTP through an HTTP proxy, it leads to the proxy, and each request
- * names the server.
+ * names the server, unless the route has `tunnel`.
  */
-export async function openTunnel(server: URL, { proxy, tls, signal: closed }: ProxyRoute): Promise<Socket> {
+export async function openTunnel(server: URL, { proxy, tls, tunnel, signal: closed }: ProxyRoute): Promise<Socket> {
   const signal = AbortSignal.any([closed, AbortSignal.timeout(tunnelTimeoutMs)]);
   const address = { host: hostOf(proxy), port: portOf(proxy), ...tcpOptions };
   const isSecure = proxy.protocol === "https:";
-  const socket = isSecure ? connectTls({ ...address, ...tlsOptionsFor(address.host, tls) }) : connect(address);
+  const socket = isSecure
+    ? connectTls({ ...address, ...tlsOptionsFor(tunnel?.tls?.serverName ?? address.host, tunnel?.tls ?? tls) })
+    : connect(tunnel?.socketPath === undefined ? address : { path: tunnel.socketPath });
   socket.setNoDelay(true).on("error", () => undefined); // reported by `once`, and later by the socket's user
   const read: Read = async (length) => {
     for (;;) {
@@ -51,7 +54,7 @@ export async function openTunnel(server: URL, { proxy, tls, signal: closed }: Pr
   try {
     await once(socket, isSecure ? "secureConnect" : "connect", { signal });
     if (isSocks(proxy)) await socksConnect(socket, read, { server, proxy });
-    else if (server.protocol === "https:") await httpConnect(socket, read, { server, proxy });
+    else if (server.protocol === "https:" || tunnel !== undefined) await httpConnect(socket, read, { server, proxy });
     return socket;
   } catch (error) {
     socket.destroy();

@@ -1,5 +1,5 @@
 // Requests to one server over Node's HTTP/1.1 client. As in Go, a request that meets a kept-alive connection which the
-// server has closed is sent again only if its method is safe; for any other, only the caller knows whether it may be.
+// server has closed is sent again only if its method is safe, or if the caller says that it is idempotent.
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -63,7 +63,7 @@ function send(pool: Http1Pool, request: HttpClientRequest): Promise<HttpUpgrade>
       return;
     }
     // After a response or the timeout, an error is that of the body or of our own `destroy`.
-    let mayRepeat = safeMethods.has(request.method) && pieces === undefined;
+    let mayRepeat = (safeMethods.has(request.method) || request.isIdempotent === true) && pieces === undefined;
     const deadline = setTimeout(() => {
       mayRepeat = false;
       reject(new AppError("net.timeout", `no answer within ${timeoutMs} ms`, { retryable: true }));

@@ -7,7 +7,7 @@ import { callbackify } from "node:util";
 import type { ClientTls, ProxyChoice } from "@keelson/ports";
 import { hostOf, portOf, tcpOptions, tlsOptionsFor } from "../dial/client-options.ts";
 import { proxyFor } from "../dial/proxy-choice.ts";
-import { isSocks, openTunnel, proxyAuthorization } from "../dial/tunnel.ts";
+import { isSocks, openTunnel, proxyAuthorization, type ProxyRoute } from "../dial/tunnel.ts";
 import { clientIdleMs, clientSocketsMax, responseHeaderBytesMax } from "./limits.ts";
 import { Agent as HttpAgent, request as httpRequest } from "./node-http.ts";
 
@@ -21,6 +21,7 @@ export class Http1Pool {
   readonly #server: URL;
   readonly #tls: ClientTls;
   readonly #proxyChoice: ProxyChoice | undefined;
+  readonly #tunnel: ProxyRoute["tunnel"];
   readonly #socketsMax: number;
   #closing: AbortController | undefined;
   #route: { readonly agent: Agent; readonly proxy: URL | undefined } | undefined;
@@ -30,6 +31,7 @@ export class Http1Pool {
     this.#server = server;
     this.#tls = tls ?? {};
     this.#proxyChoice = proxy;
+    this.#tunnel = typeof proxy === "object" ? proxy.tunnel : undefined;
   }
 
   /** Whether it has been used since it was created or closed. */
@@ -55,7 +57,7 @@ export class Http1Pool {
       const secure = { ...options, ca, cert, key, servername: name, handshake: tlsOptionsFor(name, this.#tls) };
       return httpsRequest(secure);
     }
-    if (proxy === undefined || isSocks(proxy)) return httpRequest(options);
+    if (proxy === undefined || isSocks(proxy) || this.#tunnel !== undefined) return httpRequest(options);
     const headers = { ...request.headers, ...proxyAuthorization(proxy) };
     return httpRequest({ ...options, path: `${server.origin}${request.path}`, headers });
   }
@@ -83,7 +85,7 @@ export class Http1Pool {
     }
     const { signal } = (this.#closing = new AbortController());
     const connectThroughProxy = callbackify(async (options: ClientRequestArgs) => {
-      const socket = await openTunnel(this.#server, { proxy, tls: this.#tls, signal });
+      const socket = await openTunnel(this.#server, { proxy, tls: this.#tls, tunnel: this.#tunnel, signal });
       return connect(options, { socket }) as Duplex;
     });
     agent.createConnection = (options, done) => {

@@ -7,7 +7,7 @@ import type { HttpHandler } from "@keelson/ports";
 import { ConnectionPump } from "../grpc/connection-pump.ts";
 import { Intake } from "../grpc/intake.ts";
 import { type Client, Http2Exchange } from "./http2-exchange.ts";
-import { handlersPerSessionMax, requestStepsPerRound, streamsPerSessionMax } from "./limits.ts";
+import { goawayAckTimeoutMs, handlersPerSessionMax, requestStepsPerRound, streamsPerSessionMax } from "./limits.ts";
 import { peerCertificate } from "./request.ts";
 
 export class Http2Connections {
@@ -21,11 +21,16 @@ export class Http2Connections {
 
   accept(socket: TLSSocket): void {
     socket.on("error", () => socket.destroy());
+    let closing: NodeJS.Timeout | undefined;
     const client: Client = {
       remoteAddress: socket.remoteAddress ?? "",
       connectionId: randomUUID(),
       get clientCertificate() {
         return peerCertificate(socket, socket);
+      },
+      closeConnection: () => {
+        pump.connection.drain();
+        closing ??= setTimeout(() => pump.connection.refuseNewStreams(), goawayAckTimeoutMs).unref();
       },
     };
     let running = 0;

@@ -6,7 +6,9 @@ import type { HttpHeaders, HttpRequest, HttpResponse } from "@keelson/ports";
 import { apiHeaderBytesMax, earlyResponseLingerMs, responseBytesMax } from "./limits.ts";
 
 /** The client of one connection. */
-export type Client = Pick<HttpRequest, "remoteAddress" | "connectionId" | "clientCertificate">;
+export type Client = Pick<HttpRequest, "remoteAddress" | "connectionId" | "clientCertificate"> & {
+  closeConnection(): void;
+};
 
 type RequestHead = Pick<HttpRequest, "method" | "path" | "query" | "headers"> & { readonly isTooLarge: boolean };
 
@@ -238,6 +240,10 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
     clearTimeout(this.#linger);
     this.#linger = undefined;
     if (!this.#closed) this.#stream.end();
+  }
+
+  closeHttp2Connection(): void {
+    this.#client.closeConnection();
   }
 
   get closed(): boolean {

@@ -50,3 +50,5 @@ export const slowRequestsEveryMs = 5_000;
 
 /** How long a server that stops leaves idle HTTP/1.1 connections open. */
 export const idleCloseDelayMs = 500;
+/** How long a client that was told to leave can still open HTTP/2 streams, if it does not acknowledge that. */
+export const goawayAckTimeoutMs = 1_000;

@@ -40,6 +40,8 @@ type Certificate = HttpRequest["clientCertificate"];
 
 type Shown = { readonly certificate: Certificate; readonly endsMs: number };
 
+const uidAttribute = "1.3.6.1.4.1.57683.2";
+
 const known = new WeakMap<object, Shown>();
 
 function certificateOfConnection(request: NodeRequest): Certificate {
@@ -68,6 +70,7 @@ function certificateOf(socket: TLSSocket): Shown {
   const commonName = subject?.["CN"];
   if (subject === undefined || commonName === undefined) return none;
   const organizations = subject["O"] ?? [];
+  const uids = subject[uidAttribute];
   const endsMs = Date.parse(certificate.valid_to);
   return {
     certificate: {
@@ -75,6 +78,7 @@ function certificateOf(socket: TLSSocket): Shown {
       commonName: Array.isArray(commonName) ? (commonName.at(-1) ?? "") : commonName,
       organizations: Array.isArray(organizations) ? organizations : [organizations],
       fingerprint: certificate.fingerprint256.replaceAll(":", "").toLowerCase(),
+      ...(uids === undefined ? {} : { uids: [uids].flat() }),
     },
     endsMs,
   };

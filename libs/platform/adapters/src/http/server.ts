@@ -150,6 +150,6 @@ function acceptLater(http2: Http2Connections, socket: TLSSocket): void {
 }
 
 function secureContext(tls: NonNullable<HttpListenOptions["tls"]>): SecureContextOptions {
-  const { certificate, key, ca, ciphers, minVersion = "TLSv1.2" } = tls;
-  return { cert: certificate, key, ciphers, minVersion, ...(ca === undefined ? {} : { ca }) };
+  const { certificate, key, ca, ciphers, curves, minVersion = "TLSv1.2" } = tls;
+  return { cert: certificate, key, ciphers, ecdhCurve: curves, minVersion, ...(ca === undefined ? {} : { ca }) };
 }

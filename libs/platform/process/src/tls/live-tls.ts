@@ -17,6 +17,8 @@ export type TlsFiles = {
   readonly allowedHostnames: readonly string[] | undefined;
   /** OpenSSL's names of cipher suites of TLS 1.2, joined by colons; undefined: the platform's. */
   readonly ciphers: string | undefined;
+  /** The same for key exchange groups. */
+  readonly curves?: string | undefined;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
   /** Generate a self-signed certificate and key when they are missing. They are not verified. */
@@ -68,6 +70,7 @@ export class LiveTls extends LivePair implements ServerTls {
   readonly ciphers: string | undefined;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
+  readonly curves?: string | undefined;
   readonly isUnverified: boolean;
 
   #revoked: { readonly text: string; readonly serials: ReadonlySet<string> } | undefined;
@@ -97,6 +100,7 @@ export class LiveTls extends LivePair implements ServerTls {
     this.allowedCommonNames = files.allowedCommonNames;
     this.allowedHostnames = files.allowedHostnames;
     this.ciphers = files.ciphers;
+    this.curves = files.curves;
     this.minVersion = files.minVersion;
     this.maxVersion = files.maxVersion;
     this.isUnverified = files.selfSigned !== undefined;
