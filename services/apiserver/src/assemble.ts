@@ -4,7 +4,7 @@ import { History } from "@keelson/history";
 import type { UserInfo } from "@keelson/rest";
 import type { EtcdClient } from "@keelson/feeds";
 import { createAdmission } from "./admission/admission.ts";
-import { admissionPlugins } from "./admission/plugins.ts";
+import { admissionPlugins, readPluginSettings } from "./admission/plugins.ts";
 import { createAggregation } from "./aggregation/aggregation.ts";
 import { Reservations } from "./allocation/reservations.ts";
 import { ServiceAllocator } from "./allocation/service-allocator.ts";
@@ -14,6 +14,7 @@ import { createAuthorizer } from "./auth/authorizer.ts";
 import { createTokenAuthenticator } from "./auth/service-account-tokens.ts";
 import { authorizerSteps, tokenSources } from "./auth/sources.ts";
 import { mayBeAnonymousAt } from "./auth/tokens/config.ts";
+import { countReceivedEvents } from "./cache/cache-metrics.ts";
 import { WatchCache } from "./cache/watch-cache.ts";
 import { withoutDisabled } from "./catalog/runtime-config.ts";
 import { servedKinds } from "./catalog/served-kinds.ts";
@@ -84,7 +85,10 @@ export function assemble(
   let isStopping = false;
   let draining = false;
   let bootstrapped = false;
-  const admission = createAdmission(admissionPlugins({ world, config, lookup, objects, authorizer, kinds }));
+  const settings = readPluginSettings(world, config.admission);
+  const admission = createAdmission(
+    admissionPlugins({ ...settings, world, config, lookup, objects, authorizer, kinds }),
+  );
   const idle = (): number => admission.waiting();
   const reservations = new Reservations({ objects, world });
   const services = new ServiceAllocator({
@@ -124,6 +128,7 @@ export function assemble(
       () => uuid(entropy.bytes(16)),
     ),
     admission,
+    admissionManifests: settings.manifests,
     fairness: config.fairness.isFair
       ? createFairness(cache, config.fairness, { clock, telemetry, idle })
       : createInFlightLimits(config.fairness, idle),
@@ -141,6 +146,7 @@ export function assemble(
     logReaders: new Map(),
     watches: { open: 0, frames: new SharedFrames() },
   };
+  countReceivedEvents(telemetry.metrics, cache, ownKinds);
   telemetry.metrics.onCollect(() => {
     telemetry.metrics.gauge("apiserver_watches_open", "Number of open watches.").set(server.watches.open);
     telemetry.metrics

@@ -30,6 +30,7 @@ import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness
 import { parseFeatureGates, resourcesBehind } from "./flags/feature-gates.ts";
 import { fromPflag } from "./flags/pflag.ts";
 import { parsePorts } from "./flags/port-range.ts";
+import { checkServiceAccountFlags, serviceAccountFlags } from "./flags/service-accounts.ts";
 import { type ServingConfig, servingConfigOf, servingFlags } from "./flags/serving.ts";
 import { reportUnsupported, unsupportedFlags } from "./flags/unsupported.ts";
 import { historyFlags } from "./history/flags.ts";
@@ -97,36 +98,7 @@ const spec = {
     default: undefined,
     help: 'static bearer tokens: token,user,uid,"group1,group2"',
   },
-  "service-account-issuer": {
-    kind: "list",
-    default: ["https://kubernetes.default.svc.cluster.local"],
-    help: "issuers of service account tokens; the first is used for new tokens, and all are accepted",
-  },
-  "service-account-key-file": {
-    kind: "list",
-    default: [],
-    help: "public keys that verify service account tokens",
-  },
-  "service-account-signing-key-file": {
-    kind: "string",
-    default: undefined,
-    help: "private key that signs service account tokens",
-  },
-  "service-account-jwks-uri": {
-    kind: "string",
-    default: undefined,
-    help: "overrides the JWKS URI in the issuer's discovery document",
-  },
-  "service-account-max-token-expiration": {
-    kind: "duration",
-    default: 0,
-    help: "longest lifetime of a requested token; 0 means no limit",
-  },
-  "api-audiences": {
-    kind: "list",
-    default: [],
-    help: "audiences accepted in tokens; defaults to the service account issuers",
-  },
+  ...serviceAccountFlags,
   "authorization-mode": {
     kind: "list",
     default: ["AlwaysAllow"],
@@ -142,6 +114,11 @@ const spec = {
     kind: "bool",
     default: false,
     help: "reload --encryption-provider-config when the file changes",
+  },
+  "egress-selector-config-file": {
+    kind: "string",
+    default: undefined,
+    help: "EgressSelectorConfiguration file with HTTP CONNECT proxies for the cluster and the control plane",
   },
   "service-cluster-ip-range": {
     kind: "string",
@@ -234,6 +211,8 @@ export type ApiserverConfig = {
   readonly issuers: readonly string[];
   readonly issuerKeyFiles: readonly string[];
   readonly signingKeyFile: string | undefined;
+  readonly signingEndpoint?: string | undefined;
+  readonly egressFile?: string | undefined;
   readonly jwksUri: string | undefined;
   readonly apiAudiences: readonly string[];
   readonly authorizationModes: readonly AuthorizationMode[];
@@ -253,6 +232,8 @@ export type ApiserverConfig = {
   readonly marksPodsFirst?: boolean;
   /** Builds the OpenAPI documents for their first request, and not at the start. No flag sets it. */
   readonly defersOpenApi?: boolean;
+  /** The feature gate APIServerIdentity. */
+  readonly holdsLease?: boolean;
   readonly auth: AuthConfig;
   readonly audit: AuditConfig;
   readonly encryption: EncryptionFlags;
@@ -334,12 +315,11 @@ export function parseApiserverConfig(
     admission: admissionConfigOf(values, disabledGates, findings),
     requests: requestSettingsOf(values, disabledGates, problems),
     protocols: servingConfigOf(values, findings),
+    holdsLease: !disabledGates.has("APIServerIdentity"),
   };
   if (parsed.given.has("anonymous-auth") && values["anonymous-auth"] && allowsAll(values))
     findings.warnings.push("--anonymous-auth has no effect with AlwaysAllow, which would give everyone full access");
-  const tokenMs = values["service-account-max-token-expiration"];
-  if (tokenMs !== 0 && (tokenMs < 3_600_000 || tokenMs > tokenSecondsMax * 1000))
-    problems.push("--service-account-max-token-expiration must be between 1 hour and 2^32 seconds");
+  checkServiceAccountFlags(values, problems);
   if (problems.length > 0 || range === undefined || ports === undefined) return { ok: false, problems };
   const description = { component: "apiserver", flags: flagTexts(spec, values) };
   return {
@@ -389,6 +369,8 @@ function configOf(
     issuers: values["service-account-issuer"],
     issuerKeyFiles: values["service-account-key-file"],
     signingKeyFile: values["service-account-signing-key-file"],
+    signingEndpoint: values["service-account-signing-endpoint"] || undefined,
+    egressFile: values["egress-selector-config-file"] || undefined,
     jwksUri: values["service-account-jwks-uri"],
     // Defaults to all issuers, so that tokens of a previous issuer stay valid until they expire.
     apiAudiences: values["api-audiences"].length > 0 ? values["api-audiences"] : values["service-account-issuer"],

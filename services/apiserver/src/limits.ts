@@ -171,3 +171,14 @@ export const kubeletLogMs = 30_000;
 export const unreadyKubeletLogMs = 3_000;
 /** Validity of the serving certificate that is generated in --cert-dir, as upstream. */
 export const selfSignedValidMs = 365 * 24 * 3_600_000;
+/** The audit event of a request that takes longer says where the time went. */
+export const slowRequestMs = 500;
+/** A watch's initial events are compressed in pieces of about this size. */
+export const watchListPieceBytes = 64 * 1024;
+/** How often the directories of admission manifests are read. */
+export const admissionManifestsEveryMs = 2_000;
+/** Timeout of a call to the external signer of tokens. */
+export const signerTimeoutMs = 10_000;
+/** The pause after a failed call for its keys or metadata, and how many such calls the server makes before it fails to start. */
+export const signerRetryMs = 1_000;
+export const signerStartAttemptsMax = 60;

@@ -1,4 +1,5 @@
 // Entry point of keelson-apiserver.
+import { hostname } from "node:os";
 import { runMain } from "@keelson/adapters/node";
 import { kubernetesGitVersion } from "@keelson/base";
 import { apiserverHelp, parseApiserverConfig } from "./config.ts";
@@ -9,5 +10,5 @@ await runMain({
   help: apiserverHelp,
   versions: [`Kubernetes ${kubernetesGitVersion}`],
   parse: parseApiserverConfig,
-  create: createNodeApiserver,
+  create: (world, config) => createNodeApiserver(world, config, { world: { hostname: hostname() } }),
 });

@@ -2,6 +2,7 @@
 import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { compressGzip, compressGzipPieces, createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
+import { GzipStream } from "@keelson/adapters/internal";
 import { collectingAfter } from "@keelson/adapters/memory/internal";
 import { createJwtKeys, verifyJwt, verifySignature } from "@keelson/adapters/tokens";
 import {
@@ -9,6 +10,7 @@ import {
   createNodeNetProbe,
   createNodeSecrets,
   describeBuild,
+  sha256Hex,
   type BaseWorld,
 } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
@@ -19,6 +21,7 @@ import { traceStoreClient } from "@keelson/feeds/internal";
 import { watchCertificates } from "@keelson/process";
 import { parseTokenFile } from "./auth/authenticate.ts";
 import type { ApiserverConfig } from "./config.ts";
+import { readEgressRoutes, selectingEgress } from "./egress/selector.ts";
 import { feedPages } from "./limits.ts";
 import { liveTokenKeys } from "./live-token-keys.ts";
 import { ensureSelfSigned } from "./self-signed.ts";
@@ -66,6 +69,9 @@ export async function createNodeApiserver(
   });
   // Only an encryption configuration can name a KMS plugin.
   const external = config.encryption.configFile === undefined ? undefined : await import("@keelson/adapters/grpc-js");
+  const signer =
+    config.signingEndpoint === undefined ? undefined : await openSigner(world, config, config.signingEndpoint);
+  const egress = config.egressFile === undefined ? undefined : readEgressRoutes(config.egressFile, read);
   const { eventLog, logStore } = config;
   const usesNats = eventLog.servers.length + logStore.servers.length > 0 || logStore.serversFile !== undefined;
   const nats = usesNats ? await import("@keelson/adapters/nats") : undefined;
@@ -81,13 +87,16 @@ export async function createNodeApiserver(
       netProbe: createNodeNetProbe(),
       avoidance: followAvoidedNodes({ ...world, http: createNodeHttpClient() }, config.nodeProxyAddress),
       httpServer: createNodeHttpServer(),
-      httpClient: createNodeHttpClient(),
+      httpClient: egress === undefined ? createNodeHttpClient() : selectingEgress(createNodeHttpClient(), egress),
+      egressNetworks: egress && [...egress.keys()],
       eventBus: nats?.openEventBus(world, eventLog, "apiserver"),
       logStores: nats?.openLogStores(world, logStore),
-      tokenKeys,
+      tokenKeys: signer?.tokenKeys ?? tokenKeys,
       countFeedPage: collectingAfter(feedPages.bytesPerCollection),
       compress: compressGzip,
       compressPieces: compressGzipPieces,
+      gzipStream: () => new GzipStream(),
+      sha256: sha256Hex,
       verifyJwt,
       verifySignature,
       ciphers: createNodeCiphers(),
@@ -96,6 +105,7 @@ export async function createNodeApiserver(
     },
     {
       ...config,
+      tokenSecondsMax: signer?.tokenSecondsMax ?? config.tokenSecondsMax,
       kubeletTls: kubeletTls(config.kubeletTlsFiles, kubeletClient ?? tlsOf(config.kubeletTlsFiles, read)),
       frontProxyTls: frontProxy ?? tlsOf(config.aggregation.identityFiles, read),
     },
@@ -107,5 +117,15 @@ export async function createNodeApiserver(
         ...(additions.staticTokens ?? []),
       ]),
     },
+  );
+}
+
+async function openSigner({ scope, telemetry }: BaseWorld, config: ApiserverConfig, socketPath: string) {
+  const { createExternalGrpcClient } = await import("@keelson/adapters/grpc-js");
+  const { connectSigner } = await import("./auth/external-signer.ts");
+  const channel = createExternalGrpcClient().connect(`unix:${socketPath}`, undefined);
+  return connectSigner(
+    { channel, scope, logger: telemetry.logger, parse: (pem) => createJwtKeys(undefined, [pem]) },
+    config,
   );
 }

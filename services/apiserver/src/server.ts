@@ -3,6 +3,7 @@ import type { KindTable } from "@keelson/api";
 import type { EtcdClient } from "@keelson/feeds";
 import type { History, RecordingStatus } from "@keelson/history";
 import type { Admission } from "./admission/admission.ts";
+import type { AdmissionManifests } from "./admission/manifests.ts";
 import type { Aggregation } from "./aggregation/aggregation.ts";
 import type { Auditor } from "./audit/auditor.ts";
 import type { AuthenticatorOptions } from "./auth/authenticate.ts";
@@ -40,6 +41,7 @@ export type ApiServer = {
   readonly tokens: TokenAuthenticator;
   readonly authorizer: Authorizer;
   readonly admission: Admission;
+  readonly admissionManifests: AdmissionManifests;
   /** Converts between versions of custom resources. */
   readonly conversions: Conversions;
   readonly fairness: Fairness;

@@ -10,6 +10,7 @@ import { runAggregationController } from "./aggregation/controller.ts";
 import { repairAllocations } from "./allocation/repair-loop.ts";
 import { assemble } from "./assemble.ts";
 import { type EndpointReconciler, startEndpointReconciler } from "./bootstrap/endpoints.ts";
+import { holdIdentityLease } from "./bootstrap/identity-lease.ts";
 import { bootstrapSystem } from "./bootstrap/system-objects.ts";
 import { feedCache } from "./cache/feeder.ts";
 import { indexByNode } from "./cache/index-by-node.ts";
@@ -64,6 +65,8 @@ export function createApiserverService(
   return {
     cache: running.server.cache,
     start: async () => {
+      await running.server.admissionManifests.load();
+      world.scope.run("admission manifests", (scope) => running.server.admissionManifests.follow(scope));
       const { autoSyncIntervalMs } = config.store;
       if (autoSyncIntervalMs > 0)
         world.scope.run("store members", (scope) => remote.autoSync(autoSyncIntervalMs, scope));
@@ -103,6 +106,7 @@ export function createApiserverService(
         world.scope.run("compaction", (scope) => runCompactor(compaction, scope));
       }
       if (config.protocols.reconcilesEndpoints) endpoints = startEndpointReconciler(running.server, world.scope);
+      if (config.holdsLease === true) world.scope.run("lease", (scope) => holdIdentityLease(running.server, scope));
       publishComponentMetrics(running.server, secrets.serving);
     },
     extraStopMs: shutdownDelayMs,

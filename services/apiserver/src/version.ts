@@ -14,7 +14,19 @@ export const kubernetesVersion = {
 } as const;
 
 /** The /version document. Clients require every field, so what is not known is empty. */
-export function versionDocument(build: Build | undefined): object {
+export function versionDocument(
+  build: Build | undefined,
+  minCompatibilityMinor: string = kubernetesVersion.minCompatibilityMinor,
+): object {
   const { gitCommit = "", gitTreeState = "", buildDate = "", compiler = "", platform = "" } = build ?? {};
-  return { ...kubernetesVersion, gitCommit, gitTreeState, buildDate, goVersion: "", compiler, platform };
+  return {
+    ...kubernetesVersion,
+    minCompatibilityMinor,
+    gitCommit,
+    gitTreeState,
+    buildDate,
+    goVersion: "",
+    compiler,
+    platform,
+  };
 }

@@ -50,6 +50,14 @@ export type HostFiles = {
 /** What this program was built from and runs on, in the terms of /version. */
 export type Build = Readonly<Record<"gitCommit" | "gitTreeState" | "buildDate" | "compiler" | "platform", string>>;
 
+/** Encodes one gzip stream. Each call returns the next bytes to send, which a reader can decode at once. */
+export interface GzipStream {
+  compress(bytes: Uint8Array): Uint8Array;
+  /** Adds the bytes without compressing them. */
+  store(bytes: Uint8Array): Uint8Array;
+  end(): Uint8Array;
+}
+
 /** A store in this process, which no other server writes to. */
 export type LocalStore = {
   readonly client: EtcdClient;
@@ -76,6 +84,8 @@ export type ApiserverWorld = {
   readonly avoidance?: Avoidance | undefined;
   readonly httpServer: HttpServer;
   readonly httpClient: HttpClient;
+  /** The networks that --egress-selector-config-file names. `httpClient` takes their routes. */
+  readonly egressNetworks?: readonly string[] | undefined;
   /** Undefined: without an event log, fed by the store's watch. */
   readonly eventBus: EventBus | undefined;
   /** Undefined: container logs are not stored. */
@@ -91,6 +101,12 @@ export type ApiserverWorld = {
   readonly verifySignature?: ((request: CertificateRequest) => boolean) | undefined;
   /** Compresses a streamed response body with gzip. */
   readonly compressPieces?: ((pieces: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>) | undefined;
+  /** Undefined: watches are not compressed. */
+  readonly gzipStream?: (() => GzipStream) | undefined;
+  /** SHA-256 in hex. Without it, discovery has no storage version hashes, and the server holds no Lease. */
+  readonly sha256?: ((text: string) => string) | undefined;
+  /** Undefined: the server holds no Lease. */
+  readonly hostname?: string | undefined;
   /** Counts a large page of the change feed that has been sent, so that its copies are freed early. */
   readonly countFeedPage?: ((bytes: number) => void) | undefined;
   /** gzip of a response body. */

@@ -4,6 +4,7 @@ import { Reinvocation } from "@keelson/admission";
 import type { FailureStatus, JsonObject, Kind, KubeObject } from "@keelson/api";
 import type { UserInfo } from "@keelson/rest";
 import type { Outcome } from "../outcome.ts";
+import type { Latencies } from "../request/latencies.ts";
 import type { Transaction } from "../storage/transaction.ts";
 
 /** Plugins that are enabled by default, by upstream's names. */
@@ -26,6 +27,7 @@ const standardPlugins = [
   "CertificateSubjectRestriction",
   "DefaultIngressClass",
   "PodTopologyLabels",
+  "NodeDeclaredFeatureValidator",
   "PodResizeValidator",
   "MutatingAdmissionPolicy",
   "MutatingAdmissionWebhook",
@@ -79,6 +81,7 @@ export type AdmissionRequest = {
   readonly warnings: string[];
   /** Plugins add audit annotations here. */
   readonly annotations: Map<string, string>;
+  readonly latencies?: Latencies | undefined;
   /** When the request times out, on the monotonic clock. */
   readonly deadlineMs: number;
   /** The object as it would be stored; for a delete the stored one. */
@@ -100,6 +103,7 @@ export type AdmissionPlugin = {
     | "DeviceChecks"
     | "CertificateRequestChecks"
     | "ExpressionCheck"
+    | "ReservedNames"
     | "EndpointAddresses"
     | "FieldEffects";
   readonly mutate?: (request: AdmissionRequest) => Promise<Outcome<KubeObject>> | Outcome<KubeObject>;

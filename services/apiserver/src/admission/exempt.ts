@@ -1,5 +1,5 @@
-// Admission configuration objects are never sent to webhooks, nor policies to policies, so that a broken one can always be
-// fixed.
+// Admission configuration objects are never sent to the webhooks of the API, nor policies to its policies, so that a broken
+// one can always be fixed. Those from files (manifests.ts) see them.
 import type { Kind } from "@keelson/api";
 
 const exempt: ReadonlySet<string> = new Set([

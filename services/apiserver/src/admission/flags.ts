@@ -25,7 +25,7 @@ export const admissionFlags = {
   "admission-control-config-file": {
     kind: "string",
     default: undefined,
-    help: "AdmissionConfiguration file with the defaults and exemptions of PodSecurity",
+    help: "AdmissionConfiguration file with the defaults of PodSecurity, and directories of webhooks and policies",
   },
 } as const satisfies FlagSpec;
 

@@ -7,11 +7,12 @@ import {
   type KubeObject,
   type MutatingAdmissionPolicy,
   type MutatingAdmissionPolicyBinding,
+  stringAt,
 } from "@keelson/api";
 import type { Outcome } from "../outcome.ts";
 import { type AdmissionPlugin, type AdmissionRequest, unchanged } from "./admission.ts";
 import { createAuthorize } from "./authorize-expressions.ts";
-import { isExemptFromPolicies } from "./exempt.ts";
+import { boundPolicies } from "./bound-policies.ts";
 import { acceptMutated } from "./mutated.ts";
 import { findParams } from "./params.ts";
 import type { PolicyParts } from "./policies.ts";
@@ -27,21 +28,20 @@ export function mutatingPolicies(parts: PolicyParts): AdmissionPlugin {
   return {
     name: "MutatingAdmissionPolicy",
     mutate: async (request) => {
-      if (isExemptFromPolicies(request.kind) || request.operation === "DELETE") return unchanged(request);
-      const policies = parts.lookup.all("mutatingadmissionpolicies") as readonly MutatingAdmissionPolicy[];
+      if (request.operation === "DELETE") return unchanged(request);
+      const policies = boundPolicies(parts, "mutating", request.kind);
       if (policies.length === 0) return unchanged(request);
-      const bindings = parts.lookup.all("mutatingadmissionpolicybindings") as readonly MutatingAdmissionPolicyBinding[];
       const reinvocation = request.reinvocation ?? new Reinvocation();
       reinvocation.begin(request.object);
       let { object } = request;
-      for (const policy of policies) {
+      for (const { policy, bindings } of policies) {
         const id = `policy/${policy.metadata.uid ?? ""}`;
         if (!reinvocation.isDue(id)) continue;
-        for (const binding of bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name)) {
+        for (const binding of bindings) {
           const changed = await apply(parts, { ...request, object }, policy, binding, compile);
           if (!changed.ok) return changed;
           const change = !jsonEqual(changed.value, object);
-          reinvocation.called(id, { change, wantsMore: policy.spec?.reinvocationPolicy === "IfNeeded" });
+          reinvocation.called(id, { change, wantsMore: stringAt(policy, "spec", "reinvocationPolicy") === "IfNeeded" });
           object = changed.value;
         }
       }

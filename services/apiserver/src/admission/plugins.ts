@@ -1,6 +1,6 @@
 // The admission plugins in upstream's order: built-in plugins, then policies and webhooks, then ResourceQuota.
 import type { KindTable } from "@keelson/api";
-import { must } from "@keelson/base";
+import { AppError, must } from "@keelson/base";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { WebhookCaller } from "../egress/webhook-caller.ts";
 import { WebhookResolver } from "../egress/webhook-resolver.ts";
@@ -16,13 +16,14 @@ import { alwaysPullImages } from "./always-pull-images.ts";
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from "./certificate-approval.ts";
 import { certificateRequestChecks, clusterTrustBundleAttest } from "./certificate-signers.ts";
 import { claimStatusAuthorization } from "./claim-status.ts";
-import { readAdmissionFile } from "./config-file.ts";
+import { type PodSecurityConfig, readAdmissionFile } from "./config-file.ts";
 import { defaultIngressClass, defaultStorageClass } from "./default-classes.ts";
 import { deviceChecks } from "./device-checks.ts";
 import { expressionCheck } from "./expression-check.ts";
 import { fieldEffects } from "./field-effects.ts";
 import type { AdmissionConfig } from "./flags.ts";
 import { limitRanger } from "./limit-ranger.ts";
+import { AdmissionManifests, reservedNames } from "./manifests.ts";
 import { mutatingPolicies } from "./mutating-policies.ts";
 import { namespaceLifecycle } from "./namespace-lifecycle.ts";
 import { nodeRestriction } from "./node-restriction/plugin.ts";
@@ -35,7 +36,7 @@ import {
   namespaceExists,
 } from "./optional-plugins.ts";
 import { ownerReferences } from "./owner-references.ts";
-import { podResizeValidator, podTopologyLabels } from "./pod-and-node.ts";
+import { nodeDeclaredFeatureValidator, podResizeValidator, podTopologyLabels } from "./pod-and-node.ts";
 import { defaultTolerationSeconds, type DefaultTolerations, priority, taintNodesByCondition } from "./pod-defaults.ts";
 import { podPreset } from "./pod-preset.ts";
 import { podSecurity } from "./pod-security.ts";
@@ -52,7 +53,12 @@ import type { ConvertParts } from "./subject.ts";
 import { webhookRecorder } from "./webhook-metrics.ts";
 import { mutatingWebhooks, validatingWebhooks, type WebhookParts } from "./webhooks.ts";
 
-export type PluginInputs = {
+type PluginSettings = {
+  readonly podSecurityConfig: PodSecurityConfig | undefined;
+  readonly manifests: AdmissionManifests;
+};
+
+export type PluginInputs = PluginSettings & {
   readonly world: ApiserverWorld;
   readonly config: {
     readonly listenAddress: string;
@@ -67,6 +73,18 @@ export type PluginInputs = {
   readonly kinds: () => KindTable;
 };
 
+/** Reads --admission-control-config-file. The manifests that it names are not loaded yet. */
+export function readPluginSettings(world: ApiserverWorld, { configFile, plugins }: AdmissionConfig): PluginSettings {
+  if (configFile === undefined)
+    return { podSecurityConfig: undefined, manifests: new AdmissionManifests(new Map(), world) };
+  const { readFile } = must(world.files, "a server with an admission configuration reads files");
+  const file = readAdmissionFile(configFile, readFile);
+  const disabled = [...file.manifestDirectories.keys()].find((plugin) => !plugins.has(plugin));
+  if (disabled !== undefined)
+    throw new AppError("file.invalid", `${configFile}: ${disabled} has manifests, but is disabled`);
+  return { podSecurityConfig: file.podSecurity, manifests: new AdmissionManifests(file.manifestDirectories, world) };
+}
+
 /** Returns the enabled plugins. */
 export function admissionPlugins({
   world,
@@ -75,6 +93,8 @@ export function admissionPlugins({
   objects,
   authorizer,
   kinds,
+  podSecurityConfig,
+  manifests,
 }: PluginInputs): AdmissionPlugin[] {
   const { clock, entropy, telemetry, httpClient } = world;
   const uid = (): string => uuid(entropy.bytes(16));
@@ -84,6 +104,7 @@ export function admissionPlugins({
   const webhooks: WebhookParts = {
     convert,
     lookup,
+    manifests,
     kinds: () => kinds().all,
     authorizer,
     clock,
@@ -92,15 +113,7 @@ export function admissionPlugins({
     uid,
     record: webhookRecorder(telemetry.metrics),
   };
-  const policies = { lookup, objects, kinds, authorizer, convert };
-  const { configFile } = config.admission;
-  const podSecurityConfig =
-    configFile === undefined
-      ? undefined
-      : readAdmissionFile(
-          configFile,
-          must(world.files, "a server with an admission configuration reads files").readFile,
-        );
+  const policies = { lookup, manifests, objects, kinds, authorizer, convert };
   const all: AdmissionPlugin[] = [
     alwaysAdmit,
     namespaceAutoProvision({ objects, world }, lookup),
@@ -130,6 +143,7 @@ export function admissionPlugins({
     defaultIngressClass(lookup),
     denyServiceExternalIps,
     podTopologyLabels(lookup),
+    nodeDeclaredFeatureValidator(lookup),
     podResizeValidator(lookup),
     mutatingPolicies(policies),
     mutatingWebhooks(webhooks),
@@ -146,6 +160,7 @@ export function admissionPlugins({
     ...(config.admission.allowsAnyClaimStatus === true ? [] : [claimStatusAuthorization(authorizer)]),
     certificateRequestChecks(authorizer, world),
     expressionCheck,
+    reservedNames,
     endpointAddresses(config),
     fieldEffects(lookup),
   ];

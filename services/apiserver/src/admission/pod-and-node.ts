@@ -1,4 +1,4 @@
-// The plugins that compare a pod with its Node: PodResizeValidator and PodTopologyLabels.
+// The plugins that compare a pod with its Node: NodeDeclaredFeatureValidator, PodResizeValidator and PodTopologyLabels.
 import { amountsOf } from "@keelson/admission";
 import { podAmounts } from "@keelson/admission/internal";
 import {
@@ -16,6 +16,37 @@ import {
 import { withMeta } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, type AdmissionRequest, unchanged } from "./admission.ts";
+
+/** Rejects a resize that the pod's kubelet would ignore, because it does not declare the feature. */
+export function nodeDeclaredFeatureValidator(lookup: Lookup): AdmissionPlugin {
+  return {
+    name: "NodeDeclaredFeatureValidator",
+    validate: (request) => {
+      if (request.subresource !== "resize" || !isPods(request)) return undefined;
+      const nodeName = stringAt(request.object, "spec", "nodeName");
+      const needed = featuresOfResize(request.object as Pod, request.old as Pod);
+      if (nodeName === "" || needed.length === 0) return undefined;
+      return lookup.get(`/registry/minions/${nodeName}`).then((node) => {
+        if (node === undefined) return forbidden(request.kind, request.name, `node "${nodeName}" not found`);
+        const missing = needed.filter((name) => (node as Node).status?.declaredFeatures?.includes(name) !== true);
+        if (missing.length === 0) return undefined;
+        const why = `pod update requires features ${missing.join(", ")} which are not available on node "${nodeName}"`;
+        return forbidden(request.kind, request.name, why);
+      });
+    },
+  };
+}
+
+function featuresOfResize({ spec }: Pod, { spec: old }: Pod): readonly string[] {
+  const resizesInitContainer = old?.initContainers?.some(
+    ({ restartPolicy, resources }, index) =>
+      restartPolicy !== "Always" && !jsonEqual(resources, spec?.initContainers?.[index]?.resources),
+  );
+  return [
+    ...(jsonEqual(spec?.resources, old?.resources) ? [] : ["InPlacePodLevelResourcesVerticalScaling"]),
+    ...(resizesInitContainer === true ? ["InPlacePodVerticalScalingInitContainers"] : []),
+  ];
+}
 
 /** Rejects a resize that the pod's node could not apply even if it ran no other pod. */
 export function podResizeValidator(lookup: Lookup): AdmissionPlugin {

@@ -18,11 +18,11 @@ import {
 import type { Outcome } from "../outcome.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 import { createAuthorize } from "./authorize-expressions.ts";
-import { isExemptFromPolicies } from "./exempt.ts";
+import { boundPolicies, type PolicySources } from "./bound-policies.ts";
 import { findParams, type ParamParts } from "./params.ts";
 import { type ConvertParts, equivalentsOf, namespaceLabelsOf, convertRequest, targetOf } from "./subject.ts";
 
-export type PolicyParts = ConvertParts & ParamParts & Parameters<typeof createAuthorize>[0];
+export type PolicyParts = ConvertParts & ParamParts & PolicySources & Parameters<typeof createAuthorize>[0];
 
 type Denial = { readonly finding: PolicyFinding; readonly policy: string; readonly binding: string };
 
@@ -36,17 +36,15 @@ export function validatingPolicies(parts: PolicyParts): AdmissionPlugin {
   return {
     name: "ValidatingAdmissionPolicy",
     validate: async (request) => {
-      if (isExemptFromPolicies(request.kind)) return undefined;
-      const policies = parts.lookup.all("validatingadmissionpolicies") as readonly ValidatingAdmissionPolicy[];
-      if (policies.length === 0) return undefined;
-      const bindings = parts.lookup.all(
-        "validatingadmissionpolicybindings",
-      ) as readonly ValidatingAdmissionPolicyBinding[];
       const denials: Denial[] = [];
-      for (const policy of policies) {
-        const own = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name);
-        if (own.length === 0) continue;
-        const decided = await decide(parts, request, policy, own, compile);
+      for (const { policy, bindings } of boundPolicies(parts, "validating", request.kind)) {
+        const decided = await decide(
+          parts,
+          request,
+          policy,
+          bindings as readonly ValidatingAdmissionPolicyBinding[],
+          compile,
+        );
         if (!decided.ok) return decided.status;
         denials.push(...decided.value);
       }

@@ -7,7 +7,16 @@ import type { AdmissionRequest } from "./admission.ts";
 
 export type RequestAttributes = Pick<
   AdmissionRequest,
-  "user" | "verb" | "auditId" | "dryRun" | "options" | "warnings" | "annotations" | "isBodyAudited" | "deadlineMs"
+  | "user"
+  | "verb"
+  | "auditId"
+  | "dryRun"
+  | "options"
+  | "warnings"
+  | "annotations"
+  | "isBodyAudited"
+  | "deadlineMs"
+  | "latencies"
 >;
 
 type RequestOptions = { readonly dryRun: boolean } & Partial<WriteOptions & DeleteOptions>;
@@ -27,6 +36,7 @@ export function requestAttributesOf(
     options: kind === undefined ? {} : { kind, apiVersion: "meta.k8s.io/v1", ...optionsAsSent(context, given) },
     warnings,
     annotations,
+    latencies: context.latencies,
     isBodyAudited: context.trail?.level.startsWith("Request") === true,
     deadlineMs: startedMonoMs + context.settings.timeoutMs,
   };

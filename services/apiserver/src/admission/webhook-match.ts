@@ -6,10 +6,12 @@ import type { Outcome } from "../outcome.ts";
 import type { Lookup } from "../storage/lookup.ts";
 import type { AdmissionRequest } from "./admission.ts";
 import { createAuthorize } from "./authorize-expressions.ts";
+import { isExempt } from "./exempt.ts";
 import { type ConvertParts, convertRequest, equivalentsOf, namespaceLabelsOf, targetOf } from "./subject.ts";
 
 export type HookParts = ConvertParts & {
   readonly lookup: Lookup;
+  readonly manifests: Pick<Lookup, "all">;
   readonly kinds: () => readonly Kind[];
   readonly authorizer: Authorizer;
 };
@@ -18,15 +20,19 @@ export type Webhook = ValidatingWebhook & Pick<MutatingWebhook, "reinvocationPol
 
 export type Hook = { readonly id: string; readonly configuration: string; readonly webhook: Webhook };
 
-/** All webhooks, ordered by the name of their configuration. */
-export function hooksIn(lookup: Lookup, resource: string): readonly Hook[] {
-  return lookup.all(resource).flatMap((entry) =>
-    objectsAt(entry, "webhooks").map((webhook, index) => ({
-      id: `${resource}/${entry.metadata.uid ?? ""}/${index}`,
-      configuration: entry.metadata.name ?? "",
-      webhook: webhook as unknown as Webhook,
-    })),
-  );
+/** The webhooks that may see `kind`: those from files, then those of the API, each ordered by their configuration's name. */
+export function hooksIn({ lookup, manifests }: HookParts, resource: string, kind: Kind): readonly Hook[] {
+  const stored = isExempt(kind) ? [] : lookup.all(resource);
+  return manifests
+    .all(resource)
+    .concat(stored)
+    .flatMap((entry) =>
+      objectsAt(entry, "webhooks").map((webhook, index) => ({
+        id: `${resource}/${entry.metadata.uid ?? ""}/${index}`,
+        configuration: entry.metadata.name ?? "",
+        webhook: webhook as unknown as Webhook,
+      })),
+    );
 }
 
 /** The kind in which to send the request to the webhook; undefined if the webhook does not match. */

@@ -1,6 +1,5 @@
 // MutatingAdmissionWebhook and ValidatingAdmissionWebhook. Mutating webhooks are called serially, ordered by
-// configuration name, and validating webhooks in parallel. Admission configuration objects are never sent to a webhook,
-// so that a broken one can always be fixed.
+// configuration name, and validating webhooks in parallel.
 import { admissionReview, readVerdict, Reinvocation, reviewVersionOf, type Verdict } from "@keelson/admission";
 import {
   badRequest,
@@ -18,7 +17,6 @@ import type { Clock, Telemetry } from "@keelson/ports";
 import type { WebhookCaller } from "../egress/webhook-caller.ts";
 import type { Outcome } from "../outcome.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
-import { isExempt } from "./exempt.ts";
 import { acceptMutated } from "./mutated.ts";
 import { convertRequest, type VersionedRequest } from "./subject.ts";
 import { type Hook, type HookParts, hooksIn, kindFor } from "./webhook-match.ts";
@@ -42,8 +40,7 @@ export function mutatingWebhooks(parts: WebhookParts): AdmissionPlugin {
   return {
     name: "MutatingAdmissionWebhook",
     mutate: async (request) => {
-      if (isExempt(request.kind)) return { ok: true, value: request.object };
-      const hooks = hooksIn(parts.lookup, "mutatingwebhookconfigurations");
+      const hooks = hooksIn(parts, "mutatingwebhookconfigurations", request.kind);
       if (hooks.length === 0) return { ok: true, value: request.object };
       const reinvocation = request.reinvocation ?? new Reinvocation();
       reinvocation.begin(request.object);
@@ -75,8 +72,7 @@ export function validatingWebhooks(parts: WebhookParts): AdmissionPlugin {
   return {
     name: "ValidatingAdmissionWebhook",
     validate: async (request) => {
-      if (isExempt(request.kind)) return undefined;
-      const hooks = hooksIn(parts.lookup, "validatingwebhookconfigurations");
+      const hooks = hooksIn(parts, "validatingwebhookconfigurations", request.kind);
       const answers = await Promise.all(
         hooks.map(async (hook, index) => {
           const kind = await kindFor(parts, hook, request);
@@ -103,7 +99,9 @@ async function invokeWebhook(
   mutating: boolean,
 ): Promise<CallResult> {
   const startedMs = parts.clock.monoMs();
+  const answered = seen.request.latencies?.start(mutating ? "mutating-webhook" : "validating-webhook");
   const asked = await invokeOnce(parts, hook, seen, mutating);
+  answered?.();
   const { name, failurePolicy: onFailure } = hook.webhook;
   parts.record({
     name,

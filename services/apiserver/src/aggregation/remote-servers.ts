@@ -64,6 +64,8 @@ export class RemoteServers {
       ca: ca === "" ? undefined : ca,
       isUnverified,
     };
-    return this.#origins.take(`${url} ${isUnverified} ${ca}`, () => this.#parts.http.origin(url, tls));
+    return this.#origins.take(`${url} ${isUnverified} ${ca}`, () =>
+      this.#parts.http.origin(url, tls, { network: "cluster" }),
+    );
   }
 }

@@ -108,6 +108,7 @@ export function createAuditor(world: ApiserverWorld, config: AuditConfig): Audit
       } else if (answer?.kind === "pieces") trail.answers(answer.code);
       else if (answer?.kind === "failure") trail.returns(answer.status);
       trail.ends();
+      context.latencies?.annotate(context.annotations);
       const last = trail.isRefused ? "ResponseStarted" : "ResponseComplete";
       await emit(context, trail, isBroken ? "Panic" : last);
     },

@@ -11,18 +11,23 @@ export const auditFlags = {
   "audit-policy-file": { kind: "string", default: undefined, help: "audit policy file (a Policy of audit.k8s.io/v1)" },
   "audit-log-path": { kind: "string", default: undefined, help: "path of the audit log; - means standard output" },
   "audit-log-format": { kind: "string", default: "json", oneOf: ["json", "legacy"], help: "format of the audit log" },
-  "audit-log-maxage": { kind: "int", default: 0, min: 0, help: "days to retain rotated audit logs; 0 means no limit" },
+  "audit-log-maxage": {
+    kind: "int",
+    default: 366,
+    min: 0,
+    help: "days to retain rotated audit logs; 0 means no limit",
+  },
   "audit-log-maxbackup": {
     kind: "int",
-    default: 0,
+    default: 100,
     min: 0,
     help: "number of rotated audit logs to retain; 0 means no limit",
   },
   "audit-log-maxsize": {
     kind: "int",
-    default: 0,
+    default: 100,
     min: 0,
-    help: "size in MiB at which the audit log is rotated; 0 means 100",
+    help: "size in MiB at which the audit log is rotated; 0 turns rotation off",
   },
   "audit-log-compress": { kind: "bool", default: false, help: "compress rotated audit logs with gzip" },
   "audit-log-version": {
@@ -160,7 +165,7 @@ export function auditConfigOf(values: FlagValues<typeof auditFlags>, problems: s
         : {
             path,
             isLegacy: values["audit-log-format"] === "legacy",
-            bytesMax: (values["audit-log-maxsize"] || defaultFileMb) * 1024 * 1024,
+            bytesMax: (values["audit-log-maxsize"] || Number.POSITIVE_INFINITY) * 1024 * 1024,
             backupsMax: values["audit-log-maxbackup"],
             daysMax: values["audit-log-maxage"],
             compress: values["audit-log-compress"],
@@ -172,8 +177,6 @@ export function auditConfigOf(values: FlagValues<typeof auditFlags>, problems: s
         : { configFile, initialBackoffMs: values["audit-webhook-initial-backoff"], delivery: webhook },
   };
 }
-
-const defaultFileMb = 100;
 
 function deliveryOf(
   values: FlagValues<typeof auditFlags>,

@@ -22,10 +22,12 @@ export type AuthenticatorOptions = {
 export async function authenticate(request: HttpRequest, options: AuthenticatorOptions): Promise<Authentication> {
   // A certificate without a common name identifies no user, so other credentials are tried.
   if (request.clientCertificate !== undefined && request.clientCertificate.commonName !== "") {
-    const { commonName, organizations, fingerprint } = request.clientCertificate;
+    const { commonName, organizations, fingerprint, uids } = request.clientCertificate;
+    if (uids !== undefined && (uids.length !== 1 || uids[0] === ""))
+      return { ok: false, reason: "the certificate has several UIDs, or an empty one" };
     const extra =
       fingerprint === undefined ? {} : { "authentication.kubernetes.io/credential-id": [`X509SHA256=${fingerprint}`] };
-    return { ok: true, user: authenticated({ name: commonName, uid: "", groups: organizations, extra }) };
+    return { ok: true, user: authenticated({ name: commonName, uid: uids?.[0] ?? "", groups: organizations, extra }) };
   }
   const header = request.headers["authorization"];
   const nobody: Authentication = options.mayBeAnonymous(request.path)

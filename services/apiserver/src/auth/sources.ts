@@ -8,6 +8,7 @@ import { type AuthorizationMode, type AuthorizerStep, readAuthorizationFile } fr
 import type { AuthConfig } from "./flags.ts";
 import { type BootstrapTokenWorld, createBootstrapTokens } from "./tokens/bootstrap-tokens.ts";
 import { type AnonymousRule, issuerOfFlags, readAuthenticationFile } from "./tokens/config.ts";
+import { createFetchRecorder } from "./tokens/issuer-metrics.ts";
 import { createIssuers, type TokenReader } from "./tokens/issuers.ts";
 import type { AccessWebhookConfig } from "./webhook/access-webhook.ts";
 import { createTokenWebhook } from "./webhook/token-webhook.ts";
@@ -33,6 +34,10 @@ export function tokenSources(
       ? undefined
       : used(auth.authenticationFile, readAuthenticationFile(readFile(auth.authenticationFile)));
   const issuers = [...(file?.issuers ?? []), ...(auth.oidc === undefined ? [] : [issuerOfFlags(auth.oidc, readFile)])];
+  for (const { url, network } of issuers) {
+    if (network !== undefined && world.egressNetworks?.includes(network) !== true)
+      throw new AppError("file.invalid", `the issuer ${url} needs "${network}" in --egress-selector-config-file`);
+  }
   const sleep = (ms: number): Promise<void> => scope.sleep(ms);
   return {
     anonymous: file?.anonymous,
@@ -40,7 +45,7 @@ export function tokenSources(
       ...bootstrap,
       ...(issuers.length === 0 || verifyJwt === undefined
         ? []
-        : [createIssuers(issuers, { clock, httpClient, verifyJwt })]),
+        : [createIssuers(issuers, { clock, httpClient, verifyJwt, recordFetch: createFetchRecorder(world) })]),
       ...(auth.tokenWebhook === undefined
         ? []
         : [createTokenWebhook(auth.tokenWebhook, apiAudiences, { clock, httpClient, readFile, sleep })]),

@@ -11,6 +11,8 @@ export type Fetch = {
   readonly origin: string;
   readonly target: string;
   readonly headers?: HttpHeaders;
+  /** The server runs on this host, and not in the cluster's network. */
+  readonly isOnHost?: boolean;
   readonly tls?: ClientTls | undefined;
   readonly timeoutMs?: number;
 };
@@ -27,7 +29,9 @@ export async function fetchBytes(world: FetchWorld, fetch: Fetch): Promise<Uint8
 /** A whole response of any status. Throws AppError if there is none. */
 export async function fetchResponse(world: FetchWorld, fetch: Fetch): Promise<Fetched> {
   const { target, headers = {}, timeoutMs = metricsTimeoutMs } = fetch;
-  const origin = world.httpClient.origin(fetch.origin, fetch.tls);
+  const origin = world.httpClient.origin(fetch.origin, fetch.tls, {
+    network: fetch.isOnHost === true ? undefined : "cluster",
+  });
   try {
     const response = await origin.request({ method: "GET", target, headers, timeoutMs });
     const body = await readResponseBody(response, world.clock, {

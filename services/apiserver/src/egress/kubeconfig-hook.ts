@@ -26,7 +26,11 @@ export class KubeconfigHook {
     this.#config = loadKubeconfig(path, world.readFile);
     const [, origin = "", target = ""] = /^(https?:\/\/[^/?#]+)([^#]*)/i.exec(this.#config.servers[0] ?? "") ?? [];
     const { ca, certificate, key, serverName, proxy = "environment" } = this.#config;
-    this.#origin = world.httpClient.origin(origin, { ca, certificate, key, serverName }, { proxy, isThirdParty: true });
+    this.#origin = world.httpClient.origin(
+      origin,
+      { ca, certificate, key, serverName },
+      { proxy, network: "controlplane", isThirdParty: true },
+    );
     this.#target = target === "" ? "/" : target;
   }
 

@@ -68,6 +68,8 @@ export class WebhookCaller {
           ...(isService && { host: endpoint.host }),
         },
         body: utf8(JSON.stringify(question)),
+        // A review is sent again after a conflict too, so a webhook has to expect it twice.
+        isIdempotent: true,
         timeoutMs,
       });
       const leftMs = timeoutMs - (this.#clock.monoMs() - started);
@@ -85,9 +87,13 @@ export class WebhookCaller {
     }
   }
 
-  /** Undefined for an invalid URL. A Service is inside the cluster, so it is never called through a proxy. */
+  /** Undefined for an invalid URL. A Service is inside the cluster, so it is never called through the proxy of the environment. */
   #originOf(url: string, ca: string, isService: boolean): ReturnType<OriginPool["take"]> | undefined {
-    const options = { proxy: isService ? undefined : "environment", isThirdParty: true } as const;
+    const options = {
+      proxy: isService ? undefined : "environment",
+      network: isService ? "cluster" : "controlplane",
+      isThirdParty: true,
+    } as const;
     try {
       return this.#origins.take(`${url} ${isService} ${ca}`, () =>
         this.#http.origin(url, ca === "" ? {} : { ca }, options),

@@ -2,14 +2,16 @@
 import { type FailureStatus, forbidden, tooManyRequests, unauthorized } from "@keelson/api";
 import { forbiddenMessage, type RequestInfo, type UserInfo } from "@keelson/rest";
 import type { Auditor } from "../audit/auditor.ts";
-import { authenticate, type AuthenticatorOptions } from "../auth/authenticate.ts";
+import { anonymous, authenticate, type AuthenticatorOptions } from "../auth/authenticate.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { impersonate } from "../auth/impersonate.ts";
+import { measureImpersonation } from "../auth/impersonation-metrics.ts";
 import type { Fairness } from "../fairness/fairness.ts";
 import { isNodeLeaseRenewal, type NodeLeaseBatches } from "../fairness/node-lease-batches.ts";
 import { seatRequestOf, type WidthParts } from "../fairness/width.ts";
 import { observeHead } from "../request/head-observer.ts";
 import { attributesOf, type Filtered, type RequestContext } from "../request/request-context.ts";
+import type { ApiserverWorld } from "../world.ts";
 
 export type FilterParts = WidthParts & {
   readonly auditor: Auditor | undefined;
@@ -17,6 +19,7 @@ export type FilterParts = WidthParts & {
   readonly authorizer: Authorizer;
   readonly fairness: Fairness;
   readonly nodeLeaseBatches: NodeLeaseBatches;
+  readonly world: Pick<ApiserverWorld, "clock" | "telemetry">;
 };
 
 type Filter = (parts: FilterParts, context: RequestContext) => Promise<Filtered>;
@@ -25,7 +28,12 @@ export const filters: readonly Filter[] = [authenticateAndAudit, actAs, authoriz
 
 /** A request that fails authentication is audited too. */
 async function authenticateAndAudit(parts: FilterParts, unknown: RequestContext): Promise<Filtered> {
+  const authenticated = unknown.latencies?.start("authentication");
   const identity = await authenticate(unknown.request, parts.authenticator);
+  authenticated?.();
+  // Streams are cheap to open and to cancel, so a client without an identity has to pay for a connection each time.
+  if ((!identity.ok || identity.user.name === anonymous.name) && unknown.settings.closesUnauthenticated)
+    unknown.response.closeHttp2Connection?.();
   const context = identity.ok ? { ...unknown, user: identity.user } : unknown;
   const about = { isAuthenticated: identity.ok, isLongRunning: isLongRunning(context.info) };
   const audited = parts.auditor === undefined ? { context } : await parts.auditor.begin(context, about);
@@ -33,7 +41,15 @@ async function authenticateAndAudit(parts: FilterParts, unknown: RequestContext)
 }
 
 async function actAs(parts: FilterParts, context: RequestContext): Promise<Filtered> {
-  const acting = await impersonate(attributesOf(context.info, context.user), context.request.headers, parts.authorizer);
+  const { headers } = context.request;
+  const attempt = (authorizer: Pick<Authorizer, "ask">) =>
+    impersonate(attributesOf(context.info, context.user), headers, authorizer);
+  const isAsked = Boolean(headers["impersonate-user"]);
+  const decided = isAsked ? context.latencies?.start("impersonation") : undefined;
+  const acting = await (isAsked
+    ? measureImpersonation(parts.world, parts.authorizer, attempt)
+    : attempt(parts.authorizer));
+  decided?.();
   if (!acting.ok) return { context, refusal: acting.status };
   if (acting.value === undefined) return { context };
   const { user, constraint } = acting.value;
@@ -43,12 +59,16 @@ async function actAs(parts: FilterParts, context: RequestContext): Promise<Filte
 
 /** A forbidden request also waits for a seat, so that Priority and Fairness limits those too. */
 async function authorizeAndQueue(parts: FilterParts, context: RequestContext): Promise<Filtered> {
+  const decided = context.latencies?.start("authorization");
   const refusal = await authorize(parts, context, context.user);
+  decided?.();
   // Before the seat is taken, so that waiting for the batch holds up no other request.
   if (refusal === undefined && isNodeLeaseRenewal(context.info)) await parts.nodeLeaseBatches.join();
   const isWatch = context.info.isResource && context.info.verb === "watch";
   if (isLongRunning(context.info) && !isWatch) return { context, refusal };
+  const dequeued = context.latencies?.start("apf-queue-wait");
   const seat = await parts.fairness.enter(seatRequestOf(parts, context));
+  dequeued?.();
   if (seat === undefined) return { context, refusal: tooManyRequests("too many requests, please try again later", 1) };
   // The seat is held until the response is sent, because a long list is encoded while it is sent. A watch releases it
   // with its response headers.

@@ -6,6 +6,7 @@ import type { HttpHandler } from "@keelson/ports";
 import { first } from "@keelson/rest";
 import type { Auditor } from "../audit/auditor.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
+import { Latencies } from "../request/latencies.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { respond, sendFailure } from "../request/respond.ts";
 import type { RequestSettings } from "../request/settings.ts";
@@ -29,6 +30,7 @@ export type HandlerParts = DispatchParts &
 export function createHandler(parts: HandlerParts, metrics: RequestMetrics): HttpHandler {
   return async (request, response) => {
     let context = openContext(parts.world, request, response, parts.config.requests);
+    if (parts.auditor !== undefined) context = { ...context, latencies: new Latencies(parts.world.clock) };
     const { info } = context;
     const started = parts.world.clock.monoMs();
     let code = 500;
@@ -49,7 +51,9 @@ export function createHandler(parts: HandlerParts, metrics: RequestMetrics): Htt
     try {
       answer = await (typeof timeoutMs === "number" ? withDeadline(parts, decided, timeoutMs) : decided);
       isAnswered = true;
+      const written = context.latencies?.start("response-write");
       code = await respond(context, answer, parts.world);
+      written?.();
       endRequestSpan(parts.world.telemetry, context, { code });
     } catch (error) {
       if (error instanceof AssertionFailure)
@@ -68,7 +72,7 @@ export function createHandler(parts: HandlerParts, metrics: RequestMetrics): Htt
     await parts.auditor?.end(context, answer, isBroken);
     const certificateEndsMs = request.clientCertificate?.endsMs;
     if (certificateEndsMs !== undefined) metrics.certificate?.(certificateEndsMs - context.startedMs);
-    metrics.record(info, code, parts.world.clock.monoMs() - started);
+    metrics.record(info, code, parts.world.clock.monoMs() - started, context.query.has("dryRun"));
   };
 }
 

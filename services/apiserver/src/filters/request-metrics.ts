@@ -5,7 +5,8 @@ import type { Histogram, Metrics } from "@keelson/ports";
 import type { RequestInfo } from "@keelson/rest";
 
 export type RequestMetrics = {
-  record(info: RequestInfo, code: number, elapsedMs: number): void;
+  /** A dry run is left out of the SLI. */
+  record(info: RequestInfo, code: number, elapsedMs: number, isDryRun?: boolean): void;
   /** A request presented a client certificate that is valid for this much longer. */
   certificate?(leftMs: number): void;
 };
@@ -18,7 +19,11 @@ type Series = {
   readonly totals: Map<number, Observe>;
 };
 
-const buckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
+/** Upstream's bounds, and 0.01, 0.25, 0.5 and 2.5. */
+const buckets = [
+  0.005, 0.01, 0.025, 0.05, 0.1, 0.2, 0.25, 0.4, 0.5, 0.6, 0.8, 1, 1.25, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45,
+  60,
+];
 const hours = [0, 0.5, 1, 2, 6, 12, 24, 48, 96, 168, 720, 2_160, 4_320, 8_640];
 const verbs: ReadonlyMap<string, string> = new Map([
   ["get", "GET"],
@@ -55,10 +60,11 @@ export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): 
       kind !== undefined && info.subresource !== "" && subresourceOf(kind, info.subresource) !== undefined;
     const subresource = isKnown ? info.subresource : "";
     const known = kind === undefined ? others : (byKind.get(kind) ?? new Map<string, Series>());
-    const key = verb + scope + subresource;
+    const page = info.path === "/flagz" || info.path === "/statusz" ? info.path.slice(1) : "";
+    const key = verb + scope + subresource + page;
     let series = known.get(key);
     if (series !== undefined) return series;
-    const { group = "", version = "", resource = "" } = kind === undefined ? {} : info;
+    const { group = "", version = "", resource = page } = kind === undefined ? {} : info;
     const labels = { verb, group, version, resource, subresource, scope, component: "apiserver" };
     series = {
       labels,
@@ -81,7 +87,7 @@ export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): 
   const observeExpiry = bind(expiry, {});
   return {
     certificate: (leftMs) => observeExpiry(leftMs / 1000),
-    record: (info, code, elapsedMs) => {
+    record: (info, code, elapsedMs, isDryRun = false) => {
       const series = seriesOf(info);
       let add = series.totals.get(code);
       if (add === undefined) {
@@ -90,7 +96,9 @@ export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): 
         series.totals.set(code, add);
       }
       add(1);
-      for (const observe of series.latencies) observe(elapsedMs / 1000);
+      const [duration, sliDuration] = series.latencies;
+      duration?.(elapsedMs / 1000);
+      if (!isDryRun) sliDuration?.(elapsedMs / 1000);
       // A disruption budget also answers 429, to an eviction.
       if (code === 504 || (code === 429 && info.subresource !== "eviction"))
         terminations.add(1, { ...series.labels, code: String(code) });

@@ -43,9 +43,10 @@ it("every flag changes the configuration or is named in a warning or an error", 
 
 it.each([
   "--authorization-policy-file=f",
-  "--egress-selector-config-file=f",
   "--etcd-servers-overrides=/events#https://b",
-  "--service-account-signing-endpoint=s",
+  "--service-account-signing-endpoint=@s",
+  "--tls-curve-preferences=22",
+  "--min-compatibility-version=1.38",
   "--tls-sni-cert-key=c,k",
   "--enable-admission-plugins=ImagePolicyWebhook",
   "--admission-control=EventRateLimit",

@@ -73,7 +73,7 @@ export function relayHandler(parts: RelayParts, component: ComponentMetrics): Ht
 }
 
 async function relay(world: FetchWorld, { name, host, port }: ComponentMetrics, request: HttpRequest): Promise<Answer> {
-  const fetch = { origin: `http://${host}:${port}`, target: request.path };
+  const fetch = { origin: `http://${host}:${port}`, target: request.path, isOnHost: true };
   try {
     if (zPagePaths.has(request.path)) {
       const page = await fetchResponse(world, { ...fetch, headers: { accept: request.headers["accept"] ?? "*/*" } });

@@ -6,6 +6,7 @@ import type { AuditTrail } from "@keelson/audit";
 import type { WriteCause } from "@keelson/feeds";
 import { type Attributes, parseRevision, type Query, type RequestInfo, type UserInfo } from "@keelson/rest";
 import { commandLengthMax, whyLengthMax } from "../limits.ts";
+import type { Latencies } from "./latencies.ts";
 import type { RequestSettings } from "./settings.ts";
 
 export type RequestContext = {
@@ -34,6 +35,8 @@ export type RequestContext = {
   readonly leaveSeat?: () => void;
   /** Set if the audit policy records this request. */
   readonly trail?: AuditTrail;
+  /** Set if the server audits. */
+  readonly latencies?: Latencies;
 };
 
 /** The result of a filter: the context for the following steps, and the Status if the request ends here. */

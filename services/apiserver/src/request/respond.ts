@@ -112,7 +112,7 @@ async function sendPieces(
 /** nginx's status code for a client that disconnected. */
 const clientClosed = 499;
 
-function acceptsGzip(headers: HttpHeaders): boolean {
+export function acceptsGzip(headers: HttpHeaders): boolean {
   return /\bgzip\b/.test(headers["accept-encoding"] ?? "");
 }
 

@@ -31,6 +31,12 @@ export type RequestSettings = {
   readonly isCompressed: boolean;
   /** The feature gate WatchList. */
   readonly hasWatchList: boolean;
+  /** The feature gate WatchListCompression. */
+  readonly isWatchListCompressed: boolean;
+  /** The feature gate AllowUnsafeMalformedObjectDeletion. */
+  readonly allowsUnsafeDeletion: boolean;
+  /** The feature gate UnauthenticatedHTTP2DOSMitigation. */
+  readonly closesUnauthenticated: boolean;
   /** The feature gate AuthorizePodWebsocketUpgradeCreatePermission. */
   readonly streamsNeedCreate: boolean;
 };
@@ -56,6 +62,9 @@ export function requestSettingsOf(
     strictTransportSecurity: directives.length === 0 ? undefined : directives.join("; "),
     isCompressed: !disabledGates.has("APIResponseCompression"),
     hasWatchList: !disabledGates.has("WatchList"),
+    isWatchListCompressed: !disabledGates.has("WatchListCompression"),
+    allowsUnsafeDeletion: !disabledGates.has("AllowUnsafeMalformedObjectDeletion"),
+    closesUnauthenticated: !disabledGates.has("UnauthenticatedHTTP2DOSMitigation"),
     streamsNeedCreate: !disabledGates.has("AuthorizePodWebsocketUpgradeCreatePermission"),
   };
 }

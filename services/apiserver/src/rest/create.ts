@@ -116,6 +116,7 @@ export async function createObject(
       guard: fenceOf(parts.objects, context),
       dryRun: options.dryRun,
       progress: context.progress,
+      latencies: context.latencies,
     };
     const result = await parts.objects.create(key, object, how, transaction);
     if (result.kind === "created") {

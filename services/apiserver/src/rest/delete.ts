@@ -23,6 +23,12 @@ import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import type { Stored, Transaction } from "../storage/transaction.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { admit, type AdmitParts, asMutated } from "./admit.ts";
+import {
+  ignoresReadErrors,
+  refusalForCollection,
+  removeUnreadable,
+  type UnreadableParts,
+} from "./delete-unreadable.ts";
 import { listItem, partialMetadata } from "./forms.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { type ListParts, readRequestedPage } from "./list.ts";
@@ -32,7 +38,8 @@ import { keyOfTarget, modifyOptions, targetOf } from "./target.ts";
 
 export type DeleteParts = PresentParts &
   AdmitParts &
-  ListParts & {
+  ListParts &
+  UnreadableParts & {
     readonly config: { readonly marksPodsFirst?: boolean | undefined };
     readonly conversions: Conversions;
     readonly hooksOf: HooksOf;
@@ -53,6 +60,7 @@ export type RemovalRules = {
 export async function remove(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const options = await optionsOf(context);
   if (!options.ok) return answerFailure(options.status);
+  if (options.value.isUnsafe) return removeUnreadable(parts, context, kind, options.value);
   const target = targetOf(context, kind);
   const deleted = await removeObject(parts, context, target, options.value);
   if (!deleted.ok) return answerFailure(deleted.status);
@@ -67,6 +75,7 @@ export async function remove(parts: DeleteParts, context: RequestContext, kind: 
 export async function removeCollection(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const options = await optionsOf(context);
   if (!options.ok) return answerFailure(options.status);
+  if (options.value.isUnsafe) return answerFailure(refusalForCollection());
   const listed = await readRequestedPage(parts, context, kind);
   if (!listed.ok) return answerFailure(listed.status);
   const { page, metadata, selector } = listed.value;
@@ -111,10 +120,12 @@ function isStillSelected({ object, revision }: Stored, listed: CachedObject, sel
   );
 }
 
-async function optionsOf(context: RequestContext): Promise<Outcome<DeleteOptions>> {
+async function optionsOf(context: RequestContext): Promise<Outcome<DeleteOptions & { readonly isUnsafe: boolean }>> {
   const body = await readDeleteOptions(context);
   if (!body.ok) return body;
-  return parseDeleteOptions(context.query, body.value);
+  const parsed = parseDeleteOptions(context.query, body.value);
+  if (!parsed.ok) return parsed;
+  return { ok: true, value: { ...parsed.value, isUnsafe: ignoresReadErrors(context, body.value) } };
 }
 
 /** Deletes one object: at once, or by marking it; `gone` says which. */

@@ -62,7 +62,7 @@ async function serveProxy(
   const { tls } = backend.value;
   const headers = tls === undefined || tls.isUnverified === true ? headersFor(context) : withoutHost;
   const target = `${path || "/"}${query}`;
-  const origin = parts.world.httpClient.origin(backend.value.url, backend.value.tls);
+  const origin = parts.world.httpClient.origin(backend.value.url, backend.value.tls, { network: "cluster" });
   try {
     if (response.switchProtocols !== undefined)
       await proxyUpgrade({ origin, target, request, response, headers, clock: parts.world.clock });

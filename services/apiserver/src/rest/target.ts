@@ -35,6 +35,7 @@ export function modifyOptions(
     guard: fenceOf(objects, context),
     dryRun,
     progress: context.progress,
+    latencies: context.latencies,
     missing: () => notFound(target.kind, target.name),
     exhausted: () => modifiedConflict(target.kind, target.name),
   };

@@ -17,9 +17,10 @@ import type { Collection } from "../cache/collection.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { futureRevisionWaitMs, watchesMax, watchEventsPerTurn } from "../limits.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
+import { type GzipResponse, gzipResponse } from "../request/gzip-response.ts";
 import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { commonHeaders } from "../request/respond.ts";
+import { acceptsGzip, commonHeaders } from "../request/respond.ts";
 import { overWebSocket } from "../request/websocket-response.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -41,7 +42,7 @@ export type WatchParts = WatchReplayParts &
     readonly hooksOf: HooksOf;
     readonly objects: ObjectStore;
     readonly watches: Watches;
-    readonly world: Pick<ApiserverWorld, "clock" | "entropy" | "scope">;
+    readonly world: Pick<ApiserverWorld, "clock" | "entropy" | "gzipStream" | "scope">;
   };
 
 export async function watch(parts: WatchParts, context: RequestContext, kind: Kind): Promise<Answer> {
@@ -63,7 +64,11 @@ export async function watch(parts: WatchParts, context: RequestContext, kind: Ki
   if (!selector.ok) return answerFailure(selector.status);
   if (parts.watches.open >= watchesMax)
     return answerFailure(tooManyRequests("too many watches, please try again later", 1));
-  const response = overWebSocket(context.response, context.request.headers, parts.world.scope);
+  const gzip = options.sendInitialEvents === true && isCompressed(context) ? parts.world.gzipStream?.() : undefined;
+  const response =
+    gzip === undefined
+      ? overWebSocket(context.response, context.request.headers, parts.world.scope)
+      : gzipResponse(context.response, gzip);
   const session = new WatchSession(parts, { ...context, response }, kind, options, selector.value, form);
   parts.watches.open++;
   try {
@@ -73,10 +78,16 @@ export async function watch(parts: WatchParts, context: RequestContext, kind: Ki
   }
 }
 
+function isCompressed({ request: { headers }, settings }: RequestContext): boolean {
+  return settings.isWatchListCompressed && acceptsGzip(headers) && headers["upgrade"] === undefined;
+}
+
+type WatchContext = RequestContext & { readonly response: Partial<GzipResponse> };
+
 /** One open watch. */
 class WatchSession {
   readonly #parts: WatchParts;
-  readonly #context: RequestContext;
+  readonly #context: WatchContext;
   readonly #kind: Kind;
   readonly #options: ListOptions;
   readonly #selector: ObjectSelector;
@@ -87,7 +98,7 @@ class WatchSession {
 
   constructor(
     parts: WatchParts,
-    context: RequestContext,
+    context: WatchContext,
     kind: Kind,
     options: ListOptions,
     selector: ObjectSelector,
@@ -149,6 +160,7 @@ class WatchSession {
         await new Promise<void>((resolve) => this.#parts.world.clock.soon(resolve));
     }
     if (sendInitialEvents === true) this.#bookmark(revision, { "k8s.io/initial-events-end": "true" });
+    this.#context.response.endInitialEvents?.();
     // Sending the initial events may outlast the history. Ending the watch here would make the client start over
     // forever.
     return this.#from(revision, false);

@@ -41,9 +41,10 @@ export type NonResourceParts = AggregatedProxyParts &
       readonly advertiseAddress: string;
       readonly issuers: readonly string[];
       readonly jwksUri: string | undefined;
+      readonly protocols: { readonly minCompatibilityMinor: string | undefined };
     };
     readonly kinds: () => KindTable;
-    readonly world: Pick<ApiserverWorld, "build" | "telemetry" | "tokenKeys" | "zPages">;
+    readonly world: Pick<ApiserverWorld, "build" | "sha256" | "telemetry" | "tokenKeys" | "zPages">;
   };
 
 const debuggingPaths = ["/healthz", "/livez", "/metrics", "/readyz", "/version"];
@@ -59,7 +60,7 @@ export async function servePath(parts: NonResourceParts, context: RequestContext
     case "/":
       return answerObject({ paths: rootPaths(parts.kinds()) });
     case "/version":
-      return answerObject(versionDocument(await parts.world.build));
+      return answerObject(versionDocument(await parts.world.build, parts.config.protocols.minCompatibilityMinor));
     case "/controlplane":
       return answerObject(await controlPlaneStatus(parts));
     case "/controlplane/lineage": {
@@ -114,9 +115,12 @@ function discovery(parts: NonResourceParts, context: RequestContext, path: strin
   const [root, group = "", version = "", ...more] = path.slice(1).split("/");
   if (more.length > 0) return answerFailure(pathNotFound());
   let document: unknown;
-  if (root === "api" && version === "") document = apiResourceListDocument(kinds, "", group);
+  if (root === "api" && version === "") document = apiResourceListDocument(kinds, "", group, parts.world.sha256);
   else if (root === "apis")
-    document = version === "" ? apiGroupDocument(kinds, group) : apiResourceListDocument(kinds, group, version);
+    document =
+      version === ""
+        ? apiGroupDocument(kinds, group)
+        : apiResourceListDocument(kinds, group, version, parts.world.sha256);
   return document === undefined ? answerFailure(pathNotFound()) : answerObject(document);
 }
 

@@ -1,7 +1,7 @@
 // Reads and conditional writes of objects. A read-modify-write starts from the cached object. If that would end
 // the request without a write, the object is first confirmed with the store.
 import { AppError, prefixEnd, text, utf8 } from "@keelson/base";
-import { type FailureStatus, jsonEqual, type KubeObject } from "@keelson/api";
+import { decodeStored, type FailureStatus, jsonEqual, type KubeObject } from "@keelson/api";
 import type { EtcdClient, StoreEntry, StoreGuard, StoreWrite, WriteCause } from "@keelson/feeds";
 import { isComponent } from "@keelson/history";
 import type { Clock } from "@keelson/ports";
@@ -11,6 +11,7 @@ import { type CachedObject, parseStored } from "../cache/cached-object.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Staleness } from "../encryption/encrypted-store.ts";
 import { cacheLagMs, eventTtlSeconds as usualEventTtlSeconds, updateAttemptsMax } from "../limits.ts";
+import type { Latencies } from "../request/latencies.ts";
 import { type Commit, type Stored, Transaction } from "./transaction.ts";
 
 /** The action that a read-modify-write chooses. */
@@ -39,6 +40,7 @@ export type CommitOptions = {
   readonly dryRun: boolean;
   /** Set to true once the write has taken effect. */
   readonly progress?: { hasWritten: boolean };
+  readonly latencies?: Latencies | undefined;
 };
 
 /** A put, or a delete if `value` is undefined, of a key at the mod revision `expected`, which is 0 for a new key. */
@@ -234,12 +236,26 @@ export class ObjectStore {
     }
   }
 
+  /** Deletes a value that cannot be decrypted or decoded. One that can, or that changes meanwhile, stays. */
+  async removeUnreadable(key: string, options: CommitOptions): Promise<Commit["kind"] | "missing" | "readable"> {
+    const { entry } = await this.#store.get(key);
+    if (entry === undefined) return "missing";
+    if (decodeStored(entry.value).ok) return "readable";
+    if (options.dryRun) return "written";
+    const write = { key, value: undefined, expected: entry.modRevision, cause: options.cause };
+    return (await this.#commit(this.begin(), write, options)).kind;
+  }
+
   #storedOf(entry: StoreEntry): Stored {
     const object = parseStored(entry.value, entry.modRevision);
     return { object, revision: entry.modRevision, isStale: this.#staleness?.isStale(entry) === true };
   }
 
-  async #commit(transaction: Transaction, write: Write, { guard, progress }: CommitOptions): Promise<Commit> {
+  async #commit(
+    transaction: Transaction,
+    write: Write,
+    { guard, progress, latencies }: CommitOptions,
+  ): Promise<Commit> {
     const { key, value, expected } = write;
     const isEvent = value !== undefined && key.startsWith("/registry/events/");
     const lease = isEvent ? await this.#leaseForEvent() : undefined;
@@ -254,9 +270,11 @@ export class ObjectStore {
         ...(lease === undefined ? {} : { lease }),
       };
       let written: StoreWrite;
+      const answered = latencies?.start("etcd");
       if (value === undefined) written = await this.#store.delete(key, expected, how);
       else if (expected === 0) written = await this.#store.create(key, value, how);
       else written = await this.#store.update(key, value, expected, how);
+      answered?.();
       if (!written.ok) {
         const { current } = written;
         return (current?.modRevision ?? 0) === expected ? { kind: "conflict" } : { kind: "mismatch", current };

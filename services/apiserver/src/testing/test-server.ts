@@ -99,6 +99,7 @@ export async function createTestServer(
       ? (record: RevisionRecord): void => server.cache.apply(record)
       : decryptInto(server.cache, server.transformer, { scope: world.scope, logger: world.telemetry.logger });
   server.cache.reset([], 1);
+  await server.admissionManifests.load();
   await bootstrapSystem(server);
   setBootstrapped();
   const handler = createHandler(server, { record: () => undefined });

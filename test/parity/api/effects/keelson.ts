@@ -15,7 +15,9 @@ export async function startKeelson(): Promise<Server> {
   const auditLines: string[] = [];
   // A log on standard output needs no disk.
   const files = { readFile: () => auditPolicy, print: (lines: string) => void auditLines.push(lines) };
-  const flags = render({ ...commonFlags, "audit-policy-file": "audit.json", "audit-log-path": "-" });
+  // It is off in the recorded version.
+  const gates = { "feature-gates": "AllowUnsafeMalformedObjectDeletion=false" };
+  const flags = render({ ...commonFlags, ...gates, "audit-policy-file": "audit.json", "audit-log-path": "-" });
   const world = { verifySignature, files: files as unknown as HostFiles, entropy: { bytes: randomBytes } };
   const test = await createTestServer(createNodeClock(), flags, createNodeHttpClient(), {}, world);
   const { cache } = test.server;

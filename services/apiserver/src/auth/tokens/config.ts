@@ -16,6 +16,8 @@ export type Issuer = {
   /** If undefined, derived from the issuer URL. */
   readonly discoveryUrl: string | undefined;
   readonly ca: string | undefined;
+  /** The egress selection through which the issuer is reached. */
+  readonly network?: "cluster" | "controlplane" | undefined;
   readonly audiences: readonly string[];
   readonly algorithms: readonly string[];
   readonly requiredClaims: ReadonlyMap<string, string>;
@@ -114,6 +116,10 @@ function issuerOf(fields: ConfigFields, overClaims: Cel, overUser: Cel): Issuer 
     url,
     discoveryUrl: texts(issuer, "discoveryURL"),
     ca: texts(issuer, "certificateAuthority"),
+    network:
+      texts(issuer, "egressSelectorType") === undefined
+        ? undefined
+        : issuer?.oneOf("egressSelectorType", ["cluster", "controlplane"]),
     audiences,
     algorithms: asymmetric,
     requiredClaims: required,

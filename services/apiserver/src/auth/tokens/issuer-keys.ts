@@ -6,6 +6,7 @@ import type { Clock, HttpClient } from "@keelson/ports";
 import { readResponseBody } from "../../egress/response-body.ts";
 import { hookResponseBytesMax, issuerKeysEveryMs, issuerTimeoutMs } from "../../limits.ts";
 import type { Issuer } from "./config.ts";
+import type { RecordFetch } from "./issuer-metrics.ts";
 
 type Key = Readonly<Record<string, unknown>>;
 
@@ -13,11 +14,13 @@ export class IssuerKeys {
   readonly #issuer: Issuer;
   readonly #http: HttpClient;
   readonly #clock: Clock;
+  readonly #record: RecordFetch;
   #keys: readonly Key[] = [];
   #fetchedMs = Number.NEGATIVE_INFINITY;
   #fetching: Promise<void> | undefined;
 
-  constructor(issuer: Issuer, http: HttpClient, clock: Clock) {
+  constructor(issuer: Issuer, http: HttpClient, clock: Clock, record: RecordFetch) {
+    this.#record = record;
     this.#issuer = issuer;
     this.#http = http;
     this.#clock = clock;
@@ -30,9 +33,19 @@ export class IssuerKeys {
   /** True if the keys may have changed. Throws an AppError on network failure. */
   async refresh(): Promise<boolean> {
     if (this.#fetching === undefined && this.#clock.monoMs() - this.#fetchedMs < issuerKeysEveryMs) return false;
-    this.#fetching ??= this.#fetch().finally(() => (this.#fetching = undefined));
+    this.#fetching ??= this.#fetchAndRecord().finally(() => (this.#fetching = undefined));
     await this.#fetching;
     return true;
+  }
+
+  async #fetchAndRecord(): Promise<void> {
+    try {
+      await this.#fetch();
+      this.#record(this.#issuer.url, this.#keys);
+    } catch (error) {
+      this.#record(this.#issuer.url, undefined);
+      throw error;
+    }
   }
 
   async #fetch(): Promise<void> {
@@ -48,7 +61,11 @@ export class IssuerKeys {
   async #get(url: string): Promise<Key> {
     const [, origin = "", target = ""] = /^(https:\/\/[^/?#]+)([^#]*)$/.exec(url) ?? [];
     if (origin === "") throw new AppError("hook.refused", `oidc: ${JSON.stringify(url)} is not an https URL`);
-    const client = this.#http.origin(origin, { ca: this.#issuer.ca }, { proxy: "environment", isThirdParty: true });
+    const client = this.#http.origin(
+      origin,
+      { ca: this.#issuer.ca },
+      { proxy: "environment", network: this.#issuer.network, isThirdParty: true },
+    );
     try {
       const response = await client.request({
         method: "GET",

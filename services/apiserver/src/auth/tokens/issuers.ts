@@ -7,15 +7,24 @@ import type { Authentication } from "../authentication.ts";
 import { userOfClaims } from "./claims.ts";
 import type { Issuer } from "./config.ts";
 import { IssuerKeys } from "./issuer-keys.ts";
+import type { RecordFetch } from "./issuer-metrics.ts";
 
-export type IssuersWorld = { readonly clock: Clock; readonly httpClient: HttpClient; readonly verifyJwt: VerifyJwt };
+export type IssuersWorld = {
+  readonly clock: Clock;
+  readonly httpClient: HttpClient;
+  readonly verifyJwt: VerifyJwt;
+  readonly recordFetch: RecordFetch;
+};
 
 /** Undefined for a token from an unknown issuer. */
 export type TokenReader = (token: string) => Promise<Authentication | undefined>;
 
-export function createIssuers(issuers: readonly Issuer[], { clock, httpClient, verifyJwt }: IssuersWorld): TokenReader {
+export function createIssuers(
+  issuers: readonly Issuer[],
+  { clock, httpClient, verifyJwt, recordFetch }: IssuersWorld,
+): TokenReader {
   const known = new Map(
-    issuers.map((issuer) => [issuer.url, { issuer, keys: new IssuerKeys(issuer, httpClient, clock) }]),
+    issuers.map((issuer) => [issuer.url, { issuer, keys: new IssuerKeys(issuer, httpClient, clock, recordFetch) }]),
   );
   return async (token) => {
     const named = known.get(issuerNamedIn(token));

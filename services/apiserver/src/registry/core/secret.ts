@@ -9,7 +9,7 @@ import type { KindHooks } from "../../rest/kind-hooks.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";
 
 export type SecretParts = {
-  readonly config: { readonly apiAudiences: readonly string[] };
+  readonly config: { readonly apiAudiences: readonly string[]; readonly signingEndpoint?: string | undefined };
   readonly objects: ObjectStore;
   readonly tokens: TokenAuthenticator;
 };
@@ -25,6 +25,8 @@ async function withToken(parts: SecretParts, secret: KubeObject): Promise<KubeOb
   const isWanted = secret["type"] === "kubernetes.io/service-account-token";
   const data = objectAt(secret, "data");
   if (!isWanted || stringAt(data, "token") !== "") return secret;
+  // Such a token never expires, and an external signer limits the lifetime of tokens.
+  if (parts.config.signingEndpoint !== undefined) return secret;
   const { namespace = "", name = "", uid = "", annotations = {} } = secret.metadata;
   const accountName = annotations[accountAnnotation] ?? "";
   const key = `/registry/serviceaccounts/${namespace}/${accountName}`;

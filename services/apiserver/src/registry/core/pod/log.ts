@@ -42,7 +42,7 @@ export async function sendLogs(parts: LogParts, context: RequestContext, pod: Ku
   const { namespace = "", name = "" } = pod.metadata;
   const path = ["containerLogs", namespace, name, container.name].map(encodeURIComponent).join("/");
   const target = `/${path}${context.request.query === "" ? "" : `?${context.request.query}`}`;
-  const origin = parts.world.httpClient.origin(kubelet.value, parts.config.kubeletTls);
+  const origin = parts.world.httpClient.origin(kubelet.value, parts.config.kubeletTls, { network: "cluster" });
   let hasAnswered = false;
   try {
     const timeoutMs = isUnready(parts.objects, nodeName) ? unreadyKubeletLogMs : kubeletLogMs;

@@ -34,7 +34,7 @@ export async function connectStreams(
   if (context.response.switchProtocols === undefined) return answerFailure(badRequest("Upgrade request required"));
   const kubelet = kubeletOf(parts.objects, nodeName);
   if (!kubelet.ok) return answerFailure(kubelet.status);
-  const origin = parts.world.httpClient.origin(kubelet.value, parts.config.kubeletTls);
+  const origin = parts.world.httpClient.origin(kubelet.value, parts.config.kubeletTls, { network: "cluster" });
   const { request, response } = context;
   const { clock } = parts.world;
   try {
