@@ -49,14 +49,13 @@ export function applyConfiguration(
   if (!read.ok) return read;
   const { configuration, warnings } = read;
   const position = positionOfObject(kind);
-  const hasStatus = kind.subresources.some((subresource) => subresource.name === "status");
   const self = {
     name: request.manager,
     operation: "Apply" as const,
     apiVersion: formatApiVersion(kind),
     subresource: request.subresource,
   };
-  const said = ownable(configuredFields(configuration, position), request.subresource, hasStatus);
+  const said = ownable(configuredFields(configuration, position), request.subresource, kind);
   const managers = live === undefined ? [] : managersOf(kind, live, request.now);
   const others = managers.filter((manager) => !sameManager(manager, self));
   // Earlier releases stored an entry for each version at which a manager applied.
@@ -68,8 +67,8 @@ export function applyConfiguration(
   const next = pruneUnowned(merged, previous, owned, position) as KubeObject;
   // Fields that this subresource ignores cannot conflict.
   const compared = compareFields(current, next, position);
-  const touched = ownable(compared.touched, request.subresource, hasStatus);
-  const removed = ownable(compared.removed, request.subresource, hasStatus);
+  const touched = ownable(compared.touched, request.subresource, kind);
+  const removed = ownable(compared.removed, request.subresource, kind);
   const conflicts = conflictsWith(others, touched);
   const refused = request.force ? [] : withoutOwn(conflicts, kind, live, request.manager);
   if (refused.length > 0) return { ok: false, status: conflictStatus(refused) };

@@ -1,5 +1,6 @@
 // metadata.managedFields: who owns which fields, one entry per manager, operation and subresource.
 import type { ManagedFieldsEntry } from "../gen/meta-v1.ts";
+import { type Kind, subresourceOf } from "../kinds/kind.ts";
 import {
   differenceFields,
   emptyFieldSet,
@@ -112,11 +113,13 @@ const serverMetadata = [
 
 /**
  * The paths that can be owned through a subresource: excludes identity fields, and either status or everything else.
+ * A write to the status of a custom resource leaves its metadata as it is, and so owns none of it.
  */
-export function ownable(fields: FieldSet, subresource: string, hasStatus: boolean): FieldSet {
+export function ownable(fields: FieldSet, subresource: string, kind: Kind): FieldSet {
+  const hasStatus = subresourceOf(kind, "status") !== undefined;
   const top =
     subresource === "status"
-      ? onlyElements(fields, ["f:status", "f:metadata"])
+      ? onlyElements(fields, kind.custom === undefined ? ["f:status", "f:metadata"] : ["f:status"])
       : hasStatus
         ? withoutElements(fields, ["f:status"])
         : fields;

@@ -34,11 +34,10 @@ export function trackManagedFields(
   // Once its entries were cleared, an object is not tracked until it is applied.
   if (old !== undefined && before.length === 0) return withManagers(object, undefined);
   if (useGiven && writer.keepsManagedFields === true) return withManagers(object, writeManagers(before));
-  const hasStatus = kind.subresources.some((subresource) => subresource.name === "status");
   const compared = compareFields(stripped(old ?? blank(kind)), stripped(object), positionOfObject(kind));
-  const taken = ownable(compared.touched, writer.subresource, hasStatus);
+  const taken = ownable(compared.touched, writer.subresource, kind);
   // Fields that this subresource cannot remove keep their owners.
-  const removable = ownable(compared.removed, writer.subresource, hasStatus);
+  const removable = ownable(compared.removed, writer.subresource, kind);
   const removed = writer.subresource === "status" ? withoutElements(removable, ["f:metadata"]) : removable;
   if (isEmptyFieldSet(taken) && isEmptyFieldSet(removed))
     return withManagers(object, before.length === 0 ? undefined : writeManagers(before));
