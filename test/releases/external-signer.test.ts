@@ -25,19 +25,22 @@ async function startSigner() {
   const signer = { keys: [first], current: first, header: {}, seconds: 7_200 };
   const directory = mkdtempSync(join(tmpdir(), "signer-"));
   const address = `unix:${join(directory, "socket")}`;
-  const listener = await createGrpcServer(silentTelemetry()).listen({ address, tls: undefined, maxRequestBytes: 65_536 }, [
-    unary(ExternalJWTSigner.Metadata, async () => ({ maxTokenExpirationSeconds: signer.seconds })),
-    unary(ExternalJWTSigner.FetchKeys, async () => ({ keys: signer.keys, refreshHintSeconds: 60 })),
-    unary(ExternalJWTSigner.Sign, async (request) => {
-      const fields = { alg: "ES256", typ: "JWT", kid: signer.current.keyId, ...signer.header };
-      const header = Buffer.from(JSON.stringify(fields)).toString("base64url");
-      const key = { key: signer.current.privateKey, dsaEncoding: "ieee-p1363" } as const;
-      return {
-        header,
-        signature: sign("sha256", Buffer.from(`${header}.${request.claims}`), key).toString("base64url"),
-      };
-    }),
-  ]);
+  const listener = await createGrpcServer(silentTelemetry).listen(
+    { address, tls: undefined, maxRequestBytes: 65_536 },
+    [
+      unary(ExternalJWTSigner.Metadata, async () => ({ maxTokenExpirationSeconds: signer.seconds })),
+      unary(ExternalJWTSigner.FetchKeys, async () => ({ keys: signer.keys, refreshHintSeconds: 60 })),
+      unary(ExternalJWTSigner.Sign, async (request) => {
+        const fields = { alg: "ES256", typ: "JWT", kid: signer.current.keyId, ...signer.header };
+        const header = Buffer.from(JSON.stringify(fields)).toString("base64url");
+        const key = { key: signer.current.privateKey, dsaEncoding: "ieee-p1363" } as const;
+        return {
+          header,
+          signature: sign("sha256", Buffer.from(`${header}.${request.claims}`), key).toString("base64url"),
+        };
+      }),
+    ],
+  );
   const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   const { scope, telemetry } = testWorld(clock);
   const channel = createExternalGrpcClient().connect(address, undefined);

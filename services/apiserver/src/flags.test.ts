@@ -44,10 +44,10 @@ it("--runtime-config turns APIs off, and the most specific entry decides", async
 it("a gate or an API that cannot be changed is named in a warning", () => {
   const needed = ["--etcd-servers=a", "--tls-cert-file=c", "--tls-private-key-file=k"];
   expect(
-    parseApiserverConfig([...needed, "--feature-gates=NodeLogQuery=true", "--runtime-config=apps/v9=true"], {}),
+    parseApiserverConfig([...needed, "--feature-gates=StorageVersionAPI=true", "--runtime-config=apps/v9=true"], {}),
   ).toMatchObject({
     warnings: [
-      expect.stringContaining("NodeLogQuery=true has no effect"),
+      expect.stringContaining("StorageVersionAPI=true has no effect"),
       expect.stringContaining("apps/v9 has no effect"),
     ],
   });

@@ -3,7 +3,7 @@
 import { encodeBase64 } from "@keelson/base";
 import { formatApiVersion } from "../object/kube-object.ts";
 import { isStored, type Kind, type Subresource } from "../kinds/kind.ts";
-import type { GroupInfo, KindTable } from "../kinds/kind-table.ts";
+import { compareVersions, type GroupInfo, type KindTable } from "../kinds/kind-table.ts";
 
 type Document = Readonly<Record<string, unknown>>;
 
@@ -77,7 +77,10 @@ function resourceEntry(kind: Kind): { readonly name: string } & Document {
 
 /** Equal for all resources and versions that are stored as the same kind. It changes with a CRD's storage version. */
 function storageVersionHash(kind: Kind, kinds: KindTable, sha256: Sha256): string {
-  const stored = kinds.all.find(({ keyPrefix }) => keyPrefix === kind.keyPrefix) ?? kind;
+  // The most preferred version. Events have it in two groups, and are stored in the core group.
+  const [stored = kind] = kinds.all
+    .filter(({ keyPrefix }) => keyPrefix === kind.keyPrefix)
+    .sort((a, b) => compareVersions(a.version, b.version) || a.group.length - b.group.length);
   const groupVersion = kind.custom?.storedAs ?? `${stored.group}/${stored.version}`;
   const firstBytes = sha256(`${groupVersion}/${kind.kind}`).slice(0, 16).match(/../g) ?? [];
   return encodeBase64(Uint8Array.from(firstBytes, (pair) => Number.parseInt(pair, 16)));
