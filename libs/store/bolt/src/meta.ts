@@ -2,7 +2,7 @@
 // one with a valid checksum describes the file.
 import { fnv64 } from "@keelson/base";
 import { headerBytes, pageKinds } from "./page.ts";
-import { readU32, readU64, writeU16, writeU32, writeU64 } from "./little-endian.ts";
+import { readU64, viewOf, writeU64 } from "./little-endian.ts";
 import { pageBytes, pageBytesMax, pageBytesMin } from "./limits.ts";
 
 const magic = 0xed0c_daed;
@@ -22,16 +22,18 @@ export interface Meta {
 
 /** Parses a meta page. Undefined when it is invalid or was partly written. */
 export function readMeta(page: Uint8Array): Meta | undefined {
+  const view = viewOf(page);
   const at = headerBytes;
-  if (page.length < metaBytes || readU32(page, at) !== magic || readU32(page, at + 4) !== version) return undefined;
-  if (fnv64(page.subarray(at, at + coveredBytes)) !== checksumAt(page, at + coveredBytes)) return undefined;
-  const size = readU32(page, at + 8);
+  if (page.length < metaBytes || view.getUint32(at, true) !== magic || view.getUint32(at + 4, true) !== version)
+    return undefined;
+  if (fnv64(page.subarray(at, at + coveredBytes)) !== view.getBigUint64(at + coveredBytes, true)) return undefined;
+  const size = view.getUint32(at + 8, true);
   if (size < pageBytesMin || size > pageBytesMax) return undefined;
   return {
     pageBytes: size,
-    root: readU64(page, at + 16),
-    pages: readU64(page, at + 40),
-    transaction: readU64(page, at + 48),
+    root: readU64(view, at + 16),
+    pages: readU64(view, at + 40),
+    transaction: readU64(view, at + 48),
   };
 }
 
@@ -43,23 +45,18 @@ export function encodeMetas({ root, pages }: Pick<Meta, "root" | "pages">): Uint
   const out = new Uint8Array(2 * pageBytes);
   for (const number of [0, 1]) {
     const page = out.subarray(number * pageBytes);
-    writeU64(page, 0, number);
-    writeU16(page, 8, pageKinds.meta);
+    const view = viewOf(page);
+    writeU64(view, 0, number);
+    view.setUint16(8, pageKinds.meta, true);
     const at = headerBytes;
-    writeU32(page, at, magic);
-    writeU32(page, at + 4, version);
-    writeU32(page, at + 8, pageBytes);
-    writeU64(page, at + 16, root);
+    view.setUint32(at, magic, true);
+    view.setUint32(at + 4, version, true);
+    view.setUint32(at + 8, pageBytes, true);
+    writeU64(view, at + 16, root);
     page.fill(0xff, at + 32, at + 40);
-    writeU64(page, at + 40, pages);
-    writeU64(page, at + 48, number);
-    const sum = fnv64(page.subarray(at, at + coveredBytes));
-    writeU32(page, at + coveredBytes, Number(sum & 0xffff_ffffn));
-    writeU32(page, at + coveredBytes + 4, Number(sum >> 32n));
+    writeU64(view, at + 40, pages);
+    writeU64(view, at + 48, number);
+    view.setBigUint64(at + coveredBytes, fnv64(page.subarray(at, at + coveredBytes)), true);
   }
   return out;
-}
-
-function checksumAt(bytes: Uint8Array, at: number): bigint {
-  return BigInt(readU32(bytes, at)) | (BigInt(readU32(bytes, at + 4)) << 32n);
 }

@@ -6,7 +6,7 @@
 //   branch: u32 key offset │ u32 key length │ u64 id of the page whose rows begin with that key
 import { compareBytes } from "@keelson/base";
 import { damaged } from "./damaged.ts";
-import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "./little-endian.ts";
+import { readU64, viewOf, writeU64 } from "./little-endian.ts";
 import { pageBytes } from "./limits.ts";
 
 export const headerBytes = 16;
@@ -25,7 +25,13 @@ export interface PageHead {
 }
 
 export function readHead(bytes: Uint8Array): PageHead {
-  return { id: readU64(bytes, 0), kind: readU16(bytes, 8), rows: readU16(bytes, 10), overflow: readU32(bytes, 12) };
+  const view = viewOf(bytes);
+  return {
+    id: readU64(view, 0),
+    kind: view.getUint16(8, true),
+    rows: view.getUint16(10, true),
+    overflow: view.getUint32(12, true),
+  };
 }
 
 export interface BoltRow {
@@ -39,35 +45,34 @@ export interface LeafRow extends BoltRow {
 }
 
 export function* leafRows(page: Uint8Array): Generator<LeafRow, void> {
-  const { rows } = readHead(page);
+  const view = viewOf(page);
   let before: Uint8Array | undefined;
-  for (let i = 0; i < rows; i++) {
-    const element = headerBytes + i * elementBytes;
-    const start = element + readU32(page, element + 4);
-    const middle = start + readU32(page, element + 8);
-    const end = middle + readU32(page, element + 12);
+  for (let element = headerBytes, end = elementsEnd(page); element < end; element += elementBytes) {
+    const start = element + view.getUint32(element + 4, true);
+    const middle = start + view.getUint32(element + 8, true);
+    const valueEnd = middle + view.getUint32(element + 12, true);
     const key = keyAt(page, start, middle, before);
-    if (end > page.length) throw damaged("a row extends beyond its page");
+    if (valueEnd > page.length) throw damaged("a row extends beyond its page");
     before = key;
-    yield { key, value: page.subarray(middle, end), isBucket: (readU32(page, element) & bucketFlag) !== 0 };
+    yield { key, value: page.subarray(middle, valueEnd), isBucket: (view.getUint32(element, true) & bucketFlag) !== 0 };
   }
 }
 
-export interface BranchRow {
-  readonly key: Uint8Array;
-  readonly page: number;
-}
-
-export function* branchRows(page: Uint8Array): Generator<BranchRow, void> {
-  const { rows } = readHead(page);
+/** The pages below a branch. */
+export function* childPages(page: Uint8Array): Generator<number, void> {
+  const view = viewOf(page);
   let before: Uint8Array | undefined;
-  for (let i = 0; i < rows; i++) {
-    const element = headerBytes + i * elementBytes;
-    const start = element + readU32(page, element);
-    const key = keyAt(page, start, start + readU32(page, element + 4), before);
-    before = key;
-    yield { key, page: readU64(page, element + 8) };
+  for (let element = headerBytes, end = elementsEnd(page); element < end; element += elementBytes) {
+    const start = element + view.getUint32(element, true);
+    before = keyAt(page, start, start + view.getUint32(element + 4, true), before);
+    yield readU64(view, element + 8);
   }
+}
+
+function elementsEnd(page: Uint8Array): number {
+  const end = headerBytes + readHead(page).rows * elementBytes;
+  if (end > page.length) throw damaged("a page has more rows than fit");
+  return end;
 }
 
 function keyAt(page: Uint8Array, start: number, end: number, before: Uint8Array | undefined): Uint8Array {
@@ -82,34 +87,32 @@ export function pageCount(rowBytes: number): number {
   return Math.ceil((headerBytes + rowBytes) / pageBytes);
 }
 
-/** A row to be written to a page. */
-export interface PageRow {
-  readonly key: Uint8Array;
-  /** Leaf rows only. A branch row has `page` instead. */
-  readonly value: Uint8Array;
-  readonly page: number;
-  readonly isBucket: boolean;
+/** A row to be written to a page. That of a branch has a `page`, and an empty value. */
+export interface PageRow extends BoltRow {
+  readonly page?: number;
+  readonly isBucket?: boolean;
 }
 
 export function encodePage(id: number, kind: number, rows: readonly PageRow[], rowBytes: number): Uint8Array {
   const pages = pageCount(rowBytes);
   const out = new Uint8Array(pages * pageBytes);
-  writeU64(out, 0, id);
-  writeU16(out, 8, kind);
-  writeU16(out, 10, rows.length);
-  writeU32(out, 12, pages - 1);
+  const view = viewOf(out);
+  writeU64(view, 0, id);
+  view.setUint16(8, kind, true);
+  view.setUint16(10, rows.length, true);
+  view.setUint32(12, pages - 1, true);
   let element = headerBytes;
   let data = headerBytes + rows.length * elementBytes;
-  for (const { key, value, page, isBucket } of rows) {
+  for (const { key, value, page = 0, isBucket = false } of rows) {
     if (kind === pageKinds.leaf) {
-      writeU32(out, element, isBucket ? bucketFlag : 0);
-      writeU32(out, element + 4, data - element);
-      writeU32(out, element + 8, key.length);
-      writeU32(out, element + 12, value.length);
+      view.setUint32(element, isBucket ? bucketFlag : 0, true);
+      view.setUint32(element + 4, data - element, true);
+      view.setUint32(element + 8, key.length, true);
+      view.setUint32(element + 12, value.length, true);
     } else {
-      writeU32(out, element, data - element);
-      writeU32(out, element + 4, key.length);
-      writeU64(out, element + 8, page);
+      view.setUint32(element, data - element, true);
+      view.setUint32(element + 4, key.length, true);
+      writeU64(view, element + 8, page);
     }
     out.set(key, data);
     out.set(value, data + key.length);

@@ -4,8 +4,8 @@
 import { damaged } from "./damaged.ts";
 import { pageBytesMin, treeDepthMax } from "./limits.ts";
 import { type Meta, metaBytes, readMeta } from "./meta.ts";
-import { type BoltRow, branchRows, headerBytes, type LeafRow, leafRows, pageKinds, readHead } from "./page.ts";
-import { readU64 } from "./little-endian.ts";
+import { type BoltRow, childPages, headerBytes, type LeafRow, leafRows, pageKinds, readHead } from "./page.ts";
+import { readU64, viewOf } from "./little-endian.ts";
 
 /** The byte range that the reader needs next. */
 export interface Wanted {
@@ -39,7 +39,7 @@ export function* openBolt(size: number): BoltReading<BoltFile> {
   yield* walk({ meta, left: meta.pages }, meta.root, 1, (rows) => {
     for (const { key, value, isBucket } of rows) {
       if (!isBucket || value.length < headerBytes) throw damaged("its root bucket holds an entry that is not a bucket");
-      const page = readU64(value, 0);
+      const page = readU64(viewOf(value), 0);
       buckets.push({ name: key.slice(), top: page === 0 ? value.slice(headerBytes) : page });
     }
   });
@@ -87,7 +87,7 @@ function* walk(state: Walk, id: number, depth: number, visit: (rows: Iterable<Le
   }
   if (head.kind === pageKinds.leaf) visit(leafRows(page));
   else if (head.kind === pageKinds.branch)
-    for (const row of branchRows(page)) yield* walk(state, row.page, depth + 1, visit);
+    for (const child of childPages(page)) yield* walk(state, child, depth + 1, visit);
   else throw damaged(`page ${id} is of kind ${head.kind}`);
 }
 

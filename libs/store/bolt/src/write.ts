@@ -3,6 +3,7 @@
 // before it.
 import { assert, emptyBytes } from "@keelson/base";
 import { keyBytesMax as keyLimit, pageBytes, pageFillBytes } from "./limits.ts";
+import { viewOf, writeU64 } from "./little-endian.ts";
 import { encodeMetas } from "./meta.ts";
 import { type BoltRow, elementBytes, encodePage, headerBytes, pageKinds, type PageRow, pageCount } from "./page.ts";
 
@@ -17,7 +18,7 @@ export interface BucketSize {
 
 export interface BucketToWrite extends BucketSize {
   /** The rows in key order. `undefined` produces an empty chunk, so that the caller can yield to the event loop. */
-  readonly content: Iterable<BoltRow | undefined>;
+  readonly content: Iterable<BoltRow | void>;
 }
 
 /** The exact size of the file. */
@@ -36,8 +37,8 @@ export function* writeBolt(buckets: readonly BucketToWrite[]): Generator<Uint8Ar
     const { top, end } = yield* writeTree(bucket, next);
     assert(end <= bound, "a bucket has no more rows than declared", { end, bound });
     const value = new Uint8Array(16);
-    new DataView(value.buffer).setBigUint64(0, BigInt(top), true);
-    list.push({ key: bucket.name, value, page: 0, isBucket: true });
+    writeU64(viewOf(value), 0, top);
+    list.push({ key: bucket.name, value, isBucket: true });
     next = end;
   }
   const free = new Uint8Array(pageFillBytes);
@@ -47,59 +48,39 @@ export function* writeBolt(buckets: readonly BucketToWrite[]): Generator<Uint8Ar
 
 /** Writes the leaves, then the branches above them. Returns the root page and the next free page. */
 function* writeTree(bucket: BucketToWrite, first: number): Generator<Uint8Array, { top: number; end: number }> {
-  let next = first;
-  let above: PageRow[] = [];
-  const write = (kind: number, rows: readonly PageRow[], bytes: number): Uint8Array => {
-    above.push({ key: rows[0]?.key ?? emptyBytes, value: emptyBytes, page: next, isBucket: false });
-    const page = encodePage(next, kind, rows, bytes);
-    next += page.length / pageBytes;
+  let level = yield* writeLevel(pageKinds.leaf, bucket.content, first);
+  while (level.above.length > 1) level = yield* writeLevel(pageKinds.branch, level.above, level.end);
+  return { top: level.above[0]?.page ?? first, end: level.end };
+}
+
+/** Writes rows to at least one page, from the page `first` on. Returns a row for each page, and the next free page. */
+function* writeLevel(
+  kind: number,
+  content: Iterable<PageRow | void>,
+  first: number,
+): Generator<Uint8Array, { above: readonly PageRow[]; end: number }> {
+  const above: PageRow[] = [];
+  const rows: PageRow[] = [];
+  let bytes = 0;
+  let end = first;
+  const closePage = (): Uint8Array => {
+    above.push({ key: rows[0]?.key ?? emptyBytes, value: emptyBytes, page: end });
+    const page = encodePage(end, kind, rows.splice(0), bytes);
+    end += page.length / pageBytes;
+    bytes = 0;
     return page;
   };
-  const leaf = new PageRows();
-  for (const row of bucket.content) {
+  for (const row of content) {
     if (row === undefined) {
       yield emptyBytes;
       continue;
     }
-    leaf.add({ key: row.key, value: row.value, page: 0, isBucket: false });
-    if (!leaf.full) continue;
-    yield write(pageKinds.leaf, leaf.rows, leaf.bytes);
-    leaf.clear();
+    rows.push(row);
+    bytes += elementBytes + row.key.length + row.value.length;
+    if (bytes >= pageFillBytes) yield closePage();
   }
-  if (leaf.rows.length > 0 || above.length === 0) yield write(pageKinds.leaf, leaf.rows, leaf.bytes);
-  while (above.length > 1) {
-    const below = above;
-    above = [];
-    const branch = new PageRows();
-    for (const row of below) {
-      branch.add(row);
-      if (!branch.full) continue;
-      yield write(pageKinds.branch, branch.rows, branch.bytes);
-      branch.clear();
-    }
-    if (branch.rows.length > 0) yield write(pageKinds.branch, branch.rows, branch.bytes);
-  }
-  return { top: above[0]?.page ?? first, end: next };
-}
-
-/** Rows collected for one page. */
-class PageRows {
-  rows: PageRow[] = [];
-  bytes = 0;
-
-  get full(): boolean {
-    return this.bytes >= pageFillBytes;
-  }
-
-  add(row: PageRow): void {
-    this.rows.push(row);
-    this.bytes += elementBytes + row.key.length + row.value.length;
-  }
-
-  clear(): void {
-    this.rows = [];
-    this.bytes = 0;
-  }
+  if (rows.length > 0 || above.length === 0) yield closePage();
+  return { above, end };
 }
 
 function rootPageId(buckets: readonly BucketSize[]): number {
