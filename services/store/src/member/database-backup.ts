@@ -1,7 +1,8 @@
 // Backups that are an etcd database: a file from `etcdctl snapshot save` (of this store or of etcd), which ends in a
 // digest, or `member/snap/db` from etcd's data directory, which has none.
 import { AppError, equalBytes, toHex } from "@keelson/base";
-import type { BoltReading } from "@keelson/bolt";
+import { LruCache } from "@keelson/base/internal";
+import type { BoltReading, Wanted } from "@keelson/bolt";
 import { readDatabaseStatus, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
 import type { Secrets } from "@keelson/ports";
 import { type BackupFile, type BackupStatus, damagedBackup } from "./backup-contract.ts";
@@ -28,13 +29,19 @@ export function databaseBytes(backup: BackupFile): number {
   return hasDigest(backup) ? backup.size - snapshotDigestBytes : backup.size;
 }
 
-export async function checkDigest({ file, path, size }: BackupFile, secrets: Secrets): Promise<void> {
+/** `onBytes` gets all that the digest covers, in order. */
+export async function checkDigest(
+  { file, path, size }: BackupFile,
+  secrets: Secrets,
+  onBytes?: (bytes: Uint8Array, offset: number) => void,
+): Promise<void> {
   const sha = secrets.sha256();
   const end = size - snapshotDigestBytes;
   for (let offset = 0; offset < end;) {
     const bytes = await file.read(offset, Math.min(backupReadBytes, end - offset));
     if (bytes.length === 0) throw damagedBackup(path, "it was truncated while being read");
     sha.update(bytes);
+    onBytes?.(bytes, offset);
     offset += bytes.length;
   }
   const digest = await file.read(end, snapshotDigestBytes);
@@ -49,13 +56,11 @@ export async function runOnFile<T>(
   reading: BoltReading<T>,
   between: () => Promise<void> | undefined = () => undefined,
 ): Promise<T> {
-  const blocks = new FileBlocks(file);
+  const read = cachingReader(file);
   try {
     for (let step = reading.next(); ;) {
       if (step.done === true) return step.value;
-      const { offset, length } = step.value;
-      const bytes = blocks.cached(offset, length) ?? (await blocks.read(offset, length));
-      step = reading.next(bytes);
+      step = reading.next(await read(step.value));
       const pause = between();
       if (pause !== undefined) await pause;
     }
@@ -66,32 +71,12 @@ export async function runOnFile<T>(
 }
 
 /** Reads the file in large blocks with an LRU cache, because related pages are usually adjacent. */
-class FileBlocks {
-  readonly #file: BackupFile["file"];
-  /** Least recently used first. */
-  readonly #blocks = new Map<number, Uint8Array>();
-
-  constructor(file: BackupFile["file"]) {
-    this.#file = file;
-  }
-
-  cached(offset: number, length: number): Uint8Array | undefined {
-    const number = Math.floor(offset / backupBlockBytes);
-    const block = this.#blocks.get(number);
-    const start = offset - number * backupBlockBytes;
-    if (block === undefined || start + length > block.length) return undefined;
-    this.#blocks.delete(number);
-    this.#blocks.set(number, block);
+function cachingReader(file: BackupFile["file"]): (wanted: Wanted) => Promise<Uint8Array> {
+  const blocks = new LruCache<Promise<Uint8Array>>(backupBlocksMax);
+  return async ({ offset, length }) => {
+    const start = offset % backupBlockBytes;
+    if (start + length > backupBlockBytes) return file.read(offset, length);
+    const block = await blocks.get(String(offset - start), () => file.read(offset - start, backupBlockBytes));
     return block.subarray(start, start + length);
-  }
-
-  async read(offset: number, length: number): Promise<Uint8Array> {
-    const number = Math.floor(offset / backupBlockBytes);
-    const start = offset - number * backupBlockBytes;
-    if (start + length > backupBlockBytes) return this.#file.read(offset, length);
-    const block = await this.#file.read(number * backupBlockBytes, backupBlockBytes);
-    this.#blocks.set(number, block);
-    if (this.#blocks.size > backupBlocksMax) this.#blocks.delete(this.#blocks.keys().next().value as number);
-    return block.subarray(start, start + length);
-  }
+  };
 }

@@ -1,10 +1,10 @@
 // Backups in the format of earlier releases: a header block, a dump of the state, and a digest.
-import { crc32c, equalBytes, toHex } from "@keelson/base";
+import { crc32c } from "@keelson/base";
 import { DumpFrames, isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
 import type { Secrets } from "@keelson/ports";
 import type { storepb } from "@keelson/wire";
 import { type BackupFile, type BackupStatus, damagedBackup } from "./backup-contract.ts";
-import { backupReadBytes } from "./limits.ts";
+import { checkDigest } from "./database-backup.ts";
 
 export async function isDumpBackup({ file, size }: BackupFile): Promise<boolean> {
   return size % snapshotBlockBytes === snapshotDigestBytes && isSnapshotBlock(await file.read(0, snapshotBlockBytes));
@@ -29,23 +29,8 @@ export async function readDumpStatus(backup: BackupFile, secrets: Secrets): Prom
 }
 
 /** Gives every byte of the dump to `onBytes` and checks the digest. */
-export async function readDump(
-  { file, path, size }: BackupFile,
-  secrets: Secrets,
-  onBytes: (bytes: Uint8Array) => void,
-): Promise<void> {
-  const end = size - snapshotDigestBytes;
-  const sha = secrets.sha256();
-  sha.update(await file.read(0, snapshotBlockBytes));
-  for (let offset = snapshotBlockBytes; offset < end;) {
-    const bytes = await file.read(offset, Math.min(backupReadBytes, end - offset));
-    if (bytes.length === 0) throw damagedBackup(path, "it was truncated while being read");
-    sha.update(bytes);
-    onBytes(bytes);
-    offset += bytes.length;
-  }
-  const digest = await file.read(end, snapshotDigestBytes);
-  const computed = sha.digest();
-  if (!equalBytes(digest, computed))
-    throw damagedBackup(path, `its SHA-256 is ${toHex(computed)}, but its digest is ${toHex(digest)}`);
+export function readDump(backup: BackupFile, secrets: Secrets, onBytes: (bytes: Uint8Array) => void): Promise<void> {
+  return checkDigest(backup, secrets, (bytes, offset) =>
+    onBytes(bytes.subarray(Math.max(snapshotBlockBytes - offset, 0))),
+  );
 }
