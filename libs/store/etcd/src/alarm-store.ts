@@ -2,6 +2,7 @@
 import { assert, emptyBytes } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { Tables } from "@keelson/mvcc";
+import { encodeId } from "./lease-store.ts";
 
 const { GET, ACTIVATE, DEACTIVATE } = etcdserverpb.AlarmAction;
 
@@ -50,9 +51,6 @@ function isKind(alarm: number): boolean {
   return alarm >= 0 && alarm < 256;
 }
 
-function alarmKey(alarm: etcdserverpb.AlarmMember): Uint8Array {
-  const out = new Uint8Array(9);
-  new DataView(out.buffer).setBigUint64(0, BigInt.asUintN(64, alarm.memberID));
-  out[8] = alarm.alarm;
-  return out;
+function alarmKey({ memberID, alarm }: etcdserverpb.AlarmMember): Uint8Array {
+  return Uint8Array.of(...encodeId(memberID), alarm);
 }

@@ -1,8 +1,9 @@
 // Applies one entry to the state, deterministically. An entry is either applied completely or rejected with etcd's
 // error, depending only on the state and the entry. Each step runs inside a storage write. Only deletes,
 // transactions and the ends of leases can take more than one.
-import { assert, logIndex, type LogIndex, revision as toRevision, type Revision, utf8 } from "@keelson/base";
+import { assert, emptyBytes, type LogIndex, type Revision, revision as toRevision, utf8 } from "@keelson/base";
 import type {
+  MvccStore,
   RevisionLog,
   RevisionRecord,
   StepMeter,
@@ -14,6 +15,7 @@ import type {
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { mayAdminister, mayAskAnything, mayDelete, mayPut, mayTransact, mayUseLease } from "./authorize.ts";
 import type { Actor, ApplyResponse, ApplyResult, EtcdError, LeaseInfo, Outcome, StateEntry } from "./contract.ts";
+import { writeDowngradeTarget } from "./downgrade-target.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
 import { granted, isDue, renewed } from "./lease-requests.ts";
 import { encodeLease } from "./lease-store.ts";
@@ -32,12 +34,12 @@ class Applied implements ApplyResult {
   readonly madeRevision: boolean;
   readonly #log: RevisionLog;
 
-  constructor(index: LogIndex, made: Made) {
+  constructor(index: LogIndex, outcome: Outcome<ApplyResponse>, store: MvccStore, revisionBefore: number) {
     this.index = index;
-    this.outcome = made.outcome;
-    this.revision = made.revision;
-    this.madeRevision = made.madeRevision;
-    this.#log = made.log;
+    this.outcome = outcome;
+    this.revision = toRevision(store.revision);
+    this.madeRevision = store.revision > revisionBefore;
+    this.#log = store.log;
   }
 
   get record(): RevisionRecord | undefined {
@@ -48,13 +50,6 @@ class Applied implements ApplyResult {
     const stored = this.madeRevision ? this.#log.openFrom(this.revision) : undefined;
     return stored?.isLarge === true ? stored : undefined;
   }
-}
-
-interface Made {
-  readonly outcome: Outcome<ApplyResponse>;
-  readonly revision: Revision;
-  readonly madeRevision: boolean;
-  readonly log: RevisionLog;
 }
 
 /** The context in which an entry's operation runs. */
@@ -83,30 +78,19 @@ export function* applyEntry(
   const clusterTimeMs = Math.max(options.clusterTimeMs, proposal?.clusterTimeMs ?? 0);
   const { store } = state;
   const before = store.revision;
+  const { term, own } = entry;
+  const cause = proposal?.cause ?? emptyBytes;
+  const context = { state, term, cause, clusterTimeMs, reads: own !== false, meter: options.meter };
   const outcome =
-    proposal === undefined
-      ? refused<ApplyResponse>(etcdErrors.malformedProposal)
-      : yield* applyProposal(
-          {
-            state,
-            term: entry.term,
-            cause: proposal.cause,
-            clusterTimeMs,
-            reads: entry.own !== false,
-            meter: options.meter,
-          },
-          proposal,
-        );
-  const revision = toRevision(store.revision);
-  const made = { outcome, revision, madeRevision: revision > before, log: store.log };
-  return { result: new Applied(logIndex(entry.index), made), clusterTimeMs };
+    proposal === undefined ? refused(etcdErrors.malformedProposal) : yield* applyProposal(context, proposal);
+  return { result: new Applied(entry.index, outcome, store, before), clusterTimeMs };
 }
 
 function* applyProposal(context: Context, proposal: storepb.Proposal): Steps<Outcome<ApplyResponse>> {
   const { auth } = context.state;
   if (auth.enabled && proposal.actor !== undefined) {
     const problem = checkActor(context, proposal, proposal.actor);
-    if (problem !== undefined) return refuse(problem);
+    if (problem !== undefined) return refused(problem);
   }
   if (proposal.put !== undefined) return applyPut(context, proposal.put);
   if (proposal.deleteRange !== undefined) return yield* applyDeleteRange(context, proposal.deleteRange);
@@ -123,10 +107,10 @@ function* applyProposal(context: Context, proposal: storepb.Proposal): Steps<Out
   if (proposal.alarm !== undefined) return applyAlarm(context, proposal.alarm);
   if (proposal.auth !== undefined) return applyAuth(context, proposal.auth);
   if (proposal.downgrade !== undefined) return applyDowngrade(context, proposal.downgrade);
-  if (proposal.withheld !== undefined) return answer({ op: "withheld", reason: proposal.withheld });
+  if (proposal.withheld !== undefined) return ok({ op: "withheld", reason: proposal.withheld });
   if (proposal.openSession !== undefined) context.state.sessions.open(proposal.openSession, context.clusterTimeMs);
   if (proposal.lineage !== undefined) context.state.lineage.set(proposal.lineage);
-  return answer({ op: "none" });
+  return ok({ op: "none" });
 }
 
 /** Authorizes again at apply time, because permissions may have changed since the request arrived. */
@@ -139,14 +123,6 @@ function checkActor(context: Context, proposal: storepb.Proposal, actor: Actor):
   if (proposal.leaseGrant !== undefined) return mayAskAnything(authContext);
   if (proposal.leaseRevoke !== undefined) return mayUseLease(authContext, proposal.leaseRevoke.ID);
   return mayAdminister(authContext);
-}
-
-function answer(response: ApplyResponse): Outcome<ApplyResponse> {
-  return ok(response);
-}
-
-function refuse(error: EtcdError): Outcome<ApplyResponse> {
-  return refused(error);
 }
 
 /** Runs `body` as one revision. It pauses where `body` does, if `options` allow that. */
@@ -179,24 +155,22 @@ function applyPut(context: Context, request: etcdserverpb.PutRequest): Outcome<A
   const { store, leases } = context.state;
   const hasLease = request.lease === 0n || leases.get(request.lease) !== undefined;
   const problem =
-    checkPut(request) ??
-    (hasLease ? undefined : etcdErrors.leaseNotFound) ??
-    checkPutState(store, request, () => hasLease);
-  if (problem !== undefined) return refuse(problem);
+    checkPut(request) ?? (hasLease ? checkPutState(store, request, () => true) : etcdErrors.leaseNotFound);
+  if (problem !== undefined) return refused(problem);
   const txn = store.begin(context);
   const { prevKv } = runOf(context, txn).put(request);
   commit(context, txn);
-  return answer({ op: "put", message: { header: undefined, prevKv } });
+  return ok({ op: "put", message: { header: undefined, prevKv } });
 }
 
 function* applyDeleteRange(context: Context, request: etcdserverpb.DeleteRangeRequest): Steps<Outcome<ApplyResponse>> {
   const problem = checkDeleteRange(request);
-  if (problem !== undefined) return refuse(problem);
+  if (problem !== undefined) return refused(problem);
   const { prevKvs, deleted } = yield* transact(context, { mayPause: request.rangeEnd.length > 0 }, (txn) =>
     runOf(context, txn).deleteRange(request, { mayOmitPrevKvs: true }),
   );
   const message = { header: undefined, deleted, prevKvs: prevKvs ?? [] };
-  return answer(
+  return ok(
     prevKvs === undefined ? { op: "deleteRange", message, omitsPrevKvs: true } : { op: "deleteRange", message },
   );
 }
@@ -204,15 +178,15 @@ function* applyDeleteRange(context: Context, request: etcdserverpb.DeleteRangeRe
 function* applyTxn(context: Context, request: etcdserverpb.TxnRequest): Steps<Outcome<ApplyResponse>> {
   const { store, leases } = context.state;
   const malformed = checkTxn(request, { maxTxnOps: Number.POSITIVE_INFINITY });
-  if (malformed !== undefined) return refuse(malformed);
+  if (malformed !== undefined) return refused(malformed);
   const { revision, compactedRevision } = store;
   const path = yield* decidePath(store.viewAt(revision), request, context.meter);
   const hasLease = (id: bigint): boolean => leases.get(id) !== undefined;
   const problem = checkPath(store, request, { path, hasLease, revision, compactedRevision });
-  if (problem !== undefined) return refuse(problem);
+  if (problem !== undefined) return refused(problem);
   const options = { mayPause: hasRanges(request) };
   const result = yield* transact(context, options, (txn) => runOf(context, txn).run(request, path));
-  return answer({ op: "txn", message: result });
+  return ok({ op: "txn", message: result });
 }
 
 /** A transaction that its user was denied is not recorded, so that it can be repeated with a new token. */
@@ -227,22 +201,22 @@ function recordOutcome({ state }: Context, write: storepb.SessionWrite, outcome:
 
 function applyCompaction(context: Context, request: etcdserverpb.CompactionRequest): Outcome<ApplyResponse> {
   const { store } = context.state;
-  if (request.revision <= store.compactedRevision) return refuse(etcdErrors.compacted);
+  if (request.revision <= store.compactedRevision) return refused(etcdErrors.compacted);
   const problem = revisionError(store, request.revision);
-  if (problem !== undefined) return refuse(problem);
-  if (request.revision < 0) return refuse(etcdErrors.compacted);
+  if (problem !== undefined) return refused(problem);
+  if (request.revision < 0) return refused(etcdErrors.compacted);
   store.compact(request.revision);
-  return answer({ op: "compaction", message: {} });
+  return ok({ op: "compaction", message: {} });
 }
 
 function applyLeaseGrant(context: Context, request: etcdserverpb.LeaseGrantRequest): Outcome<ApplyResponse> {
   const problem = checkLeaseGrant(request);
-  if (problem !== undefined) return refuse(problem);
-  if (request.ID === 0n) return refuse(etcdErrors.leaseNotFound);
-  if (context.state.leases.get(request.ID) !== undefined) return refuse(etcdErrors.leaseExists);
+  if (problem !== undefined) return refused(problem);
+  if (request.ID === 0n) return refused(etcdErrors.leaseNotFound);
+  if (context.state.leases.get(request.ID) !== undefined) return refused(etcdErrors.leaseExists);
   const lease = granted(request, context.clusterTimeMs);
   putLease(context, lease);
-  return answer({ op: "leaseGrant", message: { ID: request.ID, TTL: lease.grantedTtlSeconds } });
+  return ok({ op: "leaseGrant", message: { ID: request.ID, TTL: lease.grantedTtlSeconds } });
 }
 
 function putLease(context: Context, lease: LeaseInfo): void {
@@ -252,17 +226,17 @@ function putLease(context: Context, lease: LeaseInfo): void {
 
 function* applyLeaseRevoke(context: Context, request: etcdserverpb.LeaseRevokeRequest): Steps<Outcome<ApplyResponse>> {
   const lease = context.state.leases.get(request.ID);
-  if (lease === undefined) return refuse(etcdErrors.leaseNotFound);
+  if (lease === undefined) return refused(etcdErrors.leaseNotFound);
   yield* removeLease(context, lease);
-  return answer({ op: "leaseRevoke", message: {} });
+  return ok({ op: "leaseRevoke", message: {} });
 }
 
 /** Fences a stale leader: the deadline is checked in log order, whichever member proposed the expiry. */
 function* applyLeaseExpire(context: Context, request: storepb.LeaseExpire): Steps<Outcome<ApplyResponse>> {
   const lease = context.state.leases.get(request.id);
-  if (lease === undefined || !isDue(lease, context.clusterTimeMs)) return answer({ op: "leaseExpire", expired: false });
+  if (lease === undefined || !isDue(lease, context.clusterTimeMs)) return ok({ op: "leaseExpire", expired: false });
   yield* removeLease(context, lease);
-  return answer({ op: "leaseExpire", expired: true });
+  return ok({ op: "leaseExpire", expired: true });
 }
 
 /** Deletes the lease's keys as one revision. The lease itself stays until the last step. */
@@ -291,25 +265,25 @@ function applyLeaseRenew(context: Context, request: storepb.LeaseRenew): Outcome
     putLease(context, lease);
     return lease.grantedTtlSeconds;
   });
-  return answer({ op: "leaseRenew", ttls });
+  return ok({ op: "leaseRenew", ttls });
 }
 
 function applyAlarm(context: Context, request: etcdserverpb.AlarmRequest): Outcome<ApplyResponse> {
   const alarms = context.state.alarms.apply(request);
   context.state.store.foldIntoHash(etcdserverpb.AlarmRequest.encode(request));
-  return answer({ op: "alarm", message: { alarms } });
+  return ok({ op: "alarm", message: { alarms } });
 }
 
 function applyAuth(context: Context, change: storepb.AuthChange): Outcome<ApplyResponse> {
   const { auth, store } = context.state;
   const changed = auth.apply(change);
-  if (!changed.ok) return refuse(changed.error);
+  if (!changed.ok) return refused(changed.error);
   if (change.login === undefined) store.foldIntoHash(storepb.AuthChange.encode(change));
-  return answer({ op: "auth", event: changed.event });
+  return ok({ op: "auth", event: changed.value });
 }
 
 function applyDowngrade(context: Context, { targetVersion }: storepb.DowngradeChange): Outcome<ApplyResponse> {
-  context.state.downgrade.set(targetVersion);
+  writeDowngradeTarget(context.state.store.tables, targetVersion);
   context.state.store.foldIntoHash(utf8(targetVersion));
-  return answer({ op: "none" });
+  return ok({ op: "none" });
 }

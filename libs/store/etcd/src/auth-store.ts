@@ -4,9 +4,9 @@
 import { assert, compareBytes, emptyBytes, equalBytes, text, utf8 } from "@keelson/base";
 import type { Tables } from "@keelson/mvcc";
 import { authpb, storepb } from "@keelson/wire";
-import type { AuthEvent, AuthView, EtcdError } from "./contract.ts";
-import { etcdErrors } from "./errors.ts";
-import { keyRange } from "./key-range.ts";
+import type { AuthEvent, AuthView, Outcome } from "./contract.ts";
+import { etcdErrors, ok, refused } from "./errors.ts";
+import { isBefore, keyRange, type KeyRequest } from "./key-range.ts";
 import { authNameBytesMax } from "./limits.ts";
 import { type Permissions, permissionsOf } from "./permissions.ts";
 
@@ -21,19 +21,8 @@ const rootPermission: authpb.Permission = {
   rangeEnd: new Uint8Array([0]),
 };
 
-/** The complete contents of the auth store. */
-export interface AuthState extends storepb.AuthMeta {
-  readonly users: readonly storepb.AuthUser[];
-  readonly roles: readonly storepb.AuthRole[];
-}
-
 /** The result of a change: an error, or an optional event for the token provider. */
-export type AuthChanged =
-  | { readonly ok: true; readonly event: AuthEvent | undefined }
-  | { readonly ok: false; readonly error: EtcdError };
-
-const done = (event?: AuthEvent): AuthChanged => ({ ok: true, event });
-const refuse = (error: EtcdError): AuthChanged => ({ ok: false, error });
+type AuthChanged = Outcome<AuthEvent | undefined>;
 
 export class AuthStore implements AuthView {
   readonly #tables: Tables;
@@ -90,7 +79,7 @@ export class AuthStore implements AuthView {
   }
 
   /** Imports the users and roles of another store. */
-  load({ users, roles, ...meta }: AuthState): void {
+  load({ users, roles, ...meta }: storepb.AuthDump): void {
     for (const user of users) this.#putUser(user);
     for (const role of roles) this.#putRole(role);
     this.#putMeta(meta);
@@ -109,85 +98,85 @@ export class AuthStore implements AuthView {
     if (change.roleDelete !== undefined) return this.#roleDelete(change.roleDelete.role);
     if (change.roleGrant !== undefined) return this.#roleGrant(change.roleGrant);
     if (change.roleRevoke !== undefined) return this.#roleRevoke(change.roleRevoke);
-    return refuse(etcdErrors.malformedProposal);
+    return refused(etcdErrors.malformedProposal);
   }
 
   #enable(): AuthChanged {
-    if (this.enabled) return done();
+    if (this.enabled) return ok(undefined);
     const root = this.#users.get(rootName);
-    if (root === undefined) return refuse(etcdErrors.rootUserMissing);
-    if (!root.roles.includes(rootName)) return refuse(etcdErrors.rootRoleMissing);
+    if (root === undefined) return refused(etcdErrors.rootUserMissing);
+    if (!root.roles.includes(rootName)) return refused(etcdErrors.rootRoleMissing);
     this.#putMeta({ ...this.#meta, enabled: true });
-    return done();
+    return ok(undefined);
   }
 
   #disable(): AuthChanged {
-    if (!this.enabled) return done();
+    if (!this.enabled) return ok(undefined);
     this.#meta = { ...this.#meta, enabled: false };
     return this.#changed({ kind: "forget-all" });
   }
 
   /** The password was checked at the given revision. Any later change may have replaced it. */
   #login({ user, token, revision }: storepb.AuthLogin): AuthChanged {
-    if (!this.enabled) return refuse(etcdErrors.authNotEnabled);
+    if (!this.enabled) return refused(etcdErrors.authNotEnabled);
     const known = this.#users.get(user);
-    if (known === undefined || known.noPassword) return refuse(etcdErrors.authFailed);
-    if (revision !== this.revision) return refuse(etcdErrors.authOldRevision);
-    return done({ kind: "token", token, user });
+    if (known === undefined || known.noPassword) return refused(etcdErrors.authFailed);
+    if (revision !== this.revision) return refused(etcdErrors.authOldRevision);
+    return ok({ kind: "token", token, user });
   }
 
   #userAdd(request: storepb.AuthUser): AuthChanged {
     const { name, password, noPassword } = request;
-    if (name === "") return refuse(etcdErrors.userEmpty);
-    if (isTooLong(name)) return refuse(etcdErrors.requestTooLarge);
-    if (this.#users.has(name)) return refuse(etcdErrors.userExists);
+    if (name === "") return refused(etcdErrors.userEmpty);
+    if (isTooLong(name)) return refused(etcdErrors.requestTooLarge);
+    if (this.#users.has(name)) return refused(etcdErrors.userExists);
     this.#putUser({ name, roles: [], noPassword, password: noPassword ? emptyBytes : password });
     return this.#changed();
   }
 
   #userDelete(name: string): AuthChanged {
-    if (this.enabled && name === rootName) return refuse(etcdErrors.invalidAuthManagement);
-    if (!this.#users.delete(name)) return refuse(etcdErrors.userNotFound);
+    if (this.enabled && name === rootName) return refused(etcdErrors.invalidAuthManagement);
+    if (!this.#users.delete(name)) return refused(etcdErrors.userNotFound);
     this.#tables.settings.delete(utf8(userPrefix + name));
     return this.#changed({ kind: "forget-user", user: name });
   }
 
   #userPassword(request: storepb.AuthUser): AuthChanged {
     const user = this.#users.get(request.name);
-    if (user === undefined) return refuse(etcdErrors.userNotFound);
+    if (user === undefined) return refused(etcdErrors.userNotFound);
     this.#putUser({ ...user, password: user.noPassword ? emptyBytes : request.password });
     return this.#changed({ kind: "forget-user", user: request.name });
   }
 
   #userGrant({ user: name, role }: { readonly user: string; readonly role: string }): AuthChanged {
     const user = this.#users.get(name);
-    if (user === undefined) return refuse(etcdErrors.userNotFound);
-    if (role !== rootName && !this.#roles.has(role)) return refuse(etcdErrors.roleNotFound);
-    if (user.roles.includes(role)) return done();
+    if (user === undefined) return refused(etcdErrors.userNotFound);
+    if (role !== rootName && !this.#roles.has(role)) return refused(etcdErrors.roleNotFound);
+    if (user.roles.includes(role)) return ok(undefined);
     this.#putUser({ ...user, roles: [...user.roles, role].sort(byBytes) });
     return this.#changed();
   }
 
   #userRevoke({ name, role }: { readonly name: string; readonly role: string }): AuthChanged {
-    if (this.enabled && name === rootName && role === rootName) return refuse(etcdErrors.invalidAuthManagement);
+    if (this.enabled && name === rootName && role === rootName) return refused(etcdErrors.invalidAuthManagement);
     const user = this.#users.get(name);
-    if (user === undefined) return refuse(etcdErrors.userNotFound);
-    if (!user.roles.includes(role)) return refuse(etcdErrors.roleNotGranted);
+    if (user === undefined) return refused(etcdErrors.userNotFound);
+    if (!user.roles.includes(role)) return refused(etcdErrors.roleNotGranted);
     this.#putUser({ ...user, roles: user.roles.filter((other) => other !== role) });
     return this.#changed();
   }
 
   #roleAdd(name: string): AuthChanged {
-    if (name === "") return refuse(etcdErrors.roleEmpty);
-    if (isTooLong(name)) return refuse(etcdErrors.requestTooLarge);
-    if (this.#roles.has(name)) return refuse(etcdErrors.roleExists);
+    if (name === "") return refused(etcdErrors.roleEmpty);
+    if (isTooLong(name)) return refused(etcdErrors.requestTooLarge);
+    if (this.#roles.has(name)) return refused(etcdErrors.roleExists);
     this.#putRole({ name, permissions: [] });
     return this.#changed();
   }
 
   #roleDelete(name: string): AuthChanged {
-    if (this.enabled && name === rootName) return refuse(etcdErrors.invalidAuthManagement);
-    if (!this.#roles.delete(name)) return refuse(etcdErrors.roleNotFound);
+    if (this.enabled && name === rootName) return refused(etcdErrors.invalidAuthManagement);
+    if (!this.#roles.delete(name)) return refused(etcdErrors.roleNotFound);
     this.#tables.settings.delete(utf8(rolePrefix + name));
     for (const user of this.#users.values()) {
       if (user.roles.includes(name)) this.#putUser({ ...user, roles: user.roles.filter((role) => role !== name) });
@@ -196,28 +185,28 @@ export class AuthStore implements AuthView {
   }
 
   #roleGrant({ name, perm }: { readonly name: string; readonly perm: authpb.Permission | undefined }): AuthChanged {
-    if (perm === undefined) return refuse(etcdErrors.permissionNotGiven);
-    if (!holdsAKey(perm)) return refuse(etcdErrors.invalidAuthManagement);
+    if (perm === undefined) return refused(etcdErrors.permissionNotGiven);
+    if (!holdsAKey(perm)) return refused(etcdErrors.invalidAuthManagement);
     const role = this.#roles.get(name);
-    if (role === undefined) return refuse(etcdErrors.roleNotFound);
+    if (role === undefined) return refused(etcdErrors.roleNotFound);
     const others = role.permissions.filter((other) => !sameRange(other, perm));
     const permissions = [...others, perm].sort((a, b) => compareBytes(a.key, b.key));
     this.#putRole({ name, permissions });
     return this.#changed();
   }
 
-  #roleRevoke(range: { readonly role: string; readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): AuthChanged {
+  #roleRevoke(range: KeyRequest & { readonly role: string }): AuthChanged {
     const role = this.#roles.get(range.role);
-    if (role === undefined) return refuse(etcdErrors.roleNotFound);
+    if (role === undefined) return refused(etcdErrors.roleNotFound);
     const permissions = role.permissions.filter((other) => !sameRange(other, range));
-    if (permissions.length === role.permissions.length) return refuse(etcdErrors.permissionNotGranted);
+    if (permissions.length === role.permissions.length) return refused(etcdErrors.permissionNotGranted);
     this.#putRole({ name: range.role, permissions });
     return this.#changed();
   }
 
   #changed(event?: AuthEvent): AuthChanged {
     this.#putMeta({ ...this.#meta, revision: this.#meta.revision + 1 });
-    return done(event);
+    return ok(event);
   }
 
   #putMeta(meta: storepb.AuthMeta): void {
@@ -244,14 +233,10 @@ function isTooLong(name: string): boolean {
 
 /** False for an empty key and for a range whose end is not above its key; etcd refuses both from 3.7 on. */
 function holdsAKey({ key, rangeEnd }: authpb.Permission): boolean {
-  const { to } = keyRange(key, rangeEnd);
-  return key.length > 0 && (to === undefined || compareBytes(key, to) < 0);
+  return key.length > 0 && isBefore(key, keyRange(key, rangeEnd).to);
 }
 
-function sameRange(
-  a: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array },
-  b: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array },
-): boolean {
+function sameRange(a: KeyRequest, b: KeyRequest): boolean {
   return equalBytes(a.key, b.key) && equalBytes(a.rangeEnd, b.rangeEnd);
 }
 

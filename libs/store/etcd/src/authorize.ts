@@ -6,7 +6,8 @@ import type { etcdserverpb } from "@keelson/wire";
 import { rootName } from "./auth-store.ts";
 import type { Actor, AuthView, EtcdError, LeaseView } from "./contract.ts";
 import { etcdErrors } from "./errors.ts";
-import { covers } from "./permissions.ts";
+import type { KeyRequest } from "./key-range.ts";
+import { covers, type Permissions } from "./permissions.ts";
 
 /** The caller, and the state to authorize against. */
 export interface AuthContext {
@@ -31,17 +32,15 @@ export function mayAdminister({ auth, actor }: AuthContext): EtcdError | undefin
   return user.roles.includes(rootName) ? undefined : etcdErrors.permissionDenied;
 }
 
-type KeyRequest = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
-
-export function mayRead(authContext: AuthContext, { key, rangeEnd }: KeyRequest): EtcdError | undefined {
-  return mayTouch(authContext, "read", key, rangeEnd);
+export function mayRead(authContext: AuthContext, request: KeyRequest): EtcdError | undefined {
+  return mayTouch(authContext, "read", request);
 }
 
 export function mayPut(authContext: AuthContext, request: etcdserverpb.PutRequest): EtcdError | undefined {
-  const { key } = request;
+  const key = { key: request.key, rangeEnd: emptyBytes };
   return (
-    mayTouch(authContext, "write", key, emptyBytes) ??
-    (request.prevKv ? mayTouch(authContext, "read", key, emptyBytes) : undefined) ??
+    mayTouch(authContext, "write", key) ??
+    (request.prevKv ? mayRead(authContext, key) : undefined) ??
     (request.lease === 0n ? undefined : mayUseLease(authContext, request.lease))
   );
 }
@@ -50,10 +49,7 @@ export function mayDelete(
   authContext: AuthContext,
   request: KeyRequest & { readonly prevKv: boolean },
 ): EtcdError | undefined {
-  return (
-    mayTouch(authContext, "write", request.key, request.rangeEnd) ??
-    (request.prevKv ? mayTouch(authContext, "read", request.key, request.rangeEnd) : undefined)
-  );
+  return mayTouch(authContext, "write", request) ?? (request.prevKv ? mayRead(authContext, request) : undefined);
 }
 
 /** Checks the compares and both branches, whichever is taken, at every nesting level. */
@@ -90,14 +86,14 @@ export function mayReadLease(authContext: AuthContext, id: bigint): EtcdError | 
   return mayTouchAll(authContext, "read", id);
 }
 
-function mayTouchAll(authContext: AuthContext, kind: "read" | "write", lease: bigint): EtcdError | undefined {
+function mayTouchAll(authContext: AuthContext, kind: keyof Permissions, lease: bigint): EtcdError | undefined {
   if (!authContext.auth.enabled) return undefined;
   const unauthenticated = mayAskAnything(authContext);
   if (unauthenticated !== undefined) return unauthenticated;
   // A root user may touch every key, so one of them says as much as a million.
   const isRoot = authContext.auth.user(authContext.actor.user)?.roles.includes(rootName) === true;
   for (const key of authContext.leases.keys(lease, isRoot ? { limit: 1 } : {})) {
-    const problem = mayTouch(authContext, kind, key, emptyBytes);
+    const problem = mayTouch(authContext, kind, { key, rangeEnd: emptyBytes });
     if (problem !== undefined) return problem;
   }
   return undefined;
@@ -109,9 +105,8 @@ function outdated({ auth, actor }: AuthContext): EtcdError | undefined {
 
 function mayTouch(
   authContext: AuthContext,
-  kind: "read" | "write",
-  key: Uint8Array,
-  rangeEnd: Uint8Array,
+  kind: keyof Permissions,
+  { key, rangeEnd }: KeyRequest,
 ): EtcdError | undefined {
   const { auth, actor } = authContext;
   if (!auth.enabled) return undefined;

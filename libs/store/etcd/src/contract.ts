@@ -3,22 +3,22 @@
 // clock, randomness or network here, so the same entries give the same state and responses on every member. mod.ts
 // lists the related pure functions (validation, proposals, watch events).
 import type { Init, LogIndex, Revision, Term } from "@keelson/base";
-import type { BoltReading } from "@keelson/bolt";
 import type { FlushTime, RpcStatusCode } from "@keelson/ports";
 import type {
   Erasure,
   HistoryIndexKind,
+  RangeResult,
   RangeSlice,
   RevisionRecord,
   Steps,
   StepSize,
   StorageSizes,
-  WriteWhole,
   StoredRevision,
 } from "@keelson/mvcc";
-import type { authpb, etcdserverpb, mvccpb, storepb } from "@keelson/wire";
+import type { authpb, etcdserverpb, storepb } from "@keelson/wire";
 import type { StateCopies } from "./copy/state-copies.ts";
 import type { DataFormat } from "./data-format.ts";
+import type { DatabaseLoader } from "./database/database-loader.ts";
 import type { LogMaintenance } from "./log-maintenance.ts";
 import type { Permissions } from "./permissions.ts";
 import type { SessionView } from "./sessions/session-table.ts";
@@ -87,17 +87,8 @@ export interface ApplyResult {
   readonly large?: StoredRevision | undefined;
 }
 
-/** A range answer in wire form: `kvs` are encoded mvccpb.KeyValue. */
-export interface RangeAnswer {
-  readonly kvs: readonly Uint8Array[];
-  readonly more: boolean;
-  /** The number of keys in the range at that revision, regardless of limit and filters. */
-  readonly count: number;
-  /** The key of the last element of `kvs`. A stream continues after it. */
-  readonly lastKey: Uint8Array | undefined;
-  /** Set with the option `references`. Call it in the same turn. */
-  readonly writeWhole?: WriteWhole;
-}
+/** A range answer in wire form. */
+export type RangeAnswer = RangeResult;
 
 export interface RangeReadOptions {
   /** Leaves `count` at 0 (chunks of a stream that does not need it). */
@@ -208,36 +199,6 @@ export interface StateLoader {
   finish(): void;
   /** Drops what was loaded so far. */
   abort(): void;
-}
-
-/** Like `StateLoader`, but reads an etcd database, whether etcd or this store wrote it. */
-export interface DatabaseLoader {
-  /**
-   * Reads a file of that size by yielding byte ranges. Throws AppError `bolt.damaged` or `state.bad-database`, and
-   * leaves the current state unaffected.
-   */
-  read(fileBytes: number): BoltReading<void>;
-  /** The approximate bytes written since the last call, so that the caller can flush periodically. */
-  takeWritten(): number;
-  /** Before `read`: loads these users and roles instead of the database's. */
-  replaceAuth(auth: storepb.AuthDump): void;
-  /** After `read`: grants a lease with its full TTL, unless it exists. */
-  addLease(id: bigint, ttlSeconds: number): void;
-  /** After `read`: records this store as the parent instead of the database's, together with its `timelineEnds`. */
-  replaceParent(parent: storepb.Lineage): void;
-  /** After the last `replay`: `finish` adds this key to its checked result, as if the last revision had created it. */
-  addKey(key: Uint8Array, value: Uint8Array): void;
-  /**
-   * After `read`: applies the next revision. A change with version 0 is a deletion. `replaced` has the key-values that the
-   * changes replaced in the store; without it the result is not checked. Throws AppError `state.bad-database` if the
-   * revision does not follow the last one.
-   */
-  replay(revision: number, changes: readonly mvccpb.KeyValue[], replaced?: readonly mvccpb.KeyValue[]): void;
-  /**
-   * Makes what was read the current state. Throws AppError `state.bad-database` if its keys do not have the hash that
-   * they had in the store.
-   */
-  finish(): void;
 }
 
 export interface HashKv {

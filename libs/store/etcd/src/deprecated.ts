@@ -1,7 +1,7 @@
 // Deprecated aliases and exports that Keelson no longer uses, kept for programs written against earlier releases.
 import type { AuthContext } from "./authorize.ts";
 import type { StateDump } from "./contract.ts";
-import { restoredPosition } from "./dump-loader.ts";
+import { restoredPosition } from "./new-history.ts";
 import { snapshotBlockBytes, snapshotTitle } from "./snapshot-file.ts";
 
 /** @deprecated Use `AuthContext`. */

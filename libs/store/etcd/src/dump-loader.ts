@@ -1,45 +1,39 @@
 // Fills an empty state from a dump, chunk by chunk, and derives the rows that the dump omits. A part is loaded only
-// when its checksum is correct, except for a large revision, which is loaded as it arrives. Nothing is visible until `finish` makes the state current in a single write.
-import { assert, messageOf } from "@keelson/base";
-import type { OrderedStorage } from "@keelson/ports";
-import { countRecords, type Generation, type SegmentLoader } from "@keelson/mvcc";
+// when its checksum is correct, except for the first pages of one that has several. Nothing is visible until `finish`
+// makes the state current in a single write.
+import { AppError, assert, messageOf } from "@keelson/base";
+import { countRecords, type SegmentLoader } from "@keelson/mvcc";
 import type { storepb } from "@keelson/wire";
 import type { LoadOptions, StateLoader } from "./contract.ts";
 import { dumpFormatVersion } from "./dump.ts";
-import { badDump, DumpFrames, type LargePartSink } from "./dump-frames.ts";
-import { heldPartSteps } from "./limits.ts";
+import { badDump, DumpFrames, type RevisionSink } from "./dump-frames.ts";
+import { leaseOfRow } from "./lease-store.ts";
 import { LineageStore } from "./lineage-store.ts";
 import { beginHistory } from "./new-history.ts";
-import { clearState, type StateInstance } from "./state-instance.ts";
-
-export { restoredPosition } from "./new-history.ts";
+import { clearState, type LoadTarget, type StateInstance } from "./state-instance.ts";
 
 type Phase = "head" | "rows" | "ended" | "over";
 
+export interface DumpLoadOptions extends LoadOptions {
+  /** Where the dump's revisions begin, if not at its compacted revision. */
+  readonly firstRevision?: number;
+}
+
 export class DumpLoader implements StateLoader {
-  readonly #storage: OrderedStorage;
+  readonly #target: LoadTarget;
   readonly #state: StateInstance;
-  readonly #makeCurrent: () => Generation;
-  readonly #rebirth: LoadOptions["rebirth"];
-  readonly #firstRevision: number | undefined;
+  readonly #options: DumpLoadOptions;
   #phase: Phase = "head";
   readonly #frames: DumpFrames;
   #currentCount = 0;
   #revisionCount = 0;
   #meta: storepb.MetaRow | undefined;
 
-  /** `makeCurrent` runs inside the last write and returns the generation that was replaced. */
-  constructor(
-    storage: OrderedStorage,
-    state: StateInstance,
-    options: LoadOptions & { readonly makeCurrent: () => Generation; readonly firstRevision?: number },
-  ) {
-    this.#storage = storage;
+  constructor(target: LoadTarget, state: StateInstance, options: DumpLoadOptions) {
+    this.#target = target;
     this.#state = state;
-    this.#makeCurrent = options.makeCurrent;
-    this.#rebirth = options.rebirth;
-    this.#firstRevision = options.firstRevision;
-    this.#frames = new DumpFrames(options.rebirth?.markCompacted === true ? undefined : this.#largePartSink());
+    this.#options = options;
+    this.#frames = new DumpFrames(options.rebirth?.markCompacted === true ? undefined : this.#revisionSink());
   }
 
   push(chunk: Uint8Array): void {
@@ -51,32 +45,30 @@ export class DumpLoader implements StateLoader {
     const meta = this.#meta;
     if (this.#phase !== "ended" || meta === undefined || !this.#frames.complete) throw badDump("it is incomplete");
     this.#phase = "over";
-    const old = this.#storage.write(() => {
-      if (this.#rebirth === undefined) this.#state.store.load(meta, this.#firstRevision);
-      else {
-        // The dump's settings were loaded as rows, behind the back of the state's own `LineageStore`.
-        const lineage = new LineageStore(this.#state.store.tables).get();
-        beginHistory(this.#state, { lineage, meta, timelineEnds: [] }, this.#rebirth);
-      }
-      return this.#makeCurrent();
+    const { rebirth, firstRevision } = this.#options;
+    this.#target.install(() => {
+      if (rebirth === undefined) return this.#state.store.load(meta, firstRevision);
+      // The dump's settings were loaded as rows, so the state's own `LineageStore` has not seen them.
+      const lineage = new LineageStore(this.#state.store.tables).get();
+      beginHistory(this.#state, { lineage, meta, timelineEnds: [] }, rebirth);
     });
-    clearState(this.#storage, old);
   }
 
   abort(): void {
     if (this.#phase === "over") return;
     this.#phase = "over";
-    clearState(this.#storage, this.#state.generation);
+    clearState(this.#target.storage, this.#state.generation);
   }
 
   #part(part: storepb.DumpPart): void {
-    if (part.end !== undefined) {
-      this.#end(part.end);
-      return;
-    }
-    if (part.head !== undefined) this.#head(part.head);
-    else if (this.#phase === "rows") this.#storage.write(() => this.#rows(part));
-    else throw badDump(`rows in phase ${this.#phase}`);
+    if (part.end !== undefined) this.#end(part.end);
+    else if (part.head !== undefined) this.#head(part.head);
+    else this.#writeRows(() => this.#rows(part));
+  }
+
+  #writeRows(body: () => void): void {
+    if (this.#phase !== "rows") throw badDump(`rows in phase ${this.#phase}`);
+    this.#target.storage.write(body);
   }
 
   #head(head: storepb.DumpHead): void {
@@ -84,14 +76,12 @@ export class DumpLoader implements StateLoader {
     if (head.formatVersion !== dumpFormatVersion) throw badDump(`format version ${head.formatVersion}`);
     if (head.meta === undefined) throw badDump("a head without meta");
     this.#meta = head.meta;
-    this.#storage.write(() => {
-      for (const { id, ttlSeconds, deadlineMs } of head.leases) {
-        this.#state.leases.put({ id, grantedTtlSeconds: ttlSeconds, deadlineMs });
-      }
+    this.#target.storage.write(() => {
+      for (const row of head.leases) this.#state.leases.put(leaseOfRow(row));
       for (const { key, value } of head.settings) this.#state.store.tables.settings.put(key, value);
       for (const { resource, revision } of head.heads) this.#state.store.loadHead(resource, revision);
       // Alarms belong to members, and a restored cluster has different members.
-      if (this.#rebirth === undefined) for (const alarm of head.alarms) this.#state.alarms.put(alarm);
+      if (this.#options.rebirth === undefined) for (const alarm of head.alarms) this.#state.alarms.put(alarm);
     });
     this.#phase = "rows";
   }
@@ -102,30 +92,26 @@ export class DumpLoader implements StateLoader {
       const kv = store.loadCurrent(bytes);
       if (kv.lease !== 0n) leases.reattach([{ key: kv.key, from: 0n, to: kv.lease }]);
     }
-    if (part.events.length > 0) {
-      const revisions =
-        this.#rebirth?.markCompacted === true ? countRecords(part.events) : store.loadEvents(part.events);
-      this.#revisionCount += revisions;
-    }
+    const dropsRevisions = this.#options.rebirth?.markCompacted === true;
+    if (part.events.length > 0)
+      this.#revisionCount += dropsRevisions ? countRecords(part.events) : store.loadEvents(part.events);
     this.#currentCount += part.current.length;
   }
 
-  #largePartSink(): LargePartSink {
+  #revisionSink(): RevisionSink {
     const { store } = this.#state;
     let loader: SegmentLoader | undefined;
-    const write = (body: (current: SegmentLoader) => void, totalBytes?: number): void => {
-      if (this.#phase !== "rows") throw badDump(`rows in phase ${this.#phase}`);
-      this.#storage.write(() => {
+    const write = (body: (current: SegmentLoader) => void, totalBytes?: number): void =>
+      this.#writeRows(() => {
         try {
           body((loader ??= store.beginLoadingEvents(totalBytes)));
         } catch (error) {
-          // These bytes have not been checked yet, so damage can cause an error of any kind.
-          throw badDump(messageOf(error));
+          // These bytes may not have been checked yet, so damage can cause any error except those of the disk.
+          throw error instanceof AppError && error.code !== "mvcc.bad-segment" ? error : badDump(messageOf(error));
         }
       });
-    };
     return {
-      bytesMin: heldPartSteps * store.log.stepSize.bytes,
+      bytesMin: store.log.stepSize.bytes,
       push: (records, totalBytes) => write((current) => current.push(records), totalBytes),
       finish: () => {
         write((current) => (this.#revisionCount += current.finish()));

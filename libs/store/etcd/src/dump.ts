@@ -3,17 +3,7 @@
 // tombstones, lease attachments) is omitted. The stream shows the state at the time of the call however long it takes:
 // small data is copied at once, keys are read at that revision in short scans, and the sweep is held back. Each chunk
 // takes a step, and an empty one only lets the caller yield to the event loop.
-import {
-  AppError,
-  concatBytes,
-  crc32c,
-  emptyBytes,
-  lengthOfVarint,
-  logIndex,
-  putVarint,
-  revision,
-  term,
-} from "@keelson/base";
+import { concatBytes, crc32c, emptyBytes, lengthOfVarint, logIndex, putVarint, revision, term } from "@keelson/base";
 import {
   type PastView,
   plainLength,
@@ -23,9 +13,12 @@ import {
   type StepSize,
   StoredRevision,
 } from "@keelson/mvcc";
+import { encodeU32 } from "@keelson/mvcc/internal";
 import { storepb } from "@keelson/wire";
 import type { StateDump } from "./contract.ts";
+import { heldChunks } from "./held-reads.ts";
 import { allKeys } from "./key-range.ts";
+import { leaseRowOf } from "./lease-store.ts";
 import { dumpPieceBytes } from "./limits.ts";
 import { isSessionRow } from "./sessions/session-table.ts";
 import type { StateInstance } from "./state-instance.ts";
@@ -39,69 +32,25 @@ export const framePrefixBytes = 8;
 /** The tag of DumpPart.events, the only field of a part with revisions. */
 export const eventsTag = 0x1a;
 
-/**
- * Dumps the state as it is now. `isCurrent` returns false once a snapshot has replaced its tables. The loader must be
- * told a `firstRevision` other than the default.
- */
-export function dumpState(
-  state: StateInstance,
-  isCurrent: (state: StateInstance) => boolean,
-  firstRevision = Math.max(state.store.compactedRevision, 0),
-): StateDump {
+/** Dumps the state as it is now. The loader must be told a `firstRevision` other than the default. */
+export function dumpState(state: StateInstance, firstRevision = Math.max(state.store.compactedRevision, 0)): StateDump {
   const meta = state.store.meta();
   const head: storepb.DumpHead = {
     formatVersion: dumpFormatVersion,
     meta,
-    leases: state.leases
-      .list()
-      .map((lease) => ({ id: lease.id, ttlSeconds: lease.grantedTtlSeconds, deadlineMs: lease.deadlineMs })),
+    leases: state.leases.list().map(leaseRowOf),
     heads: [...state.store.heads].map(([resource, at]) => ({ resource, revision: at })),
     alarms: state.alarms.all,
     settings: [...state.store.tables.settings.range(emptyBytes, undefined)]
       .filter((row) => !isSessionRow(row))
       .concat(state.sessions.rows()),
   };
-  const release = state.store.hold();
-  const view = state.store.viewAt(meta.revision);
-  const check = (): void => {
-    if (!isCurrent(state)) throw new AppError("state.replaced", "the state was replaced while it was read");
-  };
-  return {
-    index: logIndex(meta.appliedIndex),
-    term: term(meta.appliedTerm),
-    revision: revision(meta.revision),
-    chunks: releasing(checking(chunksOf(head, view, firstRevision), check), release),
-  };
+  const chunks = chunksOf(head, state.store.viewAt(meta.revision), firstRevision);
+  return { ...positionOf(meta), chunks: heldChunks(state, chunks, state.store.hold()) };
 }
 
-/** Calls `release` at the end, on failure and on `return`, even if nothing was pulled, which a generator cannot do. */
-export function releasing(parts: Generator<Uint8Array, void>, release: () => void): Iterable<Uint8Array> {
-  const iterator: Iterator<Uint8Array, void> = {
-    next: () => {
-      let going = false;
-      try {
-        const next = parts.next();
-        going = next.done !== true;
-        return next;
-      } finally {
-        if (!going) release();
-      }
-    },
-    return: () => {
-      release();
-      return parts.return();
-    },
-  };
-  return { [Symbol.iterator]: () => iterator };
-}
-
-/** Calls `check` before each step. */
-function* checking(chunks: Generator<Uint8Array, void>, check: () => void): Generator<Uint8Array, void> {
-  check();
-  for (const chunk of chunks) {
-    yield chunk;
-    check();
-  }
+export function positionOf(meta: storepb.MetaRow): Omit<StateDump, "chunks"> {
+  return { index: logIndex(meta.appliedIndex), term: term(meta.appliedTerm), revision: revision(meta.revision) };
 }
 
 function* chunksOf(head: storepb.DumpHead, view: PastView, firstRevision: number): Generator<Uint8Array, void> {
@@ -155,10 +104,6 @@ class FrameWriter {
   }
 
   #prefix(length: number): Uint8Array {
-    const prefix = new Uint8Array(framePrefixBytes);
-    const view = new DataView(prefix.buffer);
-    view.setUint32(0, length);
-    view.setUint32(4, this.#checksum);
-    return prefix;
+    return concatBytes([encodeU32(length % 2 ** 32), encodeU32(this.#checksum)]);
   }
 }

@@ -63,6 +63,6 @@ export function ok<T>(value: T): Outcome<T> {
   return { ok: true, value };
 }
 
-export function refused<T>(error: EtcdError): Outcome<T> {
+export function refused<T = never>(error: EtcdError): Outcome<T> {
   return { ok: false, error };
 }

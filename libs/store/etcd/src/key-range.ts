@@ -1,5 +1,5 @@
 // [key, range_end) as etcd reads it: empty end means the one key, "\0" means no upper end.
-import { compareBytes, emptyBytes, keyAfter } from "@keelson/base";
+import { compareBytes, emptyBytes, equalBytes, keyAfter } from "@keelson/base";
 
 export interface KeyRange {
   readonly from: Uint8Array;
@@ -8,6 +8,8 @@ export interface KeyRange {
   /** Exactly the key `from`. */
   readonly single: boolean;
 }
+
+export type KeyRequest = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 
 /** The range of every key. */
 export const allKeys: KeyRange = { from: emptyBytes, to: undefined, single: false };
@@ -18,9 +20,11 @@ export function keyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
   return { from: key, to: open ? undefined : rangeEnd, single: false };
 }
 
-export function inKeyRange(range: KeyRange, key: Uint8Array): boolean {
-  if (compareBytes(key, range.from) < 0) return false;
-  return range.single
-    ? key.length === range.from.length && compareBytes(key, range.from) === 0
-    : range.to === undefined || compareBytes(key, range.to) < 0;
+export function inKeyRange({ from, to, single }: KeyRange, key: Uint8Array): boolean {
+  return single ? equalBytes(key, from) : compareBytes(key, from) >= 0 && isBefore(key, to);
+}
+
+/** Whether the key lies before the end of a range. */
+export function isBefore(key: Uint8Array, to: Uint8Array | undefined): boolean {
+  return to === undefined || compareBytes(key, to) < 0;
 }

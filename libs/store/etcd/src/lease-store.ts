@@ -6,23 +6,16 @@ import type { LeaseChange, Tables } from "@keelson/mvcc";
 import { storepb } from "@keelson/wire";
 import type { LeaseInfo, LeaseKeysPage, LeaseView } from "./contract.ts";
 
-interface Due {
-  readonly id: bigint;
-  readonly deadlineMs: number;
-}
-
 export class LeaseStore implements LeaseView {
   readonly #tables: Tables;
   readonly #leases = new Map<bigint, LeaseInfo>();
-  /** Holds every lease's deadline, and deadlines that renewals have made stale. */
-  #queue = newQueue();
+  /** Holds every lease, and earlier versions that renewals have superseded. */
+  #queue = new MinHeap<LeaseInfo>(byDeadline);
 
   constructor(tables: Tables) {
     this.#tables = tables;
-    for (const { value } of tables.leases.range(emptyBytes, undefined)) {
-      const row = storepb.LeaseRow.decode(value);
-      this.#remember({ id: row.id, grantedTtlSeconds: row.ttlSeconds, deadlineMs: row.deadlineMs });
-    }
+    for (const { value } of tables.leases.range(emptyBytes, undefined))
+      this.#remember(leaseOfRow(storepb.LeaseRow.decode(value)));
   }
 
   get count(): number {
@@ -38,25 +31,22 @@ export class LeaseStore implements LeaseView {
   }
 
   keys(id: bigint, { after, limit }: LeaseKeysPage = {}): readonly Uint8Array[] {
-    const from = after === undefined ? leaseKey(id) : keyAfter(attachmentKey(id, after));
+    const from = after === undefined ? encodeId(id) : keyAfter(attachmentKey(id, after));
     const options = { keysOnly: true, limit: limit ?? Number.POSITIVE_INFINITY };
     const keys: Uint8Array[] = [];
-    for (const { key } of this.#tables.leaseKeys.range(from, leaseKey(id + 1n), options)) keys.push(key.subarray(8));
+    for (const { key } of this.#tables.leaseKeys.range(from, encodeId(id + 1n), options)) keys.push(key.subarray(8));
     return keys;
   }
 
   due(clusterTimeMs: number, limit: number): readonly LeaseInfo[] {
     const found: LeaseInfo[] = [];
-    const taken: Due[] = [];
     while (found.length < limit) {
       const next = this.#earliest();
       if (next === undefined || next.deadlineMs > clusterTimeMs) break;
       this.#queue.pop();
-      taken.push(next);
-      const lease = this.#leases.get(next.id);
-      if (lease !== undefined && !found.includes(lease)) found.push(lease);
+      found.push(next);
     }
-    for (const item of taken) this.#queue.push(item);
+    for (const lease of found) this.#queue.push(lease);
     return found;
   }
 
@@ -67,12 +57,12 @@ export class LeaseStore implements LeaseView {
   /** Sets or replaces a lease. */
   put(lease: LeaseInfo): void {
     assert(lease.id > 0n, "lease ids are positive");
-    this.#tables.leases.put(leaseKey(lease.id), encodeLease(lease));
+    this.#tables.leases.put(encodeId(lease.id), encodeLease(lease));
     this.#remember(lease);
   }
 
   remove(id: bigint): void {
-    this.#tables.leases.delete(leaseKey(id));
+    this.#tables.leases.delete(encodeId(id));
     this.#leases.delete(id);
   }
 
@@ -86,17 +76,17 @@ export class LeaseStore implements LeaseView {
 
   #remember(lease: LeaseInfo): void {
     this.#leases.set(lease.id, lease);
-    this.#queue.push({ id: lease.id, deadlineMs: lease.deadlineMs });
+    this.#queue.push(lease);
     if (this.#queue.size <= 2 * this.#leases.size + 1024) return;
-    this.#queue = newQueue();
-    for (const { id, deadlineMs } of this.#leases.values()) this.#queue.push({ id, deadlineMs });
+    this.#queue = new MinHeap(byDeadline);
+    for (const current of this.#leases.values()) this.#queue.push(current);
   }
 
-  /** The earliest deadline that a renewal has not superseded. */
-  #earliest(): Due | undefined {
+  /** The lease with the earliest deadline. */
+  #earliest(): LeaseInfo | undefined {
     for (;;) {
       const top = this.#queue.peek();
-      if (top === undefined || this.#leases.get(top.id)?.deadlineMs === top.deadlineMs) return top;
+      if (top === undefined || this.#leases.get(top.id) === top) return top;
       this.#queue.pop();
     }
   }
@@ -106,29 +96,30 @@ export class LeaseStore implements LeaseView {
 const present = new Uint8Array([1]);
 
 export function encodeLease(lease: LeaseInfo): Uint8Array {
-  return storepb.LeaseRow.encode({
-    id: lease.id,
-    ttlSeconds: lease.grantedTtlSeconds,
-    deadlineMs: lease.deadlineMs,
-  });
+  return storepb.LeaseRow.encode(leaseRowOf(lease));
+}
+
+export function leaseRowOf({ id, grantedTtlSeconds, deadlineMs }: LeaseInfo): storepb.LeaseRow {
+  return { id, ttlSeconds: grantedTtlSeconds, deadlineMs };
+}
+
+export function leaseOfRow({ id, ttlSeconds, deadlineMs }: storepb.LeaseRow): LeaseInfo {
+  return { id, grantedTtlSeconds: ttlSeconds, deadlineMs };
 }
 
 /** The row key that attaches `key` to the lease. */
 export function attachmentKey(id: bigint, key: Uint8Array): Uint8Array {
   const out = new Uint8Array(8 + key.length);
-  out.set(leaseKey(id));
+  out.set(encodeId(id));
   out.set(key, 8);
   return out;
 }
 
-function leaseKey(id: bigint): Uint8Array {
+/** A lease or member ID as a row key. */
+export function encodeId(id: bigint): Uint8Array {
   const out = new Uint8Array(8);
   new DataView(out.buffer).setBigUint64(0, BigInt.asUintN(64, id));
   return out;
-}
-
-function newQueue(): MinHeap<Due> {
-  return new MinHeap<Due>((a, b) => a.deadlineMs - b.deadlineMs || (a.id < b.id ? -1 : Number(a.id > b.id)));
 }
 
 function byDeadline(a: LeaseInfo, b: LeaseInfo): number {

@@ -15,9 +15,6 @@ export const heldPrevKvSteps = 4;
 /** A larger part of a dump is emitted in pieces of this size. */
 export const dumpPieceBytes = 1024 * 1024;
 
-/** A part of a dump that has the bytes of more than this many steps is loaded as it arrives, if it holds revisions. */
-export const heldPartSteps = 4;
-
 /** A frame of a copy has this much of a file, or about this much of a table. A larger frame than the maximum is damaged. */
 export const copyPieceBytes = 448 * 1024;
 export const copyRowsBytes = 64 * 1024;
@@ -29,13 +26,6 @@ export const authNameBytesMax = 1_895;
 /** The keys, and key bytes, sorted by revision in one pass (revision-window.ts). More need further passes. */
 export const windowRows = 1024 * 1024;
 export const windowKeyBytes = 96 * 1024 * 1024;
-
-/** Keys sorted per step. */
-export const windowStepRows = 16 * 1024;
-
-/** The bytes read per step while writing an etcd database, and what each row adds to them. */
-export const databaseRowBytes = 256;
-export const databaseStepBytes = 512 * 1024;
 
 /** Bytes of imported revisions that are buffered in memory before they are stored. */
 export const importUnsettledBytes = 8 * 1024 * 1024;

@@ -29,7 +29,7 @@ export class LogMaintenance {
 
   /** True if the database has format 4, but its free pages may have values from a time in another format. */
   get hasValuesInFreePages(): boolean {
-    return this.#state.store().entries !== undefined && this.#state.root().get(convertedKey) !== undefined;
+    return this.#state.store().valueLog !== undefined && this.#state.root().get(convertedKey) !== undefined;
   }
 
   /** The WAL has no value of the erasures up to this revision. This holds in every format. */
@@ -59,7 +59,7 @@ export class LogMaintenance {
     return true;
   }
 
-  /** Has `reclaim` remove every value that is swept or erased by now. */
+  /** Marks the files with swept or erased values, so that `reclaim` removes those from the disk. */
   purge(): void {
     const { reclaimer } = this.#state.store();
     if (reclaimer !== undefined) this.#state.write(() => reclaimer.purge());
@@ -70,10 +70,10 @@ export class LogMaintenance {
    * files are purged. That happens once, although a member repeats its erasures at each start.
    */
   purgeErased(revision: number): void {
-    const { entries } = this.#state.store();
-    if (entries === undefined || revision <= entries.purgedRevision) return;
+    const { valueLog } = this.#state.store();
+    if (valueLog === undefined || revision <= valueLog.purgedRevision) return;
     this.purge();
-    this.#state.write(() => (entries.purgedRevision = revision));
+    this.#state.write(() => (valueLog.purgedRevision = revision));
   }
 
   /** Checks the next file, after the last one the first. Throws AppError `storage.damaged`. */

@@ -18,7 +18,6 @@ export type {
   ApplyResult,
   AuthEvent,
   AuthView,
-  DatabaseLoader,
   EtcdError,
   HashKv,
   LeaseInfo,
@@ -48,6 +47,7 @@ export {
   checkRangeStream,
   checkTxn,
 } from "./request-checks.ts";
+export type { DatabaseLoader } from "./database/database-loader.ts";
 export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
 export type { DataFormat } from "./data-format.ts";
 export { badDump, DumpFrames } from "./dump-frames.ts";

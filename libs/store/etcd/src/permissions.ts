@@ -2,13 +2,9 @@
 // allowed exactly when it lies wholly inside the union; a permission for one key is the smallest range there is.
 import { compareBytes } from "@keelson/base";
 import { authpb } from "@keelson/wire";
-import { keyRange } from "./key-range.ts";
+import { isBefore, type KeyRange, keyRange } from "./key-range.ts";
 
-interface Span {
-  readonly from: Uint8Array;
-  /** Undefined: no upper end. */
-  readonly to: Uint8Array | undefined;
-}
+type Span = Pick<KeyRange, "from" | "to">;
 
 /** Sorted, disjoint and not adjacent. */
 type KeySet = readonly Span[];
@@ -30,19 +26,15 @@ export function permissionsOf(granted: readonly authpb.Permission[]): Permission
 export function covers(set: KeySet, key: Uint8Array, rangeEnd: Uint8Array): boolean {
   const { from, to } = keyRange(key, rangeEnd);
   const span = set.findLast((candidate) => compareBytes(candidate.from, from) <= 0);
-  if (span === undefined || !below(from, span.to)) return false;
+  if (span === undefined || !isBefore(from, span.to)) return false;
   if (span.to === undefined) return true;
   return to !== undefined && compareBytes(to, span.to) <= 0;
-}
-
-function below(key: Uint8Array, end: Uint8Array | undefined): boolean {
-  return end === undefined || compareBytes(key, end) < 0;
 }
 
 function merge(permissions: readonly authpb.Permission[]): KeySet {
   const spans = permissions
     .map(({ key, rangeEnd }): Span => keyRange(key, rangeEnd))
-    .filter(({ from, to }) => below(from, to))
+    .filter(({ from, to }) => isBefore(from, to))
     .sort((a, b) => compareBytes(a.from, b.from));
   const merged: Span[] = [];
   for (const span of spans) {

@@ -13,18 +13,18 @@ export class Pin implements PinnedRevision {
   readonly revision: number;
   readonly release: () => void;
   readonly #view: PastView;
-  readonly #isCurrent: () => boolean;
+  readonly #state: StateInstance;
 
-  /** `isCurrent` returns false once a snapshot has replaced the state's tables. */
-  constructor({ store }: StateInstance, revision: number, isCurrent: () => boolean) {
+  constructor(state: StateInstance, revision: number) {
+    const { store } = state;
     this.revision = revision;
     this.release = store.hold(Math.min(revision, store.compactedRevision));
     this.#view = store.viewAt(revision);
-    this.#isCurrent = isCurrent;
+    this.#state = state;
   }
 
   get isReplaced(): boolean {
-    return !this.#isCurrent();
+    return this.#state.isReplaced;
   }
 
   range(request: etcdserverpb.RangeRequest, options: RangeReadOptions = {}): Outcome<RangeAnswer> {
@@ -42,31 +42,17 @@ export class Pin implements PinnedRevision {
   }
 }
 
-/** Answers a transaction without writes at the revision that the state has at the first step. */
+/** Answers a transaction without writes at the revision that the state has at the first step. Run it in `heldSteps`. */
 export function* readTxnSteps(
-  state: StateInstance,
+  { store }: StateInstance,
   request: etcdserverpb.TxnRequest,
-  isCurrent: () => boolean,
 ): Steps<Outcome<Init<etcdserverpb.TxnResponse>>> {
   const malformed = checkTxn(request, { maxTxnOps: Number.POSITIVE_INFINITY });
   if (malformed !== undefined) return refused(malformed);
-  const { store } = state;
   const { revision, compactedRevision } = store;
   const meter = new StepMeter(store.log.stepSize);
-  const run = function* (): ReturnType<typeof readTxnSteps> {
-    const path = yield* decidePath(store.viewAt(revision), request, meter);
-    const problem = checkPath(store, request, { path, hasLease: () => false, revision, compactedRevision });
-    if (problem !== undefined) return refused(problem);
-    return ok(yield* new TxnRun(store, { revision, meter, reads: true }).run(request, path));
-  };
-  const release = store.hold();
-  try {
-    for (const steps = run(); isCurrent(); yield) {
-      const step = steps.next();
-      if (step.done === true) return step.value;
-    }
-    return refused(etcdErrors.compacted);
-  } finally {
-    release();
-  }
+  const path = yield* decidePath(store.viewAt(revision), request, meter);
+  const problem = checkPath(store, request, { path, hasLease: () => false, revision, compactedRevision });
+  if (problem !== undefined) return refused(problem);
+  return ok(yield* new TxnRun(store, { revision, meter, reads: true }).run(request, path));
 }

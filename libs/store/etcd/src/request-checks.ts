@@ -1,5 +1,6 @@
 // Stateless request validation, in etcd's order of checks. The handlers run it before proposing. It runs again when an
 // entry is applied, so that no entry can crash a member.
+import { isFiltered } from "@keelson/mvcc/internal";
 import { etcdserverpb } from "@keelson/wire";
 import { keyBytesMax } from "@keelson/mvcc";
 import type { EtcdError } from "./contract.ts";
@@ -28,12 +29,7 @@ export function checkRangeStream(request: etcdserverpb.RangeRequest): Checked {
   const inKeyOrder =
     request.sortOrder === NONE || (request.sortOrder === ASCEND && request.sortTarget === etcdserverpb.SortTarget.KEY);
   if (!inKeyOrder) return etcdErrors.streamSortOrder;
-  const filtered =
-    request.minModRevision !== 0 ||
-    request.maxModRevision !== 0 ||
-    request.minCreateRevision !== 0 ||
-    request.maxCreateRevision !== 0;
-  return filtered ? etcdErrors.streamRevisionFilter : undefined;
+  return isFiltered(request) ? etcdErrors.streamRevisionFilter : undefined;
 }
 
 export function checkPut(request: etcdserverpb.PutRequest): Checked {

@@ -14,7 +14,6 @@ import {
 import { AlarmStore } from "./alarm-store.ts";
 import { AuthStore } from "./auth-store.ts";
 import { ReceivedFiles } from "./copy/received-files.ts";
-import { DowngradeStore } from "./downgrade-store.ts";
 import { LeaseStore } from "./lease-store.ts";
 import { LineageStore } from "./lineage-store.ts";
 import { SessionTable } from "./sessions/session-table.ts";
@@ -25,9 +24,10 @@ export interface StateInstance {
   readonly leases: LeaseStore;
   readonly alarms: AlarmStore;
   readonly auth: AuthStore;
-  readonly downgrade: DowngradeStore;
   readonly lineage: LineageStore;
   readonly sessions: SessionTable;
+  /** A snapshot has replaced it. Its tables are emptied, so nothing of it may be read any more. */
+  isReplaced: boolean;
 }
 
 export interface StateOptions {
@@ -38,15 +38,17 @@ export interface StateOptions {
   readonly onDamage?: ((error: AppError) => void) | undefined;
 }
 
+/** The generation that a loader fills. Nothing in it is visible before `install`. */
+export interface LoadTarget {
+  readonly storage: OrderedStorage;
+  readonly generation: Generation;
+  /** Runs `complete` and makes the generation current in one write, and then empties the one that was replaced. */
+  readonly install: (complete: () => void) => void;
+}
+
 export function openState(storage: OrderedStorage, generation: Generation, options: StateOptions): StateInstance {
-  const store = new MvccStore(
-    storage,
-    generation,
-    options.historyIndex,
-    options.valueLayout,
-    options.stepSize,
-    options.onDamage,
-  );
+  const { historyIndex, valueLayout, stepSize, onDamage } = options;
+  const store = new MvccStore(storage, generation, historyIndex, valueLayout, stepSize, onDamage);
   const { tables } = store;
   return {
     generation,
@@ -54,9 +56,9 @@ export function openState(storage: OrderedStorage, generation: Generation, optio
     leases: new LeaseStore(tables),
     alarms: new AlarmStore(tables),
     auth: new AuthStore(tables),
-    downgrade: new DowngradeStore(tables),
     lineage: new LineageStore(tables),
     sessions: new SessionTable(store),
+    isReplaced: false,
   };
 }
 
@@ -72,7 +74,7 @@ export function clearState(storage: OrderedStorage, generation: Generation): voi
 export function removeLeftovers(storage: OrderedStorage, { generation, store }: StateInstance): void {
   const { files } = store.tables;
   if (files === undefined) return;
-  const stray = store.entries?.strayFiles() ?? files.list();
+  const stray = store.valueLog?.strayFiles() ?? files.list();
   if (stray.length > 0) storage.write(() => stray.forEach((name) => files.remove(name)));
   if (storage.files?.list().length !== files.list().length)
     storage.write(() => new ReceivedFiles(storage, otherGeneration(generation)).clearAllElse());

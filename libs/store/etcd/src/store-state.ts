@@ -33,7 +33,6 @@ import type { etcdserverpb, storepb } from "@keelson/wire";
 import type {
   ApplyResult,
   AuthView,
-  DatabaseLoader,
   HashKv,
   LeaseView,
   LoadOptions,
@@ -48,20 +47,29 @@ import type {
   StoreState,
 } from "./contract.ts";
 import { StateCopies } from "./copy/state-copies.ts";
-import { EtcdDatabaseLoader } from "./database/database-loader.ts";
+import { DatabaseLoader } from "./database/database-loader.ts";
 import { databaseOf } from "./database/write-database.ts";
 import { type DataFormat, dataFormatOf, dataFormats, type TableLayout } from "./data-format.ts";
+import { readDowngradeTarget } from "./downgrade-target.ts";
 import { dumpState } from "./dump.ts";
 import { DumpLoader } from "./dump-loader.ts";
 import { EntryApplier } from "./entry-applier.ts";
-import { etcdErrors, ok, refused } from "./errors.ts";
+import { ok, refused } from "./errors.ts";
 import { hashSteps } from "./hash-kv.ts";
+import { heldSteps } from "./held-reads.ts";
 import { convertStepBytes } from "./limits.ts";
 import { LogMaintenance } from "./log-maintenance.ts";
 import { Pin, readTxnSteps } from "./pinned-revision.ts";
 import { answerRange, queryOf, revisionError } from "./range-request.ts";
 import type { SessionView } from "./sessions/session-table.ts";
-import { clearState, openState, otherGeneration, removeLeftovers, type StateInstance } from "./state-instance.ts";
+import {
+  clearState,
+  type LoadTarget,
+  openState,
+  otherGeneration,
+  removeLeftovers,
+  type StateInstance,
+} from "./state-instance.ts";
 
 export interface StoreStateOptions {
   readonly storage: OrderedStorage;
@@ -87,7 +95,6 @@ export function* openStoreState(options: StoreStateOptions): Steps<StoreState> {
 
 class StateMachine implements StoreState, DeferredChanges {
   readonly #storage: OrderedStorage;
-  readonly #stepSize: StepSize | undefined;
   readonly #onDamage: StoreStateOptions["onDamage"];
   readonly logMaintenance = new LogMaintenance({
     store: () => this.#state.store,
@@ -103,10 +110,9 @@ class StateMachine implements StoreState, DeferredChanges {
 
   constructor({ storage, stepSize, onDamage, sha256 }: StoreStateOptions) {
     this.#storage = storage;
-    this.#stepSize = stepSize;
     this.#onDamage = onDamage;
-    const makeCurrent = (generation: Generation): Generation => this.#makeCurrent(generation);
-    this.copies = new StateCopies({ storage, current: () => this.#state, makeCurrent, onDamage, sha256 });
+    const target = (): LoadTarget => this.#loadTarget();
+    this.copies = new StateCopies({ storage, current: () => this.#state, target, onDamage, sha256 });
     storage.defer(this);
     this.#state = openState(storage, currentGeneration(storage), { stepSize, onDamage });
     removeLeftovers(storage, this.#state);
@@ -172,7 +178,7 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   get downgradeTarget(): string | undefined {
-    return this.#state.downgrade.target;
+    return readDowngradeTarget(this.#state.store.tables);
   }
 
   get lineage(): storepb.Lineage {
@@ -235,10 +241,9 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   pinRetained(pinned: number): PinnedRevision {
-    const state = this.#state;
-    const { store } = state;
+    const { store } = this.#state;
     assert(pinned >= Math.max(store.retainedRevision, 1) && pinned <= store.revision, "it is retained", { pinned });
-    return new Pin(state, pinned, () => state === this.#state);
+    return new Pin(this.#state, pinned);
   }
 
   retainFrom(from: number): void {
@@ -250,8 +255,7 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   readTxnSteps(request: etcdserverpb.TxnRequest): Steps<Outcome<Init<etcdserverpb.TxnResponse>>> {
-    const state = this.#state;
-    return readTxnSteps(state, request, () => state === this.#state);
+    return heldSteps(this.#state, readTxnSteps(this.#state, request));
   }
 
   readRevision(wanted: number): RevisionRecord | undefined {
@@ -284,7 +288,7 @@ class StateMachine implements StoreState, DeferredChanges {
   *erase(erasure: Erasure): Generator<void, void> {
     const state = this.#state;
     const steps = state.store.erase(erasure);
-    while (state === this.#state && this.#write(() => steps.next().done !== true)) yield;
+    while (!state.isReplaced && this.#write(() => steps.next().done !== true)) yield;
   }
 
   get historyIndex(): HistoryIndexKind {
@@ -303,21 +307,18 @@ class StateMachine implements StoreState, DeferredChanges {
     const layout = dataFormats[format];
     if (layout.valueLayout !== this.#state.store.valueLayout) return yield* this.#copyTo(layout);
     const steps = this.#state.store.reindex(layout.historyIndex);
-    for (let done = false; !done;) {
-      done = this.#write(() => steps.next().done === true);
-      yield;
-    }
+    while (this.#write(() => steps.next().done !== true)) yield;
+    yield; // the caller flushes the last step too
   }
 
   /** Loads a dump of the state into the other generation, so that an interruption leaves the current one as it is. */
   *#copyTo(layout: TableLayout): Generator<void, void> {
     this.logMaintenance.converting();
     const firstRevision = this.#state.store.meta().sweptRevision;
-    const { state, makeCurrent } = this.#createSibling(layout);
-    const loader = new DumpLoader(this.#storage, state, { makeCurrent, firstRevision });
+    const loader = new DumpLoader(this.#loadTarget(), this.#createSibling(layout), { firstRevision });
     try {
       let bytes = 0;
-      for (const chunk of dumpState(this.#state, (dumped) => dumped === this.#state, firstRevision).chunks) {
+      for (const chunk of dumpState(this.#state, firstRevision).chunks) {
         loader.push(chunk);
         bytes += chunk.length;
         if (bytes < convertStepBytes) continue;
@@ -332,55 +333,58 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   dump(): StateDump {
-    return dumpState(this.#state, (state) => state === this.#state);
+    return dumpState(this.#state);
   }
 
   beginLoad(options: LoadOptions = {}): StateLoader {
-    const { state, makeCurrent } = this.#createSibling();
-    return new DumpLoader(this.#storage, state, { ...options, makeCurrent });
+    return new DumpLoader(this.#loadTarget(), this.#createSibling(), options);
   }
 
   database(storageVersion: string): StateDatabase {
-    return databaseOf(this.#state, { isCurrent: (state) => state === this.#state, storageVersion });
+    return databaseOf(this.#state, storageVersion);
   }
 
   beginDatabaseLoad(options: Required<LoadOptions>): DatabaseLoader {
-    const { state, makeCurrent } = this.#createSibling();
-    return new EtcdDatabaseLoader(this.#storage, state, { ...options, makeCurrent });
+    return new DatabaseLoader(this.#loadTarget(), this.#createSibling(), options.rebirth);
   }
 
-  /** Creates an empty state beside the current one, and a function that makes it current. */
-  #createSibling({ historyIndex, valueLayout }: TableLayout = this.#state.store): {
-    readonly state: StateInstance;
-    readonly makeCurrent: () => Generation;
-  } {
+  /** Creates an empty state beside the current one. */
+  #createSibling({ historyIndex, valueLayout }: TableLayout = this.#state.store): StateInstance {
     this.copies.releaseAll();
     const generation = otherGeneration(this.#state.generation);
     clearState(this.#storage, generation);
-    const stepSize = this.#stepSize;
-    const state = openState(this.#storage, generation, { historyIndex, valueLayout, stepSize });
-    return { state, makeCurrent: () => this.#makeCurrent(generation) };
+    return openState(this.#storage, generation, { historyIndex, valueLayout, stepSize: this.stepSize });
   }
 
-  /** Runs inside a write, and returns the generation that was replaced. */
-  #makeCurrent(generation: Generation): Generation {
+  #loadTarget(): LoadTarget {
+    const storage = this.#storage;
+    const generation = otherGeneration(this.#state.generation);
+    const install = (complete: () => void): void => {
+      storage.write(() => {
+        complete();
+        this.#makeCurrent(generation);
+      });
+      clearState(storage, otherGeneration(generation));
+    };
+    return { storage, generation, install };
+  }
+
+  /** Runs inside a write. */
+  #makeCurrent(generation: Generation): void {
     setCurrentGeneration(this.#storage, generation);
-    const old = this.#state.generation;
-    const { sweepLimit } = this.#state.store;
-    this.#state = openState(this.#storage, generation, { stepSize: this.#stepSize, onDamage: this.#onDamage });
+    const replaced = this.#state;
+    this.#state = openState(this.#storage, generation, { stepSize: this.stepSize, onDamage: this.#onDamage });
     this.#applier = new EntryApplier(this.#state, this.#mustPause);
-    this.retainFrom(sweepLimit);
+    replaced.isReplaced = true;
+    this.retainFrom(replaced.store.sweepLimit);
     this.#broken = undefined;
-    return old;
   }
 
   hashKv(wanted: number): Outcome<Iterator<void, Outcome<HashKv>>> {
     const { store } = this.#state;
     const at = wanted <= 0 ? store.revision : wanted;
     const problem = revisionError(store, at);
-    if (problem !== undefined) return refused(problem);
-    const state = this.#state;
-    return ok(hashSteps(store, at, () => (state === this.#state ? undefined : etcdErrors.compacted)));
+    return problem === undefined ? ok(heldSteps(this.#state, hashSteps(store, at))) : refused(problem);
   }
 
   get liveBytes(): number {
@@ -388,9 +392,9 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   sizes(): StorageSizes {
-    const { liveBytes, keyCount, replacedBytes, entries } = this.#state.store;
+    const { liveBytes, keyCount, replacedBytes, valueLog } = this.#state.store;
     const { totalBytes, usedBytes } = this.#storage.size();
-    return { totalBytes, usedBytes: usedBytes - (entries?.freedBytes ?? 0), replacedBytes, liveBytes, keys: keyCount };
+    return { totalBytes, usedBytes: usedBytes - (valueLog?.freedBytes ?? 0), replacedBytes, liveBytes, keys: keyCount };
   }
 
   flush(when?: FlushTime): Promise<void> {

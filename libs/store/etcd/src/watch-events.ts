@@ -1,6 +1,6 @@
 // The pure part of Watch: encoding events once per revision for all streams, filtering them for a watcher, and
 // validating a create request.
-import { byteString, compareBytes, lengthOfVarint } from "@keelson/base";
+import { byteString, lengthOfVarint } from "@keelson/base";
 import {
   type LoggedEvent,
   modRevisionOf,
@@ -12,7 +12,7 @@ import {
 } from "@keelson/mvcc";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { etcdErrors } from "./errors.ts";
-import { inKeyRange, type KeyRange, keyRange } from "./key-range.ts";
+import { inKeyRange, isBefore, type KeyRange, keyRange } from "./key-range.ts";
 
 type Encoded = { plain: readonly Uint8Array[] | undefined; withPrevious: readonly Uint8Array[] | undefined };
 
@@ -140,9 +140,7 @@ export type WatchCreation =
 export function readWatchCreate(request: etcdserverpb.WatchCreateRequest): WatchCreation {
   const key = request.key.length === 0 ? new Uint8Array([0]) : request.key;
   const range = keyRange(key, request.rangeEnd);
-  if (!range.single && range.to !== undefined && compareBytes(range.from, range.to) >= 0) {
-    return { ok: false, cancelReason: "mvcc: watcher range is empty" };
-  }
+  if (!isBefore(range.from, range.to)) return { ok: false, cancelReason: "mvcc: watcher range is empty" };
   if (request.startRevision < 0) return { ok: false, cancelReason: etcdErrors.compacted.text };
   const filters = new Set(request.filters);
   const selection = {

@@ -2,11 +2,12 @@
 // every readable revision, every event with its previous value, leases, users and roles are the same there.
 import { createPrng, type Prng, text, utf8 } from "@keelson/base";
 import type { BoltReading } from "@keelson/bolt";
+import { runAtOnce, StepMeter } from "@keelson/mvcc";
 import { MemoryStorage } from "@keelson/sim";
 import { mvccpb } from "@keelson/wire";
 import { describe, expect, test } from "vitest";
 import { createStoreState, readDatabaseStatus, type StoreState } from "../src/mod.ts";
-import { RevisionWindow } from "../src/database/revision-window.ts";
+import { type KeyAtRevision, RevisionWindow } from "../src/database/revision-window.ts";
 import { Harness, key, rangeRequest } from "./harness.ts";
 
 const everything = { key: key("\0"), rangeEnd: key("\0") };
@@ -127,14 +128,21 @@ test("keys that do not fit one window are put into order in several, those of on
   const revisions = Array.from({ length: 5000 }, (_, i) => (i % 10 === 0 ? 7 : 1 + prng.below(2000)));
   const seen: string[] = [];
   let windows = 0;
-  for (let from = 0; from !== Number.POSITIVE_INFINITY; windows++) {
-    const window = new RevisionWindow(from, { rows: 400, keyBytes: 3000 });
-    revisions.forEach((revision, i) => window.add(revision, utf8(String(i))));
-    for (const found of window.inOrder()) if (found !== undefined) seen.push(`${found.revision} ${text(found.key)}`);
-    from = window.end;
+  const keyOf = (i: number): string => String(i).padStart(6, "0");
+  for (let after: KeyAtRevision | undefined; windows === 0 || after !== undefined; windows++) {
+    const window = new RevisionWindow(after, new StepMeter({ rows: 10, bytes: Infinity }), {
+      rows: 400,
+      keyBytes: 2000,
+    });
+    for (const [i, revision] of revisions.entries()) {
+      window.add(revision, utf8(keyOf(i)));
+      runAtOnce(window.trim());
+    }
+    for (const found of runAtOnce(window.sort())) seen.push(`${found.revision} ${text(found.key)}`);
+    after = window.last;
   }
   expect(windows).toBeGreaterThan(10);
   const all = revisions.map((revision, i) => ({ revision, i }));
   const sorted = all.sort((a, b) => a.revision - b.revision || a.i - b.i);
-  expect(seen).toEqual(sorted.map(({ revision, i }) => `${revision} ${i}`));
+  expect(seen).toEqual(sorted.map(({ revision, i }) => `${revision} ${keyOf(i)}`));
 });

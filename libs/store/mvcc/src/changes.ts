@@ -1,6 +1,6 @@
 // Iterates over the changes of past revisions, for export to another format.
 import type { RevisionLog } from "./revision-log.ts";
-import { eventCountAt, flagDeleted, lastOf, newCursor, seekEvent, recordHeadBytes, type Segment } from "./segment.ts";
+import { eventCountAt, EventCursor, lastOf, recordsBetween, revisionAt, type Segment } from "./segment.ts";
 
 export interface Change {
   readonly revision: number;
@@ -22,20 +22,12 @@ export function* storedSegmentsBetween(log: RevisionLog, from: number, to: numbe
 }
 
 /** The changes of one segment in order, limited to revisions `from` to `to`. */
-export function* changesOf(
-  { bytes, first, offsets }: Segment,
-  from = 0,
-  to = Number.POSITIVE_INFINITY,
-): Generator<Change, void> {
-  const cursor = newCursor();
-  for (let i = Math.max(0, from - first); i < offsets.length && first + i <= to; i++) {
-    const record = offsets[i] as number;
-    const events = eventCountAt(bytes, record);
-    cursor.at = record + recordHeadBytes;
-    for (let sub = 0; sub < events; sub++) {
-      seekEvent(bytes, cursor.at, cursor);
-      const deleted = (cursor.flags & flagDeleted) !== 0;
-      yield { revision: first + i, sub, deleted, kv: bytes.subarray(cursor.kvStart, cursor.kvEnd) };
+export function* changesOf(segment: Segment, from = 0, to = Number.POSITIVE_INFINITY): Generator<Change, void> {
+  for (const record of recordsBetween(segment, from, to)) {
+    const cursor = new EventCursor(record);
+    for (let sub = 0; sub < eventCountAt(record, 0); sub++) {
+      const { deleted, kv } = cursor.advance();
+      yield { revision: revisionAt(record, 0), sub, deleted, kv };
     }
   }
 }

@@ -1,12 +1,13 @@
 // Exports that Keelson no longer uses, kept for programs written against earlier releases. They work without a pause.
+import { concatBytes } from "@keelson/base";
 import type { TableEntry } from "@keelson/ports";
+import { plainLength, plainPieces, plainRunsBetween } from "./plain-runs.ts";
 import type { RevisionLog } from "./revision-log.ts";
 import type { PastView } from "./history.ts";
 import { keyOf } from "./key-value-bytes.ts";
-import { plainRunBytes } from "./limits.ts";
-import { rewriteSegment } from "./rewrite-segment.ts";
 import { scanPages } from "./scan.ts";
-import { lastOf, type Segment } from "./segment.ts";
+import { parseSegment, type Segment } from "./segment.ts";
+import { runAtOnce } from "./steps.ts";
 
 /** @deprecated Use `scanPages`. This gives the entries of a range at the view's revision, with whole key-values. */
 export function* scanAt(view: PastView, from: Uint8Array, to: Uint8Array | undefined): Generator<TableEntry, void> {
@@ -16,11 +17,9 @@ export function* scanAt(view: PastView, from: Uint8Array, to: Uint8Array | undef
 
 /** @deprecated Use `plainRunsBetween`. This gives plain segments that hold the readable revisions `from` to `to`. */
 export function* segmentsBetween(log: RevisionLog, from: number, to: number): Generator<Segment, void> {
-  for (let next = from; next <= to;) {
-    const stored = log.segmentFrom(next);
-    if (stored === undefined || stored.first > to) return;
-    const plain = rewriteSegment(stored, { replace: log.whole, from: next, to, bytesMax: plainRunBytes });
-    next = lastOf(plain) + 1;
-    yield plain;
+  for (const run of plainRunsBetween(log, from, to)) {
+    if ("bytes" in run) yield parseSegment(run.bytes);
+    else
+      yield parseSegment(concatBytes([...plainPieces(run, runAtOnce(plainLength(run, log.stepSize)), log.stepSize)]));
   }
 }

@@ -2,13 +2,15 @@
 // refers to them changes, and erasing twice is harmless.
 import { equalBytes } from "@keelson/base";
 import { erasedValue, mvccpb } from "@keelson/wire";
+import { GrowingBytes } from "./growing-bytes.ts";
 import { storedAt } from "./history.ts";
 import { modRevisionOf, valueSpan } from "./key-value-bytes.ts";
 import { eraseStepBytes } from "./limits.ts";
-import { rewriteSegment } from "./rewrite-segment.ts";
+import { appendRecord } from "./rewrite-record.ts";
 import { decodeU64, historyKey } from "./row-keys.ts";
+import { parseSegment, recordsBetween } from "./segment.ts";
+import { StepMeter } from "./steps.ts";
 import type { StoreParts } from "./store-parts.ts";
-import type { ValueStore } from "./value-store.ts";
 
 export interface Erasure {
   readonly key: Uint8Array;
@@ -48,25 +50,16 @@ export function* eraseSteps({ tables, log, counts }: StoreParts, erasure: Erasur
       if (!equalBytes(after, kv)) changes++;
       return after;
     };
-    const copy = rewriteSegment(segment, { replace, onlyKey: key, values: log.values });
-    if (changes > 0) log.replace(copy);
+    const copy = new GrowingBytes();
+    for (const record of recordsBetween(segment, 0, Infinity))
+      appendRecord(copy, record, { replace, onlyKey: key, values: log.values });
+    if (changes > 0) log.replace(parseSegment(copy.view()));
     yield;
-    yield* eraseValues(log.values, references.values(), replacement);
-  }
-}
-
-function* eraseValues(
-  values: ValueStore,
-  references: Iterable<Uint8Array>,
-  replacement: Uint8Array,
-): Generator<void, void> {
-  let bytes = 0;
-  for (const reference of references) {
-    values.erase(reference, replacement);
-    bytes += valueSpan(reference).length;
-    if (bytes < eraseStepBytes) continue;
-    bytes = 0;
-    yield;
+    const meter = new StepMeter({ rows: Infinity, bytes: eraseStepBytes });
+    for (const reference of references.values()) {
+      log.values.erase(reference, replacement);
+      if (meter.add(1, valueSpan(reference).length)) yield;
+    }
   }
 }
 

@@ -25,6 +25,12 @@ export class GrowingBytes {
     this.length = putVarint(this.#buffer, this.length, value);
   }
 
+  /** Appends the length as a varint, and then the bytes. */
+  appendWithLength(bytes: Uint8Array): void {
+    this.appendVarint(bytes.length);
+    this.append(bytes);
+  }
+
   #reserve(bytes: number): void {
     if (this.length + bytes <= this.#buffer.length) return;
     const larger = new Uint8Array(2 * (this.length + bytes));

@@ -1,10 +1,10 @@
-// By how many keys a range has grown since a revision, read from the event log in pieces. A count at that revision is
+// By how many keys a range has grown since a revision, read from the revision log in pieces. A count at that revision is
 // the current count minus this growth.
 import { storedSegmentsBetween } from "./changes.ts";
 import type { KeyBounds } from "./contract.ts";
 import type { RevisionLog } from "./revision-log.ts";
 import { countedEventsPerRow } from "./limits.ts";
-import { compareKeyAt, eventCountAt, flagDeleted, newCursor, recordAt, recordHeadBytes, seekEvent } from "./segment.ts";
+import { eventCountAt, EventCursor, recordAt, recordHeadBytes } from "./segment.ts";
 import { StoredRevision } from "./stored-revision.ts";
 
 /** A piece of the growth: keys created minus keys deleted, and how many events were passed over to find them. */
@@ -18,7 +18,8 @@ export interface Growth {
  * are added while the caller pauses. `events` is infinite where the growth cannot be found in a step.
  */
 export function* growthAfter(log: RevisionLog, revision: number, bounds: KeyBounds): Generator<Growth, void> {
-  const { lastFinished, openRecord } = log;
+  const { lastFinished } = log;
+  const { openRecord } = log.writer;
   const { rows } = log.stepSize;
   // The open record comes first, because it changes at the first pause.
   if (openRecord !== undefined) {
@@ -45,17 +46,14 @@ export function* growthAfter(log: RevisionLog, revision: number, bounds: KeyBoun
 /** An event that is read through the record's index takes about as long as this many that are passed over. */
 const indexedEventCost = 5;
 
-const cursor = newCursor();
-
 function scanRecord(bytes: Uint8Array, offset: number, { from, to }: KeyBounds): Growth {
   const events = eventCountAt(bytes, offset);
   let keys = 0;
-  cursor.at = offset + recordHeadBytes;
+  const cursor = new EventCursor(bytes, offset + recordHeadBytes);
   for (let left = events; left > 0; left--) {
-    seekEvent(bytes, cursor.at, cursor);
-    const change = (cursor.flags & flagDeleted) === 0 ? Number(cursor.prevEnd === 0) : -1;
-    if (change === 0 || compareKeyAt(bytes, cursor, from) < 0) continue;
-    if (to === undefined || compareKeyAt(bytes, cursor, to) < 0) keys += change;
+    const change = cursor.advance().deleted ? -1 : Number(cursor.prevStart === 0);
+    if (change === 0 || cursor.compareKey(from) < 0) continue;
+    if (to === undefined || cursor.compareKey(to) < 0) keys += change;
   }
   return { keys, events };
 }

@@ -16,21 +16,6 @@ export type HistoryIndexKind = "sparse" | "full";
 /** A deletion's revision, and the first revision of its segment. */
 export type DeletionPlace = { readonly revision: number; readonly first: number };
 
-export interface HistoryIndex {
-  /** Indexes a put of this version, in the segment that begins at `first`. */
-  add(key: Uint8Array, version: number, first: number): void;
-  /** Gives a deleted key its tombstone. */
-  addDeletion(key: Uint8Array, place: DeletionPlace): void;
-  /** Removes the tombstone of a key that is created, if it has one. */
-  addCreation(key: Uint8Array): void;
-  /** Reverts `addCreation` for a put of this revision. */
-  undoCreation(key: Uint8Array, revision: number): void;
-  /** Removes the row that a swept put may have. */
-  remove(kv: Uint8Array, first: number): void;
-  /** Removes the rows of a swept deletion, but keeps the tombstone of a later one. */
-  removeDeletion(key: Uint8Array, place: DeletionPlace): void;
-}
-
 /** A row with a value, because some storages cannot tell an empty value from none. */
 export const present = new Uint8Array([1]);
 
@@ -38,34 +23,38 @@ export function isIndexed(version: number): boolean {
   return version % versionsPerHistoryRow === 0;
 }
 
-export class SparseHistoryIndex implements HistoryIndex {
-  readonly #tables: Tables;
+export class HistoryIndex {
+  protected readonly tables: Tables;
   /** The value of the last tombstone, which all of a revision's share. */
   #tombstone = encodeU64(0);
 
   constructor(tables: Tables) {
-    this.#tables = tables;
+    this.tables = tables;
   }
 
+  /** Indexes a put of this version, in the segment that begins at `first`. */
   add(key: Uint8Array, version: number, first: number): void {
-    if (isIndexed(version)) this.#tables.history.put(historyKey(key, first), present);
+    if (isIndexed(version)) this.tables.history.put(historyKey(key, first), present);
   }
 
+  /** Gives a deleted key its tombstone. */
   addDeletion(key: Uint8Array, { revision }: DeletionPlace): void {
     if (decodeU64(this.#tombstone) !== revision) this.#tombstone = encodeU64(revision);
-    this.#tables.graves.put(key, this.#tombstone);
+    this.tables.graves.put(key, this.#tombstone);
   }
 
+  /** Removes the tombstone of a key that is created, if it has one. */
   addCreation(key: Uint8Array): void {
-    const { graves, history } = this.#tables;
+    const { graves, history } = this.tables;
     const tombstone = graves.get(key);
     if (tombstone === undefined) return;
     graves.delete(key);
     history.put(historyKey(key, decodeU64(tombstone)), present);
   }
 
+  /** Reverts `addCreation` for a put of this revision. */
   undoCreation(key: Uint8Array, revision: number): void {
-    const { graves, history } = this.#tables;
+    const { graves, history } = this.tables;
     // The key's last change before the put was a deletion, so if it has any row, the last is that deletion's.
     const [row] = history.range(historyKey(key, 0), historyKey(key, revision + 1), { reverse: true, limit: 1 });
     if (row === undefined) return;
@@ -73,12 +62,14 @@ export class SparseHistoryIndex implements HistoryIndex {
     graves.put(key, row.key.slice(-8));
   }
 
+  /** Removes the row that a swept put may have. */
   remove(kv: Uint8Array, first: number): void {
-    if (isIndexed(versionOf(kv))) this.#tables.history.delete(historyKey(keyOf(kv), first));
+    if (isIndexed(versionOf(kv))) this.tables.history.delete(historyKey(keyOf(kv), first));
   }
 
+  /** Removes the rows of a swept deletion, but keeps the tombstone of a later one. */
   removeDeletion(key: Uint8Array, { revision }: DeletionPlace): void {
-    const { graves, history } = this.#tables;
+    const { graves, history } = this.tables;
     const tombstone = graves.get(key);
     if (tombstone !== undefined && decodeU64(tombstone) === revision) graves.delete(key);
     else history.delete(historyKey(key, revision));

@@ -1,5 +1,9 @@
 // Names that only Keelson's own packages use. No release promises them.
+export { ArrivingBytes } from "./arriving-bytes.ts";
 export { GrowingBytes } from "./growing-bytes.ts";
 export { listedFileBytes } from "./log/entry-log.ts";
 export { FileCopy } from "./log/file-copy.ts";
 export { valueSpan } from "./key-value-bytes.ts";
+export { KeySorter } from "./key-sorter.ts";
+export { isFiltered } from "./range-query.ts";
+export { decodeU32, encodeU32, writeNumber } from "./row-keys.ts";

@@ -2,7 +2,7 @@
 // bounded size, and a row per block holds its first key and its count. A count sums whole blocks and reads keys only in
 // the two end blocks. Startup reads only the block rows. Call `added` and `removed` after each change of the table, and
 // `persist` at the end of the batch.
-import { assert, byteString, compareBytes, concatBytes, emptyBytes, must } from "@keelson/base";
+import { assert, byteString, compareBytes, concatBytes, emptyBytes, equalBytes, must } from "@keelson/base";
 import { firstPassing } from "./binary-search.ts";
 import { countBlockKeysMax } from "./limits.ts";
 import { decodeU32, encodeU32 } from "./row-keys.ts";
@@ -51,7 +51,7 @@ export class KeyCounts {
 
   added(key: Uint8Array): void {
     const index = this.#blockOf(byteString(key));
-    const block = must(this.#blocks[index], "every key has a block");
+    const block = this.#block(index);
     block.count++;
     block.before = undefined;
     this.#changed.add(block);
@@ -62,7 +62,7 @@ export class KeyCounts {
   removed(key: Uint8Array): void {
     const index = this.#has(this.#lastRemovedIn, key) ? this.#lastRemovedIn : this.#blockOf(byteString(key));
     this.#lastRemovedIn = index;
-    const block = must(this.#blocks[index], "every key has a block");
+    const block = this.#block(index);
     assert(block.count > 0, "a removed key was counted");
     block.count--;
     block.before = undefined;
@@ -91,26 +91,23 @@ export class KeyCounts {
     const last = to === undefined ? this.#blocks.length - 1 : this.#blockOf(byteString(to));
     if (first === last && to !== undefined) return this.#keys.count(from, to);
     const second = this.#blocks[first + 1];
-    let sum = this.#startsWith(first, from) ? this.#countOf(first) : this.#keys.count(from, second?.start);
+    const { start, count } = this.#block(first);
+    let sum = equalBytes(start, from) ? count : this.#keys.count(from, second?.start);
     const whole = to === undefined ? last + 1 : last;
-    for (let i = first + 1; i < whole; i++) sum += this.#countOf(i);
+    for (let i = first + 1; i < whole; i++) sum += this.#block(i).count;
     if (to !== undefined) sum += this.#countBefore(last, to);
     return sum;
   }
 
   #countBefore(index: number, to: Uint8Array): number {
-    const block = must(this.#blocks[index], "the last block exists");
+    const block = this.#block(index);
     const end = byteString(to);
     if (block.before?.end !== end) block.before = { end, count: this.#keys.count(block.start, to) };
     return block.before.count;
   }
 
-  #countOf(index: number): number {
-    return must(this.#blocks[index], "a block below the last").count;
-  }
-
-  #startsWith(index: number, from: Uint8Array): boolean {
-    return compareBytes(must(this.#blocks[index], "a block below the last").start, from) === 0;
+  #block(index: number): Block {
+    return must(this.#blocks[index], "the block exists");
   }
 
   #has(index: number, key: Uint8Array): boolean {
@@ -124,12 +121,11 @@ export class KeyCounts {
   }
 
   #blockOf(name: string): number {
-    const blocks = this.#blocks;
-    return firstPassing(1, blocks.length, (i) => must(blocks[i], "the index is in range").name > name) - 1;
+    return firstPassing(1, this.#blocks.length, (i) => this.#block(i).name > name) - 1;
   }
 
   #split(index: number): void {
-    const block = must(this.#blocks[index], "the block to split exists");
+    const block = this.#block(index);
     const half = block.count >> 1;
     let seen = 0;
     for (const { key } of this.#keys.range(block.start, this.#blocks[index + 1]?.start, { keysOnly: true })) {

@@ -7,14 +7,19 @@ import type { StepMeter, Steps } from "./steps.ts";
 /** Orders two keys that have the same rank, and says how many bytes it read for that. */
 export type TieBreak = (a: Uint8Array, b: Uint8Array) => { readonly order: number; readonly bytes: number };
 
+/** Keys are packed in pages of this many, so that growing never copies much. */
+const pageKeys = 4_096;
+
 export class KeySorter {
   readonly #meter: StepMeter;
   readonly #tieBreak: TieBreak | undefined;
-  #keys = new GrowingBytes();
-  /** Key n lies from `starts[n]` to `starts[n + 1]`. */
-  #starts = [0];
+  #pages: GrowingBytes[] = [];
+  /** Where each key ends in its page. */
+  #ends: number[] = [];
   #ranks: number[] = [];
   #isStepFull = false;
+  /** The total length of the keys. */
+  bytes = 0;
 
   /** Without `tieBreak`, and where it finds no difference, keys of equal rank stay in the order of `add`. */
   constructor(meter: StepMeter, tieBreak?: TieBreak) {
@@ -27,14 +32,23 @@ export class KeySorter {
   }
 
   add(key: Uint8Array, rank: number): void {
-    this.#keys.append(key);
-    this.#starts.push(this.#keys.length);
+    // A page is about as long as the one before it.
+    if (this.size % pageKeys === 0) this.#pages.push(new GrowingBytes(Math.ceil(1.1 * (this.#ends.at(-1) ?? 0))));
+    const page = this.#pages.at(-1) as GrowingBytes;
+    page.append(key);
+    this.#ends.push(page.length);
     this.#ranks.push(rank);
+    this.bytes += key.length;
   }
 
   /** The key that was added as the `number`-th. */
   key(number: number): Uint8Array {
-    return this.#keys.view(this.#starts[number], this.#starts[number + 1]);
+    const page = this.#pages[Math.floor(number / pageKeys)] as GrowingBytes;
+    return page.view(number % pageKeys === 0 ? 0 : this.#ends[number - 1], this.#ends[number]);
+  }
+
+  rank(number: number): number {
+    return this.#ranks[number] as number;
   }
 
   /** Returns the keys' numbers by ascending rank. It is a bottom-up merge sort, which can pause at any comparison. */
@@ -66,16 +80,17 @@ export class KeySorter {
     const order = yield* this.sort();
     const kept = new KeySorter(this.#meter);
     for (const number of order.subarray(0, count)) {
-      kept.add(this.key(number), this.#ranks[number] as number);
+      kept.add(this.key(number), this.rank(number));
       if (this.#meter.add(1)) yield;
     }
-    this.#keys = kept.#keys;
-    this.#starts = kept.#starts;
+    this.bytes = kept.bytes;
+    this.#pages = kept.#pages;
+    this.#ends = kept.#ends;
     this.#ranks = kept.#ranks;
   }
 
   #compare(a: number, b: number): number {
-    const difference = (this.#ranks[a] as number) - (this.#ranks[b] as number);
+    const difference = this.rank(a) - this.rank(b);
     if (difference !== 0 || this.#tieBreak === undefined) {
       this.#isStepFull = this.#meter.add(1 / comparisonsPerRow);
       return difference;

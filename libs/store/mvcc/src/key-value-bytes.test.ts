@@ -3,12 +3,13 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { mvccpb } from "@keelson/wire";
 import {
-  encodeKeyValue,
   keyOf,
-  type KeyValueFront,
+  KeyValueFront,
+  keyValueLength,
   modRevisionOf,
   readFront,
   withoutValue,
+  writeKeyValue,
 } from "./key-value-bytes.ts";
 
 const number = fc.oneof(fc.maxSafeNat(), fc.nat(300), fc.constant(0));
@@ -24,18 +25,12 @@ const keyValue = fc.record({
 test("a key-value has the generated encoder's bytes, and its parts are found in them", () => {
   fc.assert(
     fc.property(keyValue, (kv) => {
-      const bytes = encodeKeyValue(kv);
+      const bytes = new Uint8Array(keyValueLength(kv));
+      expect(writeKeyValue(bytes, 0, kv)).toBe(bytes.length);
       expect(bytes).toEqual(mvccpb.KeyValue.encode(kv));
       expect(keyOf(bytes)).toEqual(kv.key);
       expect(modRevisionOf(bytes)).toBe(kv.modRevision);
-      const front: KeyValueFront = {
-        createRevision: 0,
-        modRevision: 0,
-        version: 0,
-        keyLength: 0,
-        valueLength: 0,
-        hasLease: false,
-      };
+      const front = new KeyValueFront();
       readFront(bytes, front);
       const { createRevision, modRevision, version } = kv;
       const lengths = { keyLength: kv.key.length, valueLength: kv.value.length };

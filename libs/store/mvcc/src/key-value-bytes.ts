@@ -1,10 +1,11 @@
-// Encodes mvccpb.KeyValue in one allocation, and reads single fields without decoding it. Fields are in tag order, so
+// Encodes mvccpb.KeyValue in place, with the same bytes as the generated encoder,
+// and reads single fields without decoding it. Fields are in tag order, so
 // key, create revision, mod revision and version come before value and lease.
 //
 // A reference is a key-value whose value is stored apart (value-store.ts). It has `tagReference` in place of the value's
 // tag and lacks the value's bytes, or it has `tagLogged` and the varint ID of a log entry in their place. The functions
 // here read all forms. The generated decoder rejects a reference.
-import { allocateBytes, assert, crc32c, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
+import { allocateBytes, assert, crc32c, emptyBytes, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
 
 const tagKey = 0x0a;
@@ -18,22 +19,7 @@ const tagLease = 0x30;
 /** The most that follows the key in a reference: five tags and six varints. */
 const referenceFieldsBytesMax = 5 + 6 * 10;
 
-export interface KeyValueFields {
-  readonly key: Uint8Array;
-  readonly createRevision: number;
-  readonly modRevision: number;
-  readonly version: number;
-  readonly value: Uint8Array;
-  /** Not negative; 0n without a lease. */
-  readonly lease: bigint;
-}
-
-/** The same bytes as the generated encoder's (fields at their default are left out). */
-export function encodeKeyValue(kv: KeyValueFields): Uint8Array {
-  const out = allocateBytes(keyValueLength(kv));
-  writeKeyValue(out, 0, kv);
-  return out;
-}
+export type KeyValueFields = mvccpb.KeyValue;
 
 /** How long the encoded key-value is. */
 export function keyValueLength(kv: KeyValueFields): number {
@@ -42,7 +28,7 @@ export function keyValueLength(kv: KeyValueFields): number {
   if (kv.modRevision !== 0) size += 1 + lengthOfVarint(kv.modRevision);
   if (kv.version !== 0) size += 1 + lengthOfVarint(kv.version);
   if (kv.value.length > 0) size += 1 + lengthOfVarint(kv.value.length) + kv.value.length;
-  return kv.lease === 0n ? size : size + 1 + leaseLength(kv.lease);
+  return kv.lease === 0n ? size : size + leaseField(kv.lease).length;
 }
 
 /** Writes the encoded key-value at `start`, or with an `id` from `ValueStore.put` its reference. Returns its end. */
@@ -60,7 +46,10 @@ export function writeKeyValue(out: Uint8Array, start: number, kv: KeyValueFields
     out.set(kv.value, at);
     at += kv.value.length;
   }
-  return kv.lease === 0n ? at : putLease(out, putVarint(out, at, tagLease), kv.lease);
+  if (kv.lease === 0n) return at;
+  const lease = leaseField(kv.lease);
+  out.set(lease, at);
+  return at + lease.length;
 }
 
 /** The bytes that a reference has in place of its value's. */
@@ -74,37 +63,23 @@ function putReference(out: Uint8Array, at: number, length: number, id: number): 
   return id === 0 ? end : putVarint(out, end, id);
 }
 
-function leaseLength(lease: bigint): number {
-  const number = Number(lease);
-  if (Number.isSafeInteger(number) && number >= 0) return lengthOfVarint(number);
-  return Math.ceil(BigInt.asUintN(64, lease).toString(2).length / 7);
+/** A put asks for its lease's field twice, and the next put often has the same lease. */
+const lastLease = { lease: 0n, field: emptyBytes };
+
+function leaseField(lease: bigint): Uint8Array {
+  if (lease !== lastLease.lease) lastLease.field = mvccpb.KeyValue.encode({ lease });
+  lastLease.lease = lease;
+  return lastLease.field;
 }
 
-/** Random lease ids have 63 bits, more than a number holds. */
-function putLease(out: Uint8Array, start: number, lease: bigint): number {
-  const number = Number(lease);
-  if (Number.isSafeInteger(number) && number >= 0) return putVarint(out, start, number);
-  let at = start;
-  for (let rest = BigInt.asUintN(64, lease); ; rest >>= 7n) {
-    const more = rest > 0x7fn;
-    out[at++] = Number(rest & 0x7fn) | (more ? 0x80 : 0);
-    if (!more) return at;
-  }
-}
-
-/** The fields of the previous key-value that a put needs. */
-export interface KeyValueFront {
-  createRevision: number;
-  modRevision: number;
-  version: number;
-  keyLength: number;
-  valueLength: number;
-  hasLease: boolean;
-}
-
-/** Returns fields for `readFront` to overwrite. */
-export function newFront(): KeyValueFront {
-  return { createRevision: 0, modRevision: 0, version: 0, keyLength: 0, valueLength: 0, hasLease: false };
+/** The fields of a key-value that a put or a filter needs. `readFront` overwrites them. */
+export class KeyValueFront {
+  createRevision = 0;
+  modRevision = 0;
+  version = 0;
+  keyLength = 0;
+  valueLength = 0;
+  hasLease = false;
 }
 
 const number = { value: 0, next: 0 };

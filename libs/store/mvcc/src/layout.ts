@@ -18,7 +18,7 @@ export interface Layout {
   /** Whether a large delete may write a range tombstone. Otherwise there never is one. */
   readonly defersDeletes: boolean;
   /** The value log. The earlier formats have none, and so neither reclaim files nor exchange copies. */
-  readonly entries: EntryLog | undefined;
+  readonly valueLog: EntryLog | undefined;
   /** What the format row must say now. */
   format(): TableFormat;
   /** Converts the history index. `segments` are all that the sweep has left, and `revision` is the store's. */

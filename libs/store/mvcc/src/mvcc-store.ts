@@ -11,7 +11,6 @@ import { eraseSteps, type Erasure } from "./erase.ts";
 import type { RevisionLog } from "./revision-log.ts";
 import type { PastView } from "./history.ts";
 import type { HistoryIndexKind } from "./history-index.ts";
-import type { KeyCounts } from "./key-counts.ts";
 import { runRange, type RangeQuery, type RangeResult } from "./range-query.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import { defaultStepSize } from "./limits.ts";
@@ -36,11 +35,7 @@ import {
 } from "./write-txn.ts";
 
 /** The log position and cluster time that a batch has reached. */
-export interface AppliedPosition {
-  readonly appliedIndex: number;
-  readonly appliedTerm: number;
-  readonly clusterTimeMs: number;
-}
+export type AppliedPosition = Pick<storepb.MetaRow, "appliedIndex" | "appliedTerm" | "clusterTimeMs">;
 
 /** Why a revision cannot be read. */
 export type RevisionProblem = "compacted" | "future";
@@ -52,9 +47,8 @@ export class MvccStore {
   readonly log: RevisionLog;
   readonly valueLayout: ValueLayout;
   /** The value log and its background work. Both are undefined before data format 4. */
-  readonly entries: StoreParts["entries"];
+  readonly valueLog: StoreParts["valueLog"];
   readonly reclaimer: Reclaimer | undefined;
-  readonly #counts: KeyCounts;
   readonly #parts: StoreParts;
   readonly #counters: StoreCounters;
   #compacted: number;
@@ -87,7 +81,6 @@ export class MvccStore {
     this.#parts = openParts(stored, format, { stepSize, onDamage });
     this.tables = this.#parts.tables;
     const meta = row === undefined ? freshMeta : storepb.MetaRow.decode(row);
-    this.#counts = this.#parts.counts;
     const heads = new Map<string, number>();
     for (const { key, value } of this.tables.heads.range(emptyBytes, undefined)) heads.set(text(key), decodeU64(value));
     const { revision, stateHash, liveBytes } = meta;
@@ -97,8 +90,8 @@ export class MvccStore {
     this.#position = meta;
     this.log = this.#parts.log;
     this.log.lastFinished = revision;
-    this.entries = this.#parts.entries;
-    this.reclaimer = this.entries && new Reclaimer(this.entries, this.log.stepSize);
+    this.valueLog = this.#parts.valueLog;
+    this.reclaimer = this.valueLog && new Reclaimer(this.valueLog, this.log.stepSize);
     this.#writer = new WriteTxn(this.#parts, this.#counters);
     // A segment's revisions count as swept before its rows are deleted, so a restart may have come in between.
     const [leftOver] = this.tables.events.range(encodeU64(0), encodeU64(this.#swept), { limit: 1, keysOnly: true });
@@ -132,7 +125,7 @@ export class MvccStore {
   }
 
   get keyCount(): number {
-    return this.#counts.total;
+    return this.#parts.counts.total;
   }
 
   get liveBytes(): number {
@@ -216,7 +209,7 @@ export class MvccStore {
     this.log.ageCache();
     this.#parts.records.settle();
     this.#parts.rangeTombstones.settle();
-    this.#counts.persist();
+    this.#parts.counts.persist();
     for (const resource of this.#counters.headsChanged) {
       this.tables.heads.put(utf8(resource), encodeU64(this.#counters.heads.get(resource) ?? 0));
     }
@@ -258,7 +251,7 @@ export class MvccStore {
   /** A view of a revision that `checkRevision` allows. Inside a transaction, its `readRevision` is allowed too. */
   viewAt(revision: number): PastView {
     const isCurrent = (): boolean => revision === (this.#txn?.readRevision ?? this.revision);
-    return { tables: this.tables, log: this.log, counts: this.#counts, revision, isCurrent };
+    return { tables: this.tables, log: this.log, counts: this.#parts.counts, revision, isCurrent };
   }
 
   readRevision(revision: number): RevisionRecord | undefined {
@@ -347,7 +340,7 @@ export class MvccStore {
     const kv = mvccpb.KeyValue.decode(bytes);
     const key = new Uint8Array(kv.key);
     this.tables.current.put(key, this.log.values.load(bytes, "current"));
-    this.#counts.added(key);
+    this.#parts.counts.added(key);
     this.#counters.liveBytes += liveBytesOf(kv);
     return kv;
   }
@@ -366,32 +359,26 @@ export class MvccStore {
 
   /** Loads a key-value without recording history, replacing the key's current value if it has one. */
   replaceCurrent(bytes: Uint8Array): LeaseChange {
-    const before = this.#forget(keyOf(bytes));
-    const kv = this.loadCurrent(bytes);
-    return { key: kv.key, from: before?.lease ?? 0n, to: kv.lease };
+    const { key, from } = this.dropCurrent(keyOf(bytes));
+    return { key, from, to: this.loadCurrent(bytes).lease };
   }
 
   /** Loads a deletion without recording history. */
   dropCurrent(key: Uint8Array): LeaseChange {
-    const before = this.#forget(key);
-    return { key, from: before?.lease ?? 0n, to: 0n };
+    const stored = this.tables.current.get(key);
+    if (stored === undefined) return { key, from: 0n, to: 0n };
+    const kv = mvccpb.KeyValue.decode(this.log.whole(stored));
+    this.log.values.delete(stored);
+    this.tables.current.delete(key);
+    this.#parts.counts.removed(key);
+    this.#counters.liveBytes -= liveBytesOf(kv);
+    return { key, from: kv.lease, to: 0n };
   }
 
   /** Sets the current revision, so that the next transaction creates `revision + 1`. */
   skipTo(revision: number): void {
     assert(revision >= this.revision, "the revision never decreases", { revision });
     this.#counters.revision = revision;
-  }
-
-  #forget(key: Uint8Array): mvccpb.KeyValue | undefined {
-    const stored = this.tables.current.get(key);
-    if (stored === undefined) return undefined;
-    const kv = mvccpb.KeyValue.decode(this.log.whole(stored));
-    this.log.values.delete(stored);
-    this.tables.current.delete(key);
-    this.#counts.removed(key);
-    this.#counters.liveBytes -= liveBytesOf(kv);
-    return kv;
   }
 
   /** Adopts a dump's metadata and persists it. `firstRevision` is where the dump's revisions begin. */
@@ -420,13 +407,5 @@ export class MvccStore {
   }
 }
 
-const freshMeta: storepb.MetaRow = {
-  appliedIndex: 0,
-  appliedTerm: 0,
-  revision: 1,
-  compactedRevision: -1,
-  stateHash: 0,
-  clusterTimeMs: 0,
-  sweptRevision: 0,
-  liveBytes: 0,
-};
+/** An empty store is at revision 1. */
+const freshMeta: storepb.MetaRow = { ...storepb.MetaRow.decode(emptyBytes), revision: 1, compactedRevision: -1 };

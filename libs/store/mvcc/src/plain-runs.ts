@@ -1,11 +1,12 @@
 // The log in its plain form, in which members exchange it (segment.ts), without ever holding a large revision whole.
 import { lengthOfVarint } from "@keelson/base";
+import { storedSegmentsBetween } from "./changes.ts";
 import type { RevisionLog } from "./revision-log.ts";
 import { GrowingBytes } from "./growing-bytes.ts";
 import { wholeLengthOf } from "./key-value-bytes.ts";
 import { plainRunBytes } from "./limits.ts";
-import { appendEvent, rewriteSegment } from "./rewrite-segment.ts";
-import { lastOf, recordAt, recordHeadBytes, type Segment, writeU32 } from "./segment.ts";
+import { appendEvent, appendRecord } from "./rewrite-record.ts";
+import { recordHeadBytes, recordsBetween, writeU32 } from "./segment.ts";
 import { StepMeter, type Steps, type StepSize } from "./steps.ts";
 import { StoredRevision, wholeBytesOf } from "./stored-revision.ts";
 
@@ -15,33 +16,26 @@ export type PlainRun = { readonly revisions: number; readonly bytes: Uint8Array 
 /** The readable revisions `from` to `to`. Iteration may continue across later writes. */
 export function* plainRunsBetween(log: RevisionLog, from: number, to: number): Generator<PlainRun, void> {
   for (let next = from; next <= to;) {
-    const stored = log.segmentFrom(next);
-    if (stored === undefined || stored.first > to) return;
-    const first = Math.max(next, stored.first);
-    const last = Math.min(to, lastOf(stored));
-    const large = firstLarge(log, stored, { first, last });
-    if (large?.revision === first) {
-      next = first + 1;
-      yield large;
-      continue;
-    }
-    const span = { from: first, to: large === undefined ? last : large.revision - 1 };
-    const plain = rewriteSegment(stored, { ...span, replace: log.whole, bytesMax: plainRunBytes });
-    next = lastOf(plain) + 1;
-    yield { revisions: plain.offsets.length, bytes: plain.bytes };
+    const [segment] = storedSegmentsBetween(log, next, to);
+    if (segment === undefined) return;
+    const run = firstRun(log, recordsBetween(segment, next, to));
+    next = Math.max(next, segment.first) + (run instanceof StoredRevision ? 1 : run.revisions);
+    yield run;
   }
 }
 
-function firstLarge(
-  log: RevisionLog,
-  { bytes, first: segmentFirst, offsets }: Segment,
-  { first, last }: { readonly first: number; readonly last: number },
-): StoredRevision | undefined {
-  for (const offset of offsets.slice(first - segmentFirst, last + 1 - segmentFirst)) {
-    const revision = new StoredRevision(recordAt(bytes, offset), log);
-    if (revision.isLarge) return revision;
+function firstRun(log: RevisionLog, records: readonly Uint8Array[]): PlainRun {
+  const plain = new GrowingBytes();
+  let revisions = 0;
+  for (const record of records) {
+    const stored = new StoredRevision(record, log);
+    const { isLarge } = stored;
+    if (isLarge && revisions === 0) return stored;
+    if (isLarge || plain.length >= plainRunBytes) break;
+    appendRecord(plain, record, { replace: log.whole });
+    revisions++;
   }
-  return undefined;
+  return { revisions, bytes: plain.view() };
 }
 
 /** The length of a revision's plain record. It reads no values. */

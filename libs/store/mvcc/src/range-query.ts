@@ -5,23 +5,16 @@ import { etcdserverpb, mvccpb } from "@keelson/wire";
 import type { KeyBounds } from "./contract.ts";
 import { type PastView, storedAt } from "./history.ts";
 import { KeySorter, type TieBreak } from "./key-sorter.ts";
-import { keyOf, newFront, readFront, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
+import { keyOf, KeyValueFront, readFront, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
 import { count, scan } from "./scan.ts";
 import { StepMeter, type Steps } from "./steps.ts";
 
-export interface RangeQuery extends KeyBounds {
+type UnusedField = "key" | "rangeEnd" | "revision" | "serializable";
+
+/** The fields of etcd's request mean what they do there. */
+export interface RangeQuery extends KeyBounds, Omit<etcdserverpb.RangeRequest, UnusedField> {
   /** Only the key `from`; `to` is ignored. */
   readonly single: boolean;
-  /** 0: no limit. */
-  readonly limit: number;
-  readonly sortOrder: number;
-  readonly sortTarget: number;
-  readonly keysOnly: boolean;
-  readonly countOnly: boolean;
-  readonly minModRevision: number;
-  readonly maxModRevision: number;
-  readonly minCreateRevision: number;
-  readonly maxCreateRevision: number;
   readonly skipCount: boolean;
   /** Limits a range in key order; 0: no limit. At least one key is returned. */
   readonly maxBytes: number;
@@ -33,9 +26,12 @@ export interface RangeQuery extends KeyBounds {
 export type WriteWhole = (kv: Uint8Array, out: Uint8Array, at: number) => void;
 
 export interface RangeResult {
+  /** Encoded mvccpb.KeyValue. */
   readonly kvs: readonly Uint8Array[];
   readonly more: boolean;
+  /** The number of keys in the range at that revision, regardless of limit and filters. */
   readonly count: number;
+  /** The key of the last element of `kvs`. A stream continues after it. */
   readonly lastKey: Uint8Array | undefined;
   /** Set if the query asked for references, which `kvs` may then hold. Call it before the store changes. */
   readonly writeWhole?: WriteWhole;
@@ -138,7 +134,7 @@ function* findSorted(view: PastView, query: RangeQuery, found: Found): Steps {
   }
 }
 
-const front = newFront();
+const front = new KeyValueFront();
 /** This many bytes of a value are exact in a number. */
 const rankedValueBytes = 6;
 
@@ -194,7 +190,7 @@ function withWriter<Result extends RangeResult>({ log }: PastView, query: RangeQ
   return { ...result, writeWhole: log.writeWhole };
 }
 
-function isFiltered(query: RangeQuery): boolean {
+export function isFiltered(query: RangeQuery | etcdserverpb.RangeRequest): boolean {
   return (
     query.minModRevision !== 0 ||
     query.maxModRevision !== 0 ||

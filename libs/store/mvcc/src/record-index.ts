@@ -3,10 +3,10 @@
 //
 // Each operation of a transaction changes its keys in ascending order, so a record consists of a few sorted runs. The
 // index notes where each run begins, and some events within it for a binary search. It exists only in memory.
-import { compareBytes, must } from "@keelson/base";
+import { must } from "@keelson/base";
 import { firstPassing } from "./binary-search.ts";
 import { keySpan } from "./key-value-bytes.ts";
-import { compareKeyAt, eventCountAt, newCursor, recordHeadBytes, seekEvent } from "./segment.ts";
+import { eventCountAt, EventCursor, recordHeadBytes } from "./segment.ts";
 
 /** An event's position among those of its record, and its offset from the record's start. */
 export interface EventPlace {
@@ -45,17 +45,14 @@ export class RecordIndex {
   update(record: Uint8Array): this {
     const count = eventCountAt(record, 0);
     if (this.#next.sub === count) return this;
-    const cursor = newCursor();
-    cursor.at = this.#next.at;
+    const cursor = new EventCursor(record, this.#next.at);
     let { start, end } = this.#lastKey;
     for (let { sub } = this.#next; sub < count; sub++) {
       const { at } = cursor;
-      seekEvent(record, at, cursor);
-      const key = keySpan(record, cursor.kvStart);
-      const beginsRun = sub === 0 || !ascends(record, start, end, key);
+      const beginsRun = cursor.advance().compareKey(record, start, end) <= 0 || sub === 0;
       if (beginsRun) this.#runStarts.push(this.#marks.length);
       if (beginsRun || sub % this.#spacing === 0) this.#marks.push({ sub, at });
-      ({ start, end } = key);
+      ({ start, end } = keySpan(record, cursor.kvStart));
     }
     this.#next = { sub: count, at: cursor.at };
     this.#lastKey = { start, end };
@@ -69,19 +66,15 @@ export class RecordIndex {
 
   /** The first event on a key. A range at an earlier revision asks for one after the other, which needs no search. */
   find(record: Uint8Array, key: Uint8Array): EventPlace | undefined {
-    const cursor = newCursor();
+    const cursor = new EventCursor(record);
     const following = { ...this.#afterFound, end: this.#next.sub };
-    let isFollowing = this.#runStarts.length === 1 && following.sub < following.end;
-    if (isFollowing) {
-      seekEvent(record, following.at, cursor);
-      isFollowing = compareKeyAt(record, cursor, key) === 0;
-    }
+    const mayFollow = this.#runStarts.length === 1 && following.sub < following.end;
+    const isFollowing = mayFollow && cursor.advance(following.at).isOn(key);
     for (const run of isFollowing ? [following] : this.runsFrom(record, key)) {
       cursor.at = run.at;
       for (let { sub } = run, order = -1; sub < run.end && order < 0; sub++) {
         const { at } = cursor;
-        seekEvent(record, at, cursor);
-        order = compareKeyAt(record, cursor, key);
+        order = cursor.advance().compareKey(key);
         if (order !== 0) continue;
         this.#afterFound = { sub: sub + 1, at: cursor.at };
         return { sub, at };
@@ -92,12 +85,8 @@ export class RecordIndex {
 
   /** The runs in order, each from shortly before its first key that is not below `key`. */
   runsFrom(record: Uint8Array, key: Uint8Array): Run[] {
-    const cursor = newCursor();
-    const isNotAfter = ({ at }: EventPlace): boolean => {
-      seekEvent(record, at, cursor);
-      const { start, end } = keySpan(record, cursor.kvStart);
-      return compareBytes(record.subarray(start, end), key) <= 0;
-    };
+    const cursor = new EventCursor(record);
+    const isNotAfter = ({ at }: EventPlace): boolean => cursor.advance(at).compareKey(key) <= 0;
     return this.#runStarts.map((first, run) => {
       const afterLast = this.#runStarts[run + 1] ?? this.#marks.length;
       const { sub, at } = this.#lastMark(first, afterLast, isNotAfter);
@@ -110,14 +99,4 @@ export class RecordIndex {
     const failing = firstPassing(first + 1, afterLast, (i) => !passes(this.#marks[i] as EventPlace));
     return must(this.#marks[failing - 1], "an indexed record has an event");
   }
-}
-
-/** Whether `key` sorts after the key from `start` to `end`. It allocates nothing, because it runs for every event. */
-function ascends(bytes: Uint8Array, start: number, end: number, key: ReturnType<typeof keySpan>): boolean {
-  const shared = Math.min(end - start, key.end - key.start);
-  for (let i = 0; i < shared; i++) {
-    const difference = (bytes[key.start + i] as number) - (bytes[start + i] as number);
-    if (difference !== 0) return difference > 0;
-  }
-  return key.end - key.start > end - start;
 }

@@ -1,12 +1,12 @@
 // Proves that revisions come back from the log as they were written, wherever they are (open, closed, stored, read back
 // by another log over the same table), and that changes of a key are found.
+import { mvccpb } from "@keelson/wire";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createPrng, must, utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
 import type { RevisionRecord } from "./contract.ts";
 import type { RevisionLog } from "./revision-log.ts";
-import { encodeKeyValue } from "./key-value-bytes.ts";
 import { pageBytes, pageHeadBytes } from "./legacy/limits.ts";
 import { defaultStepSize } from "./limits.ts";
 import { lastOf } from "./segment.ts";
@@ -30,8 +30,8 @@ function write(log: RevisionLog, revision: number, hash: number, { value, keys }
   log.begin(revision, hash);
   for (const [i, name] of keys.entries()) {
     const kv = { key: utf8(`k${name}`), createRevision: 1, modRevision: revision, version: i + 1, value, lease: 0n };
-    const previous = name === 0 ? undefined : encodeKeyValue({ ...kv, version: 9 });
-    log.event(name === 1, kv, previous);
+    const previous = name === 0 ? undefined : mvccpb.KeyValue.encode({ ...kv, version: 9 });
+    log.writer.event(name === 1, kv, previous);
   }
   return log.commit({ term: 3, cause: utf8("me"), previous: [{ resource: "pods", revision: revision - 1 }] });
 }

@@ -5,7 +5,6 @@ import { assert, keyAfter, must } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
 import { firstPassing } from "./binary-search.ts";
 import type { RevisionRecord } from "./contract.ts";
-import type { KeyValueFields } from "./key-value-bytes.ts";
 import type { Layout, RecordStore } from "./layout.ts";
 import { cachedSegmentBytesMax, indexMarksPerStep } from "./limits.ts";
 import { RecordIndex } from "./record-index.ts";
@@ -13,12 +12,9 @@ import { decodeU64, encodeU64 } from "./row-keys.ts";
 import {
   decodeRecord,
   eventCountAt,
-  isOf,
+  EventCursor,
   lastOf,
-  newCursor,
   parseSegment,
-  previousAt,
-  seekEvent,
   recordAt,
   recordHeadBytes,
   revisionAt,
@@ -36,7 +32,8 @@ export class RevisionLog implements RevisionSource {
   readonly #records: RecordStore;
   /** Where references lead. */
   readonly values: ValueStore;
-  readonly #writer: OpenSegment;
+  /** The newest segment. A transaction adds its events to it, between `begin` and `commit`. */
+  readonly writer: OpenSegment;
   /** Closed segments in memory, oldest first. Those from index `#settled` on are not stored yet. */
   #cached: Segment[] = [];
   #settled = 0;
@@ -57,7 +54,7 @@ export class RevisionLog implements RevisionSource {
     this.#records = records;
     this.#older = new SegmentCache(stepSize.rows);
     this.values = values;
-    this.#writer = new OpenSegment(values);
+    this.writer = new OpenSegment(values);
   }
 
   /** The whole key-value for a stored one. */
@@ -69,42 +66,18 @@ export class RevisionLog implements RevisionSource {
 
   /** Bytes that are not stored yet. */
   get unsettledBytes(): number {
-    return this.#unsettledBytes + this.#writer.length;
-  }
-
-  /** The first revision of the open segment. Valid only while a record is open. */
-  get openFirst(): number {
-    return must(this.#writer.first, "a record is open");
-  }
-
-  /** The record of the transaction that is running or paused, as far as it has come. */
-  get openRecord(): Uint8Array | undefined {
-    return this.#writer.openRecord;
-  }
-
-  /** The length of `openRecord`. */
-  get openRecordLength(): number {
-    return this.#writer.openRecordLength;
+    return this.#unsettledBytes + this.writer.length;
   }
 
   begin(revision: number, hash: number): void {
-    if (this.#writer.full || revision !== this.#writer.next) this.closeSegment();
-    this.#writer.begin(revision, hash);
-  }
-
-  /** Adds an event to the open record; returns its key-value as it is stored. */
-  event(deleted: boolean, kv: KeyValueFields, previous: Uint8Array | undefined): Uint8Array {
-    return this.#writer.event(deleted, kv, previous);
+    if (this.writer.full || revision !== this.writer.next) this.closeSegment();
+    this.writer.begin(revision, hash);
   }
 
   commit(end: RecordEnd): number {
-    const hash = this.#writer.commit(end);
-    this.lastFinished = this.#writer.next - 1;
+    const hash = this.writer.commit(end);
+    this.lastFinished = this.writer.next - 1;
     return hash;
-  }
-
-  abandon(): void {
-    this.#writer.abandon();
   }
 
   /** Stores every segment that has no row yet. Call it inside a write. */
@@ -130,8 +103,8 @@ export class RevisionLog implements RevisionSource {
 
   /** Makes the next record begin a segment. It does nothing if the open segment has no finished record. */
   closeSegment(): void {
-    if (this.#writer.length === 0) return;
-    const segment = this.#writer.close();
+    if (this.writer.length === 0) return;
+    const segment = this.writer.close();
     this.#cached.push(segment);
     this.#cachedBytes += segment.bytes.length;
     this.#unsettledBytes += segment.bytes.length;
@@ -163,7 +136,7 @@ export class RevisionLog implements RevisionSource {
 
   /** The segment with `revision`, or the first one after it. Revisions of an open record count. */
   segmentFrom(revision: number): Segment | undefined {
-    const oldest = this.#cached[0]?.first ?? this.#writer.first ?? Number.POSITIVE_INFINITY;
+    const oldest = this.#cached[0]?.first ?? this.writer.first ?? Number.POSITIVE_INFINITY;
     if (revision >= oldest) return this.#cachedFrom(revision);
     return this.#storedFrom(revision) ?? (oldest === Number.POSITIVE_INFINITY ? undefined : this.#cachedFrom(oldest));
   }
@@ -206,7 +179,7 @@ export class RevisionLog implements RevisionSource {
 
   /** Decodes up to `limit` finished revisions from `from` on, within `bytesMax`. The first is decoded whatever its size. */
   records(from: number, limit: number, bytesMax = Infinity): RevisionRecord[] {
-    const open = this.#writer.openRecord;
+    const open = this.writer.openRecord;
     const end = open === undefined ? Infinity : revisionAt(open, 0);
     const records: RevisionRecord[] = [];
     let left = bytesMax;
@@ -227,7 +200,7 @@ export class RevisionLog implements RevisionSource {
     revision: number,
   ): { readonly previous: Uint8Array | undefined } | undefined {
     const { bytes, first, offsets } = must(this.segmentFrom(within), "a readable change has a segment");
-    const cursor = newCursor();
+    const cursor = new EventCursor(bytes);
     for (let i = Math.max(0, revision + 1 - first); i < offsets.length; i++) {
       const record = must(offsets[i], "the index is in range");
       if (eventCountAt(bytes, record) > this.stepSize.rows) {
@@ -236,23 +209,21 @@ export class RevisionLog implements RevisionSource {
         continue;
       }
       cursor.at = record + recordHeadBytes;
-      for (let left = eventCountAt(bytes, record); left > 0; left--) {
-        seekEvent(bytes, cursor.at, cursor);
-        if (isOf(bytes, cursor, key)) return { previous: previousAt(bytes, cursor) };
-      }
+      for (let left = eventCountAt(bytes, record); left > 0; left--)
+        if (cursor.advance().isOn(key)) return { previous: cursor.previous };
     }
     return undefined;
   }
 
   #cachedFrom(revision: number): Segment | undefined {
-    const open = this.#writer.first;
+    const open = this.writer.first;
     if (open !== undefined && revision >= open) {
-      const segment = this.#writer.open;
+      const segment = this.writer.open;
       return revision <= lastOf(segment) ? segment : undefined;
     }
     const cached = this.#cached;
     const at = firstPassing(0, cached.length, (i) => lastOf(cached[i] as Segment) >= revision);
-    return cached[at] ?? (open === undefined ? undefined : this.#writer.open);
+    return cached[at] ?? (open === undefined ? undefined : this.writer.open);
   }
 
   #storedFrom(revision: number): Segment | undefined {

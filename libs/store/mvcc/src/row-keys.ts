@@ -2,29 +2,20 @@
 // longer row key is escaped in a way that preserves its order and prefixes.
 import { allocateBytes, assert } from "@keelson/base";
 
-const two32 = 0x1_0000_0000;
-
-/** Eight bytes, big-endian. */
 export function encodeU64(value: number): Uint8Array {
-  const out = new Uint8Array(8);
-  writeU64(out, 0, value);
-  return out;
+  return writeNumber(new Uint8Array(8), value);
 }
 
 export function decodeU64(bytes: Uint8Array, at = 0): number {
-  assert(bytes.length >= at + 8, "a number has eight bytes", { length: bytes.length, at });
-  return readU32(bytes, at) * two32 + readU32(bytes, at + 4);
+  return readNumber(bytes, at, at + 8);
 }
 
 export function encodeU32(value: number): Uint8Array {
-  const out = new Uint8Array(4);
-  writeU32(out, 0, value);
-  return out;
+  return writeNumber(new Uint8Array(4), value);
 }
 
 export function decodeU32(bytes: Uint8Array, at = 0): number {
-  assert(bytes.length >= at + 4, "a number has four bytes", { length: bytes.length, at });
-  return readU32(bytes, at);
+  return readNumber(bytes, at, at + 4);
 }
 
 /**
@@ -43,28 +34,18 @@ export function historyKey(key: Uint8Array, first: number): Uint8Array {
       if (byte === 0) out[at++] = 0xff;
     }
   }
-  writeU64(out, out.length - 8, first);
+  return writeNumber(out, first);
+}
+
+/** Writes a number into the zeros before `end`. It uses no DataView, for which V8 would move a short array off its heap. */
+export function writeNumber(out: Uint8Array, value: number, end = out.length): Uint8Array {
+  for (let at = end - 1, rest = value; rest > 0; at--, rest = Math.floor(rest / 256)) out[at] = rest % 256;
   return out;
 }
 
-export function writeU64(out: Uint8Array, at: number, value: number): void {
-  writeU32(out, at, Math.floor(value / two32));
-  writeU32(out, at + 4, value % two32);
-}
-
-function writeU32(out: Uint8Array, at: number, value: number): void {
-  out[at] = value >>> 24;
-  out[at + 1] = value >>> 16;
-  out[at + 2] = value >>> 8;
-  out[at + 3] = value;
-}
-
-function readU32(bytes: Uint8Array, at: number): number {
-  return (
-    (((bytes[at] as number) << 24) |
-      ((bytes[at + 1] as number) << 16) |
-      ((bytes[at + 2] as number) << 8) |
-      (bytes[at + 3] as number)) >>>
-    0
-  );
+function readNumber(bytes: Uint8Array, start: number, end: number): number {
+  assert(bytes.length >= end, "a number has all its bytes", { length: bytes.length, end });
+  let value = 0;
+  for (let at = start; at < end; at++) value = value * 256 + (bytes[at] as number);
+  return value;
 }

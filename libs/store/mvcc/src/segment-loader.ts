@@ -1,32 +1,15 @@
 // Stores consecutive revisions received from another member, with the index and tombstone rows derived from them. Their
 // plain records may arrive in any pieces, and each event is converted at once: a record can have gigabytes of previous
 // values, which are then never in memory together.
-import { AppError, concatBytes, readVarint } from "@keelson/base";
+import { AppError, readVarint } from "@keelson/base";
+import { ArrivingBytes } from "./arriving-bytes.ts";
 import { GrowingBytes } from "./growing-bytes.ts";
+import type { DeletionPlace } from "./history-index.ts";
 import { keyOf, versionOf } from "./key-value-bytes.ts";
-import { appendEvent } from "./rewrite-segment.ts";
-import {
-  eventCountAt,
-  flagDeleted,
-  newCursor,
-  parseSegment,
-  previousAt,
-  readU32,
-  recordHeadBytes,
-  revisionAt,
-  seekEvent,
-  writeU32,
-} from "./segment.ts";
+import { appendEvent } from "./rewrite-record.ts";
+import { eventCountAt, EventCursor, parseSegment, readU32, recordHeadBytes, revisionAt, writeU32 } from "./segment.ts";
+import type { Steps } from "./steps.ts";
 import type { StoreParts } from "./store-parts.ts";
-
-/** The record that is arriving. */
-interface Arriving {
-  readonly revision: number;
-  /** Where its stored form begins in the segment. */
-  readonly start: number;
-  eventsLeft: number;
-  bytesLeft: number;
-}
 
 /** The most that an event's flags and one length take. */
 const lengthFieldBytesMax = 11;
@@ -35,12 +18,9 @@ const lengthFieldBytesMax = 11;
 export class SegmentLoader {
   readonly #parts: StoreParts;
   readonly #segment = new GrowingBytes();
-  #first: number | undefined;
-  #record: Arriving | undefined;
-  /** The start of a head, an event or a trailer whose end has not arrived. */
-  #incomplete: Uint8Array[] = [];
-  /** How many more bytes that event needs at least. Its pieces are joined only then, because it can be large. */
-  #missingBytes = 0;
+  readonly #input = new ArrivingBytes();
+  readonly #loading = this.#loadRecords();
+  #isWithinRecord = false;
   /** What the 32 bits of a record's length lack (segment.ts). */
   readonly #overflowBytes: number;
 
@@ -50,88 +30,63 @@ export class SegmentLoader {
   }
 
   push(piece: Uint8Array): void {
-    // The tables keep views of the values, so the piece is copied in any case.
-    this.#missingBytes -= piece.length;
-    if (this.#missingBytes > 0) {
-      this.#incomplete.push(new Uint8Array(piece));
-      return;
-    }
-    let rest = concatBytes([...this.#incomplete, piece]);
-    for (let taken = this.#take(rest); taken !== undefined; taken = this.#take(rest)) rest = rest.subarray(taken);
-    this.#incomplete = rest.length === 0 ? [] : [rest];
+    this.#input.push(new Uint8Array(piece)); // the tables keep views of the values
+    this.#loading.next();
   }
 
   /** Stores the segment, and returns the number of its revisions. */
   finish(): number {
-    if (this.#record !== undefined || this.#incomplete.length > 0) throw truncated();
+    if (this.#isWithinRecord || this.#input.length > 0) throw truncated();
     const segment = parseSegment(this.#segment.view());
     this.#parts.log.load(segment);
     return segment.offsets.length;
   }
 
-  /** Takes the next head, event or trailer, and returns its length; undefined if it has not arrived whole. */
-  #take(bytes: Uint8Array): number | undefined {
-    const record = this.#record;
-    if (record === undefined) return this.#takeHead(bytes);
-    return record.eventsLeft > 0 ? this.#takeEvent(record, bytes) : this.#takeTrailer(record, bytes);
+  *#loadRecords(): Steps {
+    const segment = this.#segment;
+    for (let first: number | undefined; ;) {
+      const head = yield* this.#input.take(recordHeadBytes);
+      this.#isWithinRecord = true;
+      const revision = revisionAt(head, 0);
+      first ??= revision;
+      const start = segment.length;
+      segment.append(head);
+      let bytesLeft = this.#overflowBytes + readU32(head, 0) - recordHeadBytes;
+      if (bytesLeft < 0) throw truncated();
+      for (let left = eventCountAt(head, 0); left > 0; left--) {
+        const bytes = yield* this.#takeEvent(bytesLeft);
+        bytesLeft -= bytes.length;
+        this.#store(new EventCursor(bytes).advance(0), { revision, first }, segment.length - start);
+      }
+      segment.append(yield* this.#input.take(bytesLeft));
+      writeU32(segment.view(), start, segment.length - start);
+      this.#isWithinRecord = false;
+    }
   }
 
-  #takeHead(bytes: Uint8Array): number | undefined {
-    if (bytes.length < recordHeadBytes) return undefined;
-    const revision = revisionAt(bytes, 0);
-    const bytesLeft = this.#overflowBytes + readU32(bytes, 0) - recordHeadBytes;
-    if (bytesLeft < 0) throw truncated();
-    this.#first ??= revision;
-    this.#record = { revision, start: this.#segment.length, eventsLeft: eventCountAt(bytes, 0), bytesLeft };
-    this.#segment.append(bytes.subarray(0, recordHeadBytes));
-    return recordHeadBytes;
-  }
-
-  #takeEvent(record: Arriving, bytes: Uint8Array): number | undefined {
-    const hasArrived = (length: number): boolean => {
-      this.#missingBytes = Math.min(length, record.bytesLeft) - bytes.length;
-      return this.#missingBytes <= 0;
-    };
-    if (!hasArrived(lengthFieldBytesMax)) return undefined;
+  /** An event's length is known only once its key-value and the length of its previous one have arrived. */
+  *#takeEvent(bytesLeft: number): Steps<Uint8Array> {
+    const input = this.#input;
     const kvLength = { value: 0, next: 0 };
-    readVarint(bytes, 1, kvLength);
-    if (!hasArrived(kvLength.next + kvLength.value + lengthFieldBytesMax)) return undefined;
-    const cursor = newCursor();
-    seekEvent(bytes, 0, cursor);
-    if (!(cursor.at <= record.bytesLeft)) throw truncated();
-    if (!hasArrived(cursor.at)) return undefined;
-    const deleted = (cursor.flags & flagDeleted) !== 0;
-    this.#store(record, {
-      deleted,
-      kv: bytes.subarray(cursor.kvStart, cursor.kvEnd),
-      previous: previousAt(bytes, cursor),
-    });
-    record.eventsLeft--;
-    record.bytesLeft -= cursor.at;
-    return cursor.at;
+    readVarint(yield* input.peek(Math.min(lengthFieldBytesMax, bytesLeft)), 1, kvLength);
+    const bytes = yield* input.peek(Math.min(kvLength.next + kvLength.value + lengthFieldBytesMax, bytesLeft));
+    const { at: length } = new EventCursor(bytes).advance(0);
+    if (!(length <= bytesLeft)) throw truncated();
+    return yield* input.take(length);
   }
 
-  #store({ revision, start }: Arriving, event: Parameters<typeof appendEvent>[1]): void {
-    const { log, history } = this.#parts;
-    const { values } = log;
-    const { deleted } = event;
-    let previous = event.previous && values.load(event.previous, "previous");
+  /** `recordBytes` is the length of the stored record so far. */
+  #store(event: EventCursor, place: DeletionPlace, recordBytes: number): void {
+    const { values, history } = this.#parts;
+    const { deleted, previous: plainPrevious } = event;
+    let previous = plainPrevious && values.load(plainPrevious, "previous");
     const kv = values.load(event.kv, "put");
-    if (deleted) previous &&= values.keptByDeletion(previous, this.#segment.length - start);
-    appendEvent(this.#segment, { deleted, kv, previous }, { values });
+    if (deleted) previous &&= values.keptByDeletion(previous, recordBytes);
+    appendEvent(this.#segment, { deleted, kv, previous }, values);
     const key = keyOf(kv);
-    const first = this.#first ?? revision;
-    if (deleted) return history.addDeletion(key, { revision, first });
-    history.add(key, versionOf(kv), first);
+    if (deleted) return history.addDeletion(key, place);
+    history.add(key, versionOf(kv), place.first);
     if (previous === undefined) history.addCreation(key);
-  }
-
-  #takeTrailer({ start, bytesLeft }: Arriving, bytes: Uint8Array): number | undefined {
-    if (bytes.length < bytesLeft) return undefined;
-    this.#segment.append(bytes.subarray(0, bytesLeft));
-    writeU32(this.#segment.view(), start, this.#segment.length - start);
-    this.#record = undefined;
-    return bytesLeft;
   }
 }
 

@@ -14,7 +14,7 @@ import { AppError, assert, revision as toRevision, term as toTerm, text, readVar
 import { mvccpb } from "@keelson/wire";
 import type { RevisionRecord, StoredEvent } from "./contract.ts";
 import { applyDelta } from "./delta.ts";
-import { keySpan } from "./key-value-bytes.ts";
+import { keyOf, keySpan } from "./key-value-bytes.ts";
 
 export const recordHeadBytes = 20;
 export const flagDeleted = 1;
@@ -31,20 +31,87 @@ export interface Segment {
   readonly offsets: readonly number[];
 }
 
-/** A cursor: the offsets of an event's parts, overwritten at each step. */
-export interface EventCursor {
-  /** The offset of the next event. */
-  at: number;
-  flags: number;
-  kvStart: number;
-  kvEnd: number;
-  prevStart: number;
-  prevEnd: number;
+/** An event as a record holds it. Its key-values may be references, which `StoredRevision.whole` resolves. */
+export interface LoggedEvent {
+  /** Its position among the events of its revision. */
+  readonly sub: number;
+  readonly deleted: boolean;
+  readonly key: Uint8Array;
+  readonly kv: Uint8Array;
+  /** Undefined if the event created the key. */
+  readonly previous: Uint8Array | undefined;
 }
 
-export function newCursor(): EventCursor {
-  return { at: 0, flags: 0, kvStart: 0, kvEnd: 0, prevStart: 0, prevEnd: 0 };
+/** Goes through encoded events without allocating. Its fields are the offsets of the parts of the event that it is on. */
+export class EventCursor {
+  readonly #bytes: Uint8Array;
+  /** Where the next event begins. */
+  at: number;
+  flags = 0;
+  kvStart = 0;
+  kvEnd = 0;
+  /** 0 if the event created the key. */
+  prevStart = 0;
+
+  /** It begins before the event at `at`, by default the first of a record. */
+  constructor(bytes: Uint8Array, at = recordHeadBytes) {
+    this.#bytes = bytes;
+    this.at = at;
+  }
+
+  /** Moves to the event that begins at `at`. */
+  advance(at = this.at): this {
+    const bytes = this.#bytes;
+    this.flags = bytes[at] as number;
+    readVarint(bytes, at + 1, varint);
+    this.kvStart = varint.next;
+    this.kvEnd = varint.next + varint.value;
+    const hasPrevious = (this.flags & flagPrevious) !== 0;
+    if (hasPrevious) readVarint(bytes, this.kvEnd, varint);
+    this.prevStart = hasPrevious ? varint.next : 0;
+    this.at = varint.next + varint.value;
+    return this;
+  }
+
+  get deleted(): boolean {
+    return (this.flags & flagDeleted) !== 0;
+  }
+
+  get kv(): Uint8Array {
+    return this.#bytes.subarray(this.kvStart, this.kvEnd);
+  }
+
+  get previous(): Uint8Array | undefined {
+    if (this.prevStart === 0) return undefined;
+    const stored = this.#bytes.subarray(this.prevStart, this.at);
+    return (this.flags & flagDelta) === 0 ? stored : applyDelta(this.kv, stored);
+  }
+
+  /** The event, which stays valid when the cursor moves. */
+  event(sub: number): LoggedEvent {
+    const { deleted, kv, previous } = this;
+    return { sub, deleted, key: keyOf(kv), kv, previous };
+  }
+
+  isOn(key: Uint8Array): boolean {
+    const { start, end } = keySpan(this.#bytes, this.kvStart);
+    return end - start === key.length && this.compareKey(key) === 0;
+  }
+
+  /** Compares the event's key with the bytes of `key` from `from` to `to`. */
+  compareKey(key: Uint8Array, from = 0, to = key.length): number {
+    const bytes = this.#bytes;
+    const { start, end } = keySpan(bytes, this.kvStart);
+    const shared = Math.min(end - start, to - from);
+    for (let i = 0; i < shared; i++) {
+      const difference = (bytes[start + i] as number) - (key[from + i] as number);
+      if (difference !== 0) return difference;
+    }
+    return end - start - (to - from);
+  }
 }
+
+const varint = { value: 0, next: 0 };
 
 /** Finds the records in a stored row or a received segment. Throws AppError `mvcc.bad-segment`. */
 export function parseSegment(bytes: Uint8Array): Segment {
@@ -78,13 +145,8 @@ export function recordAt(bytes: Uint8Array, offset: number): Uint8Array {
 }
 
 /** The bytes of the records of revisions from `from` to `to`, both inclusive. */
-export function recordsBetween(segment: Segment, from: number, to: number): Uint8Array[] {
-  const { bytes, first, offsets } = segment;
-  const records: Uint8Array[] = [];
-  for (let i = Math.max(0, from - first); i < offsets.length && first + i <= to; i++) {
-    records.push(recordAt(bytes, offsets[i] as number));
-  }
-  return records;
+export function recordsBetween({ bytes, first, offsets }: Segment, from: number, to: number): Uint8Array[] {
+  return offsets.slice(Math.max(0, from - first), Math.max(0, to + 1 - first)).map((at) => recordAt(bytes, at));
 }
 
 export function stateHashAt(bytes: Uint8Array, record: number): number {
@@ -95,63 +157,15 @@ export function eventCountAt(bytes: Uint8Array, record: number): number {
   return readU32(bytes, record + 16);
 }
 
-/** Moves the cursor to the event that begins at `at`. */
-export function seekEvent(bytes: Uint8Array, at: number, cursor: EventCursor): void {
-  cursor.flags = bytes[at] as number;
-  readVarint(bytes, at + 1, varint);
-  cursor.kvStart = varint.next;
-  cursor.kvEnd = varint.next + varint.value;
-  cursor.at = cursor.kvEnd;
-  cursor.prevStart = 0;
-  cursor.prevEnd = 0;
-  if ((cursor.flags & flagPrevious) === 0) return;
-  readVarint(bytes, cursor.kvEnd, varint);
-  cursor.prevStart = varint.next;
-  cursor.prevEnd = varint.next + varint.value;
-  cursor.at = cursor.prevEnd;
-}
-
-const varint = { value: 0, next: 0 };
-
-/** The previous key-value of the event at the cursor, which may be a reference. */
-export function previousAt(bytes: Uint8Array, cursor: EventCursor): Uint8Array | undefined {
-  if (cursor.prevEnd === 0) return undefined;
-  const stored = bytes.subarray(cursor.prevStart, cursor.prevEnd);
-  return (cursor.flags & flagDelta) === 0 ? stored : applyDelta(bytes.subarray(cursor.kvStart, cursor.kvEnd), stored);
-}
-
-/** True when the event at the cursor is for `key`. */
-export function isOf(bytes: Uint8Array, cursor: EventCursor, key: Uint8Array): boolean {
-  const { start, end } = keySpan(bytes, cursor.kvStart);
-  if (end - start !== key.length) return false;
-  for (let i = 0; i < key.length; i++) if (bytes[start + i] !== key[i]) return false;
-  return true;
-}
-
-/** Compares the key of the event at the cursor with `key`. */
-export function compareKeyAt(bytes: Uint8Array, cursor: EventCursor, key: Uint8Array): number {
-  const { start, end } = keySpan(bytes, cursor.kvStart);
-  const shared = Math.min(end - start, key.length);
-  for (let i = 0; i < shared; i++) {
-    const difference = (bytes[start + i] as number) - (key[i] as number);
-    if (difference !== 0) return difference;
-  }
-  return end - start - key.length;
-}
-
 /** The record at `offset`, decoded. `whole` resolves references. */
 export function decodeRecord(
   bytes: Uint8Array,
   offset: number,
   whole: (stored: Uint8Array) => Uint8Array,
 ): RevisionRecord {
-  const cursor = newCursor();
-  cursor.at = offset + recordHeadBytes;
+  const cursor = new EventCursor(bytes, offset + recordHeadBytes);
   const events: StoredEvent[] = [];
-  for (let left = eventCountAt(bytes, offset); left > 0; left--) {
-    seekEvent(bytes, cursor.at, cursor);
-    events.push(decodeEvent(bytes, cursor, whole));
-  }
+  for (let left = eventCountAt(bytes, offset); left > 0; left--) events.push(decodeEvent(cursor.advance(), whole));
   const { term, cause, previous } = decodeTrailer(bytes, cursor.at);
   assert(varint.next === offset + readU32(bytes, offset), "a record has its declared length", { offset });
   const stateHash = stateHashAt(bytes, offset);
@@ -183,17 +197,13 @@ export function decodeTrailer(bytes: Uint8Array, at: number): Pick<RevisionRecor
   return { term: toTerm(term), cause, previous };
 }
 
-function decodeEvent(bytes: Uint8Array, cursor: EventCursor, whole: (stored: Uint8Array) => Uint8Array): StoredEvent {
-  const kvBytes = whole(bytes.subarray(cursor.kvStart, cursor.kvEnd));
-  const replaced = previousAt(bytes, cursor);
+export function decodeEvent(
+  { deleted, kv: stored, previous }: Pick<LoggedEvent, "deleted" | "kv" | "previous">,
+  whole: (stored: Uint8Array) => Uint8Array,
+): StoredEvent {
+  const kvBytes = whole(stored);
   const kv = mvccpb.KeyValue.decode(kvBytes);
-  return {
-    type: (cursor.flags & flagDeleted) === 0 ? "put" : "delete",
-    key: kv.key,
-    kv,
-    kvBytes,
-    prevKvBytes: replaced === undefined ? undefined : whole(replaced),
-  };
+  return { type: deleted ? "delete" : "put", key: kv.key, kv, kvBytes, prevKvBytes: previous && whole(previous) };
 }
 
 export function revisionAt(bytes: Uint8Array, record: number): number {

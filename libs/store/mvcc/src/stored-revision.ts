@@ -3,34 +3,21 @@
 import { compareBytes, emptyBytes, MinHeap } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
 import type { KeyBounds, RevisionRecord, StoredEvent } from "./contract.ts";
-import { encodeKeyValue, keyOf, leaseOf, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
+import { leaseOf, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
 import { decodedEventBytes, largeRevisionSteps, replacedSampleEvents } from "./limits.ts";
 import type { RecordIndex, Run } from "./record-index.ts";
 import {
   causeOf,
-  compareKeyAt,
+  decodeEvent,
   decodeTrailer,
   eventCountAt,
-  flagDeleted,
-  newCursor,
-  previousAt,
+  EventCursor,
+  type LoggedEvent,
   recordHeadBytes,
   revisionAt,
-  seekEvent,
   stateHashAt,
 } from "./segment.ts";
 import type { StepSize } from "./steps.ts";
-
-/** An event as the log holds it. Its key-values may be references, which `StoredRevision.whole` resolves. */
-export interface LoggedEvent {
-  /** Its position among the events of its revision. */
-  readonly sub: number;
-  readonly deleted: boolean;
-  readonly key: Uint8Array;
-  readonly kv: Uint8Array;
-  /** Undefined if the event created the key. */
-  readonly previous: Uint8Array | undefined;
-}
 
 export type EventPage = {
   /** The number of events to skip. */
@@ -81,9 +68,8 @@ export class StoredRevision {
   /** The bytes behind the events, which `readTrailer` decodes. */
   get trailer(): Uint8Array {
     if (this.eventCount > this.#source.stepSize.rows) return this.record.subarray(this.#indexed().eventsEnd);
-    const cursor = newCursor();
-    cursor.at = recordHeadBytes;
-    for (let left = this.eventCount; left > 0; left--) seekEvent(this.record, cursor.at, cursor);
+    const cursor = new EventCursor(this.record);
+    for (let left = this.eventCount; left > 0; left--) cursor.advance();
     return this.record.subarray(cursor.at);
   }
 
@@ -103,13 +89,8 @@ export class StoredRevision {
   /** Whether its decoded events would take more memory. The time that this takes is bounded by `bytesMax`. */
   exceeds(bytesMax: number): boolean {
     let size = this.eventCount * decodedEventBytes;
-    const cursor = newCursor();
-    cursor.at = recordHeadBytes;
-    for (let left = this.eventCount; left > 0 && size <= bytesMax; left--) {
-      seekEvent(this.record, cursor.at, cursor);
-      const kv = this.record.subarray(cursor.kvStart, cursor.kvEnd);
-      size += wholeBytesOf({ kv, previous: previousAt(this.record, cursor) });
-    }
+    const cursor = new EventCursor(this.record);
+    for (let left = this.eventCount; left > 0 && size <= bytesMax; left--) size += wholeBytesOf(cursor.advance());
     return size > bytesMax;
   }
 
@@ -144,7 +125,7 @@ export class StoredRevision {
   /** The first event on a key. A transaction can put a key and then delete it. */
   firstEventOn(key: Uint8Array): LoggedEvent | undefined {
     const place = this.#indexed().find(this.record, key);
-    return place && (this.#read({ ...place, end: place.sub + 1 }, place.sub).next().value ?? undefined);
+    return place && new EventCursor(this.record).advance(place.at).event(place.sub);
   }
 
   /** The first and the last key of each sorted run. The lowest and the highest key are among them. */
@@ -170,11 +151,10 @@ export class StoredRevision {
   }
 
   /** Reads an event's values. `previousValue` takes the place of the previous one. */
-  decode({ deleted, key, kv, previous }: LoggedEvent, previousValue?: Uint8Array): StoredEvent {
-    const kvBytes = this.whole(kv);
-    const prevKvBytes =
-      previous && (previousValue === undefined ? this.whole(previous) : withValue(previous, previousValue));
-    return { type: deleted ? "delete" : "put", key, kv: mvccpb.KeyValue.decode(kvBytes), kvBytes, prevKvBytes };
+  decode(event: LoggedEvent, previousValue?: Uint8Array): StoredEvent {
+    const isReplaced = event.previous !== undefined && previousValue !== undefined;
+    const read = isReplaced ? { ...event, previous: withValue(event.previous, previousValue) } : event;
+    return decodeEvent(read, this.#source.whole);
   }
 
   /** At least one event, unless `first` is past the last. */
@@ -196,26 +176,17 @@ export class StoredRevision {
 
   /** The position of the run's first event whose key is not below `key`. */
   #skipBelow({ sub: first, at, end }: Run, key: Uint8Array): number {
-    const cursor = newCursor();
-    cursor.at = at;
-    for (let sub = first; sub < end; sub++) {
-      seekEvent(this.record, cursor.at, cursor);
-      if (compareKeyAt(this.record, cursor, key) >= 0) return sub;
-    }
+    const cursor = new EventCursor(this.record, at);
+    for (let sub = first; sub < end; sub++) if (cursor.advance().compareKey(key) >= 0) return sub;
     return end;
   }
 
   /** The events of a stretch, without those before the position `first`. */
   *#read({ sub: start, at, end }: Run, first: number): Generator<LoggedEvent, void> {
-    const { record } = this;
-    const cursor = newCursor();
-    cursor.at = at;
+    const cursor = new EventCursor(this.record, at);
     for (let sub = start; sub < end; sub++) {
-      seekEvent(record, cursor.at, cursor);
-      if (sub < first) continue;
-      const kv = record.subarray(cursor.kvStart, cursor.kvEnd);
-      const deleted = (cursor.flags & flagDeleted) !== 0;
-      yield { sub, deleted, key: keyOf(kv), kv, previous: previousAt(record, cursor) };
+      cursor.advance();
+      if (sub >= first) yield cursor.event(sub);
     }
   }
 }
@@ -226,5 +197,5 @@ export function wholeBytesOf({ kv, previous }: Pick<LoggedEvent, "kv" | "previou
 }
 
 function withValue(stored: Uint8Array, value: Uint8Array): Uint8Array {
-  return encodeKeyValue({ ...mvccpb.KeyValue.decode(withoutValue(stored)), value, lease: leaseOf(stored) });
+  return mvccpb.KeyValue.encode({ ...mvccpb.KeyValue.decode(withoutValue(stored)), value, lease: leaseOf(stored) });
 }

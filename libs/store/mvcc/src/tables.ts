@@ -1,8 +1,8 @@
 // The tables of one state. A storage holds up to two generations of them: the current one, and the one being filled
 // while a snapshot is installed. The root row names the current one.
-import type { OrderedStorage, OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
+import type { OrderedStorage, OrderedTable, RangeOptions, StorageFiles, TableEntry } from "@keelson/ports";
 import { text, utf8 } from "@keelson/base";
-import { GenerationFiles } from "./log/generation-files.ts";
+import { generationFiles } from "./log/generation-files.ts";
 import { WideTable } from "./wide-table.ts";
 
 /** Which of the storage's two sets of tables a state uses. */
@@ -39,7 +39,7 @@ export interface Tables {
   /** Small cluster-wide state (users, roles, the downgrade target), by name. */
   readonly settings: OrderedTable;
   /** The files of the log; undefined if the storage cannot have any. */
-  readonly files: GenerationFiles | undefined;
+  readonly files: StorageFiles | undefined;
 }
 
 const rootKey = utf8("current");
@@ -75,11 +75,12 @@ export function openTables(storage: OrderedStorage, generation: Generation): Tab
     leaseKeys: wide("lease-keys"),
     alarms: table("alarms"),
     settings: table("settings"),
-    files: storage.files && new GenerationFiles(storage.files, generation),
+    files: storage.files && generationFiles(storage.files, generation),
   };
 }
 
-/** Empties every table of a state, and removes its files. Inside `write`. */
-export function clearTables(tables: Tables): void {
-  for (const table of Object.values(tables) as ({ clear(): void } | undefined)[]) table?.clear();
+/** Empties every table of a state, and removes its files except those that are `kept`. Inside `write`. */
+export function clearTables({ files, ...tables }: Tables, kept?: ReadonlySet<string>): void {
+  for (const table of Object.values(tables)) table.clear();
+  for (const name of files?.list() ?? []) if (kept?.has(name) !== true) files?.remove(name);
 }

@@ -9,10 +9,10 @@
 //   4. A member that finds saved events when it starts undoes them, last first. Raft then applies the entry again.
 import { concatBytes, prefixEnd } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
-import { keyOf, leaseOf, modRevisionOf } from "./key-value-bytes.ts";
+import { leaseOf, modRevisionOf } from "./key-value-bytes.ts";
 import type { RecordStore } from "./layout.ts";
 import { encodeU32, historyKey } from "./row-keys.ts";
-import { flagDeleted, newCursor, previousAt, seekEvent } from "./segment.ts";
+import { EventCursor, type LoggedEvent } from "./segment.ts";
 import type { StoreParts } from "./store-parts.ts";
 import type { LeaseChange } from "./write-txn.ts";
 
@@ -55,25 +55,15 @@ function rowKey(number: number): Uint8Array {
   return concatBytes([undoRowPrefix, encodeU32(number)]);
 }
 
-interface SavedEvent {
-  readonly deleted: boolean;
-  readonly kv: Uint8Array;
-  readonly previous: Uint8Array | undefined;
-}
-
 /** Reverts the rows that saved events changed, and returns how their keys' leases change back. */
 export function undoEvents(parts: StoreParts, saved: Uint8Array): LeaseChange[] {
-  const events: SavedEvent[] = [];
-  for (const cursor = newCursor(); cursor.at < saved.length;) {
-    seekEvent(saved, cursor.at, cursor);
-    const kv = saved.subarray(cursor.kvStart, cursor.kvEnd);
-    events.push({ deleted: (cursor.flags & flagDeleted) !== 0, kv, previous: previousAt(saved, cursor) });
-  }
+  const events: LoggedEvent[] = [];
+  for (const cursor = new EventCursor(saved, 0); cursor.at < saved.length;) events.push(cursor.advance().event(0));
   return events.toReversed().map((event) => undoEvent(parts, event));
 }
 
-function undoEvent({ tables, log, history, counts }: StoreParts, { deleted, kv, previous }: SavedEvent): LeaseChange {
-  const key = keyOf(kv);
+function undoEvent({ tables, log, history, counts }: StoreParts, event: LoggedEvent): LeaseChange {
+  const { deleted, key, kv, previous } = event;
   const revision = modRevisionOf(kv);
   log.values.delete(kv);
   if (previous === undefined) {

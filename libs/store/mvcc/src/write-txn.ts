@@ -4,20 +4,15 @@
 //
 // A transaction that was begun with `mayPause` can span several storage writes. Readers do not see it until `commit`,
 // because they read at the store's revision (history.ts), and a crash does not leave a part of it (undo-log.ts).
-import { assert, crc32c, keyAfter, must } from "@keelson/base";
+import { assert, crc32c, emptyBytes, keyAfter, must } from "@keelson/base";
 import { resourceOfKey } from "@keelson/wire";
 import type { KeyBounds } from "./contract.ts";
-import type { RevisionLog } from "./revision-log.ts";
-import type { HistoryIndex } from "./history-index.ts";
-import type { KeyCounts } from "./key-counts.ts";
-import { copyOfKey, type KeyValueFields, keyOf, leaseOf, newFront, readFront } from "./key-value-bytes.ts";
+import { copyOfKey, keyOf, type KeyValueFields, KeyValueFront, leaseOf, readFront } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
-import type { RangeTombstone, RangeTombstones } from "./range-tombstones.ts";
+import type { RangeTombstone } from "./range-tombstones.ts";
 import { recordHeadBytes } from "./segment.ts";
-import type { PreviousHead } from "./open-segment.ts";
+import type { OpenSegment, PreviousHead } from "./open-segment.ts";
 import type { StoreParts } from "./store-parts.ts";
-import type { Tables } from "./tables.ts";
-import type { UndoLog } from "./undo-log.ts";
 
 /** What a transaction changes besides rows; owned by the store. They change only at `commit`. */
 export interface StoreCounters {
@@ -41,11 +36,7 @@ export interface TxnOptions {
   readonly alsoHashed?: Uint8Array;
 }
 
-export interface PutInput {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-  readonly lease: bigint;
-}
+export type PutInput = Pick<KeyValueFields, "key" | "value" | "lease">;
 
 export interface LeaseChange {
   readonly key: Uint8Array;
@@ -54,15 +45,10 @@ export interface LeaseChange {
 }
 
 export class WriteTxn {
-  readonly #tables: Tables;
-  readonly #log: RevisionLog;
-  readonly #history: HistoryIndex;
-  readonly #counts: KeyCounts;
+  readonly #parts: StoreParts;
+  readonly #writer: OpenSegment;
   readonly #counters: StoreCounters;
-  readonly #undo: UndoLog;
-  readonly #rangeTombstones: RangeTombstones;
-  readonly #defersDeletes: boolean;
-  readonly #front = newFront();
+  readonly #front = new KeyValueFront();
   /** The resources that were touched, in order, and the same as a set once there are several. */
   #previous: PreviousHead[] = [];
   #resources: Set<string> | undefined;
@@ -71,21 +57,13 @@ export class WriteTxn {
   /** The bytes of the record that the undo log has; undefined if the transaction may not pause. */
   #savedBytes: number | undefined;
   #revision = 0;
-  #origin: TxnOrigin = { term: 0, cause: nothing };
+  #origin: TxnOrigin = { term: 0, cause: emptyBytes };
   #events = 0;
   #leaseChanges: LeaseChange[] = [];
 
-  constructor(
-    { tables, log, history, counts, undo, rangeTombstones, defersDeletes }: StoreParts,
-    counters: StoreCounters,
-  ) {
-    this.#undo = undo;
-    this.#rangeTombstones = rangeTombstones;
-    this.#defersDeletes = defersDeletes;
-    this.#tables = tables;
-    this.#log = log;
-    this.#history = history;
-    this.#counts = counts;
+  constructor(parts: StoreParts, counters: StoreCounters) {
+    this.#parts = parts;
+    this.#writer = parts.log.writer;
     this.#counters = counters;
   }
 
@@ -114,15 +92,15 @@ export class WriteTxn {
     this.#liveBytes = liveBytes;
     this.#savedBytes = mayPause ? recordHeadBytes : undefined;
     // During a pause the earlier revisions must be stored without this one, so they cannot share its segment.
-    if (mayPause) this.#log.closeSegment();
-    this.#log.begin(this.#revision, this.#hashBefore);
+    if (mayPause) this.#parts.log.closeSegment();
+    this.#parts.log.begin(this.#revision, this.#hashBefore);
   }
 
   /** Ends a step. The storage may then commit what the transaction has changed so far. */
   pause(): void {
     assert(this.#savedBytes !== undefined, "the transaction may pause");
-    const record = must(this.#log.openRecord, "a record is open");
-    if (record.length > this.#savedBytes) this.#undo.push(record.slice(this.#savedBytes));
+    const record = must(this.#writer.openRecord, "a record is open");
+    if (record.length > this.#savedBytes) this.#parts.undo.push(record.slice(this.#savedBytes));
     this.#savedBytes = record.length;
   }
 
@@ -135,7 +113,7 @@ export class WriteTxn {
 
   /** Sets a key. A transaction sets a key at most once. */
   set({ key, value, lease }: PutInput): void {
-    const before = this.#tables.current.get(key);
+    const before = this.#parts.tables.current.get(key);
     const front = this.#front;
     if (before !== undefined) readFront(before, front);
     const modRevision = this.#revision;
@@ -146,22 +124,22 @@ export class WriteTxn {
 
   /** Imports a key-value of this revision from another store, unchanged. */
   take(kv: KeyValueFields): void {
-    const before = this.#tables.current.get(kv.key);
+    const before = this.#parts.tables.current.get(kv.key);
     if (before !== undefined) readFront(before, this.#front);
     this.#set(kv, before);
   }
 
   /** Removes the keys of a range in key order, and yields each stored key-value. The caller may pause after any. */
   *dropRange({ from, to }: KeyBounds): Generator<Uint8Array, void> {
-    const limit = this.#log.stepSize.rows;
+    const limit = this.#parts.log.stepSize.rows;
     let covering: RangeTombstone | undefined;
     for (let next = from; ;) {
       const page: Uint8Array[] = [];
-      this.#tables.current.visit(next, to, (stored) => page.push(stored) < limit);
-      const isDeferred = this.#defersDeletes && page.length === limit;
+      this.#parts.tables.current.visit(next, to, (stored) => page.push(stored) < limit);
+      const isDeferred = this.#parts.defersDeletes && page.length === limit;
       for (const value of page) {
         const key = copyOfKey(value);
-        if (isDeferred) covering = this.#rangeTombstones.delete(key, this.#revision, covering);
+        if (isDeferred) covering = this.#parts.rangeTombstones.delete(key, this.#revision, covering);
         else this.#deleteRows(key);
         this.#recordDeletion(key, value);
         yield value;
@@ -174,7 +152,7 @@ export class WriteTxn {
 
   /** Removes one key, and returns its stored key-value; undefined if there was none. */
   drop(key: Uint8Array): Uint8Array | undefined {
-    const before = this.#tables.current.get(key);
+    const before = this.#parts.tables.current.get(key);
     if (before === undefined) return undefined;
     this.#deleteRows(this.#recordDeletion(key, before));
     return before;
@@ -184,31 +162,37 @@ export class WriteTxn {
   commit(): boolean {
     const counters = this.#counters;
     if (this.#events === 0) {
-      this.#log.abandon();
+      this.#writer.abandon();
       counters.stateHash = this.#hashBefore;
       return false;
     }
     const { term, cause } = this.#origin;
-    counters.stateHash = this.#log.commit({ term, cause, previous: this.#previous });
+    counters.stateHash = this.#parts.log.commit({ term, cause, previous: this.#previous });
     counters.revision = this.#revision;
     counters.liveBytes = this.#liveBytes;
     for (const { resource } of this.#previous) {
       counters.heads.set(resource, this.#revision);
       counters.headsChanged.add(resource);
     }
-    this.#undo.finish(this.#revision);
+    this.#parts.undo.finish(this.#revision);
     return true;
+  }
+
+  get #segmentFirst(): number {
+    return must(this.#writer.first, "a record is open");
   }
 
   /** `#front` must hold the fields of `before`. */
   #set(kv: KeyValueFields, before: Uint8Array | undefined): void {
     const { key, value, lease } = kv;
     const front = this.#front;
-    const kvBytes = this.#log.event(false, kv, before);
-    this.#tables.current.put(key, kvBytes);
-    this.#history.add(key, kv.version, this.#log.openFirst);
-    if (before === undefined) this.#created(key);
-    else this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
+    const kvBytes = this.#writer.event(false, kv, before);
+    this.#parts.tables.current.put(key, kvBytes);
+    this.#parts.history.add(key, kv.version, this.#segmentFirst);
+    if (before === undefined) {
+      this.#parts.counts.added(key);
+      this.#parts.history.addCreation(key);
+    } else this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
     this.#liveBytes += liveBytesPerKey + key.length + value.length;
     const leaseBefore = before !== undefined && front.hasLease ? leaseOf(before) : 0n;
     if (leaseBefore !== lease) this.#leaseChanges.push({ key: keyOf(kvBytes), from: leaseBefore, to: lease });
@@ -216,8 +200,8 @@ export class WriteTxn {
   }
 
   #deleteRows(key: Uint8Array): void {
-    this.#tables.current.delete(key);
-    this.#history.addDeletion(key, { revision: this.#revision, first: this.#log.openFirst });
+    this.#parts.tables.current.delete(key);
+    this.#parts.history.addDeletion(key, { revision: this.#revision, first: this.#segmentFirst });
   }
 
   /** Returns the event's copy of the key, which a table may keep. */
@@ -225,19 +209,14 @@ export class WriteTxn {
     const front = this.#front;
     readFront(before, front);
     const revision = this.#revision;
-    const kv = { key, createRevision: 0, modRevision: revision, version: 0, value: nothing, lease: 0n };
-    const kept = this.#log.values.keptByDeletion(before, this.#log.openRecordLength);
-    const ownKey = keyOf(this.#log.event(true, kv, kept));
-    this.#counts.removed(ownKey);
+    const kv = { key, createRevision: 0, modRevision: revision, version: 0, value: emptyBytes, lease: 0n };
+    const kept = this.#parts.log.values.keptByDeletion(before, this.#writer.openRecordLength);
+    const ownKey = keyOf(this.#writer.event(true, kv, kept));
+    this.#parts.counts.removed(ownKey);
     this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
     if (front.hasLease) this.#leaseChanges.push({ key: ownKey, from: leaseOf(before), to: 0n });
     this.#touched(key);
     return ownKey;
-  }
-
-  #created(key: Uint8Array): void {
-    this.#counts.added(key);
-    this.#history.addCreation(key);
   }
 
   #touched(key: Uint8Array): void {
@@ -253,8 +232,6 @@ export class WriteTxn {
     previous.push({ resource, revision: this.#counters.heads.get(resource) ?? 0 });
   }
 }
-
-const nothing = new Uint8Array(0);
 
 /** The accounted size of a current key. It is the same on every member, whatever its storage engine. */
 export function liveBytesOf(kv: { readonly key: Uint8Array; readonly value: Uint8Array }): number {

@@ -1,8 +1,8 @@
 // Reads past revisions as etcd's events: from the database what the sweep has left, and older ones from the archive.
 // One delete can have a million events, so a caller opens a revision and reads it in pages. Most are a single page.
 import type { Archive, LogRow, OpenedRevision, RevisionRange } from "@keelson/archive";
-import { AppError } from "@keelson/base";
 import type { PinnedRevision, StoreState } from "@keelson/etcd";
+import { stateReplaced } from "@keelson/etcd/internal";
 import { decodedEventBytes, type StoredEvent, type StoredRevision, versionOf } from "@keelson/mvcc";
 import { mvccpb } from "@keelson/wire";
 import { archiveScanSize, databaseScanSize } from "./limits.ts";
@@ -85,8 +85,7 @@ export class RevisionReader {
   }
 
   readonly #requireHeld = (): void => {
-    if (this.#isReleased || this.#pinned.isReplaced)
-      throw new AppError("state.replaced", "the state was replaced while it was read");
+    if (this.#isReleased || this.#pinned.isReplaced) throw stateReplaced();
   };
 }
 

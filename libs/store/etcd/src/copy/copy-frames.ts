@@ -4,7 +4,9 @@
 //
 // Numbers are big-endian. The checksum is the CRC-32C of the kinds and payloads of all frames up to this one. The first
 // frame is empty, which no dump's is, so the first four bytes tell a copy from a dump.
-import { concatBytes, crc32c, emptyBytes } from "@keelson/base";
+import { crc32c, emptyBytes } from "@keelson/base";
+import type { Steps } from "@keelson/mvcc";
+import { type ArrivingBytes, decodeU32 } from "@keelson/mvcc/internal";
 import { badDump } from "../dump-frames.ts";
 import { copyFrameBytesMax } from "../limits.ts";
 
@@ -58,38 +60,14 @@ export class CopyFrameWriter {
   }
 }
 
-export class CopyFrameReader {
-  #waiting: Uint8Array[] = [];
-  #missingBytes = headBytes;
-  #checksum = 0;
-
-  get isWithinFrame(): boolean {
-    return this.#waiting.length > 0;
+/** Parses the frames in `input`, whose payloads are views of its chunks. It never ends. Throws AppError `state.bad-dump`. */
+export function* readCopyFrames(input: ArrivingBytes, onFrame: (frame: Frame) => void): Steps {
+  for (let checksum = 0; ;) {
+    const length = decodeU32(yield* input.peek(headBytes));
+    if (length > copyFrameBytesMax) throw badDump(`a frame has ${length} bytes`);
+    const frame = yield* input.take(headBytes + length);
+    checksum = crc32c(frame, checksum, kindAt);
+    if (checksum !== decodeU32(frame, 4)) throw badDump("a checksum is wrong");
+    onFrame({ kind: frame[kindAt] as number, payload: frame.subarray(headBytes) });
   }
-
-  /** Yields the frames that are whole now, as views of the chunks. Throws AppError `state.bad-dump`. */
-  *push(chunk: Uint8Array): Generator<Frame, void> {
-    if (chunk.length === 0) return;
-    this.#waiting.push(chunk);
-    this.#missingBytes -= chunk.length;
-    if (this.#missingBytes > 0) return;
-    let rest = this.#waiting.length === 1 ? chunk : concatBytes(this.#waiting);
-    for (let end = neededBytes(rest); rest.length >= end; end = neededBytes(rest)) {
-      this.#checksum = crc32c(rest, this.#checksum, kindAt, end);
-      if (this.#checksum !== new DataView(rest.buffer, rest.byteOffset).getUint32(4))
-        throw badDump("a checksum is wrong");
-      yield { kind: rest[kindAt] as number, payload: rest.subarray(headBytes, end) };
-      rest = rest.subarray(end);
-    }
-    this.#waiting = rest.length === 0 ? [] : [rest];
-    this.#missingBytes = neededBytes(rest) - rest.length;
-  }
-}
-
-/** The size of the frame that begins with these bytes, or of its head while that is incomplete. */
-function neededBytes(bytes: Uint8Array): number {
-  if (bytes.length < headBytes) return headBytes;
-  const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
-  if (length > copyFrameBytesMax) throw badDump(`a frame has ${length} bytes`);
-  return headBytes + length;
 }

@@ -5,22 +5,19 @@
 //   1. A load never changes the current generation, so it may fail at any point.
 //   2. Each file is the sender's: it arrived under the stream's checksum, or has the SHA-256 that the sender stated.
 //   3. Before the copy becomes current, its generation has exactly the files that its manifest lists.
-import { AppError, assert, equalBytes, must, readVarint, text } from "@keelson/base";
+import { AppError, assert, equalBytes, must, text } from "@keelson/base";
 import { type Generation, openTables, type Steps } from "@keelson/mvcc";
-import { FileCopy, listedFileBytes } from "@keelson/mvcc/internal";
+import { ArrivingBytes, FileCopy, listedFileBytes } from "@keelson/mvcc/internal";
 import type { OrderedStorage, OrderedTable, Sha256, StorageFiles } from "@keelson/ports";
-import { storepb } from "@keelson/wire";
+import { ByteReader, storepb } from "@keelson/wire";
 import type { StateLoader } from "../contract.ts";
 import { badDump } from "../dump-frames.ts";
-import { clearState, openState, otherGeneration, type StateInstance } from "../state-instance.ts";
-import { CopyFrameReader, type Frame, frameKinds } from "./copy-frames.ts";
+import { type LoadTarget, openState, type StateInstance } from "../state-instance.ts";
+import { type Frame, frameKinds, readCopyFrames } from "./copy-frames.ts";
 import { ReceivedFiles } from "./received-files.ts";
 
-export interface CopyLoaderOptions {
-  readonly storage: OrderedStorage;
+export interface CopyLoaderOptions extends LoadTarget {
   readonly current: StateInstance;
-  /** Runs inside the last write. */
-  readonly makeCurrent: (generation: Generation) => void;
   /** Is told of a file that this member has offered, but that is gone, damaged or not the sender's. */
   readonly onUnusable: (name: string) => void;
   readonly sha256: (() => Sha256) | undefined;
@@ -32,7 +29,8 @@ export class CopyLoader implements StateLoader {
   readonly #storage: OrderedStorage;
   readonly #generation: Generation;
   readonly #received: ReceivedFiles;
-  readonly #frames = new CopyFrameReader();
+  readonly #input = new ArrivingBytes();
+  readonly #reading = readCopyFrames(this.#input, (frame) => this.#load(frame));
   #phase: "frames" | "ended" | "prepared" | "over" = "frames";
   #table: OrderedTable | undefined;
   /** The bytes of the file that is arriving. */
@@ -47,25 +45,26 @@ export class CopyLoader implements StateLoader {
   constructor(options: CopyLoaderOptions) {
     this.#options = options;
     this.#storage = options.storage;
-    this.#generation = otherGeneration(options.current.generation);
+    this.#generation = options.generation;
     this.#received = new ReceivedFiles(this.#storage, this.#generation);
     this.#unclaimed = new Set(this.#received.list());
     this.#storage.write(() => this.#received.clearAllElse());
   }
 
   push(chunk: Uint8Array): void {
-    for (const frame of this.#frames.push(chunk)) this.#load(frame);
+    this.#input.push(chunk);
+    this.#reading.next();
   }
 
   /** The sender may have been within a large entry. That is undone as after a crash, and Raft then applies it again. */
   *prepare(): Steps {
-    if (this.#phase !== "ended" || this.#frames.isWithinFrame) throw badDump("it is incomplete");
+    if (this.#phase !== "ended" || this.#input.length > 0) throw badDump("it is incomplete");
     // This fails only now, so that one more transfer brings all of those files.
     if (this.#unusableFiles > 0) throw badDump(`${this.#unusableFiles} files of an earlier transfer cannot be reused`);
     const { stepSize } = this.#options.current.store.log;
     const { store, leases } = openState(this.#storage, this.#generation, { stepSize });
     // Opening the state has checked that no file is missing.
-    assert(store.entries?.strayFiles().length === 0, "a copy has only the files of its manifest");
+    assert(store.valueLog?.strayFiles().length === 0, "a copy has only the files of its manifest");
     while (store.isInterrupted) {
       this.#storage.write(() => leases.reattach(store.undoStep()));
       yield;
@@ -77,11 +76,7 @@ export class CopyLoader implements StateLoader {
   finish(): void {
     if (this.#phase !== "prepared") throw badDump("it is incomplete");
     this.#phase = "over";
-    this.#storage.write(() => {
-      this.#received.forget();
-      this.#options.makeCurrent(this.#generation);
-    });
-    clearState(this.#storage, otherGeneration(this.#generation));
+    this.#options.install(() => this.#received.forget());
   }
 
   /** Keeps the files that have arrived. */
@@ -134,14 +129,7 @@ export class CopyLoader implements StateLoader {
     this.#rowBytes += payload.length;
     const table = this.#table;
     if (table === undefined) throw badDump("rows have no table");
-    const length = { value: 0, next: 0 };
-    let at = 0;
-    const next = (): Uint8Array => {
-      readVarint(payload, at, length);
-      at = length.next + length.value;
-      return payload.subarray(length.next, at);
-    };
-    while (at < payload.length) table.put(next(), next());
+    for (const reader = new ByteReader(payload); !reader.done;) table.put(reader.bytes(), reader.bytes());
   }
 
   /** Takes the file from an earlier transfer, or else from the current state. */

@@ -3,7 +3,7 @@
 // committed only after the file is durable, so it tells a whole file from one that a crash has torn.
 // Methods that change anything run inside a write.
 import { must, prefixEnd, text, utf8 } from "@keelson/base";
-import { type Generation, openTables } from "@keelson/mvcc";
+import { clearTables, type Generation, openTables } from "@keelson/mvcc";
 import type { OrderedStorage, StorageFiles, StoredFile } from "@keelson/ports";
 
 const rowPrefix = "received/";
@@ -39,10 +39,7 @@ export class ReceivedFiles {
 
   /** Empties the generation, except for the received files. */
   clearAllElse(): void {
-    const { files, ...tables } = openTables(this.#storage, this.#generation);
-    for (const table of Object.values(tables)) table.clear();
-    const received = new Set(this.list());
-    for (const name of files?.list() ?? []) if (!received.has(name)) files?.remove(name);
+    clearTables(openTables(this.#storage, this.#generation), new Set(this.list()));
   }
 
   /** Leaves the files to their generation, which is about to become current or to be emptied. */

@@ -13,6 +13,7 @@ export interface PinnedCopy {
   /** Each takes one step. */
   readonly chunks: Generator<Uint8Array, void>;
   readonly release: () => void;
+  isReplaced: boolean;
 }
 
 export interface Reuse {
@@ -29,7 +30,7 @@ export function pinCopy(
   { offered, sha256 }: Reuse,
 ): PinnedCopy {
   const stored = must(store.tables.files, "format 4 has files");
-  const files = must(store.entries, "format 4 has a log").files.map((file) => {
+  const files = must(store.valueLog, "format 4 has a log").files.map((file) => {
     const row = file.toRow();
     return { name: file.name, row, copy: new FileCopy(row, stored) };
   });
@@ -59,7 +60,7 @@ export function pinCopy(
     snapshot.release();
     releaseFiles();
   };
-  return { chunks: write(), release };
+  return { chunks: write(), release, isReplaced: false };
 }
 
 function* tableFrames(frames: CopyFrameWriter, name: string, rows: Iterable<TableEntry>): Generator<Uint8Array, void> {
@@ -68,10 +69,8 @@ function* tableFrames(frames: CopyFrameWriter, name: string, rows: Iterable<Tabl
   for (const { key, value } of rows) {
     if (!isNamed) yield frames.frame(frameKinds.table, utf8(name));
     isNamed = true;
-    payload.appendVarint(key.length);
-    payload.append(key);
-    payload.appendVarint(value.length);
-    payload.append(value);
+    payload.appendWithLength(key);
+    payload.appendWithLength(value);
     if (payload.length < copyRowsBytes) continue;
     yield frames.frame(frameKinds.rows, payload.view());
     payload.length = 0;

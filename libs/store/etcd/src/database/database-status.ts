@@ -1,9 +1,9 @@
 // A database's status, with the fields and values of `etcdutl snapshot status`.
-import { byteString, crc32c } from "@keelson/base";
-import { type BoltReading, type BoltRow, openBolt, readBucket } from "@keelson/bolt";
+import { byteString, crc32c, text } from "@keelson/base";
+import { type BoltReading, openBolt, readBucket } from "@keelson/bolt";
 import { mvccpb } from "@keelson/wire";
-import { bucketNames, decodeRowName, nameOf } from "./names.ts";
-import { compactionOf, storageVersionOf } from "./small-buckets.ts";
+import { bucketNames, decodeRowName } from "./names.ts";
+import { compactionOf, readSmallBuckets, type SmallBuckets, storageVersionOf } from "./small-buckets.ts";
 
 export interface DatabaseStatus {
   /** CRC-32C over all buckets with their names. */
@@ -19,17 +19,12 @@ export interface DatabaseStatus {
 /** Reads all of a file of that size. Throws AppError `bolt.damaged`. */
 export function* readDatabaseStatus(fileBytes: number): BoltReading<DatabaseStatus> {
   const file = yield* openBolt(fileBytes);
-  const meta: BoltRow[] = [];
-  const ownMeta = file.buckets.find(({ name }) => nameOf(name) === bucketNames.meta);
-  if (ownMeta !== undefined)
-    yield* readBucket(file, ownMeta, (rows) => {
-      for (const { key, value } of rows) meta.push({ key: key.slice(), value: value.slice() });
-    });
+  const meta = yield* readSmallBuckets(file, [bucketNames.meta]);
   const keys = new KeyTally(meta);
   let hash = 0;
   for (const bucket of file.buckets) {
     hash = crc32c(bucket.name, hash);
-    const isKeys = nameOf(bucket.name) === bucketNames.key;
+    const isKeys = text(bucket.name) === bucketNames.key;
     yield* readBucket(file, bucket, (rows) => {
       for (const { key, value } of rows) {
         hash = crc32c(value, crc32c(key, hash));
@@ -53,7 +48,7 @@ class KeyTally {
   #marked = false;
   revision = 0;
 
-  constructor(meta: readonly BoltRow[]) {
+  constructor(meta: SmallBuckets) {
     const { finished, scheduled } = compactionOf(meta);
     this.#finished = finished;
     this.#scheduled = scheduled;

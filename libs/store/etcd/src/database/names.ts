@@ -1,6 +1,8 @@
 // The names in etcd's database: its buckets, the keys of `meta` and `auth`, and the row keys of the `key` bucket.
-import { assert, text, utf8 } from "@keelson/base";
+import { assert } from "@keelson/base";
 import { damaged } from "@keelson/bolt";
+import { decodeU64 } from "@keelson/mvcc";
+import { writeNumber } from "@keelson/mvcc/internal";
 
 export const bucketNames = {
   alarm: "alarm",
@@ -41,9 +43,10 @@ export interface RowName {
 
 export function encodeRowName({ revision, sub, deleted }: RowName): Uint8Array {
   const out = new Uint8Array(deleted ? deletionKeyBytes : revisionKeyBytes);
-  writeU64(out, 0, revision);
+  assert(Number.isSafeInteger(revision) && revision >= 0, "a revision is a non-negative integer", { revision });
+  writeNumber(out, revision, 8);
   out[8] = separator;
-  writeU64(out, 9, sub);
+  writeNumber(out, sub, revisionKeyBytes);
   if (deleted) out[revisionKeyBytes] = deletionMark;
   return out;
 }
@@ -51,39 +54,17 @@ export function encodeRowName({ revision, sub, deleted }: RowName): Uint8Array {
 export function decodeRowName(key: Uint8Array): RowName {
   const deleted = key.length === deletionKeyBytes && key[revisionKeyBytes] === deletionMark;
   if ((key.length !== revisionKeyBytes && !deleted) || key[8] !== separator) throw damaged("a row has no revision");
-  const view = new DataView(key.buffer, key.byteOffset, key.length);
-  return { revision: readU64(view, 0), sub: readU64(view, 9), deleted };
+  return { revision: numberAt(key, 0), sub: numberAt(key, 9), deleted };
 }
 
-/** Encodes a number as etcd's metadata buckets do. */
-export function encodeNumber(value: number): Uint8Array {
-  const out = new Uint8Array(8);
-  writeU64(out, 0, value);
-  return out;
-}
-
+/** Decodes a number of etcd's metadata buckets. */
 export function decodeNumber(bytes: Uint8Array): number {
   if (bytes.length !== 8) throw damaged("a number is not eight bytes long");
-  return readU64(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), 0);
+  return numberAt(bytes, 0);
 }
 
-/** Names are compared as text: they are ASCII. */
-export function nameOf(bytes: Uint8Array): string {
-  return text(bytes);
-}
-
-export function nameBytes(name: string): Uint8Array {
-  return utf8(name);
-}
-
-function readU64(view: DataView, at: number): number {
-  const value = view.getBigUint64(at);
-  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw damaged(`${value} is not a valid revision`);
-  return Number(value);
-}
-
-/** It uses no DataView, for which V8 would move a short array off its heap. `out` must be zeros. */
-function writeU64(out: Uint8Array, at: number, value: number): void {
-  assert(Number.isSafeInteger(value) && value >= 0, "revisions and sub-revisions are non-negative integers", { value });
-  for (let i = at + 7, rest = value; rest > 0; i--, rest = Math.floor(rest / 256)) out[i] = rest % 256;
+function numberAt(bytes: Uint8Array, at: number): number {
+  const value = decodeU64(bytes, at);
+  if (!Number.isSafeInteger(value)) throw damaged(`${value} is not a valid revision`);
+  return value;
 }

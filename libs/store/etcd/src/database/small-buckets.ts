@@ -1,13 +1,29 @@
 // Encodes and decodes etcd's small buckets: leases, users and roles, alarms, and the compacted revision.
 import { compareBytes, emptyBytes, text, utf8 } from "@keelson/base";
-import type { BoltRow } from "@keelson/bolt";
+import { type BoltFile, type BoltReading, type BoltRow, readBucket } from "@keelson/bolt";
+import { encodeU64 } from "@keelson/mvcc";
 import { authpb, etcdserverpb, leasepb, storepb } from "@keelson/wire";
-import type { AuthState } from "../auth-store.ts";
 import type { AuthView, LeaseInfo } from "../contract.ts";
+import { encodeId } from "../lease-store.ts";
 import type { StateInstance } from "../state-instance.ts";
-import { authKeys, bucketNames, decodeNumber, encodeNumber, encodeRowName, metaKeys } from "./names.ts";
+import { authKeys, bucketNames, decodeNumber, encodeRowName, metaKeys } from "./names.ts";
 
 export type SmallBuckets = ReadonlyMap<string, readonly BoltRow[]>;
+
+/** Copies the rows of these buckets, by default of all but `key`. */
+export function* readSmallBuckets(file: BoltFile, names?: readonly string[]): BoltReading<SmallBuckets> {
+  const small = new Map<string, readonly BoltRow[]>();
+  for (const bucket of file.buckets) {
+    const name = text(bucket.name);
+    if (name === bucketNames.key || names?.includes(name) === false) continue;
+    const rows: BoltRow[] = [];
+    yield* readBucket(file, bucket, (page) => {
+      for (const { key, value } of page) rows.push({ key: key.slice(), value: value.slice() });
+    });
+    small.set(name, rows);
+  }
+  return small;
+}
 
 /**
  * The rows in key order. Members and the cluster version are omitted: a restored cluster has different members, and
@@ -18,33 +34,27 @@ export function smallBucketsOf(state: StateInstance, storageVersion: string): Sm
   const compacted = encodeRowName({ revision: Math.max(compactedRevision, 0), sub: 0, deleted: false });
   const compaction = [metaKeys.finishedCompaction, metaKeys.scheduledCompaction].map((key) => row(key, compacted));
   const { auth } = state;
+  const alarms = state.alarms.all.map((alarm) => row(etcdserverpb.AlarmMember.encode(alarm), emptyBytes));
+  const authMeta = [
+    row(authKeys.enabled, Uint8Array.of(Number(auth.enabled))),
+    row(authKeys.revision, encodeU64(auth.revision)),
+  ];
+  const meta = [
+    row(metaKeys.index, encodeU64(appliedIndex)),
+    row(metaKeys.term, encodeU64(appliedTerm)),
+    row(metaKeys.storageVersion, utf8(storageVersion)),
+    ...(compactedRevision > 0 ? compaction : []),
+  ];
   return new Map<string, readonly BoltRow[]>([
-    [
-      bucketNames.alarm,
-      sorted(state.alarms.all.map((alarm) => row(etcdserverpb.AlarmMember.encode(alarm), emptyBytes))),
-    ],
-    [
-      bucketNames.auth,
-      [
-        row(authKeys.enabled, new Uint8Array([auth.enabled ? 1 : 0])),
-        row(authKeys.revision, encodeNumber(auth.revision)),
-      ],
-    ],
+    [bucketNames.alarm, sorted(alarms)],
+    [bucketNames.auth, authMeta],
     [bucketNames.authRoles, auth.roles().map((name) => row(name, encodeRole(auth, name)))],
     [bucketNames.authUsers, auth.users().map((name) => row(name, encodeUser(auth.user(name))))],
     [bucketNames.cluster, []],
     [bucketNames.lease, sorted(state.leases.list().map((lease) => leaseRow(lease, clusterTimeMs)))],
     [bucketNames.members, []],
     [bucketNames.membersRemoved, []],
-    [
-      bucketNames.meta,
-      sorted([
-        row(metaKeys.index, encodeNumber(appliedIndex)),
-        row(metaKeys.term, encodeNumber(appliedTerm)),
-        row(metaKeys.storageVersion, utf8(storageVersion)),
-        ...(compactedRevision > 0 ? compaction : []),
-      ]),
-    ],
+    [bucketNames.meta, sorted(meta)],
   ]);
 }
 
@@ -55,23 +65,23 @@ export function withOrigin(small: SmallBuckets, origin: storepb.SnapshotOrigin):
 }
 
 /** Undefined in a snapshot of etcd, or of a release before 0.6. */
-export function originOf(meta: readonly BoltRow[]): storepb.SnapshotOrigin | undefined {
-  const value = valueOf(meta, metaKeys.origin);
+export function originOf(small: SmallBuckets): storepb.SnapshotOrigin | undefined {
+  const value = valueOf(small.get(bucketNames.meta), metaKeys.origin);
   return value === undefined ? undefined : storepb.SnapshotOrigin.decode(value);
 }
 
 /** The revisions of a database's last finished and last scheduled compaction; 0 when there was none. */
-export function compactionOf(meta: readonly BoltRow[]): { readonly finished: number; readonly scheduled: number } {
+export function compactionOf(small: SmallBuckets): { readonly finished: number; readonly scheduled: number } {
   const at = (key: string): number => {
-    const value = valueOf(meta, key);
+    const value = valueOf(small.get(bucketNames.meta), key);
     return value === undefined ? 0 : decodeNumber(value.subarray(0, 8));
   };
   return { finished: at(metaKeys.finishedCompaction), scheduled: at(metaKeys.scheduledCompaction) };
 }
 
 /** Empty where etcd is older than 3.6. */
-export function storageVersionOf(meta: readonly BoltRow[]): string {
-  return text(valueOf(meta, metaKeys.storageVersion) ?? emptyBytes);
+export function storageVersionOf(small: SmallBuckets): string {
+  return text(valueOf(small.get(bucketNames.meta), metaKeys.storageVersion) ?? emptyBytes);
 }
 
 /** Decodes a lease. Its deadline counts from the start of the new cluster's clock. */
@@ -80,7 +90,7 @@ export function decodeLease(value: Uint8Array): LeaseInfo {
   return { id: ID, grantedTtlSeconds: TTL, deadlineMs: 1000 * (RemainingTTL > 0 ? RemainingTTL : TTL) };
 }
 
-export function decodeAuth(buckets: SmallBuckets): AuthState {
+export function decodeAuth(buckets: SmallBuckets): storepb.AuthDump {
   const of = (name: string): readonly BoltRow[] => buckets.get(name) ?? [];
   const auth = of(bucketNames.auth);
   const revision = valueOf(auth, authKeys.revision);
@@ -110,11 +120,9 @@ function encodeRole(auth: AuthView, name: string): Uint8Array {
 }
 
 function leaseRow({ id, grantedTtlSeconds, deadlineMs }: LeaseInfo, nowMs: number): BoltRow {
-  const key = new Uint8Array(8);
-  new DataView(key.buffer).setBigInt64(0, id);
   const left = Math.max(Math.ceil((deadlineMs - nowMs) / 1000), 1);
   const lease = { ID: id, TTL: grantedTtlSeconds, RemainingTTL: left < grantedTtlSeconds ? left : 0 };
-  return { key, value: leasepb.Lease.encode(lease) };
+  return { key: encodeId(id), value: leasepb.Lease.encode(lease) };
 }
 
 function row(key: string | Uint8Array, value: Uint8Array): BoltRow {
@@ -125,6 +133,6 @@ function sorted(rows: readonly BoltRow[]): readonly BoltRow[] {
   return [...rows].sort((a, b) => compareBytes(a.key, b.key));
 }
 
-function valueOf(rows: readonly BoltRow[], name: string): Uint8Array | undefined {
-  return rows.find(({ key }) => text(key) === name)?.value;
+function valueOf(rows: readonly BoltRow[] | undefined, name: string): Uint8Array | undefined {
+  return rows?.find(({ key }) => text(key) === name)?.value;
 }

@@ -3,19 +3,18 @@
 // Each member imports a snapshot of its own, so their keys become equal, and nothing else does. `finish` therefore takes
 // all the rest from an `ImportEnd`, which is the same on every member.
 import { assert, crc32c, emptyBytes, type Init, utf8 } from "@keelson/base";
-import { type BoltReading, type BoltRow, openBolt, readBucket } from "@keelson/bolt";
+import { type BoltReading, openBolt } from "@keelson/bolt";
 import { currentGeneration } from "@keelson/mvcc";
 import type { OrderedStorage } from "@keelson/ports";
 import { etcdserverpb, mvccpb, storepb } from "@keelson/wire";
-import type { DatabaseLoader, LeaseInfo } from "../contract.ts";
-import { restoredPosition } from "../dump-loader.ts";
+import type { LeaseInfo } from "../contract.ts";
 import { encodeLease } from "../lease-store.ts";
 import { answerRange } from "../range-request.ts";
-import { openState, otherGeneration, type StateInstance } from "../state-instance.ts";
-import { EtcdDatabaseLoader } from "./database-loader.ts";
-import { standInForCompacted } from "./compacted-delete.ts";
-import { bucketNames, nameOf } from "./names.ts";
-import { compactionOf, decodeAuth } from "./small-buckets.ts";
+import { openState, type StateInstance } from "../state-instance.ts";
+import { DatabaseLoader } from "./database-loader.ts";
+import { bucketNames } from "./names.ts";
+import { replayChanges, standInForCompacted } from "./replay.ts";
+import { compactionOf, decodeAuth, readSmallBuckets } from "./small-buckets.ts";
 
 /** What the members agree on at the switch. */
 export interface ImportEnd {
@@ -42,11 +41,11 @@ export class StateImport {
     const generation = currentGeneration(storage);
     this.#storage = storage;
     this.#state = openState(storage, generation, { stepSize: undefined });
-    this.#loader = new EtcdDatabaseLoader(storage, this.#state, {
-      // The caller compares the keys with etcd itself, and a hash would need another scan at the switch.
-      rebirth: { bumpRevision: 0, markCompacted: true, skipHashCheck: true },
-      makeCurrent: () => otherGeneration(generation),
-    });
+    // The state is loaded in place, so there is none to replace.
+    const target = { storage, generation, install: (complete: () => void) => storage.write(complete) };
+    // The caller compares the keys with etcd itself, and a hash would need another scan at the switch.
+    const rebirth = { bumpRevision: 0, markCompacted: true, skipHashCheck: true };
+    this.#loader = new DatabaseLoader(target, this.#state, rebirth);
   }
 
   get revision(): number {
@@ -125,7 +124,9 @@ export class StateImport {
       this.#undo(end.lastEvents);
       for (const resource of end.resources) store.loadHead(resource, before);
       store.load({ ...store.meta(), revision: before, stateHash: hashOfEnd(end) });
-      this.#redo(end.lastEvents);
+      // Unlike `replay`, this records the revision's events.
+      const changes = end.lastEvents.flatMap(({ kv }) => (kv ? [{ kv, deleted: kv.version === 0 }] : []));
+      replayChanges(this.#state, changes);
     });
     this.#loader.finish();
   }
@@ -137,18 +138,6 @@ export class StateImport {
       else if (kv?.version === 0) store.replaceCurrent(standInForCompacted(kv.key, kv.modRevision));
       else if (kv !== undefined) leases.reattach([store.dropCurrent(kv.key)]);
     }
-  }
-
-  /** Unlike `replay`, this records the revision in the event log. */
-  #redo(events: readonly mvccpb.Event[]): void {
-    const { store, leases } = this.#state;
-    const txn = store.begin({ term: restoredPosition.term, cause: emptyBytes });
-    for (const kv of events.flatMap((event) => event.kv ?? [])) {
-      if (kv.version === 0) txn.drop(kv.key);
-      else txn.take(kv);
-    }
-    leases.reattach(txn.takeLeaseChanges());
-    store.commit();
   }
 }
 
@@ -166,14 +155,7 @@ export function* readDatabaseSettings(
 ): BoltReading<{ readonly auth: storepb.AuthDump; readonly compactedRevision: number }> {
   const file = yield* openBolt(fileBytes);
   const { meta, auth, authUsers, authRoles } = bucketNames;
-  const buckets = new Map<string, BoltRow[]>([meta, auth, authUsers, authRoles].map((name) => [name, []]));
-  for (const bucket of file.buckets) {
-    const rows = buckets.get(nameOf(bucket.name));
-    if (rows === undefined) continue;
-    yield* readBucket(file, bucket, (page) => {
-      for (const { key, value } of page) rows.push({ key: key.slice(), value: value.slice() });
-    });
-  }
-  const { finished, scheduled } = compactionOf(buckets.get(meta) ?? []);
+  const buckets = yield* readSmallBuckets(file, [meta, auth, authUsers, authRoles]);
+  const { finished, scheduled } = compactionOf(buckets);
   return { auth: decodeAuth(buckets), compactedRevision: Math.max(finished, scheduled) };
 }

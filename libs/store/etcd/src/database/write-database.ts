@@ -1,8 +1,8 @@
 // Streams the state as an etcd database. etcd keeps one row per change, in revision order: the last change of each key
 // below the compacted revision, and every change after it. So the first part is the keys at the compacted revision,
-// sorted by revision, and the second is the event log. Like a dump, it is read in short steps as of the moment of the
+// sorted by revision, and the second is the revision log. Like a dump, it is read in short steps as of the moment of the
 // call.
-import { AppError, emptyBytes, lengthOfVarint, must, revision as toRevision } from "@keelson/base";
+import { emptyBytes, must, revision as toRevision, utf8 } from "@keelson/base";
 import { boltFileBytes, type BoltRow, type BucketSize, type BucketToWrite, writeBolt } from "@keelson/bolt";
 import {
   type Change,
@@ -11,58 +11,41 @@ import {
   modRevisionOf,
   type PastView,
   scanPages,
+  StepMeter,
+  type Steps,
   storedSegmentsBetween,
   valueAt,
   wholeLengthOf,
 } from "@keelson/mvcc";
 import { mvccpb } from "@keelson/wire";
 import type { StateDatabase } from "../contract.ts";
-import { releasing } from "../dump.ts";
+import { heldChunks } from "../held-reads.ts";
 import { allKeys } from "../key-range.ts";
 import { withStoredKey } from "../keys-hash.ts";
-import { databaseRowBytes, databaseStepBytes } from "../limits.ts";
 import type { StateInstance } from "../state-instance.ts";
-import { bucketNames, deletionKeyBytes, encodeRowName, nameBytes, revisionKeyBytes } from "./names.ts";
-import { RevisionWindow } from "./revision-window.ts";
+import { bucketNames, deletionKeyBytes, encodeRowName, revisionKeyBytes, type RowName } from "./names.ts";
+import { type KeyAtRevision, RevisionWindow } from "./revision-window.ts";
 import { type SmallBuckets, smallBucketsOf, withOrigin } from "./small-buckets.ts";
 
-export interface DatabaseOptions {
-  /** Returns false once a snapshot has replaced the state's tables. */
-  readonly isCurrent: (state: StateInstance) => boolean;
-  readonly storageVersion: string;
-}
-
-export function databaseOf(state: StateInstance, { isCurrent, storageVersion }: DatabaseOptions): StateDatabase {
+export function databaseOf(state: StateInstance, storageVersion: string): StateDatabase {
   const { store } = state;
   const small = smallBucketsOf(state, storageVersion);
-  const compacted = Math.max(store.compactedRevision, 0);
-  const check = (): void => {
-    if (!isCurrent(state)) throw new AppError("state.replaced", "the state was replaced while it was read");
-  };
-  const rows = new HistoryRows(store.viewAt(compacted), store.revision, check);
+  const rows = new HistoryRows(store.viewAt(Math.max(store.compactedRevision, 0)), store.revision);
   const present = store.viewAt(store.revision);
   const lineage = state.lineage.get();
   const database = { revision: toRevision(store.revision), bytes: undefined as number | undefined };
   const write = function* (): Generator<Uint8Array, void> {
-    yield* rows.measure();
-    const keysHash = yield* hashKeys(present, check);
+    for (const _ of rows.measure()) yield emptyBytes;
+    let keysHash = 0;
+    for (const page of scanPages(present, allKeys, { readsValues: false })) {
+      keysHash = page.reduce(withStoredKey, keysHash);
+      yield emptyBytes;
+    }
     const buckets = bucketsOf(withOrigin(small, { lineage, revision: present.revision, keysHash }), rows);
     database.bytes = boltFileBytes(buckets);
     yield* writeBolt(buckets);
   };
-  return Object.assign(database, { chunks: releasing(write(), store.hold()) });
-}
-
-/** Yields no bytes, but pauses after each step. */
-function* hashKeys(view: PastView, check: () => void): Generator<Uint8Array, number> {
-  let hash = 0;
-  check();
-  for (const page of scanPages(view, allKeys, { readsValues: false })) {
-    for (const stored of page) hash = withStoredKey(hash, stored);
-    yield emptyBytes;
-    check();
-  }
-  return hash;
+  return Object.assign(database, { chunks: heldChunks(state, write(), store.hold()) });
 }
 
 function bucketsOf(small: SmallBuckets, history: HistoryRows): readonly BucketToWrite[] {
@@ -70,10 +53,10 @@ function bucketsOf(small: SmallBuckets, history: HistoryRows): readonly BucketTo
     .sort()
     .map((name) => {
       const content = small.get(name);
-      if (content === undefined) return { name: nameBytes(name), ...history.size, content: history.all() };
+      if (content === undefined) return { name: utf8(name), ...history.size, content: history.all() };
       const bytes = content.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
       const keyBytesMax = content.reduce((longest, { key }) => Math.max(longest, key.length), 0);
-      return { name: nameBytes(name), rows: content.length, bytes, keyBytesMax, content };
+      return { name: utf8(name), rows: content.length, bytes, keyBytesMax, content };
     });
 }
 
@@ -81,19 +64,19 @@ function bucketsOf(small: SmallBuckets, history: HistoryRows): readonly BucketTo
 class HistoryRows {
   readonly #compacted: PastView;
   readonly #revision: number;
-  readonly #check: () => void;
-  /** Changes from this revision on come from the event log, which may include the compacted revision itself. */
+  readonly #meter: StepMeter;
+  /** Changes from this revision on come from the revision log, which may include the compacted revision itself. */
   readonly #logged: number;
-  /** The first window of keys, collected during `measure`. */
-  #first: RevisionWindow | undefined;
+  /** The keys that are written next. `measure` collects the first ones. */
+  #window: RevisionWindow | undefined;
   #rows = 0;
   #bytes = 0;
   #last = 0;
 
-  constructor(compacted: PastView, revision: number, check: () => void) {
+  constructor(compacted: PastView, revision: number) {
     this.#compacted = compacted;
     this.#revision = revision;
-    this.#check = check;
+    this.#meter = new StepMeter(compacted.log.stepSize);
     const at = compacted.revision;
     const hasRecord = (compacted.log.segmentFrom(at)?.first ?? at + 1) <= at;
     this.#logged = hasRecord ? at : at + 1;
@@ -104,48 +87,37 @@ class HistoryRows {
   }
 
   /** Counts all rows and their bytes in one pass. */
-  *measure(): Generator<Uint8Array, void> {
-    const window = new RevisionWindow(0);
-    for (const found of this.#survivors()) {
-      if (found === undefined) yield emptyBytes;
-      else {
-        window.add(found.revision, found.key);
-        this.#count(revisionKeyBytes + found.bytes);
-      }
-    }
-    this.#first = window;
-    for (const change of this.#changes({ readsValues: false })) {
-      if (change === undefined) {
-        yield emptyBytes;
-        continue;
-      }
+  *measure(): Steps {
+    yield* this.#collect(undefined, (stored) => this.#count(revisionKeyBytes + wholeLengthOf(stored)));
+    for (const change of this.#changes()) {
       this.#last = change.revision;
       this.#count(
-        change.deleted ? deletionKeyBytes + deletedBytes(change) : revisionKeyBytes + wholeLengthOf(change.kv),
+        change.deleted ? deletionKeyBytes + deletion(change).length : revisionKeyBytes + wholeLengthOf(change.kv),
       );
+      if (this.#meter.add(1, change.kv.length)) yield;
     }
     if (this.#isAhead) this.#count(revisionKeyBytes);
   }
 
-  *all(): Generator<BoltRow | undefined, void> {
-    let window = must(this.#first, "the rows were measured");
-    this.#first = undefined;
-    for (;;) {
-      yield* this.#rowsOf(window);
-      if (window.end === Number.POSITIVE_INFINITY) break;
-      window = new RevisionWindow(window.end);
-      for (const found of this.#survivors()) {
-        if (found === undefined) yield undefined;
-        else window.add(found.revision, found.key);
+  /** The rows in order, and nothing where a step ends. */
+  *all(): Generator<BoltRow | void, void> {
+    let name: RowName = { revision: 0, sub: 0, deleted: false };
+    while (this.#window !== undefined) {
+      const { last } = this.#window;
+      for (const { revision, key } of yield* this.#window.sort()) {
+        // The original sub-revision is no longer known. It only has to be unique within the revision.
+        name = { revision, sub: revision === name.revision ? name.sub + 1 : 0, deleted: false };
+        const value = must(valueAt(this.#compacted, key), "a key stays readable at a held revision");
+        yield { key: encodeRowName(name), value };
+        if (this.#meter.add(1, value.length)) yield;
       }
+      this.#window = undefined;
+      if (last !== undefined) yield* this.#collect(last);
     }
-    for (const change of this.#changes({ readsValues: true })) {
-      if (change === undefined) yield undefined;
-      else
-        yield {
-          key: encodeRowName(change),
-          value: change.deleted ? deletion(change) : this.#compacted.log.whole(change.kv),
-        };
+    for (const change of this.#changes()) {
+      const value = change.deleted ? deletion(change) : this.#compacted.log.whole(change.kv);
+      yield { key: encodeRowName(change), value };
+      if (this.#meter.add(1, value.length)) yield;
     }
     // A restored store's revision may be above its last change. etcd records that with an empty row.
     if (this.#isAhead) {
@@ -162,68 +134,31 @@ class HistoryRows {
     this.#bytes += bytes;
   }
 
-  *#rowsOf(window: RevisionWindow): Generator<BoltRow | undefined, void> {
-    let sub = 0;
-    let before = -1;
-    let step = 0;
-    for (const found of window.inOrder()) {
-      if (found === undefined) {
-        yield undefined;
-        continue;
-      }
-      const { revision, key } = found;
-      // The original sub-revision is no longer known. It only has to be unique within the revision.
-      sub = revision === before ? sub + 1 : 0;
-      before = revision;
-      const value = must(valueAt(this.#compacted, key), "a key stays readable at a held revision");
-      yield { key: encodeRowName({ revision, sub, deleted: false }), value };
-      step += databaseRowBytes + value.length;
-      if (step < databaseStepBytes) continue;
-      step = 0;
-      yield undefined;
-      this.#check();
-    }
-  }
-
-  /** Keys whose last change at the compacted revision is not in the event log, in key order. */
-  *#survivors(): Generator<
-    { readonly revision: number; readonly key: Uint8Array; readonly bytes: number } | undefined
-  > {
+  /** Fills the window with keys whose last change at the compacted revision is not in the revision log. */
+  *#collect(after: KeyAtRevision | undefined, onKey?: (stored: Uint8Array) => void): Steps {
     if (this.#compacted.revision === 0) return;
-    this.#check();
+    const window = new RevisionWindow(after, this.#meter);
     for (const page of scanPages(this.#compacted, allKeys, { readsValues: false })) {
       for (const stored of page) {
         const revision = modRevisionOf(stored);
-        if (revision < this.#logged) yield { revision, key: keyOf(stored), bytes: wholeLengthOf(stored) };
+        if (revision >= this.#logged) continue;
+        window.add(revision, keyOf(stored));
+        onKey?.(stored);
       }
-      yield undefined;
-      this.#check();
+      yield* window.trim();
+      yield;
     }
+    this.#window = window;
   }
 
   /** The key-values may be references. */
-  *#changes({ readsValues }: { readonly readsValues: boolean }): Generator<Change | undefined, void> {
-    let step = 0;
-    for (const segment of storedSegmentsBetween(this.#compacted.log, this.#logged, this.#revision)) {
-      for (const change of changesOf(segment, this.#logged, this.#revision)) {
-        this.#check();
-        yield change;
-        step += databaseRowBytes + (readsValues ? wholeLengthOf(change.kv) : change.kv.length);
-        if (step < databaseStepBytes) continue;
-        step = 0;
-        yield undefined;
-      }
-      this.#check();
-    }
+  #changes(): Iterable<Change> {
+    const segments = storedSegmentsBetween(this.#compacted.log, this.#logged, this.#revision);
+    return segments.flatMap((segment) => changesOf(segment, this.#logged, this.#revision));
   }
 }
 
 /** etcd's tombstone holds only the key. */
 function deletion({ kv }: Change): Uint8Array {
   return mvccpb.KeyValue.encode({ key: keyOf(kv) });
-}
-
-function deletedBytes({ kv }: Change): number {
-  const { length } = keyOf(kv);
-  return 1 + lengthOfVarint(length) + length;
 }

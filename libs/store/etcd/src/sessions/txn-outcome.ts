@@ -1,10 +1,10 @@
 // A transaction's outcome in a few numbers, and its response rebuilt from them. The session table keeps no keys or
 // values: they can be large or secret, and only the proposing member reads them. They are read again from the history.
-import { compareBytes, emptyBytes, type Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import type { Steps } from "@keelson/mvcc";
 import { etcdserverpb, mvccpb, type storepb } from "@keelson/wire";
 import type { StoreState } from "../contract.ts";
-import { inKeyRange, type KeyRange, keyRange } from "../key-range.ts";
+import { inKeyRange, isBefore, type KeyRange, keyRange } from "../key-range.ts";
 
 type Response = Init<etcdserverpb.TxnResponse>;
 
@@ -102,8 +102,7 @@ function followPath(
 }
 
 function overlapsAny(range: KeyRange, others: readonly KeyRange[]): boolean {
-  const startsBeforeEnd = (a: KeyRange, b: KeyRange): boolean => b.to === undefined || compareBytes(a.from, b.to) < 0;
-  return others.some((other) => startsBeforeEnd(range, other) && startsBeforeEnd(other, range));
+  return others.some((other) => isBefore(range.from, other.to) && isBefore(other.from, range.to));
 }
 
 function* readAt(

@@ -25,7 +25,7 @@ export function openLegacyLayout(tables: Tables, format: TableFormat, stepSize: 
     records: recordRows(tables),
     rangeTombstones: new RangeTombstones(tables),
     defersDeletes: false,
-    entries: undefined,
+    valueLog: undefined,
     format: () => ({ valueLayout, historyIndex: history.kind, fullUpTo: history.fullUpTo }),
     reindex: (kind, segments, revision) => history.convert(kind, segments, revision),
   };

@@ -2,7 +2,7 @@
 // deletion's segment. Format 1 has a full index, with a row for every change, which releases that do not walk the chain
 // require.
 import { changesOf } from "../changes.ts";
-import { type DeletionPlace, type HistoryIndex, type HistoryIndexKind, isIndexed, present } from "../history-index.ts";
+import { type DeletionPlace, HistoryIndex, type HistoryIndexKind, isIndexed, present } from "../history-index.ts";
 import { keyOf, versionOf } from "../key-value-bytes.ts";
 import { decodeU64, encodeU64, historyKey } from "../row-keys.ts";
 import type { Segment } from "../segment.ts";
@@ -11,45 +11,42 @@ import type { TableFormat } from "../table-format.ts";
 import type { Tables } from "../tables.ts";
 import { reindexStepSegments } from "./limits.ts";
 
-export class SegmentHistoryIndex implements HistoryIndex {
+export class SegmentHistoryIndex extends HistoryIndex {
   kind: HistoryIndexKind;
   /** In a sparse index, segments that begin at or before this revision may still have the rows of a full index. */
   fullUpTo: number;
-  readonly #tables: Tables;
-  #tombstone = encodeU64(0);
 
   constructor(tables: Tables, { historyIndex, fullUpTo }: TableFormat) {
-    this.#tables = tables;
+    super(tables);
     this.kind = historyIndex;
     this.fullUpTo = fullUpTo;
   }
 
-  add(key: Uint8Array, version: number, first: number): void {
-    if (this.kind === "full" || isIndexed(version)) this.#tables.history.put(historyKey(key, first), present);
+  override add(key: Uint8Array, version: number, first: number): void {
+    if (this.kind === "full" || isIndexed(version)) this.tables.history.put(historyKey(key, first), present);
   }
 
-  addDeletion(key: Uint8Array, { revision, first }: DeletionPlace): void {
-    if (decodeU64(this.#tombstone) !== revision) this.#tombstone = encodeU64(revision);
-    this.#tables.graves.put(key, this.#tombstone);
-    this.#tables.history.put(historyKey(key, first), present);
+  override addDeletion(key: Uint8Array, place: DeletionPlace): void {
+    super.addDeletion(key, place);
+    this.tables.history.put(historyKey(key, place.first), present);
   }
 
-  addCreation(key: Uint8Array): void {
-    if (this.#tables.graves.get(key) !== undefined) this.#tables.graves.delete(key);
+  override addCreation(key: Uint8Array): void {
+    if (this.tables.graves.get(key) !== undefined) this.tables.graves.delete(key);
   }
 
   /** The removed tombstone is not known. One that is too recent is harmless: it only makes a read consult the history. */
-  undoCreation(key: Uint8Array, revision: number): void {
-    this.#tables.graves.put(key, encodeU64(revision - 1));
+  override undoCreation(key: Uint8Array, revision: number): void {
+    this.tables.graves.put(key, encodeU64(revision - 1));
   }
 
-  remove(kv: Uint8Array, first: number): void {
+  override remove(kv: Uint8Array, first: number): void {
     const isFull = this.kind === "full" || first <= this.fullUpTo;
-    if (isFull || isIndexed(versionOf(kv))) this.#tables.history.delete(historyKey(keyOf(kv), first));
+    if (isFull || isIndexed(versionOf(kv))) this.tables.history.delete(historyKey(keyOf(kv), first));
   }
 
-  removeDeletion(key: Uint8Array, { revision, first }: DeletionPlace): void {
-    const { graves, history } = this.#tables;
+  override removeDeletion(key: Uint8Array, { revision, first }: DeletionPlace): void {
+    const { graves, history } = this.tables;
     const tombstone = graves.get(key);
     if (tombstone !== undefined && decodeU64(tombstone) === revision) graves.delete(key);
     history.delete(historyKey(key, first));
@@ -63,7 +60,7 @@ export class SegmentHistoryIndex implements HistoryIndex {
     if (kind === "sparse") return;
     let done = 0;
     for (const segment of segments) {
-      for (const { kv } of changesOf(segment)) this.#tables.history.put(historyKey(keyOf(kv), segment.first), present);
+      for (const { kv } of changesOf(segment)) this.tables.history.put(historyKey(keyOf(kv), segment.first), present);
       if (++done % reindexStepSegments === 0) yield;
     }
     this.kind = "full";

@@ -20,17 +20,14 @@ import {
   rowSegmentBytes,
   separateValueBytesMin,
 } from "./limits.ts";
-import { writeU64 } from "../row-keys.ts";
+import { writeNumber } from "../row-keys.ts";
 import type { StepSize } from "../steps.ts";
 import { encodeDelta } from "./value-delta.ts";
 import { type LoadedAs, type ValueStore, whole } from "../value-store.ts";
 import type { WideTable } from "../wide-table.ts";
 
 /** What names a value's rows. */
-interface ValueName {
-  readonly key: Uint8Array;
-  readonly modRevision: number;
-}
+type ValueName = Pick<KeyValueFields, "key" | "modRevision">;
 
 export class ValueRows implements ValueStore {
   readonly segmentBytes = rowSegmentBytes;
@@ -123,8 +120,7 @@ function nameOf(kv: Uint8Array): ValueName {
 
 /** Key of one of the rows of a large value: its mod revision, a byte for the part, and its key. */
 function valueKey(revision: number, part: "head" | "tail", key: Uint8Array): Uint8Array {
-  const out = allocateBytes(9 + key.length);
-  writeU64(out, 0, revision);
+  const out = writeNumber(allocateBytes(9 + key.length), revision, 8);
   out[8] = part === "head" ? 0 : 1;
   out.set(key, 9);
   return out;

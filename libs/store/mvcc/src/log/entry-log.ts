@@ -9,14 +9,15 @@
 //   3. A file has a live entry. It is removed with its last one.
 //   4. A rewrite keeps every live entry of its sources.
 //   5. After `settle`, every live entry is in a file, and the manifest lists exactly those files.
-import { AppError, assert, concatBytes, must, prefixEnd } from "@keelson/base";
+import { type AppError, assert, concatBytes, must, prefixEnd } from "@keelson/base";
 import type { OrderedTable, StorageFiles } from "@keelson/ports";
+import { ByteReader } from "@keelson/wire";
 import { firstPassing } from "../binary-search.ts";
 import { logFileBytes, logFileEntriesMax } from "../limits.ts";
 import { decodeU64, encodeU64 } from "../row-keys.ts";
 import { generalAdvice } from "./damage-advice.ts";
 import { FileBuilder } from "./file-builder.ts";
-import { decodeRow, fileName, type FileSource, LogFile, slotBytes } from "./log-file.ts";
+import { damagedFile, fileName, type FileSource, LogFile, readFacts, slotBytes } from "./log-file.ts";
 
 /** The manifest shares the table of the metadata. A file's row has this prefix, then its first ID. */
 const filePrefix = Uint8Array.of(3);
@@ -29,7 +30,8 @@ export type DamageListener = (error: AppError) => void;
 /** The size of all files that a manifest lists. They need not exist. */
 export function listedFileBytes(manifest: OrderedTable): number {
   let bytes = 0;
-  for (const { value } of manifest.range(filePrefix, prefixEnd(filePrefix))) bytes += decodeRow(value).facts.size;
+  for (const { value } of manifest.range(filePrefix, prefixEnd(filePrefix)))
+    bytes += readFacts(new ByteReader(value)).size;
   return bytes;
 }
 
@@ -64,8 +66,7 @@ export class EntryLog {
       open: (name) => storage.open(name),
       damaged: (name, problem, id) => {
         const advice = id === undefined ? generalAdvice : this.adviceFor(id);
-        const text = `the file ${name} of data/log is damaged, because ${problem}: ${advice}`;
-        const error = new AppError("storage.damaged", text);
+        const error = damagedFile(name, `${problem}: ${advice}`);
         if (isOpen) onDamage?.(error);
         return error;
       },

@@ -1,8 +1,7 @@
 // Reads a file of the log for a copy on another member. Each live entry is checked, so that damage does not spread. Freed
 // entries become zeros, so that no erased or compacted value leaves with the file.
-import { AppError } from "@keelson/base";
 import type { StorageFiles } from "@keelson/ports";
-import { LogFile } from "./log-file.ts";
+import { damagedFile, LogFile } from "./log-file.ts";
 
 /** The constructor and `read` throw AppError `storage.damaged`. */
 export class FileCopy {
@@ -13,11 +12,7 @@ export class FileCopy {
 
   /** `row` is the file's row of the manifest, which says what is freed. */
   constructor(row: Uint8Array, files: Pick<StorageFiles, "open">) {
-    this.#file = LogFile.fromRow(row, {
-      open: (name) => files.open(name),
-      damaged: (name, problem) =>
-        new AppError("storage.damaged", `the file ${name} of data/log is damaged, because ${problem}`),
-    });
+    this.#file = LogFile.fromRow(row, { open: (name) => files.open(name), damaged: damagedFile });
   }
 
   get bytesLeft(): number {

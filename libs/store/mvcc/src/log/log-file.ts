@@ -7,8 +7,9 @@
 //
 //   varints: sequence, first ID, last ID, entries, size, the table's CRC-32C, freed entries, their bytes, 1 if it must be
 //   purged │ if any entry is freed: one bit for each entry
-import { AppError, crc32c, emptyBytes, readVarint } from "@keelson/base";
+import { AppError, crc32c, emptyBytes } from "@keelson/base";
 import type { StoredFile } from "@keelson/ports";
+import { ByteReader } from "@keelson/wire";
 import { firstPassing } from "../binary-search.ts";
 import { GrowingBytes } from "../growing-bytes.ts";
 
@@ -33,6 +34,10 @@ export interface FileSource {
   damaged(name: string, problem: string, id?: number): AppError;
 }
 
+export function damagedFile(name: string, problem: string): AppError {
+  return new AppError("storage.damaged", `the file ${name} of data/log is damaged, because ${problem}`);
+}
+
 export function checksumOfEntry(id: number, bytes: Uint8Array): number {
   return crc32c(bytes, id >>> 0);
 }
@@ -43,28 +48,10 @@ export function fileName({ sequence, tableChecksum }: FileFacts): string {
   return `${String(sequence).padStart(12, "0")}-${tableChecksum.toString(16).padStart(8, "0")}.dat`;
 }
 
-/** A file's row of the manifest. */
-interface FileRow {
-  readonly facts: FileFacts;
-  readonly freedEntries: number;
-  readonly freedBytes: number;
-  readonly mustPurge: boolean;
-  readonly freed: Uint8Array;
-}
-
-export function decodeRow(row: Uint8Array): FileRow {
-  const varint = { value: 0, next: 0 };
-  const next = (): number => {
-    readVarint(row, varint.next, varint);
-    return varint.value;
-  };
-  return {
-    facts: { sequence: next(), firstId: next(), lastId: next(), entries: next(), size: next(), tableChecksum: next() },
-    freedEntries: next(),
-    freedBytes: next(),
-    mustPurge: next() === 1,
-    freed: row.slice(varint.next),
-  };
+/** Reads the start of a file's row of the manifest. */
+export function readFacts(row: ByteReader): FileFacts {
+  const next = (): number => row.int64();
+  return { sequence: next(), firstId: next(), lastId: next(), entries: next(), size: next(), tableChecksum: next() };
 }
 
 /** Its methods throw AppError `storage.damaged`. A slot is an entry's position in the file. */
@@ -86,12 +73,12 @@ export class LogFile {
   #freedBytes = 0;
 
   static fromRow(row: Uint8Array, source: FileSource): LogFile {
-    const { facts, freedEntries, freedBytes, mustPurge, freed } = decodeRow(row);
-    const file = new LogFile(facts, source);
-    file.#freedEntries = freedEntries;
-    file.#freedBytes = freedBytes;
-    file.mustPurge = mustPurge;
-    file.#freed = freed;
+    const reader = new ByteReader(row);
+    const file = new LogFile(readFacts(reader), source);
+    file.#freedEntries = reader.int64();
+    file.#freedBytes = reader.int64();
+    file.mustPurge = reader.bool();
+    file.#freed = row.slice(reader.offset);
     return file;
   }
 

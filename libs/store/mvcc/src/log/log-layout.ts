@@ -1,7 +1,7 @@
 // Data format 4: values and records are entries of the value log, and the tables are their index.
 import { assert, must } from "@keelson/base";
 import { deferringTables } from "../deferring-tables.ts";
-import { SparseHistoryIndex } from "../history-index.ts";
+import { HistoryIndex } from "../history-index.ts";
 import type { Layout } from "../layout.ts";
 import { RangeTombstones } from "../range-tombstones.ts";
 import type { Tables } from "../tables.ts";
@@ -13,17 +13,17 @@ import { LoggedValues } from "./logged-values.ts";
 export function openLogLayout(stored: Tables, onDamage: DamageListener | undefined): Layout {
   const rangeTombstones = new RangeTombstones(stored);
   const tables = deferringTables(stored, rangeTombstones);
-  const entries = new EntryLog(tables.meta, must(tables.files, "a storage of data format 4 has files"), onDamage);
-  const records = new LoggedRecords(entries, tables);
-  entries.adviceFor = (id) => adviceFor(id, tables, records);
+  const valueLog = new EntryLog(tables.meta, must(tables.files, "a storage of data format 4 has files"), onDamage);
+  const records = new LoggedRecords(valueLog, tables);
+  valueLog.adviceFor = (id) => adviceFor(id, tables, records);
   return {
     tables,
     records,
-    entries,
+    valueLog,
     rangeTombstones,
     defersDeletes: true,
-    values: new LoggedValues(entries, tables),
-    history: new SparseHistoryIndex(tables),
+    values: new LoggedValues(valueLog, tables),
+    history: new HistoryIndex(tables),
     format: () => ({ valueLayout: "log", historyIndex: "sparse", fullUpTo: 0 }),
     reindex: function* (kind) {
       assert(kind === "sparse", "data format 4 has only a sparse history index");

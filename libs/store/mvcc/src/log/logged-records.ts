@@ -1,7 +1,8 @@
 // The records of data format 4. A segment, or a step's saved events, is one or more entries of the log: its pieces. Its
 // row holds the ID and the length of each piece, as varints.
-import { allocateBytes, assert, emptyBytes, must, prefixEnd, readVarint } from "@keelson/base";
+import { allocateBytes, assert, emptyBytes, must, prefixEnd } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
+import { ByteReader } from "@keelson/wire";
 import { GrowingBytes } from "../growing-bytes.ts";
 import type { RecordStore } from "../layout.ts";
 import { logPieceBytesMax } from "../limits.ts";
@@ -125,12 +126,7 @@ function encodePieces(pieces: readonly Piece[]): Uint8Array {
 
 function decodePieces(row: Uint8Array = emptyBytes): readonly Piece[] {
   const pieces: Piece[] = [];
-  for (const varint = { value: 0, next: 0 }; varint.next < row.length;) {
-    readVarint(row, varint.next, varint);
-    const id = varint.value;
-    readVarint(row, varint.next, varint);
-    pieces.push({ id, length: varint.value });
-  }
+  for (const reader = new ByteReader(row); !reader.done;) pieces.push({ id: reader.int64(), length: reader.int64() });
   return pieces;
 }
 

@@ -1,7 +1,7 @@
 // Reads keys at a past revision: from the database while it has that revision, and from the archive before that.
 import type { Archive, KeyRange, KeyValuePage, PastQuery } from "@keelson/archive";
-import { AppError } from "@keelson/base";
 import type { PinnedRevision, StoreState } from "@keelson/etcd";
+import { stateReplaced } from "@keelson/etcd/internal";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { stepKeysMax } from "./limits.ts";
 
@@ -37,7 +37,7 @@ async function readPinned(pinned: PinnedRevision, query: PastQuery, pause: () =>
   const kvs: mvccpb.KeyValue[] = [];
   let more = false;
   for (const slice of pinned.slices(request, { skipCount: true, maxBytes: bytesMax })) {
-    if (!slice.ok) throw new AppError("state.replaced", "the state was replaced while it was read");
+    if (!slice.ok) throw stateReplaced();
     for (const bytes of slice.value.kvs) kvs.push(mvccpb.KeyValue.decode(new Uint8Array(bytes)));
     ({ more } = slice.value);
     if (!slice.value.isLast) await pause();

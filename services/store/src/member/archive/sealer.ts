@@ -11,6 +11,7 @@ import {
 import { segmentSizeMax } from "@keelson/archive/internal";
 import { AppError, assert } from "@keelson/base";
 import type { PinnedRevision } from "@keelson/etcd";
+import { stateReplaced } from "@keelson/etcd/internal";
 import type { StoredRevision } from "@keelson/mvcc";
 import type { FlushTime } from "@keelson/ports";
 import { diskMarginBytes } from "../disk-alarm.ts";
@@ -140,5 +141,5 @@ function* untilReplaced(chunks: Iterator<Uint8Array>, pinned: PinnedRevision): G
     if (next.done === true) return;
     yield next.value;
   }
-  throw new AppError("state.replaced", "the state was replaced while it was read");
+  throw stateReplaced();
 }

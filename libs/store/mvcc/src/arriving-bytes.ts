@@ -1,0 +1,31 @@
+// Lets a parser be written as if its input were all there, although that arrives in arbitrary chunks. The parser is a
+// generator, which pauses where it needs more bytes. Its owner pushes a chunk, and then resumes it.
+import { concatBytes, emptyBytes } from "@keelson/base";
+import type { Steps } from "./steps.ts";
+
+export class ArrivingBytes {
+  /** The bytes that have arrived and have not been taken. */
+  length = 0;
+  #chunks: Uint8Array[] = [];
+
+  /** The chunk is kept, not copied. */
+  push(chunk: Uint8Array): void {
+    if (chunk.length > 0) this.#chunks.push(chunk);
+    this.length += chunk.length;
+  }
+
+  /** Returns all that has arrived, once that is at least `length`. Chunks are joined only then, since it can be large. */
+  *peek(length: number): Steps<Uint8Array> {
+    while (this.length < length) yield;
+    if (this.#chunks.length > 1) this.#chunks = [concatBytes(this.#chunks)];
+    return this.#chunks[0] ?? emptyBytes;
+  }
+
+  /** Removes and returns the next bytes, once they have arrived. */
+  *take(length: number): Steps<Uint8Array> {
+    const bytes = yield* this.peek(length);
+    this.length -= length;
+    this.#chunks = this.length === 0 ? [] : [bytes.subarray(length)];
+    return bytes.subarray(0, length);
+  }
+}
