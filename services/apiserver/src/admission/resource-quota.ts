@@ -1,7 +1,9 @@
 // ResourceQuota: the usage that a request adds must fit every matching quota in its namespace. The usage is checked
 // and charged when the object is stored, in the same transaction.
 import { type Amounts, isInScopes, missingAmounts, subtractAmounts, usageOf } from "@keelson/admission";
+import { isResourceClaim, podsOfExtendedClaims, usageBeyondPod } from "@keelson/admission/internal";
 import { childAt, forbidden, type KubeObject, numberAt, type ResourceQuota } from "@keelson/api";
+import { isExtendedResourceClaim } from "@keelson/api/internal";
 import { must } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import { withField } from "@keelson/rest";
@@ -33,7 +35,9 @@ export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlug
         const silent = quotas.map((quota) => missingAmounts(quota, object)).find((problem) => problem !== undefined);
         if (silent !== undefined) return forbidden(kind, name, silent);
       }
-      const usageIn = (one: KubeObject): Amounts => usageOf(kind, one, clock.wallMs(), deviceClassesIn(objects));
+      const pod = isResourceClaim(kind) ? podChargedFor(object, namespace, objects) : undefined;
+      const usageIn = (one: KubeObject): Amounts =>
+        usageBeyondPod(usageOf(kind, one, clock.wallMs(), deviceClassesIn(objects)), pod, clock.wallMs());
       const usage = usageIn(request.subresource === "resize" ? withoutConditions(object) : object);
       const { old } = request;
       const increase = old === undefined ? usage : increaseOver(usageIn(old), usage);
@@ -58,6 +62,13 @@ export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlug
       return undefined;
     },
   };
+}
+
+/** The pod whose extended resources a new claim stands for. */
+function podChargedFor(claim: KubeObject, namespace: string, objects: Parts["objects"]): KubeObject | undefined {
+  if (!isExtendedResourceClaim(claim)) return undefined;
+  const claims = [...objects.cachedBelow(`/registry/resourceclaims/${namespace}/`), claim];
+  return podsOfExtendedClaims(claims, () => objects.cachedBelow(`/registry/pods/${namespace}/`)).get(claim);
 }
 
 /** Every namespaced create is counted, and the updates that can increase usage or change a scope. */
