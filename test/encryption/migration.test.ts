@@ -50,11 +50,11 @@ async function setUp() {
   };
   const stored = async (key: string): Promise<string> =>
     text((await server.store.get(key)).entry?.value ?? new Uint8Array(0));
-  return { clock, file, admin, migrate, stored };
+  return { clock, file, admin, migrate, migrations, stored };
 }
 
 test("after a key rotation, a migration leaves no Secret under the old key", async () => {
-  const { clock, file, admin, migrate, stored } = await setUp();
+  const { clock, file, admin, migrate, migrations, stored } = await setUp();
   const names = Array.from({ length: 20 }, (_, i) => `s${i}`);
   for (const name of names)
     await admin.create(resources.secrets, {
@@ -66,6 +66,7 @@ test("after a key rotation, a migration leaves no Secret under the old key", asy
   await clock.advance(61_000);
   expect(await stored("/registry/secrets/default/s0")).toContain(":key1:");
   expect(await migrate("secrets")).toMatch(/^Succeeded: 20 objects/);
+  expect(migrations.get("secrets")?.status?.conditions?.[0]?.message).toBe("20 of 20 objects migrated");
   for (const name of names) expect(await stored(`/registry/secrets/default/${name}`)).toContain(":key2:");
 });
 

@@ -2,6 +2,7 @@
 import { isCidr } from "@keelson/api";
 import { type LeaderConfig, leaderFlags, parseLeaderFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
+import { workersCount, workersMax } from "./limits.ts";
 
 const controllerNames = ["cloud-node", "cloud-node-lifecycle", "node-route", "service-lb"] as const;
 
@@ -27,6 +28,20 @@ const spec = {
     default: 300_000,
     help: "how often the nodes' addresses are updated",
   },
+  "concurrent-node-syncs": {
+    kind: "int",
+    default: workersCount,
+    min: 1,
+    max: workersMax,
+    help: "new nodes that are initialized at the same time",
+  },
+  "concurrent-node-status-updates": {
+    kind: "int",
+    default: 0,
+    min: 0,
+    max: workersMax,
+    help: "nodes whose addresses are updated at the same time; 0 means --concurrent-node-syncs",
+  },
   "route-reconciliation-period": { kind: "duration", default: 10_000, help: "how often routes are reconciled" },
 } as const satisfies FlagSpec;
 
@@ -39,6 +54,7 @@ export type CloudControllerManagerConfig = LeaderConfig & {
   readonly monitorPeriodMs: number;
   readonly addressPeriodMs: number;
   readonly routePeriodMs: number;
+  readonly nodeWorkers?: { readonly initialize: number; readonly update: number };
 };
 
 export const cloudControllerManagerHelp = `keelson-cloud-controller-manager: keeps Nodes, routes and load balancers in step with a cloud.
@@ -78,6 +94,10 @@ export function parseCloudControllerManagerConfig(
       monitorPeriodMs: values["node-monitor-period"],
       addressPeriodMs: values["node-status-update-frequency"],
       routePeriodMs: values["route-reconciliation-period"],
+      nodeWorkers: {
+        initialize: values["concurrent-node-syncs"],
+        update: values["concurrent-node-status-updates"] || values["concurrent-node-syncs"],
+      },
     },
   };
 }

@@ -19,7 +19,9 @@ export function createCloudControllerManagerService(
     const controllers = createCloudControllers(loops, provider, config);
     return (term) => {
       for (const controller of controllers) runCloudController(loops, term, controller);
-      telemetry.logger.log("info", "controllers run", { controllers: controllers.map(({ name }) => name).join(",") });
+      telemetry.logger.log("info", "controllers run", {
+        controllers: [...new Set(controllers.map(({ name }) => name))].join(","),
+      });
     };
   });
 }
@@ -32,8 +34,15 @@ export function createCloudControllers(
 ): readonly CloudController[] {
   const { routes, loadBalancers } = provider;
   const { clusterCidrs, routePeriodMs: periodMs } = config;
-  const factories: Readonly<Record<ControllerName, () => CloudController | undefined>> = {
-    "cloud-node": () => nodeController(world, provider, config.addressPeriodMs),
+  const factories: Readonly<Record<ControllerName, () => CloudController | readonly CloudController[] | undefined>> = {
+    "cloud-node": () =>
+      (["initialize", "update"] as const).map((duty) =>
+        nodeController(world, provider, {
+          duty,
+          workers: config.nodeWorkers?.[duty],
+          updateEveryMs: config.addressPeriodMs,
+        }),
+      ),
     "cloud-node-lifecycle": () => lifecycleController(world, provider, config.monitorPeriodMs),
     "node-route": () =>
       routes === undefined || clusterCidrs.length === 0

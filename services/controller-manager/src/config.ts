@@ -3,11 +3,14 @@
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
 import type { AutoscalerOptions, LoadBalancerOptions, NodeIpamOptions } from "@keelson/controllers";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
+import { type ComponentDescription, flagTexts } from "@keelson/process/internal";
 import { autoscalerFlags, readAutoscalerFlags } from "./autoscaler-flags.ts";
+import { controllerManagerConfigz } from "./configz.ts";
 import { controllerNames, controllersDisabledByDefault } from "./controllers.ts";
 import { loadBalancerFlags, readLoadBalancerFlags } from "./load-balancer-flags.ts";
 import { nodeIpamFlags, readNodeIpamFlags } from "./node-ipam-flags.ts";
 import { readSigningFlags, signingFlags, type SigningConfig } from "./signing-flags.ts";
+import { readWorkerFlags, workerFlags, type Workers } from "./worker-flags.ts";
 
 const noEffect = "it has no effect here";
 
@@ -51,6 +54,7 @@ const spec = {
   ...autoscalerFlags,
   ...nodeIpamFlags,
   ...loadBalancerFlags,
+  ...workerFlags,
   "disabled-add-ons": {
     kind: "list",
     default: [],
@@ -85,6 +89,7 @@ export type ControllerManagerConfig = LeaderConfig & {
   readonly disabledAddOns: readonly string[];
   /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
+  readonly workers?: Workers;
 };
 
 export const controllerManagerHelp = `keelson-controller-manager: runs the controllers that reconcile the cluster with its desired state.
@@ -92,7 +97,12 @@ export const controllerManagerHelp = `keelson-controller-manager: runs the contr
 ${flagsHelp(spec)}`;
 
 export type ControllerManagerConfigResult =
-  | { readonly ok: true; readonly config: ControllerManagerConfig; readonly warnings: readonly string[] }
+  | {
+      readonly ok: true;
+      readonly config: ControllerManagerConfig;
+      readonly warnings: readonly string[];
+      readonly description?: ComponentDescription;
+    }
   | { readonly ok: false; readonly problems: readonly string[] };
 
 /** Parses flags and environment variables, and reports all problems together. */
@@ -114,25 +124,28 @@ export function parseControllerManagerConfig(
   });
   if (!flags.ok) return flags;
   const { values, warnings } = flags;
-  return {
-    ok: true,
-    warnings,
-    config: {
-      ...flags.config,
-      controllers: chosen,
-      nodes: {
-        monitorGraceMs: values["node-monitor-grace-period"],
-        startupGraceMs: values["node-startup-grace-period"],
-      },
-      podEvictionTimeoutMs: values["pod-eviction-timeout"],
-      rootCaFile: values["root-ca-file"],
-      signing: readSigningFlags(values, []),
-      autoscaling: readAutoscalerFlags(values, []),
-      disabledAddOns: values["disabled-add-ons"],
-      loadBalancer: readLoadBalancerFlags(values, []),
-      nodeIpam: readNodeIpamFlags(values, []),
+  const config: ControllerManagerConfig = {
+    ...flags.config,
+    controllers: chosen,
+    nodes: {
+      monitorGraceMs: values["node-monitor-grace-period"],
+      startupGraceMs: values["node-startup-grace-period"],
     },
+    podEvictionTimeoutMs: values["pod-eviction-timeout"],
+    rootCaFile: values["root-ca-file"],
+    signing: readSigningFlags(values, []),
+    autoscaling: readAutoscalerFlags(values, []),
+    disabledAddOns: values["disabled-add-ons"],
+    loadBalancer: readLoadBalancerFlags(values, []),
+    nodeIpam: readNodeIpamFlags(values, []),
+    workers: readWorkerFlags(values),
   };
+  const description = {
+    component: "kube-controller-manager",
+    flags: flagTexts(spec, values),
+    configz: controllerManagerConfigz(config),
+  };
+  return { ok: true, warnings, config, description };
 }
 
 /** Upstream's legacy controller names, which manifests still use. */

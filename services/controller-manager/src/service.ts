@@ -12,13 +12,16 @@ import {
   type LeaderTools,
   type LeaderWorld,
 } from "@keelson/control";
+import { reportInformerRevisions } from "@keelson/control/internal";
 import type { HmacSha256 } from "@keelson/controllers";
 import type { CertificateAuthority, Scope } from "@keelson/ports";
 import { AccessReviews } from "./access-reviews.ts";
 import type { ControllerManagerConfig } from "./config.ts";
 import { createControllers, createAllResourceControllers, type ControllerSettings } from "./controllers.ts";
 import { CustomResources } from "./custom-resources.ts";
+import { createLoopObserver, reportObjects } from "./metrics.ts";
 import { migratorName, runMigrations } from "./storage-version-migrator.ts";
+import { withWorkers } from "./worker-flags.ts";
 
 export type ControllerManagerWorld = LeaderWorld & {
   /** PEM bundle with which pods verify the API servers. */
@@ -48,7 +51,7 @@ export function prepareControllers(
   { prng, ...tools }: LeaderTools,
 ): (term: Scope) => void {
   const { clock, telemetry } = world;
-  const controllers = createControllers(config.controllers, {
+  const specs = createControllers(config.controllers, {
     nodes: config.nodes,
     podEvictionTimeoutMs: config.podEvictionTimeoutMs,
     rootCa: world.rootCa,
@@ -61,12 +64,14 @@ export function prepareControllers(
     hmacSha256: world.hmacSha256,
     sha256: world.sha256,
   });
+  const controllers = withWorkers(specs, config.workers);
   declare(tools.informers, controllers);
+  world.scope.onStop(reportInformerRevisions(telemetry.metrics, tools.informers, "kube-controller-manager"));
   const migrations = config.controllers.includes(migratorName)
     ? tools.informers.of(resources.storageversionmigrations)
     : undefined;
   const everything = new CustomResources(tools.informers, world.scope, (custom) =>
-    createAllResourceControllers(config.controllers, custom),
+    withWorkers(createAllResourceControllers(config.controllers, custom), config.workers),
   );
   const loops: ControlLoopWorld = {
     ...tools,
@@ -74,8 +79,10 @@ export function prepareControllers(
     telemetry,
     prng: prng.fork("controllers"),
     decisions: createDecisionLog(),
+    observer: createLoopObserver(telemetry.metrics),
   };
   return (term) => {
+    term.onStop(reportObjects(telemetry.metrics, tools.informers, config.controllers));
     for (const spec of controllers) runController(loops, term, spec);
     term.run("everything", (scope) => everything.run(loops, scope));
     if (migrations !== undefined) term.run(migratorName, (scope) => runMigrations({ ...loops, migrations }, scope));

@@ -25,6 +25,8 @@ export type MigratorWorld = {
 };
 
 const patchesAtOnce = 8;
+/** How often the condition Running is updated with the number of objects that are done. */
+const progressEveryMs = 10_000;
 /** Delay before an interrupted migration starts again. */
 const retryMs = 5_000;
 /** How long a new migration waits for its resource to appear in discovery. */
@@ -83,14 +85,21 @@ async function migrate(world: MigratorWorld, migration: StorageVersionMigration,
   );
   if (!listed.ok) return setState(world, migration, "Failed", { message: listed.status.message });
   const { items, revision } = listed.object;
-  await setState(world, migration, "Running", { message: `rewriting ${items.length} objects`, revision });
+  const progress = (done: number): string => `${done} of ${items.length} objects migrated`;
+  await setState(world, migration, "Running", { message: progress(0), revision });
+  let reportedMs = clock.monoMs();
   for (let i = 0; i < items.length; i += patchesAtOnce) {
     if (scope.stopped || world.migrations.get(keyOf(migration))?.metadata?.uid !== migration.metadata?.uid) return;
+    if (clock.monoMs() - reportedMs >= progressEveryMs) {
+      await setState(world, migration, "Running", { message: progress(i) });
+      reportedMs = clock.monoMs();
+    }
     const failures = await Promise.all(
       items.slice(i, i + patchesAtOnce).map((item) => rewrite(world, type, keyOf(item))),
     );
     const message = failures.find((failure) => failure !== undefined);
-    if (message !== undefined) return setState(world, migration, "Failed", { message });
+    const done = i + failures.filter((failure) => failure === undefined).length;
+    if (message !== undefined) return setState(world, migration, "Failed", { message, progress: progress(done) });
   }
   if (definition?.ok === true) {
     // No object is stored in another version now, unless the definition has changed, which the precondition detects.
@@ -107,6 +116,7 @@ async function migrate(world: MigratorWorld, migration: StorageVersionMigration,
   }
   await setState(world, migration, "Succeeded", {
     message: `${items.length} objects are stored in the current version and under the current key`,
+    progress: progress(items.length),
   });
 }
 
@@ -145,20 +155,28 @@ async function discover(client: ApiClient, group: string, resource: string): Pro
 
 const reasons = { Running: "InProgress", Succeeded: "Succeeded", Failed: "Failed" } as const;
 
+type StateDetails = {
+  readonly message: string;
+  readonly revision?: number;
+  /** The last message of the condition Running, when the migration ends. */
+  readonly progress?: string;
+};
+
 async function setState(
   { client, clock, authority }: MigratorWorld,
   migration: StorageVersionMigration,
   state: keyof typeof reasons,
-  { message, revision }: { readonly message: string; readonly revision?: number },
+  { message, revision, progress = "" }: StateDetails,
 ): Promise<void> {
   const type = resources.storageversionmigrations;
   const current = required(await client.get(type, keyOf(migration)));
   if (current.metadata?.uid !== migration.metadata?.uid || !isPending(current))
     throw interrupted("the migration has changed");
-  const lastTransitionTime = formatTime(clock.wallMs());
+  const continued = current.status?.conditions?.find((one) => one.type === state && one.status === "True");
+  const lastTransitionTime = continued?.lastTransitionTime ?? formatTime(clock.wallMs());
   const reason = `StorageVersionMigration${reasons[state]}`;
   const condition = { type: state, status: "True", reason, message, lastTransitionTime };
-  const stopped = { ...condition, type: "Running", status: "False", message: "" };
+  const stopped = { ...condition, type: "Running", status: "False", message: progress };
   const resourceVersion = current.status?.resourceVersion ?? String(revision ?? current.metadata?.resourceVersion);
   const status = { conditions: state === "Running" ? [condition] : [stopped, condition], resourceVersion };
   required(await client.update(type, { ...current, status }, { subresource: "status", authority }));

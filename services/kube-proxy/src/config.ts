@@ -1,8 +1,9 @@
 // Flags of keelson-proxy: upstream's names for what is shared.
 import { isCidr } from "@keelson/api";
-import { messageOf } from "@keelson/base";
+import { formatDuration, messageOf } from "@keelson/base";
 import { clientFlags, parseClientFlags } from "@keelson/control";
-import { flagsHelp, type FlagSpec } from "@keelson/process";
+import { flagsHelp, type FlagSpec, type FlagValues } from "@keelson/process";
+import { type ComponentDescription, flagTexts } from "@keelson/process/internal";
 import { readProxyFile, type FileSettings, type LoadFile } from "./config-file.ts";
 import type { ProxyMode } from "./forwarder.ts";
 import { resetAfterMsDefault, resetAfterMsMin } from "./reachability/limits.ts";
@@ -94,7 +95,12 @@ export const proxyHelp = `keelson-proxy: forwards Service traffic to endpoints o
 ${flagsHelp(spec)}`;
 
 export type ProxyConfigResult =
-  | { readonly ok: true; readonly config: ProxyConfig; readonly warnings: readonly string[] }
+  | {
+      readonly ok: true;
+      readonly config: ProxyConfig;
+      readonly warnings: readonly string[];
+      readonly description?: ComponentDescription;
+    }
   | { readonly ok: false; readonly problems: readonly string[] };
 
 /** Parses flags, environment variables and the configuration file, and reports all problems together. */
@@ -146,6 +152,27 @@ export function parseProxyConfig(
       reachabilityStateFile: values["reachability-state-file"],
       resetAfterMs,
       isCleanup: values.cleanup,
+    },
+    description: { component: "kube-proxy", flags: flagTexts(spec, values), configz: configzOf(values) },
+  };
+}
+
+/** The settings of a KubeProxyConfiguration that have an effect. */
+function configzOf(values: FlagValues<typeof spec>): object {
+  const rules = { masqueradeAll: values["masquerade-all"], syncPeriod: formatDuration(values["iptables-sync-period"]) };
+  return {
+    "kubeproxy.config.k8s.io": {
+      apiVersion: "kubeproxy.config.k8s.io/v1alpha1",
+      kind: "KubeProxyConfiguration",
+      clientConnection: { kubeconfig: values.kubeconfig ?? "" },
+      hostnameOverride: values["hostname-override"] ?? "",
+      mode: values["proxy-mode"],
+      clusterCIDR: values["cluster-cidr"].join(","),
+      nodePortAddresses: values["nodeport-addresses"],
+      healthzBindAddress: values["healthz-bind-address"],
+      metricsBindAddress: values["metrics-bind-address"],
+      iptables: rules,
+      nftables: rules,
     },
   };
 }

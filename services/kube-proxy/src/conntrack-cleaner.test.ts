@@ -72,6 +72,10 @@ test("the flows of an endpoint that has left every Service are deleted in one ru
     "-L",
     "-D --orig-dst 10.96.0.2 --orig-port-dst=53 --reply-src 10.0.0.2 --reply-port-src=53",
   ]);
+  // A UDP flow also ends when its Service loses the last endpoint.
+  change("10.96.0.1");
+  await cleaner.clean();
+  expect(flows).toEqual([]);
 });
 
 test("flows to an endpoint that is added during a cleanup are kept", async () => {

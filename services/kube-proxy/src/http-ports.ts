@@ -11,7 +11,7 @@ export type Answer = {
 };
 
 /** Answers a GET of `path`. */
-export type Responder = (path: string, query: string) => Answer | Promise<Answer>;
+export type Responder = (path: string, query: string, accept?: string) => Answer | Promise<Answer>;
 
 export type HttpPortsWorld = { readonly httpServer: HttpServer; readonly clock: Clock; readonly logger: Logger };
 
@@ -68,7 +68,7 @@ export class HttpPorts {
         const { status, body, headers }: Answer =
           request.method !== "GET" || responder === undefined
             ? { status: 405, body: "method not allowed\n" }
-            : await responder(request.path, request.query);
+            : await responder(request.path, request.query, request.headers["accept"]);
         response.head(status, { "content-type": "text/plain; charset=utf-8", ...headers });
         response.end(utf8(body));
       });

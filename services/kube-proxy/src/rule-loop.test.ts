@@ -65,7 +65,19 @@ it("writes a change while conntrack entries of the one before are being deleted"
   expect(kernel.cleanups).toBe(2);
 });
 
-async function start() {
+it("moves the node ports when its Node's address changes", async () => {
+  const { api, clock, kernel } = await start("primary");
+  const status = (address: string) => ({ addresses: [{ type: "InternalIP", address }] });
+  await api.create(resources.nodes, { metadata: { name: "node" }, status: status("192.0.2.1") });
+  await clock.advance(100);
+  expect(kernel.transactions.at(-1)).toContain("192.0.2.1");
+  await api.patch(resources.nodes, "node", { status: status("192.0.2.2") }, { type: "merge", subresource: "status" });
+  await clock.advance(100);
+  expect(kernel.transactions.at(-1)).toContain("192.0.2.2");
+  expect(kernel.transactions.at(-1)).not.toContain("192.0.2.1");
+});
+
+async function start(nodePortAddresses?: "primary") {
   const clock = createVirtualClock(async () => {
     for (let i = 0; i < 5; i++) await new Promise<void>((resolve) => setImmediate(resolve));
   });
@@ -104,7 +116,7 @@ async function start() {
     flows: new ConntrackCleaner({ run: conntrack }, logger),
     departures: { beforeWrite: () => () => undefined },
     checkPeriodMs,
-    nodePortAddresses: undefined,
+    nodePortAddresses,
     onChanges: () => undefined,
   });
   let services = 0;
@@ -120,5 +132,5 @@ async function start() {
   informers.start(scope);
   scope.run("rules", (own) => rules.run(own));
   await clock.advance(50);
-  return { clock, kernel, warnings, addService };
+  return { api, clock, kernel, warnings, addService };
 }

@@ -12,6 +12,7 @@ import {
   type Informers,
 } from "@keelson/control";
 import type { Service } from "@keelson/process";
+import type { ZPages } from "@keelson/process/internal";
 import { reportPath as reachabilityPath } from "@keelson/reachability";
 import { Announcer } from "./announcer/announcer.ts";
 import { reportPath } from "./announcer/peers.ts";
@@ -45,6 +46,8 @@ export type ProxyWorld = {
   readonly hostname: string;
   /** Without them, no node is avoided. */
   readonly probes?: ProbePorts;
+  /** /statusz, /flagz and /configz, for the metrics port. */
+  readonly zPages?: ZPages | undefined;
 };
 
 /** A proxy; its rules stay when it stops. */
@@ -189,10 +192,12 @@ class Proxy implements Service {
       return path.startsWith(departurePath) ? departureAnswer(await departures.fromHere(podOf(path))) : state(path);
     };
     // On loopback, where the kubelet asks for the whole cluster.
-    const metrics: Responder = async (path, query) => {
+    const metrics: Responder = async (path, query, accept) => {
       if (path === reachabilityPath) return await this.#reachability.answer(query);
       if (path === "/metrics") return { status: 200, body: telemetry.metrics.expose() };
       if (path.startsWith(departurePath)) return departureAnswer(await departures.fromEverywhere(podOf(path)));
+      const page = this.#world.zPages?.({ path, accept, otherPaths: ["/healthz", "/livez", "/metrics", "/proxyMode"] });
+      if (page !== undefined) return page;
       return path === "/proxyMode" ? { status: 200, body: forwarder.mode } : state(path);
     };
     this.#ports.set(

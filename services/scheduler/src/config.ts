@@ -1,8 +1,10 @@
 // Flags of keelson-scheduler, with upstream's names where they have the same meaning.
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
+import { type ComponentDescription, flagTexts } from "@keelson/process/internal";
 import { deschedulingStrategies } from "@keelson/scheduling";
 import { type ConfigFile, loadConfigFile, type ReadFile } from "./config-file.ts";
+import { schedulerConfigz } from "./configz.ts";
 import type { DeschedulerConfig } from "./descheduler.ts";
 
 const spec = {
@@ -51,7 +53,12 @@ export const schedulerHelp = `keelson-scheduler: assigns pods to nodes.
 ${flagsHelp(spec)}`;
 
 export type SchedulerConfigResult =
-  | { readonly ok: true; readonly config: SchedulerConfig; readonly warnings: readonly string[] }
+  | {
+      readonly ok: true;
+      readonly config: SchedulerConfig;
+      readonly warnings: readonly string[];
+      readonly description?: ComponentDescription;
+    }
   | { readonly ok: false; readonly problems: readonly string[] };
 
 /** Parses flags, environment variables and the configuration file, and reports all problems together. */
@@ -84,18 +91,20 @@ export function parseSchedulerConfig(
   const intervalMs = values["descheduler-interval"];
   const strategies = deschedulingStrategies.filter((name) => values["descheduler-strategies"].includes(name));
   const warnings = [...flags.warnings, ...(file?.warnings ?? [])];
-  return {
-    ok: true,
-    warnings,
-    config: {
-      ...flags.config,
-      schedulerName: values["scheduler-name"],
-      percentageOfNodesToScore: values["percentage-of-nodes-to-score"],
-      seed: values.seed,
-      file,
-      descheduler: intervalMs > 0 ? { intervalMs, strategies } : undefined,
-    },
+  const config: SchedulerConfig = {
+    ...flags.config,
+    schedulerName: values["scheduler-name"],
+    percentageOfNodesToScore: values["percentage-of-nodes-to-score"],
+    seed: values.seed,
+    file,
+    descheduler: intervalMs > 0 ? { intervalMs, strategies } : undefined,
   };
+  const description = {
+    component: "kube-scheduler",
+    flags: flagTexts(spec, values),
+    configz: schedulerConfigz(config),
+  };
+  return { ok: true, warnings, config, description };
 }
 
 function noFiles(): never {

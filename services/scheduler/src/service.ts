@@ -8,6 +8,7 @@ import {
   type LeaderTools,
   type LeaderWorld,
 } from "@keelson/control";
+import { reportInformerRevisions } from "@keelson/control/internal";
 import type { Scope } from "@keelson/ports";
 import { defaultProfile, type PodInfo, type SchedulingProfile, SchedulingQueue } from "@keelson/scheduling";
 import { schedulerNameOf } from "./binder.ts";
@@ -43,6 +44,7 @@ export function prepareScheduler(
   const schedulerNames = profiles.map((profile) => profile.schedulerName);
   const follower = new ClusterFollower({ informers, queue, clock, schedulerNames, wake: () => loop.wake() });
   informers.of<PodDisruptionBudget>(resources.poddisruptionbudgets);
+  world.scope.onStop(reportInformerRevisions(telemetry.metrics, informers, "kube-scheduler"));
   const [binder, prng] = [{ client, clock, events, authority }, createPrng(config.seed)];
   const loop = new SchedulingLoop({
     binder,

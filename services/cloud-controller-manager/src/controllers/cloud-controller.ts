@@ -11,6 +11,7 @@ export type CloudWorld = LeaderTools & { readonly clock: Clock; readonly telemet
 
 /** Its name is also the source of its Events. */
 export type CloudController = Pick<Reconciler, "name" | "reconcile" | "onFailure"> & {
+  readonly workers?: number | undefined;
   /** Returns the functions that unsubscribe. */
   readonly watch: (enqueue: (key: ObjectKey) => void) => readonly (() => void)[];
 };
@@ -22,7 +23,7 @@ export function runCloudController(world: CloudWorld, scope: Scope, controller: 
   const enqueue = runReconciler({ ...world, logger }, scope, {
     ...controller,
     reconcile: (key) => within(controller.reconcile(key), world.clock, reconcileTimeoutMs, late),
-    workers: workersCount,
+    workers: controller.workers ?? workersCount,
     backoff: { baseMs: retryBaseMs, maxMs: retryMaxMs },
     isConflict: (error) => error instanceof AppError && error.code === "cloud.conflict",
     onOutcome: (outcome) => reconciles.add(1, { controller: controller.name, outcome }),

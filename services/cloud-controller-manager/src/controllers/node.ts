@@ -8,7 +8,16 @@ import { type CloudController, type CloudWorld, recorderOf, write } from "./clou
 const name = "cloud-node-controller";
 const type = resources.nodes;
 
-export function nodeController(world: CloudWorld, provider: CloudProvider, updateEveryMs: number): CloudController {
+export type NodeOptions = {
+  /** Each duty has its own loop and workers, so that updates of many nodes do not delay a new one. */
+  readonly duty: "initialize" | "update";
+  readonly workers: number | undefined;
+  readonly updateEveryMs: number;
+};
+
+export function nodeController(world: CloudWorld, provider: CloudProvider, options: NodeOptions): CloudController {
+  const { duty, workers, updateEveryMs } = options;
+  const isOurs = (node: Node): boolean => (isUninitialized(node) || hasNoProviderId(node)) === (duty === "initialize");
   const nodes = world.informers.of(type);
   const record = recorderOf(world, type, name);
   const initialize = async (node: Node, instance: Instance): Promise<void> => {
@@ -23,16 +32,18 @@ export function nodeController(world: CloudWorld, provider: CloudProvider, updat
   };
   return {
     name,
+    workers,
     watch: (enqueue) => [
       nodes.onChange(({ key, object, previous }) => {
-        if (object === undefined) return;
-        if (previous === undefined || isUninitialized(object) || providedIps(object) !== providedIps(previous))
-          enqueue(key);
+        if (object === undefined || !isOurs(object)) return;
+        const isNew = previous === undefined || !isOurs(previous);
+        if (isNew || isUninitialized(object) || providedIps(object) !== providedIps(previous)) enqueue(key);
       }),
     ],
     reconcile: async (key) => {
       let node = nodes.get(key);
-      if (node === undefined || !(hasNoProviderId(node) || belongsTo(provider, node))) return undefined;
+      if (node === undefined || !isOurs(node) || !(hasNoProviderId(node) || belongsTo(provider, node)))
+        return undefined;
       const instance = await provider.instanceOf(node);
       if (instance === undefined && isUninitialized(node))
         throw new AppError("cloud.not-found", `the cloud provider ${provider.name} has no machine for this node`);
@@ -43,7 +54,7 @@ export function nodeController(world: CloudWorld, provider: CloudProvider, updat
         const why = "the node's addresses differ from its machine's";
         node = await write(world, type, node, { patch: { status: { addresses } }, why, subresource: "status" });
       }
-      if (isUninitialized(node) || hasNoProviderId(node)) await initialize(node, instance);
+      if (duty === "initialize") await initialize(node, instance);
       return updateEveryMs;
     },
     onFailure: (key, message) => record(nodes.get(key), "Warning", "SyncFailed", message),

@@ -17,6 +17,8 @@ const missing = { status: "True", reason: "NoRouteCreated", message: "RouteContr
 export function routeController(world: CloudWorld, routes: Routes, options: RouteOptions): CloudController {
   const nodes = world.informers.of(type);
   const record = recorderOf(world, type, name);
+  const syncs = world.telemetry.metrics.counter("route_controller_route_sync_total", "Number of syncs of the routes.");
+  let hasNodeChanged = false;
   const isOurs = ({ cidr }: Route): boolean =>
     isCidr(cidr) && options.clusterCidrs.some((range) => cidr === range || isStrictlyWithin(cidr, range));
   const createAll = async (node: Node, absent: readonly Route[]): Promise<boolean> => {
@@ -45,14 +47,20 @@ export function routeController(world: CloudWorld, routes: Routes, options: Rout
       enqueue(everyRoute);
       return [
         nodes.onChange(({ object, previous }) => {
-          if (!jsonEqual(routesOf(object), routesOf(previous))) enqueue(everyRoute);
+          if (jsonEqual(routesOf(object), routesOf(previous))) return;
+          hasNodeChanged = true;
+          enqueue(everyRoute);
         }),
       ];
     },
     reconcile: async () => {
+      const trigger = hasNodeChanged ? "node_change" : "periodic";
+      hasNodeChanged = false;
       const present = new Map((await routes.list()).filter(isOurs).map((route) => [idOf(route), route]));
       const wanted = nodes.list().map((node) => ({ node, own: routesOf(node).filter(isOurs) }));
       const wantedIds = new Set(wanted.flatMap(({ own }) => own.map(idOf)));
+      const isInSync = wantedIds.size === present.size && present.keys().every((id) => wantedIds.has(id));
+      syncs.add(1, { trigger, outcome: isInSync ? "noop" : "changed" });
       const failures: unknown[] = [];
       const noted = (error: unknown): void => void failures.push(error);
       // Deletions go first, since a new route may have the destination of an old one.

@@ -59,6 +59,14 @@ export type ControlLoopWorld = {
    * the scope is still running.
    */
   readonly authority?: Authority | undefined;
+  readonly observer?: ControlLoopObserver | undefined;
+};
+
+/** What the metrics of single controllers need to know. */
+export type ControlLoopObserver = {
+  /** A key was put off because the view of this resource lacks its last writes. */
+  skipped(controller: string, resource: ResourceType): void;
+  wrote(controller: string, action: Action, isDone: boolean): void;
 };
 
 /** Makes sure the informers that a controller reads exist; call it before the informers start. */
@@ -188,6 +196,8 @@ class ControlLoop {
     const { key } = item;
     if (scope.stopped) return;
     if (!this.#expectations.settled(key)) {
+      const lagging = this.#expectations.lagging(key);
+      if (lagging !== undefined) this.#world.observer?.skipped(this.#spec.name, lagging);
       this.#requeueWhenSettled(scope, item);
       return;
     }
@@ -325,6 +335,7 @@ class ControlLoop {
     let ending: ReconcileResult = { outcome: "done" };
     for (const [i, result] of results.entries()) {
       const action = step[i] as Action;
+      this.#world.observer?.wrote(this.#spec.name, action, result.kind === "done");
       if (result.kind !== "lost" && result.expectation !== undefined) expectations.push(result.expectation);
       if (result.kind !== "done") ending = worse(ending, reconcileResultOf(action, result));
       if (isOutcomeUnknown(result)) this.#pendingNames.keep(key, action);

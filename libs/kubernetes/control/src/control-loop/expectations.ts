@@ -48,6 +48,11 @@ export class Expectations {
     return unmet.length === 0;
   }
 
+  /** The resource of the first write of `key` that the view lacks. */
+  lagging(key: ObjectKey): ResourceType | undefined {
+    return this.#open.get(key)?.[0]?.expectation.type;
+  }
+
   /** Resolves when a relevant informer has advanced, so that `settled` may have changed. */
   async moved(key: ObjectKey): Promise<void> {
     const first = this.#unmet(key)[0];

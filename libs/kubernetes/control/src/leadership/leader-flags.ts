@@ -1,4 +1,5 @@
 // Flags of leader-elected services: upstream's leader election flags, plus those of the event log.
+import { formatDuration } from "@keelson/base";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { type EventLogAccess, eventLogAccessOf, eventLogFlags } from "@keelson/process/internal";
 import { clientFlags, parseClientFlags } from "../client/client-flags.ts";
@@ -44,6 +45,12 @@ export function leaderFlags(who: string, leaseName: string) {
     },
     "leader-elect-resource-namespace": { kind: "string", default: "kube-system", help: "namespace of the Lease" },
     "leader-elect-resource-name": { kind: "string", default: leaseName, help: "name of the Lease" },
+    "min-compatibility-version": {
+      kind: "list",
+      default: [],
+      help: "accepted",
+      deprecated: "it has no effect on this component",
+    },
     ...eventLogFlags("NATS servers of the event log; without them changes come from the API server's watch"),
   } as const satisfies FlagSpec;
 }
@@ -98,5 +105,18 @@ export function parseLeaderFlags<const Spec extends LeaderFlags & FlagSpec>(
       },
       eventLog: eventLogAccessOf(values),
     },
+  };
+}
+
+/** Upstream's LeaderElectionConfiguration, for /configz. */
+export function leaderElectionConfigz({ leaderElect, lease }: LeaderConfig): object {
+  return {
+    leaderElect,
+    leaseDuration: formatDuration(lease.leaseDurationMs),
+    renewDeadline: formatDuration(lease.renewDeadlineMs),
+    retryPeriod: formatDuration(lease.retryPeriodMs),
+    resourceLock: "leases",
+    resourceName: lease.name,
+    resourceNamespace: lease.namespace,
   };
 }
