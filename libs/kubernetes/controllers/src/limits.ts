@@ -48,3 +48,5 @@ export const lostWritePauseMs = 1_000;
 export const namespaceGraceMs = 6_000;
 /** If that time is further ahead, a clock is wrong, and the contents are deleted at once. */
 export const namespaceWaitMaxMs = 60_000;
+/** How long a DeviceTaintRule must be unchanged before its status is written. */
+export const taintRuleSettleMs = 5_000;

@@ -169,6 +169,13 @@ export const controllerRoles: readonly BootstrapRole[] = [
     on("patch update", "resource.k8s.io", "resourceclaims resourceclaims/binding resourceclaims/status"),
     on("update patch", "core", "pods/finalizers pods/status"),
   ),
+  controller(
+    "device-taint-eviction-controller",
+    on("delete get list watch", "core", "pods"),
+    on("patch update", "core", "pods/status"),
+    on(read, "resource.k8s.io", "deviceclasses devicetaintrules resourceclaims resourceslices"),
+    on("patch update", "resource.k8s.io", "devicetaintrules/status"),
+  ),
   controller("resourcequota-controller", on("list watch", "*", "*"), on("update", "core", "resourcequotas/status")),
   controller("root-ca-cert-publisher", on("create update get list watch", "core", "configmaps")),
   controller("route-controller", on("list watch", "core", "nodes"), on("patch", "core", "nodes/status")),

@@ -184,3 +184,11 @@ test("in random interleavings there is at most one attachment, and a mounted vol
   }
   expect(Math.min(counts.mounts, counts.conflicts)).toBeGreaterThan(3);
 });
+
+test("an attachment is removed when its driver stops requiring one, although the pod stays", () => {
+  const cluster = new Cluster();
+  cluster.pods.set("web", "n1");
+  expect(cluster.settle()).toEqual(["n1"]);
+  cluster.attachRequired = false;
+  expect([cluster.settle(), cluster.attachments.size]).toEqual([[], 0]);
+});

@@ -1,6 +1,7 @@
 // Node lifecycle: a node without a heartbeat for the grace period becomes Unknown, its pods are marked not ready, and
 // it is tainted until it recovers. A heartbeat is an update of its Lease or status, timed on arrival with our own
-// monotonic clock, so that no node's clock is trusted.
+// monotonic clock, so that no node's clock is trusted. The view may lag, so the Lease is read from the API before a node
+// becomes Unknown.
 import {
   formatTime,
   idlePlan,
@@ -8,6 +9,7 @@ import {
   parseTime,
   resources,
   type Action,
+  type Lease,
   type Node,
   type NodeCondition,
   type ObjectKey,
@@ -18,7 +20,7 @@ import {
   type Taint,
 } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
-import { freshReportMs, othersRecheckMs } from "../limits.ts";
+import { freshReportMs, othersRecheckMs, recheckMs } from "../limits.ts";
 import { sameJson } from "../shared/names.ts";
 import { isReady } from "../shared/pods.ts";
 
@@ -32,17 +34,46 @@ export type NodeLifecycleOptions = {
   readonly startupGraceMs: number;
 };
 
+/** A version of the node's Lease that a read showed before the view did, and the monotonic time of that read. */
+type LiveRenewal = { readonly version: string | undefined; readonly seenMs: number };
+
 /** Reconciles one Node. */
 export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const node = view.get(type, key);
   if (node === undefined) return idlePlan();
-  const leaseMs = view.seenMs(resources.leases, `${leaseNamespace}/${key}`);
-  const lastHeartbeatMs = Math.max(
+  const leaseKey = `${leaseNamespace}/${key}`;
+  const leaseMs = view.seenMs(resources.leases, leaseKey);
+  const viewedMs = Math.max(
     leaseMs ?? -Infinity,
     statusSeenMs(view, node, { context, options, hasLease: leaseMs !== undefined }),
   );
   const graceMs = readyCondition(node) === undefined ? options.startupGraceMs : options.monitorGraceMs;
-  const silentMs = context.monoMs - lastHeartbeatMs;
+  const remembered = context.memory as LiveRenewal | undefined;
+  let renewal = remembered !== undefined && remembered.seenMs > viewedMs ? remembered : undefined;
+  if (context.monoMs - (renewal?.seenMs ?? viewedMs) >= graceMs && readyCondition(node)?.status !== "Unknown") {
+    const path = `/apis/coordination.k8s.io/v1/namespaces/${leaseNamespace}/leases/${key}`;
+    const answer = context.answers?.get(path);
+    if (answer === undefined) return { ...idlePlan(), asks: [path], memory: renewal };
+    // An API server that cannot answer now may not have been able to record the heartbeats either.
+    if (!answer.ok && (answer.code === 0 || answer.code === 429 || answer.code >= 500))
+      return {
+        ...idlePlan(`cannot read its Lease: ${answer.message}`),
+        memory: renewal,
+        wakeAtMs: context.nowMs + recheckMs,
+      };
+    const version = answer.ok ? (answer.object as Lease).metadata.resourceVersion : undefined;
+    const known = [renewal?.version, view.get(resources.leases, leaseKey)?.metadata.resourceVersion];
+    if (version !== undefined && !known.includes(version)) renewal = { version, seenMs: context.monoMs };
+  }
+  const silentMs = context.monoMs - (renewal?.seenMs ?? viewedMs);
+  const plan = planForSilence(view, node, { context, silentMs, graceMs });
+  return renewal === undefined ? plan : { ...plan, memory: renewal };
+}
+
+type Silence = { readonly context: PlanContext; readonly silentMs: number; readonly graceMs: number };
+
+/** The node's conditions, taints and pods, given the time since its last heartbeat. */
+function planForSilence(view: ObjectView, node: Node, { context, silentMs, graceMs }: Silence): Plan {
   const silent = silentMs >= graceMs;
   const conditions = silent ? silentConditions(node, context.nowMs) : (node.status?.conditions ?? []);
   const nextNode: Node = { ...node, status: { ...node.status, conditions } };
@@ -56,7 +87,7 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
   // The status write makes a new version; the taints follow with the next plan.
   else if (!sameTaints(taints, node.spec?.taints ?? [])) steps.push([taintPatch(node, taints)]);
   // A responsive kubelet reports pod readiness itself, even if its node is NotReady.
-  const staleReadyPods = silent ? view.by(resources.pods, "node", key).filter(isReady) : [];
+  const staleReadyPods = silent ? view.by(resources.pods, "node", keyOf(node)).filter(isReady) : [];
   const freshMs = (pod: Pod): number =>
     (view.seenMs(resources.pods, keyOf(pod)) ?? -Infinity) + freshReportMs - context.monoMs;
   const pods = staleReadyPods.filter((pod) => freshMs(pod) <= 0);

@@ -9,6 +9,7 @@ import {
   trigger,
   viewIndex,
 } from "@keelson/api";
+import { hasResourceClaims } from "@keelson/api/internal";
 import { planPodClaims } from "./pod-claims.ts";
 import { isDone, planRelease } from "./release.ts";
 
@@ -27,7 +28,7 @@ export const resourceClaimController: ControllerSpec = {
   triggers: [
     trigger(resources.pods, (change) => {
       const pod = changed(change);
-      if (pod.spec?.resourceClaims === undefined) return [];
+      if (!hasResourceClaims(pod)) return [];
       return change.kind === "deleted" || isDone(pod) ? claimKeysOf(pod).map((key) => `claim ${key}`) : [podKey(pod)];
     }),
     trigger(resources.resourceclaims, (change, view) => {

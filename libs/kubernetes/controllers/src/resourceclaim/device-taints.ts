@@ -1,11 +1,13 @@
 // Device taint eviction: deletes a pod whose allocated device has a NoExecute taint, immediately or when the
-// tolerationSeconds of its claim expire.
+// tolerationSeconds of its claim expire. Its keys are those of Pods, and the names of DeviceTaintRules for their status.
 import {
   changed,
   type ControllerSpec,
   deviceTaints,
   type DeviceRequestAllocationResult,
   idlePlan,
+  jsonEqual,
+  keyOf,
   type ObjectKey,
   type ObjectView,
   type Plan,
@@ -18,9 +20,11 @@ import {
   trigger,
   viewIndex,
 } from "@keelson/api";
+import { hasResourceClaims } from "@keelson/api/internal";
 import { eventAbout } from "../shared/events.ts";
 import { isActive } from "../shared/pods.ts";
 import { disruption, evictionTime } from "../tainteviction/controller.ts";
+import { planRuleStatus } from "./taint-rule-status.ts";
 
 const claims = resources.resourceclaims;
 
@@ -34,16 +38,27 @@ export const deviceTaintEvictionController: ControllerSpec = {
     viewIndex(resources.resourceslices, "pool", ({ spec }) => [poolKey(spec.driver, spec.pool.name)]),
   ],
   triggers: [
-    trigger(resources.pods, ({ key, object }) => (object?.spec?.resourceClaims === undefined ? [] : [key])),
-    trigger(claims, (change) => podsOf(changed(change))),
-    trigger(resources.devicetaintrules, (_change, view) => view.list(claims).flatMap(podsOf)),
+    trigger(resources.pods, (change, view) =>
+      hasResourceClaims(changed(change)) ? [...rulesOf(view), change.key] : [],
+    ),
+    trigger(claims, (change, view) => [...rulesOf(view), ...podsOf(changed(change))]),
+    trigger(resources.devicetaintrules, ({ key, object, previous }, view) =>
+      jsonEqual(object?.spec, previous?.spec) ? [key] : [key, ...view.list(claims).flatMap(podsOf)],
+    ),
     trigger(resources.resourceslices, (change, view) => {
       const { driver, pool } = changed(change).spec;
       return view.by(claims, "pool", poolKey(driver, pool.name)).flatMap(podsOf);
     }),
   ],
-  plan: planDeviceEviction,
+  plan: (view, key, context) => (key.includes("/") ? planDeviceEviction : planRuleStatus)(view, key, context),
 };
+
+/** The rules that evict. They are queued before the pods, so that they count a pod before it is gone. */
+function rulesOf(view: ObjectView): ObjectKey[] {
+  return view
+    .list(resources.devicetaintrules)
+    .flatMap((rule) => (rule.spec.taint.effect === "NoExecute" ? keyOf(rule) : []));
+}
 
 /** Reconciles one Pod. */
 function planDeviceEviction(view: ObjectView, key: ObjectKey, { nowMs }: PlanContext): Plan {

@@ -13,6 +13,7 @@ import {
   type ResourceResourceClaim as ResourceClaim,
   resources,
 } from "@keelson/api";
+import { isExtendedResourceClaim } from "@keelson/api/internal";
 import { isFinished, isTerminating } from "../shared/pods.ts";
 import { deleteVersion } from "../shared/update.ts";
 import { podClaimAnnotation } from "./pod-claims.ts";
@@ -65,7 +66,8 @@ export function planRelease(view: ObjectView, key: ObjectKey, context: PlanConte
   if (hasLostConsumers) return setStatus({ ...status, reservedFor }, "some of its pods are done");
   if (reservedFor.length > 0) return idlePlan();
   if (isProtected && status.allocation === undefined && isTerminating(claim)) return unprotect(claim);
-  const owner = metadata.annotations?.[podClaimAnnotation] === undefined ? undefined : controllerOf(claim);
+  const isGenerated = metadata.annotations?.[podClaimAnnotation] !== undefined || isExtendedResourceClaim(claim);
+  const owner = isGenerated ? controllerOf(claim) : undefined;
   const ownerPod = owner === undefined ? undefined : podOf(owner);
   if (ownerPod !== undefined && isDone(ownerPod) && !isTerminating(claim))
     return step(deleteVersion(claims, claim), "its pod is done");
