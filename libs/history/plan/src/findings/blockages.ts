@@ -77,6 +77,11 @@ function protectedStorage({ before, after }: Simulation): readonly Blockage[] {
   const protections = [
     { type: resources.persistentvolumeclaims, finalizer: "kubernetes.io/pvc-protection", until: "no pod uses it" },
     { type: resources.persistentvolumes, finalizer: "kubernetes.io/pv-protection", until: "its claim is deleted" },
+    {
+      type: resources.volumeattributesclasses,
+      finalizer: "kubernetes.io/vac-protection",
+      until: "no claim or volume refers to it",
+    },
   ];
   return protections.flatMap(({ type, finalizer, until }) =>
     [...after.state.of({ group: type.group, kind: type.kind })]

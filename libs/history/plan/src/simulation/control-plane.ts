@@ -28,6 +28,7 @@ const controllerNeeds: Readonly<Record<string, readonly ResourceType[]>> = {
   "persistentvolume-binder": [claims, volumes, resources.storageclasses],
   "persistentvolume-protection": [claims, volumes],
   "persistentvolumeclaim-protection": [],
+  "volumeattributesclass-protection": [resources.volumeattributesclasses, claims, volumes],
   "ephemeral-volume": [claims],
   resourceclaim: [resources.resourceclaims, resources.resourceclaimtemplates],
   "local-path-provisioner": [claims, volumes, resources.storageclasses, nodes],
