@@ -88,6 +88,14 @@ const shareable = gpu("a", {
   capacity: { memory: { value: "16Gi", requestPolicy: { default: "2Gi", validRange: { min: "2Gi", step: "4Gi" } } } },
 });
 const memory = (size: string) => ({ capacity: { requests: { memory: size } } });
+const fractional = gpu("a", {
+  allowMultipleAllocations: true,
+  capacity: { memory: { value: "1", requestPolicy: { default: "250m", validRange: { min: "250m", step: "250m" } } } },
+});
+const shares = (...sizes: readonly string[]): DeviceClaim => ({
+  requests: sizes.map((size, index) => request(`r${index}`, memory(size))),
+});
+const unruled = (name: string): Device => gpu(name, { allowMultipleAllocations: true });
 const counters = (value: string) => ({ counters: { memory: { value } } });
 const part = (name: string, size: string): Device =>
   gpu(name, { consumesCounters: [{ counterSet: "card", ...counters(size) }] });
@@ -158,6 +166,22 @@ test.each<[string, readonly Device[], DeviceClaim, readonly string[] | string, o
     { requests: [request("r", memory("7Gi")), request("s", memory("7Gi"))] },
     "cannot allocate",
   ],
+  ["fractional shares", [fractional], shares("300m", "0.5"), ["r0=a", "r1=a"]],
+  ["fractional shares that are rounded up", [fractional], shares("300m", "501m"), "cannot allocate"],
+  ["a share beyond 64 bits", [shareable], shares("18446744073709551617"), "cannot allocate"],
+  ["a negative share", [unruled("a")], shares("-16Gi", "16Gi", "16Gi"), "cannot allocate"],
+  [
+    "all devices, of which one is exhausted",
+    [unruled("a"), unruled("b")],
+    { requests: [request("r", memory("16Gi")), request("s", { allocationMode: "All", ...memory("1Gi") })] },
+    "cannot allocate",
+  ],
+  [
+    "a distinct attribute among the shares of one request",
+    [unruled("a"), unruled("b")],
+    { requests: [request("r", { count: 2, ...memory("1Gi") })], constraints: [{ distinctAttribute: numa }] },
+    "cannot allocate",
+  ],
   [
     "shared counters",
     [part("whole", "16Gi"), part("left", "8Gi"), part("right", "8Gi")],
@@ -201,5 +225,98 @@ test("a generated claim does not block the deletion of its pod", async () => {
   await create(resources.pods, fromTemplate("p"));
   const [owner] = (await list(resources.resourceclaims))[0]?.metadata.ownerReferences ?? [];
   expect([owner?.name, owner?.controller, owner?.blockOwnerDeletion]).toEqual(["p", true, undefined]);
+  await stop();
+});
+
+test("the node that satisfies an earlier alternative is preferred to an emptier one", async () => {
+  const claim = {
+    requests: [
+      { name: "r", firstAvailable: [2, 1].map((count) => ({ name: `x${count}`, deviceClassName: "gpu", count })) },
+    ],
+  };
+  const { allocated, create, stop } = await start([gpu("a"), gpu("b")], claim);
+  const pool = { name: "q", generation: 1, resourceSliceCount: 1 };
+  await create(resources.resourceslices, {
+    metadata: { name: "q" },
+    spec: { driver, nodeName: "n1", pool, devices: [gpu("z")] },
+  });
+  await create(resources.pods, testPod("busy", { nodeName: "n2" }, "1"), fromTemplate("p"));
+  expect(await allocated()).toEqual(["r/x2=a", "r/x2=b"]);
+  await stop();
+});
+
+test("an allocation has each configuration once, and names no requests for one that applies to all", async () => {
+  const config = (id: string, requests?: readonly string[]) => ({
+    opaque: { driver, parameters: { id } },
+    ...(requests && { requests }),
+  });
+  const ofClass = (name: string) => request(name, { deviceClassName: "configured" });
+  const claim = {
+    requests: [
+      ofClass("r"),
+      ofClass("s"),
+      { name: "t", firstAvailable: ["x", "y"].map((name) => ({ name, deviceClassName: "configured" })) },
+    ],
+    config: [config("all", ["r", "s", "t/x"]), config("some", ["r", "s"]), config("unused", ["t/y"])],
+  };
+  const { create, list, stop } = await start(mixed, claim);
+  await create(resources.deviceclasses, { metadata: { name: "configured" }, spec: { config: [config("class")] } });
+  await create(resources.pods, fromTemplate("p"));
+  expect((await list(resources.resourceclaims))[0]?.status?.allocation?.devices?.config).toEqual([
+    { source: "FromClass", ...config("class") },
+    { source: "FromClaim", ...config("all") },
+    { source: "FromClaim", ...config("some", ["r", "s"]) },
+  ]);
+  await stop();
+});
+
+test("a reservation that is not a pod's stays, and keeps the allocation", async () => {
+  const { allocated, api, create, finish, list, stop } = await start([gpu("a")]);
+  await create(resources.pods, fromTemplate("p"));
+  const [claim] = await list(resources.resourceclaims);
+  const foreign = { apiGroup: "example.com", resource: "machines", name: "m", uid: "m" };
+  const status = { reservedFor: [foreign, ...(claim?.status?.reservedFor ?? [])] };
+  await api.patch(
+    resources.resourceclaims,
+    `default/${claim?.metadata.name}`,
+    { status },
+    { type: "merge", subresource: "status" },
+  );
+  await finish("p");
+  expect([(await list(resources.resourceclaims))[0]?.status?.reservedFor, await allocated()]).toEqual([
+    [foreign],
+    ["r=a"],
+  ]);
+  await stop();
+});
+
+test("a rule previews its evictions, and reports EvictionInProgress until they are done", async () => {
+  const tolerations = [{ key: "broken", operator: "Exists", effect: "NoExecute", tolerationSeconds: 100 }];
+  const { api, clock, create, list, stop } = await start(mixed, { requests: [request("r", { tolerations })] });
+  const metadata = { namespace: "default", name: "intolerant" };
+  await create(resources.resourceclaims, { metadata, spec: { devices: { requests: [request("r")] } } });
+  await create(
+    resources.pods,
+    fromTemplate("p1"),
+    testPod("p2", { resourceClaims: [{ name: "c", resourceClaimName: "intolerant" }] }),
+  );
+  const conditionAfter = async (ms: number): Promise<string> => {
+    await clock.advance(ms);
+    const [one] = (await list(resources.devicetaintrules))[0]?.status?.conditions ?? [];
+    return `${one?.type}=${one?.status} ${one?.reason}: ${one?.message}`;
+  };
+  const spec = { deviceSelector: { driver }, taint: { key: "broken", effect: "None" } };
+  await create(resources.devicetaintrules, { metadata: { name: "broken" }, spec });
+  expect(await conditionAfter(5_000)).toContain(
+    "EvictionInProgress=False NoEffect: 3 published devices selected. 2 allocated devices selected. 2 pods would be evicted in 1 namespace if",
+  );
+  const taint = { effect: "NoExecute", timeAdded: new Date(clock.wallMs()).toISOString() };
+  await api.patch(resources.devicetaintrules, "broken", { spec: { taint } }, { type: "merge" });
+  expect(await conditionAfter(10_000)).toBe(
+    "EvictionInProgress=True PodsPendingEviction: 1 pod needs to be evicted in 1 namespace. 1 pod evicted since starting the controller.",
+  );
+  expect(await conditionAfter(100_000)).toBe(
+    "EvictionInProgress=False Completed: 2 pods evicted since starting the controller.",
+  );
   await stop();
 });

@@ -1,11 +1,12 @@
 // A scheduler and some controllers over the in-memory API server, in virtual time.
+import { createMetrics } from "@keelson/adapters/telemetry";
 import { type ControllerSpec, type Node, type ObjectLike, type Pod, resources, type ResourceType } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { type ApiClient, createDecisionLog, createInformers, declareInformers, runController } from "@keelson/control";
 import { createMemoryApi } from "@keelson/control/memory-api";
 import type { HttpClient } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createVirtualClock, silentTelemetry as telemetry } from "@keelson/sim";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { parseSchedulerConfig } from "../../services/scheduler/src/config.ts";
 import { prepareScheduler } from "../../services/scheduler/src/service.ts";
 
@@ -31,6 +32,7 @@ export async function startTestScheduler({ flags = [], file, httpClient = noHttp
     for (let turn = 0; turn < 3; turn++) await new Promise<void>((resolve) => setImmediate(resolve));
   });
   const api = createMemoryApi(clock);
+  const telemetry = { ...silentTelemetry, metrics: createMetrics() };
   const [events, failures] = [[] as string[], [] as unknown[]];
   const scope = createScope("scheduler", { clock, onFailure: (_where, error) => failures.push(error) });
   const argv = ["--kubeconfig=none", ...flags, ...(file === undefined ? [] : ["--config=file"])];
@@ -60,6 +62,7 @@ export async function startTestScheduler({ flags = [], file, httpClient = noHttp
     clock,
     /** The messages of all Events. */
     events,
+    metrics: telemetry.metrics,
     list,
     /** Creates the objects, and lets three seconds pass. */
     create: async <T extends ObjectLike>(type: ResourceType<T>, ...objects: readonly NoInfer<T>[]): Promise<void> => {

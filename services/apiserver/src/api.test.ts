@@ -119,11 +119,11 @@ it("kinds of Kubernetes 1.37 are served, and name the fields from which nothing 
   expect((await test.send({ path: "/version" })).json()).toMatchObject({ major: "1", minor: "37" });
   const made = await test.send({
     method: "POST",
-    path: "/apis/resource.k8s.io/v1/deviceclasses",
-    body: { metadata: { name: "gpu" }, spec: { extendedResourceName: "example.com/gpu" } },
+    path: "/apis/storage.k8s.io/v1/csidrivers",
+    body: { metadata: { name: "disks.example.com" }, spec: { seLinuxMount: true } },
   });
   expect(made.code, made.text()).toBe(201);
-  expect(made.headers["warning"]).toContain("spec.extendedResourceName: has no effect");
+  expect(made.headers["warning"]).toContain("spec.seLinuxMount: has no effect");
 });
 
 it("a Service that needs two address families is refused where there is one", async () => {

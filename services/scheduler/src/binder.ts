@@ -1,8 +1,8 @@
-// The scheduler's writes: bindings, deletion of preemption victims, and the status of unschedulable pods.
+// The scheduler's writes: bindings, deletion of preemption victims, and the status of pods that wait.
 import { formatTime, resources, type EventNote, type ObjectKey, type Pod, type PodCondition } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import type { ApiClient, Authority, EventRecorder, RequestCause } from "@keelson/control";
+import type { ApiClient, ApiOutcome, Authority, EventRecorder, RequestCause } from "@keelson/control";
 import type { PodInfo } from "@keelson/scheduling";
 import type { Extender } from "./extender.ts";
 
@@ -143,6 +143,20 @@ export async function reportUnschedulable(
   await patchStatus(world, info, status);
 }
 
+/**
+ * Sets the node that the pod waits on, or clears it if `node` is empty, so that autoscalers and the next leader know.
+ * Returns the revision of the write; undefined if it failed, which does not keep the pod from being bound.
+ */
+export async function nominate(world: BinderWorld, info: PodInfo, node: string): Promise<number | undefined> {
+  try {
+    const outcome = await sendStatus(world, info, { nominatedNodeName: node === "" ? null : node });
+    return outcome.ok ? Number(outcome.object.metadata.resourceVersion) : undefined;
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    return undefined;
+  }
+}
+
 /** Removes the victims of a preemption; those that are already gone count as removed. */
 export async function evictVictims(
   world: BinderWorld,
@@ -175,14 +189,19 @@ export async function evictVictims(
   }
 }
 
-async function patchStatus(world: BinderWorld, info: PodInfo, status: unknown): Promise<void> {
+/** Merges fields into the pod's status. */
+export function sendStatus(world: BinderWorld, info: PodInfo, status: unknown): Promise<ApiOutcome<Pod>> {
   // The uid is a precondition: a patch must not land on a later pod of the same name.
   const patch = { metadata: { uid: info.uid }, status };
-  const outcome = await world.client.patch(resources.pods, info.key as ObjectKey, patch, {
+  return world.client.patch(resources.pods, info.key as ObjectKey, patch, {
     type: "strategic",
     subresource: "status",
     authority: world.authority,
   });
+}
+
+async function patchStatus(world: BinderWorld, info: PodInfo, status: unknown): Promise<void> {
+  const outcome = await sendStatus(world, info, status);
   if (!outcome.ok && outcome.status.code !== 404 && outcome.status.code !== 409) {
     throw new AppError("scheduler.status-refused", outcome.status.message, { retryable: true });
   }

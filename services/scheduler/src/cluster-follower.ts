@@ -56,9 +56,14 @@ export class ClusterFollower {
         wake();
       },
     });
-    this.devices = new DeviceFollower(informers, () => {
-      queue.onEvent("device-changed", clock.monoMs());
-      wake();
+    this.devices = new DeviceFollower(informers, {
+      // For a pod that lacks an extended resource, a new class is like a node that begins to advertise it.
+      onClass: () => queue.onEvent("node-changed", clock.monoMs()),
+      onReserved: (pod) => queue.resume(pod),
+      onChange: () => {
+        queue.onEvent("device-changed", clock.monoMs());
+        wake();
+      },
     });
     const services = informers.of<Service>(resources.services, { indexes: { firstLabel: firstSelected } });
     const namespaces = informers.of<Namespace>(resources.namespaces);
@@ -118,6 +123,8 @@ export class ClusterFollower {
       const info = podInfo(pod);
       this.#restoreNomination(info, change.kind === "updated" ? change.previous : undefined);
       queue.put(info, clock.monoMs());
+    } else if (queue.has(key)) {
+      queue.put(podInfo(pod), clock.monoMs()); // the next cycle of a waiting pod must see its nomination
     }
     wake();
   }

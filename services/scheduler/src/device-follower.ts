@@ -8,11 +8,13 @@ import {
   type DeviceTaintRule,
   keyOf,
   type ObjectKey,
+  parseTime,
   poolKey,
   type ResourceResourceClaim as ResourceClaim,
   resources,
   type ResourceSlice,
 } from "@keelson/api";
+import { deviceClassResourcePrefix, isExtendedResourceClaim } from "@keelson/api/internal";
 import type * as Cel from "@keelson/cel";
 import type { Informer, Informers } from "@keelson/control";
 import type { ClaimPlan, DeviceView } from "@keelson/scheduling";
@@ -21,6 +23,15 @@ import { deviceSelectorsMax } from "./limits.ts";
 type Selection = ReturnType<DeviceView["selects"]>;
 /** A device object is replaced when its slice changes, so its results stay valid. */
 type Selector = { readonly compiled: Cel.CompileResult; readonly results: WeakMap<Device, Selection> };
+
+export type DeviceListeners = {
+  /** A pod with claims may have become schedulable. */
+  readonly onChange: () => void;
+  /** A class has changed, and with it perhaps the extended resources that devices provide. */
+  readonly onClass: () => void;
+  /** A claim has changed that is or was reserved for this pod. */
+  readonly onReserved: (pod: ObjectKey) => void;
+};
 
 export class DeviceFollower implements DeviceView {
   readonly #claims: Informer<ResourceClaim>;
@@ -33,8 +44,7 @@ export class DeviceFollower implements DeviceView {
   readonly #selectors = new Map<string, Selector>();
   #cel: typeof Cel | undefined;
 
-  /** `onChange` is called when a pod with claims may have become schedulable. */
-  constructor(informers: Informers, onChange: () => void) {
+  constructor(informers: Informers, { onChange, onClass, onReserved }: DeviceListeners) {
     this.#claims = informers.of(resources.resourceclaims, {
       indexes: { pool: ({ status }) => [...new Set(resultsOf(status?.allocation).map(poolOf))] },
     });
@@ -44,9 +54,16 @@ export class DeviceFollower implements DeviceView {
         pool: ({ spec }) => [poolKey(spec.driver, spec.pool.name)],
       },
     });
-    this.#classes = informers.of(resources.deviceclasses);
+    this.#classes = informers.of(resources.deviceclasses, {
+      indexes: { resource: ({ spec }) => (spec.extendedResourceName === undefined ? [] : [spec.extendedResourceName]) },
+    });
     this.#rules = informers.of(resources.devicetaintrules);
     this.#onChange = onChange;
+    this.#classes.onChange(onClass);
+    this.#claims.onChange(({ object, previous }) => {
+      for (const claim of [previous, object])
+        for (const { name } of claim?.status?.reservedFor ?? []) onReserved(`${claim?.metadata.namespace}/${name}`);
+    });
     for (const informer of [this.#claims, this.#slices, this.#classes, this.#rules]) informer.onChange(onChange);
   }
 
@@ -71,6 +88,21 @@ export class DeviceFollower implements DeviceView {
     return this.#classes.get(name);
   }
 
+  /** Of several classes with the same `extendedResourceName`, the newest counts, and then the first by name. */
+  classOfResource(resource: string): DeviceClass | undefined {
+    if (resource.startsWith(deviceClassResourcePrefix))
+      return this.#classes.get(resource.slice(deviceClassResourcePrefix.length));
+    const createdMs = ({ metadata }: DeviceClass): number => parseTime(metadata.creationTimestamp) ?? 0;
+    const named = this.#classes.by("resource", resource);
+    return named.toSorted((a, b) => createdMs(b) - createdMs(a) || (keyOf(a) < keyOf(b) ? -1 : 1))[0];
+  }
+
+  extendedClaimOf(pod: { readonly namespace: string; readonly uid: string }): ResourceClaim | undefined {
+    const owned = this.#claims.by("owner", pod.uid).filter(({ metadata }) => metadata.namespace === pod.namespace);
+    const claim = owned.find(isExtendedResourceClaim);
+    return claim === undefined ? undefined : this.claim(keyOf(claim));
+  }
+
   slicesOfNode(name: string): readonly ResourceSlice[] {
     return this.#slices.by("node", name);
   }
@@ -81,7 +113,8 @@ export class DeviceFollower implements DeviceView {
 
   allocated(pool: string): readonly DeviceRequestAllocationResult[] {
     const byClaim = new Map<string | undefined, AllocationResult | undefined>();
-    for (const { claim, allocation } of this.#assumed) byClaim.set(claim.metadata.uid, allocation);
+    // A claim that is still to be created has no UID. Its devices count twice from its allocation until the assumption ends.
+    for (const { claim, allocation } of this.#assumed) byClaim.set(claim.metadata.uid ?? keyOf(claim), allocation);
     for (const { metadata, status } of this.#claims.by("pool", pool)) byClaim.set(metadata.uid, status?.allocation);
     return [...byClaim.values()].flatMap(resultsOf).filter((result) => poolOf(result) === pool);
   }

@@ -53,7 +53,8 @@ export async function preempt(
   cache.promises.promise(pod, preemption.node);
   logger.log("info", "preempting", { pod: pod.key, node: preemption.node, why: preemption.why });
   await evictVictims(binder, preemption.victims, pod, preemption.node);
-  return { message: say(undefined), nominated: preemption.node };
+  const found = `found a potential placement for pod on node ${preemption.node}`;
+  return { message: say(`${found}, preempting ${preemption.victims.length} victims`), nominated: preemption.node };
 }
 
 /** Whether the pod was preempted, rather than terminating for another reason, which could take indefinitely. */

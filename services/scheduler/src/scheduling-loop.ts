@@ -2,6 +2,7 @@
 // run one at a time; bindings run concurrently up to a limit. After a failed binding the pod is forgotten by the cache
 // and requeued. Pods that need extenders have their cycles one after another beside the loop, so a slow extender delays
 // no other pod.
+import { resources } from "@keelson/api";
 import { AppError, assert, AssertionFailure, messageOf, type Prng } from "@keelson/base";
 import type { Clock, Scope, Telemetry } from "@keelson/ports";
 import { untilStopped } from "@keelson/process";
@@ -19,17 +20,19 @@ import {
   type SchedulingQueue,
   type VolumePlan,
 } from "@keelson/scheduling";
+import { usesDevices } from "@keelson/scheduling/internal";
 import {
   bindByExtender,
   bindPod,
   mayAct,
+  nominate,
   recordFailure,
   schedulerNameOf,
   reportUnschedulable,
   type BinderWorld,
   type BindOutcome,
 } from "./binder.ts";
-import { releaseClaims, reserveClaims } from "./claim-binder.ts";
+import { type ClaimOutcome, releaseClaims, reserveClaims } from "./claim-binder.ts";
 import type { ClusterFollower } from "./cluster-follower.ts";
 import type { Extender } from "./extender.ts";
 import { askAboutNodes } from "./extenders.ts";
@@ -93,7 +96,7 @@ export class SchedulingLoop {
         sinceMs = clock.monoMs();
         continue;
       }
-      if (usesDevices(queued.info) && !follower.devices.isLoaded) {
+      if (!follower.devices.isLoaded && usesDevices(queued.info, follower.devices)) {
         await follower.devices.load();
         queue.again(queued.info);
       } else if (this.#extendersOf(queued.info).length === 0) this.#tryScheduleOne(queued, scope);
@@ -187,7 +190,7 @@ export class SchedulingLoop {
   #scheduleOne(queued: QueuedPod, scope: Scope, profile: SchedulingProfile): void {
     const { clock, follower, metrics, queue, telemetry } = this.#options;
     const { info } = queued;
-    follower.cache.forget(info); // it may still be assumed from waiting for its volumes
+    follower.cache.forget(info); // it may still be assumed from waiting for its volumes or devices
     const startedMs = clock.monoMs();
     const parent = follower.traces.get(info.key);
     const span = telemetry.span("schedule pod", { parent, attributes: { pod: info.key, attempts: queued.attempts } });
@@ -196,6 +199,7 @@ export class SchedulingLoop {
       pod: info,
       prng: this.#prngOf(queued),
       profile,
+      nominatedNode: info.pod.status?.nominatedNodeName,
     });
     metrics.decided(decision.kind, clock.monoMs() - startedMs);
     this.#remember(queued, decision);
@@ -232,14 +236,15 @@ export class SchedulingLoop {
     );
   }
 
-  /** The volume writes that the pod needs; "awaited" if binding is already in progress; undefined if all are bound. */
+  /** The volume writes that the pod needs; "awaited" if it only has to go on waiting; undefined if all are bound. */
   #missingVolumes({ info }: QueuedPod, node: string): VolumePlan | "awaited" | undefined {
     const { cache } = this.#options.follower;
     const state = cache.node(node);
     const plan = info.claims.length === 0 || state === undefined ? undefined : planVolumes(info, state.node, cache);
     if (plan === undefined || typeof plan === "string") return undefined;
     if (plan.reserve.length + plan.provision.length > 0) return plan;
-    return plan.awaited.length > 0 ? "awaited" : undefined;
+    if (plan.awaited.length === 0) return undefined;
+    return info.pod.status?.nominatedNodeName === node ? "awaited" : plan;
   }
 
   /** The pod stays assumed on the node until its volumes are bound; then it is scheduled again. */
@@ -256,12 +261,24 @@ export class SchedulingLoop {
       });
       for (const { volume } of volumes.reserve) follower.volumes.giveBack(volume);
       follower.cache.forget(info);
+      await this.#nominate(info, "", scope);
       queue.retryLater(info, clock.monoMs());
       return;
     }
+    const isNominated = await this.#nominate(info, node, scope);
     // Wait until the informers show these writes, or the next cycle would repeat them.
     await untilStopped(scope, follower.volumes.reached(outcome.revisions));
-    queue.again(info);
+    if (isNominated) queue.again(info);
+    else queue.retryLater(info, clock.monoMs());
+  }
+
+  /** Sets or clears the pod's nominated node, and waits until the queue has that version. False if the write failed. */
+  async #nominate(info: PodInfo, node: string, scope: Scope): Promise<boolean> {
+    const { binder, informers } = this.#options;
+    if ((info.pod.status?.nominatedNodeName ?? "") === node) return true;
+    const revision = await nominate(binder, info, node);
+    if (revision !== undefined) await untilStopped(scope, informers.of(resources.pods).reached(revision));
+    return revision !== undefined;
   }
 
   async #bind(
@@ -275,32 +292,38 @@ export class SchedulingLoop {
     const parentRevision = Number(info.pod.metadata?.resourceVersion ?? 0);
     const cause = { traceparent, parentRevision: parentRevision > 0 ? parentRevision : undefined, why };
     const extender = this.#extendersOf(info).find(({ options }) => options.bindVerb !== undefined);
-    const problem = usesDevices(info) ? await this.#reserveClaims(queued, node, scope) : undefined;
+    const claims = usesDevices(info, follower.devices) ? await this.#reserveClaims(queued, node, scope) : undefined;
+    if (claims?.kind === "waiting") {
+      await this.#nominate(info, node, scope);
+      return queue.expect(info, clock.monoMs(), claims.waitMs);
+    }
     const outcome: BindOutcome =
-      problem !== undefined
-        ? { kind: "failed", message: problem }
+      claims?.kind === "failed"
+        ? claims
         : await (extender === undefined
             ? bindPod(binder, info, node, cause)
             : bindByExtender(binder, info, node, extender));
     metrics.bound(outcome.kind, clock.monoMs() - startedMs, clock.monoMs() - queued.addedMs);
+    if (outcome.kind === "bound" && queued.isFlushed === true) metrics.boundAfterFlush();
     if (outcome.kind === "bound") return queue.done(info);
     telemetry.logger.log("warn", "binding failed", { pod: info.key, node, traceparent, reason: outcome.message });
     follower.cache.forget(info);
+    if (outcome.kind === "failed") await this.#nominate(info, "", scope);
     if (outcome.kind === "moot") queue.done(info);
     else queue.retryLater(info, clock.monoMs());
     queue.onEvent("pod-removed", clock.monoMs());
   }
 
-  /** Returns what went wrong, if anything. */
-  async #reserveClaims(queued: QueuedPod, name: string, scope: Scope): Promise<string | undefined> {
-    const { binder, follower } = this.#options;
+  async #reserveClaims(queued: QueuedPod, name: string, scope: Scope): Promise<ClaimOutcome> {
+    const { binder, follower, metrics } = this.#options;
     const { info } = queued;
     const node = follower.cache.node(name)?.node;
-    if (node === undefined || !this.#profileOf(info).filters.some((one) => one.name === devicePlugin)) return undefined;
-    const world = { binder, devices: follower.devices, scope, prng: this.#prngOf(queued) };
-    const problem = await reserveClaims(world, info, node);
-    if (problem !== undefined) recordFailure(binder, info, problem);
-    return problem;
+    const profile = this.#profileOf(info);
+    if (node === undefined || !profile.filters.some((one) => one.name === devicePlugin)) return { kind: "ready" };
+    const world = { binder, devices: follower.devices, scope, prng: this.#prngOf(queued), profile, metrics };
+    const outcome = await reserveClaims(world, info, node);
+    if (outcome.kind === "failed") recordFailure(binder, info, outcome.message);
+    return outcome;
   }
 
   async #report(queued: QueuedPod, decision: Unschedulable): Promise<void> {
@@ -337,8 +360,4 @@ export class SchedulingLoop {
     });
     telemetry.logger.log("debug", "decided", { pod: queued.info.key, attempts: queued.attempts, why });
   }
-}
-
-function usesDevices({ pod }: PodInfo): boolean {
-  return pod.spec?.resourceClaims !== undefined;
 }

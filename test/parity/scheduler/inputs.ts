@@ -24,6 +24,9 @@ const gpu = "example.com/gpu";
 const driver = "disks.example.com";
 const profileNames = ["default-scheduler", "second", "third"];
 const claimCount = 12;
+/** Kubernetes 1.36 changed this score, and Keelson follows it. The comparison runs 1.34, so every profile disables it. */
+const changedScore = "NodeResourcesBalancedAllocation";
+const plainProfile = { plugins: { multiPoint: { disabled: [{ name: changedScore }] } } };
 
 export function randomRound(prng: Prng, podCount: number, base: { kubeconfig: string; extenderUrl: string }): Round {
   const nodes = Array.from({ length: 6 + prng.below(14) }, (_, index) => nodeOf(prng, `n${index}`));
@@ -43,7 +46,10 @@ export function randomRound(prng: Prng, podCount: number, base: { kubeconfig: st
     kind: "KubeSchedulerConfiguration",
     clientConnection: { kubeconfig: base.kubeconfig },
     leaderElection: { leaderElect: false },
-    profiles: profileNames.map((name, index) => ({ schedulerName: name, ...(index === 0 ? {} : profileOf(prng)) })),
+    profiles: profileNames.map((name, index) => ({
+      schedulerName: name,
+      ...(index === 0 ? plainProfile : profileOf(prng)),
+    })),
     extenders: [extender],
   };
   const pods = Array.from({ length: podCount }, (_, index) => podOf(prng, `p${index}`, names));
@@ -55,7 +61,7 @@ function profileOf(prng: Prng): object {
   const named = (names: readonly string[]) => names.map((name) => ({ name }));
   const weighted = (names: readonly string[]) => names.map((name) => ({ name, weight: prng.below(8) }));
   const scores = ["TaintToleration", "NodeAffinity", "NodeResourcesFit", "PodTopologySpread", "InterPodAffinity"];
-  scores.push("NodeResourcesBalancedAllocation", "ImageLocality");
+  scores.push("ImageLocality");
   const disk = { matchExpressions: [{ key: "disk", operator: "In", values: [prng.pick(["ssd", "hdd"])] }] };
   const type = prng.pick(["LeastAllocated", "MostAllocated", "RequestedToCapacityRatio"]);
   const shape = [10, 45, 100].map((utilization) => ({ utilization, score: prng.below(11) }));
@@ -69,7 +75,6 @@ function profileOf(prng: Prng): object {
         ...(type === "RequestedToCapacityRatio" ? { requestedToCapacityRatio: { shape } } : {}),
       },
     },
-    NodeResourcesBalancedAllocation: { resources: named(resources) },
     InterPodAffinity: { hardPodAffinityWeight: prng.below(20), ignorePreferredTermsOfExistingPods: prng.chance(0.3) },
     NodeAffinity: {
       addedAffinity: prng.chance(0.4)
@@ -92,7 +97,7 @@ function profileOf(prng: Prng): object {
   );
   return {
     plugins: {
-      multiPoint: { enabled: weighted(reweighted), disabled: named(some(removable, 0.1)) },
+      multiPoint: { enabled: weighted(reweighted), disabled: named([...some(removable, 0.1), changedScore]) },
       filter: { disabled: named(some(["TaintToleration", "NodeUnschedulable", "NodeVolumeLimits"], 0.2)) },
       // The plug-ins that are enabled here score without their preScore step, which multiPoint may have disabled.
       score: {

@@ -1,6 +1,6 @@
 // Decides whether evicting a running pod would improve its placement. It runs a scheduling cycle as if the pod had left
 // its node, and proposes a move only if that cycle chooses another node that is better by one of the strategies.
-import { controllerOf, type Pod } from "@keelson/api";
+import { controllerOf, type Pod, resourceClaimsOf } from "@keelson/api";
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import type { NodeView } from "./cluster/node-state.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
@@ -31,7 +31,7 @@ const strategyOfFilter: Readonly<Record<string, DeschedulingStrategy>> = {
 export function isMovable({ pod, priority, terminating }: PodInfo): boolean {
   const { metadata, spec } = pod;
   const annotations = metadata.annotations ?? {};
-  if (terminating || keepAnnotation in annotations || (spec?.resourceClaims ?? []).length > 0) return false;
+  if (terminating || keepAnnotation in annotations || resourceClaimsOf(pod).length > 0) return false;
   if (!replacingOwners.includes(controllerOf(pod)?.kind ?? "")) return false;
   const hasLocalData = spec?.volumes?.some((one) => (one.emptyDir ?? one.hostPath ?? one.ephemeral) !== undefined);
   return evictAnnotation in annotations || (priority < systemCriticalPriority && hasLocalData !== true);

@@ -39,7 +39,7 @@ export type Found = {
 };
 
 /** Finds enough feasible nodes to score, visiting nodes in name order from a random start. */
-export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podClass: PodClass): Found {
+export function findFeasible({ view, pod, prng, profile, nominatedNode }: ScheduleInput, podClass: PodClass): Found {
   const { size } = view.slots;
   const across = crossNodeFilter(pod, view, profile);
   const beside = withNominatedPods(pod, view, profile, across !== undefined || pod.claims.length > 0);
@@ -51,6 +51,9 @@ export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podCla
   const only = onlyNode(pod, profile.filters);
   if (only !== undefined)
     return evaluateOnlyNode(view, only, (node) => firstReason(node.slot, podClass.ask(node, pod.key)));
+  const awaited = nominatedNode === undefined ? undefined : view.node(nominatedNode);
+  if (awaited !== undefined && firstReason(awaited.slot, podClass.ask(awaited, pod.key)) === undefined)
+    return { feasible: Int32Array.of(awaited.slot), evaluated: 1, rejections: undefined };
   const own = view.node(view.promises.nodeOf(pod.key) ?? "");
   // The nominated node may be rejected for the rest of the class, and so have no cached score.
   if (own !== undefined) podClass.assess(own);

@@ -34,3 +34,7 @@ export const abandonedSearchesMax = 3;
 /** The API's limits on the devices and on the pods of one resource claim. */
 export const claimDevicesMax = 32;
 export const claimConsumersMax = 256;
+/** The API's limit on the alternatives in one `firstAvailable`. */
+export const alternativesMax = 8;
+/** How long after their allocation devices must meet their binding conditions, unless the profile sets the time. */
+export const deviceBindingTimeoutMs = 600_000;

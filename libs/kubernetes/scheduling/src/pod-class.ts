@@ -5,6 +5,8 @@ import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import { type ChangeReader, ensureLength } from "./cluster/node-slots.ts";
 import type { NodeState, NodeView } from "./cluster/node-state.ts";
 import { needsKey, type PodNeeds } from "./cluster/pod-info.ts";
+import { dynamicResources } from "./devices/claims.ts";
+import { withDeviceResources } from "./devices/extended-resources.ts";
 import { onlyNode } from "./filters/node-filters.ts";
 import type { NodeFilter, Rejection, ScorePlugin, SlotFilter } from "./framework.ts";
 import { rejectionsKeptMax } from "./limits.ts";
@@ -22,10 +24,17 @@ type NodeScore = {
 
 /** Returns the pod's equivalence class, brought up to date with all node changes. */
 export function classOf(pod: PodNeeds, cluster: ClusterCache, profile: SchedulingProfile): PodClass {
+  const { devices } = cluster;
+  const mayClaim = pod.request.scalars.size > 0 && devices !== undefined && profile.filters.includes(dynamicResources);
+  const needs = mayClaim ? withDeviceResources(pod, devices) : pod;
   // A pod that is pinned to one node is not worth caching.
-  if (onlyNode(pod, profile.filters) !== undefined) return new PodClass(pod, cluster, profile);
-  const key = `${profile.schedulerName} ${needsKey(pod)}`;
-  const podClass = cluster.classes.get(key, () => new PodClass(pod, cluster, profile));
+  if (onlyNode(pod, profile.filters) !== undefined) return new PodClass(needs, cluster, profile);
+  const create = (): PodClass => new PodClass(needs, cluster, profile);
+  // Devices change while their nodes do not, so results that depend on them cannot be cached.
+  const podClass =
+    needs.deviceResources === undefined
+      ? cluster.classes.get(`${profile.schedulerName} ${needsKey(pod)}`, create)
+      : create();
   podClass.catchUp();
   return podClass;
 }

@@ -2,7 +2,7 @@
 // here, and give it a row in the table of schedule.test.ts.
 import type { NodeAffinity, TopologySpreadConstraint } from "@keelson/api";
 import type { FilterPlugin, ScorePlugin } from "./framework.ts";
-import { dynamicResources } from "./devices/claims.ts";
+import { alternativesScore, dynamicResources } from "./devices/claims.ts";
 import { nodeVolumeLimits, volumeZone } from "./filters/csi-filters.ts";
 import { interPodAffinity } from "./filters/inter-pod-affinity.ts";
 import {
@@ -38,6 +38,8 @@ export type SchedulingProfile = {
   readonly preempts?: boolean;
   /** How many candidate nodes preemption compares: the larger of the two. */
   readonly preemptionCandidates?: { readonly percentage: number; readonly absolute: number };
+  /** How long after their allocation devices must meet their binding conditions. */
+  readonly bindingTimeoutMs?: number;
 };
 
 /** The settings of the plug-ins that have any. */
@@ -86,6 +88,7 @@ export function pluginsWith(args: PluginArgs): Pick<SchedulingProfile, "filters"
       resourcesFitScore(args.strategy),
       spreadScore(defaultConstraints),
       podAffinityScore(args.affinity),
+      alternativesScore,
       balancedAllocation(args.balanced),
       imageLocality,
     ],

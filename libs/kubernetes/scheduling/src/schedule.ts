@@ -35,6 +35,8 @@ export type ScheduleInput = {
   readonly prng: Prng;
   /** Cached results are keyed by the profile's scheduler name. */
   readonly profile: SchedulingProfile;
+  /** The node that the pod has been waiting for. If it fits, it is chosen without a look at the others. */
+  readonly nominatedNode?: string | undefined;
 };
 
 /** Decides where a pod goes. */
@@ -64,7 +66,10 @@ export function schedulePod(input: ScheduleInput): Decision {
     scores,
     feasible: feasible.length,
     evaluated,
-    why: `${feasible.length} of ${view.nodeCount} nodes fit${ranking}`,
+    why:
+      node === input.nominatedNode
+        ? `its nominated node ${node} fits`
+        : `${feasible.length} of ${view.nodeCount} nodes fit${ranking}`,
   };
 }
 

@@ -59,6 +59,7 @@ const userRoles: readonly BootstrapRole[] = [
     name: "system:monitoring",
     rules: [
       paths("/healthz", "/healthz/*", "/livez", "/livez/*", "/metrics", "/metrics/slis", "/readyz", "/readyz/*"),
+      paths("/flagz", "/statusz"),
       on("get", "core", "nodes/metrics"),
     ],
   },
@@ -315,6 +316,7 @@ const componentRoles: readonly BootstrapRole[] = [
       on(read, "resource.k8s.io", "deviceclasses resourceslices resourceclaims"),
       on("get list patch update watch", "resource.k8s.io", "resourceclaims resourceclaims/status"),
       on("patch update", "resource.k8s.io", "resourceclaims/binding"),
+      on("create delete", "resource.k8s.io", "resourceclaims"),
       on(read, "resource.k8s.io", "devicetaintrules"),
       on("update", "core", "pods/finalizers"),
       // For the descheduler. The scheduler may delete pods anyway.

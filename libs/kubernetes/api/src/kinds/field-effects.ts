@@ -11,7 +11,6 @@ export type FieldWithoutEffect = {
 };
 
 const noStart = (what: string): FieldWithoutEffect => ({ missing: `${what}, so the pod does not start` });
-const noBindingConditions = { missing: "a device with binding conditions is never allocated" };
 const noDerivedAttributes = { missing: "constraints see only the attributes that a driver publishes" };
 const windowsOnly = { missing: "it applies only on Windows nodes, which are not supported" };
 
@@ -51,10 +50,7 @@ export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> =
   "core.v1.PodSecurityContext.windowsOptions": windowsOnly,
   "core.v1.SecurityContext.windowsOptions": windowsOnly,
   "core.v1.VolumeResourceRequirements.limits": { missing: "the size of a volume is not limited" },
-  "resource.v1.Device.bindingConditions": noBindingConditions,
-  "resource.v1.Device.bindingFailureConditions": noBindingConditions,
   "resource.v1.Device.nodeAllocatableResources": { missing: "devices do not count against a node's CPU or memory" },
-  "resource.v1.DeviceClassSpec.extendedResourceName": { missing: "pods get these devices only through claims" },
   "resource.v1.DeviceCounterConsumption.compatibilityGroups": {
     missing: "only the counters limit which devices go together",
   },

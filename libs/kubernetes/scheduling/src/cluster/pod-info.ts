@@ -4,6 +4,7 @@ import {
   jsonEqual,
   keyOf,
   parseTime,
+  type Node,
   type NodeSelectorTerm,
   type PreferredSchedulingTerm,
   type ObjectKey,
@@ -72,7 +73,13 @@ export type PodNeeds = Pick<
   | "requiredNodeTerms"
   | "preferredNodeTerms"
   | "features"
->;
+> & {
+  /** The requested extended resources that a DeviceClass provides, each with the devices that a node has for it. */
+  readonly deviceResources?: ReadonlyMap<string, (node: Node) => DeviceSupply> | undefined;
+};
+
+/** How many devices of a class a node can reach, and how many of those are allocated. */
+export type DeviceSupply = { readonly allocatable: number; readonly used: number };
 
 /** The key of the pod's equivalence class. */
 export function needsKey(needs: PodNeeds): string {
@@ -160,11 +167,13 @@ function startedMsOf({ status }: Pod): number {
 
 function claimsOf(pod: Pod): readonly PodClaim[] {
   const namespace = pod.metadata?.namespace ?? "";
-  return (pod.spec?.volumes ?? []).flatMap((volume): readonly PodClaim[] => {
+  const claims = (pod.spec?.volumes ?? []).flatMap((volume): readonly PodClaim[] => {
     const name = volume.persistentVolumeClaim?.claimName;
     if (name !== undefined) return [{ key: `${namespace}/${name}`, isEphemeral: false }];
     return volume.ephemeral === undefined ? [] : [{ key: `${keyOf(pod)}-${volume.name}`, isEphemeral: true }];
   });
+  // Several volumes may name one claim, which still needs only one PersistentVolume.
+  return claims.length < 2 ? claims : [...new Map(claims.map((claim) => [claim.key, claim])).values()];
 }
 
 type Preferred = readonly { readonly weight: number; readonly podAffinityTerm: PodAffinityTerm }[] | undefined;

@@ -24,6 +24,16 @@ it.each([
   expect(podInfo(pod(wanted, granted, reason)).request.cpuMilli).toBe(cpuMilli);
 });
 
+it("pod-level requests that are being lowered stay reserved until the node has lowered them", () => {
+  const { metadata, spec, status } = pod("100m", "100m");
+  const shrinking = {
+    metadata,
+    spec: { containers: spec?.containers ?? [], resources: { requests: { cpu: "1" } } },
+    status: { ...status, allocatedResources: { cpu: "2" } },
+  };
+  expect(podInfo(shrinking).request.cpuMilli).toBe(2_000);
+});
+
 it("a change of the status alone can change the reservation", () => {
   const shrinking = podInfo(pod("1", "2"));
   expect(renewedInfo(shrinking, pod("1", "2"))).toBeDefined();

@@ -10,10 +10,12 @@ import {
 } from "@keelson/api";
 
 type Requests = NonNullable<ContainerStatus["allocatedResources"]>;
+/** The status of a container or of a pod. */
+type Granted = Pick<ContainerStatus, "allocatedResources" | "resources">;
 
 /**
- * The pod's spec, with the larger of each container's wanted and granted requests. A resize that the node has found
- * infeasible will never happen, so only what is granted counts then.
+ * The pod's spec, with the larger of the wanted and the granted requests, for each container and at pod level. A resize that
+ * the node has found infeasible will never happen, so only what is granted counts then.
  */
 export function reservedSpec({ spec, status }: Pod): PodSpec | undefined {
   const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
@@ -21,15 +23,23 @@ export function reservedSpec({ spec, status }: Pod): PodSpec | undefined {
   const isInfeasible = status?.conditions?.some(
     ({ type, reason }) => type === "PodResizePending" && reason === "Infeasible",
   );
-  const reserved = (container: Container): Container => {
-    const wanted = container.resources?.requests;
-    const found = statuses.find(({ name }) => name === container.name);
+  const reserved = <T extends Pick<Container, "resources">>(owner: T, found: Granted | undefined): T => {
+    const wanted = owner.resources?.requests;
     const granted = [found?.allocatedResources, found?.resources?.requests].filter((one) => one !== undefined);
-    if (granted.every((one) => jsonEqual(one, wanted ?? {}))) return container;
+    if (granted.every((one) => jsonEqual(one, wanted ?? {}))) return owner;
     const requests = largest(isInfeasible === true ? granted : [wanted ?? {}, ...granted]);
-    return { ...container, resources: { ...container.resources, requests } };
+    return { ...owner, resources: { ...owner.resources, requests } };
   };
-  return { ...spec, containers: spec.containers.map(reserved), initContainers: spec.initContainers?.map(reserved) };
+  const ofContainer = (container: Container): Container =>
+    reserved(
+      container,
+      statuses.find(({ name }) => name === container.name),
+    );
+  return {
+    ...(spec.resources?.requests === undefined ? spec : reserved(spec, status)),
+    containers: spec.containers.map(ofContainer),
+    initContainers: spec.initContainers?.map(ofContainer),
+  };
 }
 
 /** Whether the two versions of a pod reserve the same. */

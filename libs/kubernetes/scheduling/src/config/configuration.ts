@@ -48,7 +48,7 @@ function readProfiles(root: Fields, extenders: readonly ExtenderConfig[], findin
     .flatMap(({ managedResources }) => managedResources)
     .flatMap(({ name, ignoredByScheduler }) => (ignoredByScheduler ? [name] : []));
   const profiles = items.map((item): SchedulingProfile => {
-    const { preemptionCandidates, ignored, ...args } = readPluginArgs(item);
+    const { preemptionCandidates, bindingTimeoutMs, ignored, ...args } = readPluginArgs(item);
     const all = pluginsWith({ ...args, ignored: { ...ignored, names: [...ignored.names, ...ofExtenders] } });
     return {
       schedulerName:
@@ -56,6 +56,7 @@ function readProfiles(root: Fields, extenders: readonly ExtenderConfig[], findin
       percentageOfNodesToScore: item.int("percentageOfNodesToScore", 0, 100) ?? percentage,
       ...selectPlugins(item.object("plugins"), all),
       ...(preemptionCandidates === undefined ? {} : { preemptionCandidates }),
+      ...(bindingTimeoutMs === undefined ? {} : { bindingTimeoutMs }),
     };
   });
   const names = profiles.map(({ schedulerName }) => schedulerName);

@@ -4,7 +4,7 @@ import { defaultArgs, type PluginArgs, type SchedulingProfile } from "../profile
 import { defaultResources, type ScoringStrategy, type WeightedResource } from "../scores/resource-scores.ts";
 import { type Fields, rejectDuplicates } from "./fields.ts";
 
-export type ProfileArgs = PluginArgs & Pick<SchedulingProfile, "preemptionCandidates">;
+export type ProfileArgs = PluginArgs & Pick<SchedulingProfile, "preemptionCandidates" | "bindingTimeoutMs">;
 
 export const configApiVersion = "kubescheduler.config.k8s.io/v1";
 
@@ -13,8 +13,10 @@ const readers: ReadonlyMap<string, (args: Fields) => Partial<ProfileArgs>> = new
     DefaultPreemption: readPreemption,
     DynamicResources: (args: Fields) => {
       args.withoutEffect(["filterTimeout"], "the search for devices is limited by a number of steps");
-      args.withoutEffect(["bindingTimeout"], "devices with binding conditions are not allocated");
-      return {};
+      const bindingTimeoutMs = args.durationMs("bindingTimeout");
+      if (bindingTimeoutMs === undefined) return {};
+      if (bindingTimeoutMs < 1_000) args.reject("bindingTimeout", "must be at least 1 second");
+      return { bindingTimeoutMs };
     },
     InterPodAffinity: (args: Fields) => ({
       affinity: {

@@ -17,7 +17,7 @@ const allNames = [
 
 /** Upstream's plug-ins that may be enabled at a point where ours do nothing. */
 const idleAt: Readonly<Record<string, readonly string[]>> = {
-  score: ["VolumeBinding", "DynamicResources"],
+  score: ["VolumeBinding"],
   postFilter: ["DynamicResources"],
 };
 

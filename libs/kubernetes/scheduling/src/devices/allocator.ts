@@ -44,6 +44,9 @@ export function allocate(claims: readonly ResourceClaim[], node: Node, view: Dev
       ...(alternative.adminAccess === true ? { adminAccess: true } : {}),
       ...(alternative.tolerations === undefined ? {} : { tolerations: alternative.tolerations }),
       ...(consumption === undefined ? {} : { shareID: "", consumedCapacity: consumption }),
+      ...((device.bindingConditions ?? []).length === 0
+        ? {}
+        : { bindingConditions: device.bindingConditions, bindingFailureConditions: device.bindingFailureConditions }),
     }));
     const [config, nodeSelector] = [configOf(claim, choices, view), selectorOf(choices, node)];
     return { devices: { results, config }, ...(nodeSelector === undefined ? {} : { nodeSelector }) };
@@ -163,7 +166,7 @@ function appliesTo(requests: readonly string[] | undefined, { name }: Alternativ
   return (requests ?? []).length === 0 || (requests ?? []).some((own) => own === name || name.startsWith(`${own}/`));
 }
 
-/** The classes' configuration comes first, so that the claim's overrides it. */
+/** The classes' configuration comes first, so that the claim's overrides it. An entry for all requests names none. */
 function configOf(claim: ResourceClaim, choices: readonly Choice[], view: DeviceView): DeviceAllocationConfiguration[] {
   const chosen = [...new Set(choices.map(({ alternative }) => alternative))];
   const ofClasses = [...Map.groupBy(chosen, ({ deviceClassName }) => deviceClassName)].flatMap(([className, users]) =>
@@ -176,7 +179,9 @@ function configOf(claim: ResourceClaim, choices: readonly Choice[], view: Device
   const own = (claim.spec.devices.config ?? []).filter(({ requests }) =>
     chosen.some((one) => appliesTo(requests, one)),
   );
-  return [...ofClasses, ...own.map((config) => ({ ...config, source: "FromClaim" }))];
+  return [...ofClasses, ...own.map((config) => ({ ...config, source: "FromClaim" }))].map(({ requests, ...config }) =>
+    chosen.every((one) => appliesTo(requests, one)) ? config : { ...config, requests },
+  );
 }
 
 /** The nodes that reach all of the devices. A slice's selector has exactly one term. */

@@ -13,6 +13,10 @@ export interface DeviceView {
   /** Includes an allocation that is still being written. */
   claim(key: ObjectKey): ResourceClaim | undefined;
   deviceClass(name: string): DeviceClass | undefined;
+  /** The class whose devices satisfy the extended resource. Without this method, no class does. */
+  classOfResource?(resource: string): DeviceClass | undefined;
+  /** The claim that an earlier attempt created for the extended resources of this pod. */
+  extendedClaimOf?(pod: { readonly namespace: string; readonly uid: string }): ResourceClaim | undefined;
   /** The slices with this `nodeName`; for "", those without one. */
   slicesOfNode(name: string): readonly ResourceSlice[];
   /** By `poolKey`. */

@@ -28,7 +28,7 @@ export type PoolDevice = {
 export type Consumption = Readonly<Record<string, QuantityText>>;
 
 export class NodeDevices {
-  /** In a stable order. */
+  /** In a stable order, with those that have binding conditions last: the others can be used at once. */
   readonly devices: PoolDevice[] = [];
   /** False while a driver is publishing or replacing the slices of a pool, which is left out until then. */
   isComplete = true;
@@ -41,11 +41,17 @@ export class NodeDevices {
     const reached = near.filter(({ spec }) => reaches(spec, node));
     for (const key of [...new Set(reached.map(({ spec }) => poolKey(spec.driver, spec.pool.name)))].sort())
       this.#addPool(key, node, view);
+    const rank = ({ device }: PoolDevice): number => Math.sign(device.bindingConditions?.length ?? 0);
+    this.devices.sort((a, b) => rank(a) - rank(b));
+  }
+
+  isInUse({ id }: PoolDevice): boolean {
+    return (this.#users.get(id) ?? 0) > 0;
   }
 
   /** Takes the device, or the given share of it. Returns false, and changes nothing, if not enough is left. */
   take(device: PoolDevice, consumption: Consumption | undefined): boolean {
-    if (consumption === undefined && (this.#users.get(device.id) ?? 0) > 0) return false;
+    if (consumption === undefined && this.isInUse(device)) return false;
     if (this.#costs(device, consumption).some(([name, cost]) => cost > (this.#left.get(name) ?? 0n))) return false;
     this.#use(device, consumption);
     return true;
@@ -71,7 +77,7 @@ export class NodeDevices {
     for (const one of byName.values()) {
       for (const [name, { value }] of Object.entries(one.device.capacity ?? {}))
         this.#add(`${one.id} ${name}`, nanosOf(value));
-      if (reaches(one.reach, node) && (one.device.bindingConditions ?? []).length === 0) this.devices.push(one);
+      if (reaches(one.reach, node)) this.devices.push(one);
     }
     for (const result of view.allocated(key)) {
       const used = result.adminAccess === true ? undefined : byName.get(result.device);
@@ -135,6 +141,8 @@ export function consumptionOf({ device, driver }: PoolDevice, requests: Consumpt
   for (const [name, wanted] of Object.entries(requests)) {
     const capacity = propertyOf(device.capacity, name, driver);
     if (capacity === undefined || nanosOf(wanted) > nanosOf(capacity.value)) return undefined;
+    // A negative amount would add to what is left.
+    if (nanosOf(wanted) < 0n) return undefined;
   }
   const consumption: Record<string, QuantityText> = {};
   for (const [name, capacity] of Object.entries(device.capacity ?? {})) {

@@ -1,6 +1,7 @@
 // NodeResourcesFit: compares requests with the node's remaining allocatable. Limits and actual usage are ignored.
 import type { Amounts } from "../cluster/amounts.ts";
 import type { NodeView } from "../cluster/node-state.ts";
+import type { PodNeeds } from "../cluster/pod-info.ts";
 import type { FilterPlugin, Rejection } from "../framework.ts";
 
 /** Extended resources that are not checked: by name, or by the part before the slash. */
@@ -12,17 +13,21 @@ export function nodeResourcesFit({ names, groups }: IgnoredResources): FilterPlu
   return {
     name: "NodeResourcesFit",
     helpedBy: ["node-added", "node-changed", "pod-removed", "pod-changed"],
-    ofNode: ({ request }) => {
+    ofNode: ({ request, deviceResources }) => {
       const checked =
         request.scalars.size === 0
           ? request
           : { ...request, scalars: new Map([...request.scalars].filter(([name]) => !isIgnored(name))) };
-      return (node) => shortage(checked, node);
+      return (node) => shortage(checked, node, deviceResources);
     },
   };
 }
 
-function shortage(request: Amounts, node: NodeView): Rejection | undefined {
+function shortage(
+  request: Amounts,
+  node: NodeView,
+  deviceResources: PodNeeds["deviceResources"],
+): Rejection | undefined {
   const reasons: string[] = [];
   let resolvable = true;
   const need = (name: string, wanted: number, used: number, allocatable: number): void => {
@@ -40,7 +45,10 @@ function shortage(request: Amounts, node: NodeView): Rejection | undefined {
     node.allocatable.ephemeralStorage,
   );
   for (const [name, wanted] of request.scalars) {
-    need(name, wanted, node.requested.scalars.get(name) ?? 0, node.allocatable.scalars.get(name) ?? 0);
+    const allocatable = node.allocatable.scalars.get(name) ?? 0;
+    // DynamicResources looks for devices on a node that does not advertise the resource.
+    if (allocatable === 0 && deviceResources?.has(name) === true) continue;
+    need(name, wanted, node.requested.scalars.get(name) ?? 0, allocatable);
   }
   return reasons.length === 0 ? undefined : { plugin: "NodeResourcesFit", reasons, resolvable };
 }

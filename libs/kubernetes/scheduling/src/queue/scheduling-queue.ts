@@ -1,6 +1,6 @@
 // The scheduling queue. A pending pod is in one of four sub-queues: active (ready, highest priority first), backoff
 // (retried at a known time), unschedulable (retried after a relevant cluster event) or expecting (assumed on a node and
-// waiting for its volumes). Synchronous; time is an argument. Invariant: a pod is in at most one sub-queue, and in none
+// waiting for its volumes or devices). Synchronous; time is an argument. Invariant: a pod is in at most one sub-queue, and in none
 // during its scheduling cycle.
 import { assert, backoffMs, MinHeap } from "@keelson/base";
 import type { ObjectKey } from "@keelson/api";
@@ -14,6 +14,8 @@ export type QueuedPod = {
   readonly attempts: number;
   /** When the pod was first queued, for the scheduling latency metric. */
   readonly addedMs: number;
+  /** True if the pod was unschedulable, and is tried again only because its time was up. */
+  readonly isFlushed?: boolean;
 };
 
 type Entry = {
@@ -24,6 +26,9 @@ type Entry = {
   queuedMs: number;
   place: SubQueue;
   readonly order: number;
+  /** Whether `resume` was called since the pod was popped. */
+  isResumed: boolean;
+  isFlushed: boolean;
 };
 type SubQueue =
   | { readonly kind: "active" }
@@ -92,7 +97,16 @@ export class SchedulingQueue {
     }
     if (present !== undefined) this.#drop(present);
     const place: SubQueue = { kind: "deciding" };
-    const entry: Entry = { info, attempts: 0, addedMs: nowMs, queuedMs: nowMs, place, order: this.#order++ };
+    const entry: Entry = {
+      info,
+      attempts: 0,
+      addedMs: nowMs,
+      queuedMs: nowMs,
+      place,
+      order: this.#order++,
+      isResumed: false,
+      isFlushed: false,
+    };
     this.#entries.set(info.key, entry);
     if (info.claims.length > 0) this.#claiming.add(entry);
     this.#move(entry, { kind: "active" });
@@ -105,14 +119,19 @@ export class SchedulingQueue {
 
   /** Returns the highest-priority active pod. It stays tracked until `done`, `giveUp` or `retryLater`. */
   pop(nowMs: number): QueuedPod | undefined {
-    for (let due = this.#nextDue(); due !== undefined && due.dueMs <= nowMs; due = this.#nextDue())
+    for (let due = this.#nextDue(); due !== undefined && due.dueMs <= nowMs; due = this.#nextDue()) {
+      due.entry.isFlushed = due.entry.place.kind === "unschedulable";
       this.#move(due.entry, { kind: "active" });
+    }
     const entry = this.#nextActive();
     if (entry === undefined) return undefined;
     this.#active.pop();
     this.#move(entry, { kind: "deciding" });
     entry.attempts++;
-    return { info: entry.info, attempts: entry.attempts, addedMs: entry.addedMs };
+    const { info, attempts, addedMs, isFlushed } = entry;
+    entry.isResumed = false;
+    entry.isFlushed = false;
+    return { info, attempts, addedMs, isFlushed };
   }
 
   /** Removes a pod that was bound or deleted. Ignored if another pod with the same name has replaced it. */
@@ -147,11 +166,19 @@ export class SchedulingQueue {
     });
   }
 
-  /** Parks a pod that is assumed on a node and waits for its volumes, until one of its claims changes. */
-  expect(pod: PodInfo, nowMs: number): void {
+  /** Parks a pod that is assumed on a node and waits for its volumes or devices, until one of its claims changes. */
+  expect(pod: PodInfo, nowMs: number, waitMs = unschedulableRetryMs): void {
     const entry = this.#entryOf(pod);
     if (entry?.place.kind !== "deciding") return;
-    this.#move(entry, { kind: "expecting", dueMs: nowMs + unschedulableRetryMs });
+    const dueMs = nowMs + Math.min(waitMs, unschedulableRetryMs);
+    this.#move(entry, entry.isResumed ? { kind: "active" } : { kind: "expecting", dueMs });
+  }
+
+  /** Ends a pod's wait in `expect`. If the pod is in its cycle, which may have missed the change, it will not wait. */
+  resume(key: ObjectKey): void {
+    const entry = this.#entries.get(key);
+    if (entry?.place.kind === "expecting") this.#move(entry, { kind: "active" });
+    else if (entry !== undefined) entry.isResumed = true;
   }
 
   /** Returns the pod to the active queue immediately. */

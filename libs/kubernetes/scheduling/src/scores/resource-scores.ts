@@ -1,7 +1,9 @@
 // Scores by the share of a node's resources that would be requested: NodeResourcesFit with its three strategies, and
-// NodeResourcesBalancedAllocation, which prefers nodes whose resources are used evenly.
+// NodeResourcesBalancedAllocation, which prefers nodes whose resources the pod would leave more evenly used.
+import type { Node } from "@keelson/api";
 import type { Amounts } from "../cluster/amounts.ts";
 import type { NodeView } from "../cluster/node-state.ts";
+import type { DeviceSupply, PodNeeds } from "../cluster/pod-info.ts";
 import type { ScorePlugin } from "../framework.ts";
 import { nodeScoreMax } from "../limits.ts";
 
@@ -32,14 +34,16 @@ export function resourcesFitScore({ type, resources, shape }: ScoringStrategy): 
     name: "NodeResourcesFit",
     weight: 1,
     scale: "as-is",
-    ofNode: ({ weight: request }) => {
-      const counted = countedResources(resources, request);
+    ofNode: ({ weight: request, deviceResources }) => {
+      const counted = countedResources(resources, request, deviceResources);
       return (node) => {
         let [sum, weights] = [0, 0];
-        for (const { name, weight, wanted } of counted) {
-          const allocatable = amountOf(node.allocatable, name);
+        for (const resource of counted) {
+          const { name, weight, wanted } = resource;
+          const devices = devicesOn(node, resource);
+          const allocatable = devices?.allocatable ?? amountOf(node.allocatable, name);
           if (allocatable === 0) continue;
-          const score = scoreOf(amountOf(node.weighed, name) + wanted, allocatable);
+          const score = scoreOf((devices?.used ?? amountOf(node.weighed, name)) + wanted, allocatable);
           if (isShaped && score === 0) continue;
           sum += score * weight;
           weights += weight;
@@ -66,20 +70,31 @@ export function balancedAllocation(resources: readonly WeightedResource[]): Scor
     name: "NodeResourcesBalancedAllocation",
     weight: 1,
     scale: "as-is",
-    ofNode: ({ request }) => {
-      const counted = countedResources(resources, request);
-      // Pods without requests leave the balance as it is, so they would all go to the most balanced node.
-      return counted.every(({ wanted }) => wanted === 0) ? undefined : (node) => balance(node, counted);
+    ofNode: ({ request, deviceResources }) => {
+      const counted = countedResources(resources, request, deviceResources);
+      // Pods without requests leave every balance as it is.
+      return counted.every(({ wanted }) => wanted === 0) ? undefined : (node) => balanceChange(node, counted);
     },
   };
 }
 
-function balance(node: NodeView, counted: readonly CountedResource[]): number {
-  const shares: number[] = [];
-  for (const { name, wanted } of counted) {
-    const allocatable = amountOf(node.allocatable, name);
-    if (allocatable > 0) shares.push(Math.min(1, (amountOf(node.requested, name) + wanted) / allocatable));
+/** 75 if the pod leaves the node's balance as it is, up to 100 if it improves it, and down to 50 if it worsens it. */
+function balanceChange(node: NodeView, counted: readonly CountedResource[]): number {
+  const before: number[] = [];
+  const after: number[] = [];
+  for (const resource of counted) {
+    const devices = devicesOn(node, resource);
+    const allocatable = devices?.allocatable ?? amountOf(node.allocatable, resource.name);
+    if (allocatable === 0) continue;
+    const used = devices?.used ?? amountOf(node.requested, resource.name);
+    before.push(Math.min(1, used / allocatable));
+    after.push(Math.min(1, (used + resource.wanted) / allocatable));
   }
+  const half = nodeScoreMax / 2;
+  return half + Math.floor((half + balance(after) - balance(before)) / 2);
+}
+
+function balance(shares: readonly number[]): number {
   return Math.floor((1 - standardDeviation(shares)) * nodeScoreMax);
 }
 
@@ -90,12 +105,30 @@ function standardDeviation(values: readonly number[]): number {
   return Math.sqrt(values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / values.length);
 }
 
-type CountedResource = WeightedResource & { readonly wanted: number };
+type CountedResource = WeightedResource & {
+  readonly wanted: number;
+  /** Set if a DeviceClass provides the resource. */
+  readonly supplyOn: ((node: Node) => DeviceSupply) | undefined;
+};
+
+/** The devices that stand for the resource, unless the node advertises it. */
+function devicesOn(node: NodeView, { name, supplyOn }: CountedResource): DeviceSupply | undefined {
+  return supplyOn === undefined || amountOf(node.allocatable, name) > 0 ? undefined : supplyOn(node.node);
+}
 
 /** An extended resource counts only for pods that request it. */
-function countedResources(resources: readonly WeightedResource[], request: Amounts): readonly CountedResource[] {
+function countedResources(
+  resources: readonly WeightedResource[],
+  request: Amounts,
+  deviceResources: PodNeeds["deviceResources"],
+): readonly CountedResource[] {
   return resources
-    .map(({ name, weight }) => ({ name, weight, wanted: amountOf(request, name) }))
+    .map(({ name, weight }) => ({
+      name,
+      weight,
+      wanted: amountOf(request, name),
+      supplyOn: deviceResources?.get(name),
+    }))
     .filter(({ name, wanted }) => wanted > 0 || name === "cpu" || name === "memory" || name === "ephemeral-storage");
 }
 
