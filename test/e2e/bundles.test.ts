@@ -1,16 +1,38 @@
 // Proves that end-to-end tests run the bundles, that what the bundles load on demand works, and that `ps` names the processes.
 import { readFileSync, rmSync } from "node:fs";
+import { basename } from "node:path";
 import type { ClusterReport } from "@keelson/supervisor";
 import { expect, test } from "vitest";
 import { bundles } from "../../libs/installer/supervisor/src/own-modules/bundles.ts";
 import { loadLateModules } from "./late-modules.ts";
-import { keelson, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
+import { cliMain, keelson, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
 import { storeMain } from "../harness/store-members.ts";
 
 test("a program that a test starts by the path of its source runs from its bundle", async () => {
   const { code, err } = await runCommand(process.execPath, [storeMain, "--version"], { NODE_DEBUG: "esm" });
   expect(code).toBe(0);
   expect(/\/programs-[^/]+\/store\.mjs/.test(err)).toBe(true);
+});
+
+/** The CLI's output, and the files of its bundle that it has loaded. */
+async function cliRun(...args: string[]): Promise<{ readonly out: string; readonly files: ReadonlySet<string> }> {
+  const { out, err } = await runCommand(process.execPath, [cliMain, ...args], { NODE_DEBUG: "esm" });
+  return { out, files: new Set(err.match(/\/programs-[^/]+\/[\w-]+\.mjs/g)?.map((path) => basename(path))) };
+}
+
+test("a command's help loads one file more than --version, and is the text that the command has", async () => {
+  const version = await cliRun("--version");
+  expect(version.files).toContain("cli.mjs");
+  for (const name of ["up", "plan", "store import", "chaos"]) {
+    const quick = await cliRun(...name.split(" "), "--help");
+    const loaded = await cliRun(...name.split(" "), "--help", "--json");
+    expect(
+      [...quick.files].filter((file) => !version.files.has(file)),
+      name,
+    ).toHaveLength(1);
+    expect(quick.out, name).toContain(`keelson ${name}`);
+    expect(quick.out, name).toBe(loaded.out);
+  }
 });
 
 test("every module that is imported on demand loads", async () => {

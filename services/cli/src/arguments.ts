@@ -18,6 +18,10 @@ const shortFlags: readonly (readonly [letter: string, name: string])[] = [
   ["y", "yes"],
 ];
 
+export function isHelpFlag(word: string): boolean {
+  return /^--?(help|h)$/.test(word);
+}
+
 /** Gives every known flag the form `--name` or `--name=value`: `-n shop`, `-nshop`, `-Ap` and `-namespace shop`. */
 export function withLongFlags(flags: FlagSpec, words: readonly string[]): readonly string[] {
   const result: string[] = [];

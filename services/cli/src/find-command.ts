@@ -112,7 +112,8 @@ export function requirePlatform({ name }: Pick<Command, "name">, platform = proc
     throw new AppError("cli.usage", `${name} needs Linux or macOS; ${instead}`);
 }
 
-function longestMatch<Named extends { readonly name: string }>(
+/** Returns the one with the longest name that `argv` begins with. */
+export function longestMatch<Named extends { readonly name: string }>(
   all: readonly Named[],
   argv: readonly string[],
 ): Named | undefined {

@@ -4,10 +4,10 @@ import { productVersion, stderrIsJournal } from "@keelson/adapters/node";
 import { namingSources } from "@keelson/adapters/telemetry";
 import { AppError, messageOf } from "@keelson/base";
 import { usualDataDir } from "@keelson/supervisor";
-import { splitLeadingFlags, withOutputFormat } from "./arguments.ts";
+import { isHelpFlag, splitLeadingFlags, withOutputFormat } from "./arguments.ts";
 import type { CommandContext } from "./command.ts";
 import { guardOutput } from "./exit.ts";
-import { findCommand, requirePlatform } from "./find-command.ts";
+import { findCommand, longestMatch, requirePlatform } from "./find-command.ts";
 import { printable } from "./history/output.ts";
 
 const journal = stderrIsJournal(process.env);
@@ -34,12 +34,22 @@ async function main(words: readonly string[]): Promise<number> {
     context.out(`keelson ${productVersion}\n`);
     return 0;
   }
+  if (argv.length > 1 && isHelpFlag(argv.at(-1) ?? "")) {
+    const { helpTexts } = await import("./help-texts.ts");
+    const named = longestMatch(helpTexts, argv);
+    if (named === undefined) return explain(argv);
+    // With further arguments, only the command knows whether they are for another program.
+    if (!named.passesHelpOn && named.name === words.slice(0, -1).join(" ")) {
+      context.out(`${named.help}\n`);
+      return 0;
+    }
+  }
   const command = await findCommand(argv);
   if (command === undefined) return explain(argv);
   const rest = [...leading, ...argv.slice(command.name.split(" ").length)];
   const isTool = command.isTool?.(rest) === true;
   const own = rest.includes("--") ? rest.slice(0, rest.indexOf("--")) : rest;
-  if (!isTool && own.some((word) => /^--?(help|h)$/.test(word))) {
+  if (!isTool && own.some(isHelpFlag)) {
     context.out(`${command.help}\n`);
     return 0;
   }
@@ -61,7 +71,7 @@ async function explain(argv: readonly string[]): Promise<number> {
     context.out(overview);
     return 0;
   }
-  const { commands } = await import("./catalogue.ts");
+  const { helpTexts: commands } = await import("./help-texts.ts");
   if (words.length === 0) {
     const dataDir = `A local cluster keeps its files in a data directory (${usualDataDir}, or --data-dir DIR).`;
     context.out(`${allCommands(commands)}\nRun keelson COMMAND --help for details. ${dataDir}\n`);

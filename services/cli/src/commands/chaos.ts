@@ -3,7 +3,9 @@ import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { AppError } from "@keelson/base";
 import { sourceEnding } from "@keelson/supervisor";
+import { isHelpFlag } from "../arguments.ts";
 import type { Command } from "../command.ts";
+import { chaosFlags, chaosHelp } from "./chaos-flags.ts";
 
 /** A checkout has all scenarios, and an installed copy has those that need no root. */
 const entry = sourceEnding === ".ts" ? "run.ts" : "main.js";
@@ -12,13 +14,10 @@ const chaosMain = fileURLToPath(new URL(`../../../../chaos/${entry}`, import.met
 export const chaosCommand: Command = {
   name: "chaos",
   summary: "inject faults into a temporary cluster and check its invariants",
-  help: `keelson chaos SCENARIO|all|list: inject a fault, such as leader-kill, into a temporary cluster, and check what its clients saw.
-The exit code is 0 if every run passed, 1 if one failed, and 2 if one was inconclusive.
-keelson chaos --help explains the flags, such as --faults, --seconds, --seed, --report-dir, --etcd, --port-base and --json.`,
-  flags: {},
+  help: chaosHelp,
+  flags: chaosFlags,
   words: ["operator", "leader-kill", "list", "all", "store", "cluster", "nodes", "objectives", "soak", "planted"],
-  // The scenario runner prints its own help.
-  isTool: () => true,
+  isTool: (rest) => rest.length > 0 && !rest.some(isHelpFlag),
   run: (argv) =>
     new Promise((resolve, reject) => {
       const child = spawn(process.execPath, [chaosMain, ...argv], { stdio: "inherit" });

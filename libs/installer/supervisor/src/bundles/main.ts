@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { SourceMap } from "node:module";
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
+import { pathToFileURL } from "node:url";
 import { type OutputChunk, type Plugin, rolldown } from "rolldown";
 import type { SourceLines } from "@keelson/adapters/telemetry";
 import { type BundleRecord, bundles, isInstalled, mainOf, programNames, root } from "../own-modules/bundles.ts";
@@ -55,12 +56,27 @@ const compilerMaps: Plugin = {
       : null,
 };
 
+/**
+ * Runs each module NAME.precomputed.ts now, and bundles its exports as JSON, so that a program does not load what computes
+ * them. The program must import those other modules elsewhere: their changes are noticed only among a bundle's sources.
+ */
+const precomputed: Plugin = {
+  name: "precomputed-modules",
+  load: {
+    filter: { id: /\.precomputed\.[jt]s$/ },
+    handler: async (path) => {
+      const values = Object.entries((await import(pathToFileURL(path).href)) as object);
+      return values.map(([name, value]) => `export const ${name} = ${JSON.stringify(value)};\n`).join("");
+    },
+  },
+};
+
 const bundle = await rolldown({
   cwd: root,
   input: Object.fromEntries(programNames().map((name) => [name, mainOf(name)])),
   platform: "node",
   external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
-  plugins: isInstalled ? [compilerMaps, sourcePaths] : [sourcePaths],
+  plugins: isInstalled ? [precomputed, compilerMaps, sourcePaths] : [precomputed, sourcePaths],
 });
 const { output } = await bundle.generate({
   dir: set,
