@@ -82,6 +82,7 @@ function parse({ args }: ProcessSpec): { readonly ok: boolean } | undefined {
 
 test.each([
   ["up, simulated", () => local(parseUp([], {}), { runtime: "hollow" })],
+  ["up --small", () => local(parseUp(["--small"], {}), { runtime: "hollow" })],
   ["up, many nodes", () => local(parseUp(["--nodes=500"], {}), { runtime: "hollow" })],
   ["up, containers", () => local(parseUp([], {}), { runtime: "containerd", network: 1 })],
   ["up, cloud", () => local(parseUp(["--cloud-provider=local"], {}), { runtime: "containerd", network: 1 })],
@@ -100,6 +101,17 @@ test.each([
 test("extra arguments come last, so they override the profile", () => {
   const specs = machine({ extraArgs: { kubelet: { port: "1234" } } });
   expect(specs.find(({ name }) => name === "kubelet")?.args.at(-1)).toBe("--port=1234");
+});
+
+test("only a leader without a standby renews rarely, unless the user has set its timings", () => {
+  const rare = (...flags: string[]): readonly string[] =>
+    local(parseUp(flags, {}), { runtime: "hollow" })
+      .filter(({ args }) => args.includes("--leader-elect-retry-period=10s"))
+      .map(({ name }) => name);
+  expect(rare()).toEqual([]);
+  expect(rare("--small")).toEqual(["scheduler-1", "controller-manager-1"]);
+  expect(rare("--small", "--extra-args=scheduler.leader-elect-lease-duration=5s")).toEqual(["controller-manager-1"]);
+  expect(rare("--small", "--scheduler-config=/scheduler.yaml")).toEqual(["controller-manager-1"]);
 });
 
 test("where one CA signs the store's peers and clients, peers are told apart by name", () => {

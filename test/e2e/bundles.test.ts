@@ -1,9 +1,9 @@
 // Proves that end-to-end tests run the bundles, that what the bundles load on demand works, and that `ps` names the processes.
 import { readFileSync, rmSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import type { ClusterReport } from "@keelson/supervisor";
 import { expect, test } from "vitest";
-import { bundles } from "../../libs/installer/supervisor/src/own-modules/bundles.ts";
+import { type BundleRecord, bundles, root } from "../../libs/installer/supervisor/src/own-modules/bundles.ts";
 import { loadLateModules } from "./late-modules.ts";
 import { cliMain, keelson, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
 import { storeMain } from "../harness/store-members.ts";
@@ -34,6 +34,17 @@ test("a command's help loads one file more than --version, and is the text that 
     expect(quick.out, name).toBe(loaded.out);
   }
 });
+
+// That would load undici, which holds megabytes for the life of the process. `@keelson/adapters/node-http` avoids it.
+test.each(["store", "apiserver", "scheduler", "controller-manager", "kubelet", "hollow"])(
+  "no source of %s imports a value from node:http",
+  (program) => {
+    const { sources } = JSON.parse(readFileSync(join(bundles, `${program}.json`), "utf8")) as BundleRecord;
+    const importsHttp = (path: string): boolean =>
+      /^import \{[^}]*\} from "node:http";/m.test(readFileSync(join(root, path), "utf8"));
+    expect(sources.map(([path]) => path).filter(importsHttp)).toEqual([]);
+  },
+);
 
 test("every module that is imported on demand loads", async () => {
   expect(await loadLateModules(bundles)).toContain("bcrypt");

@@ -7,8 +7,8 @@ import type { Probe } from "./process-spec.ts";
 const connectTimeoutMs = 1_500;
 const answerTimeoutMs = 1_000;
 const loopback = "127.0.0.1";
-/** A new connection costs both processes more than the request. This is below the time after which a server closes one. */
-const idleConnectionMs = 2_000;
+/** A new connection costs both processes more than the request. This outlasts the pause between two probes. */
+const idleConnectionMs = 10_000;
 const keptConnections = new Agent({ keepAlive: true, timeout: idleConnectionMs });
 
 /** Resolves with whether the probe passed; never rejects. */

@@ -38,6 +38,8 @@ export type ProcessSpec = {
   readonly address: string;
   readonly logFile: string;
   readonly probe: Probe;
+  /** For an API server: it is the load balancer's only backend, so no traffic depends on its probe. */
+  readonly isOnlyBackend?: boolean;
   /** Prometheus text, where the process has any. */
   readonly metricsPort: number | undefined;
   /** Address that its ports are on; default: loopback. */

@@ -207,7 +207,7 @@ export class SupervisedProcess {
     let waitMs = readyPollMs;
     let timeoutMs = probeTimeoutMs;
     let unreadyAtMs = performance.now();
-    const isBalanced = this.#spec.kind === "apiserver";
+    const isBalanced = this.#spec.kind === "apiserver" && this.#spec.isOnlyBackend !== true;
     while (this.#child === child) {
       const askedMs = performance.now();
       let ready = !this.#paused && (await probe(this.spec.probe, timeoutMs)) && !this.#paused;

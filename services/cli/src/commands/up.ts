@@ -11,6 +11,7 @@ import {
   type ClusterReport,
   compileCache,
   Deadline,
+  ensureBundles,
   layoutOf,
   logPlace,
   ownModulesFlag,
@@ -141,6 +142,8 @@ async function detached(
   const logStart = fstatSync(log).size;
   const main = fileURLToPath(new URL(`../main${sourceEnding}`, import.meta.url));
   const own = words.filter((word) => !/^--?(detach|json)(=|$)/.test(word));
+  // A supervisor that starts from the sources keeps Node's TypeScript compiler in memory.
+  await ensureBundles();
   const child = spawn(process.execPath, [ownModulesFlag, main, ...own], {
     detached: true,
     stdio: ["ignore", log, log],

@@ -16,6 +16,7 @@ import { perFamily } from "../machines/machine-network.ts";
 import { historySettingsOf } from "../options.ts";
 import { eventLogAccess, kubeconfigOf, loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
 import { logStoreAccess } from "./log-store.ts";
+import { withRareRenewals } from "./rare-renewals.ts";
 
 export function natsServers(input: ProfileInput): readonly ProcessSpec[] {
   const { natsServer } = input;
@@ -55,7 +56,7 @@ export function apiserver(input: ProfileInput, index: number): ProcessSpec {
   const pki = pkiFiles(dataDirLayout, input.layout.pki);
   const network = input.realNodes?.network;
   const port = ports.apiserver(options, index);
-  return apiserverSpec(onLoopback(input, `apiserver-${index}`, ports.apiserverHealth(options, index)), {
+  const spec = apiserverSpec(onLoopback(input, `apiserver-${index}`, ports.apiserverHealth(options, index)), {
     bindAddress: loopback,
     extraBindAddresses: network?.families.map(({ gateway }) => gateway) ?? [],
     advertiseAddress: network?.families[0].gateway,
@@ -74,16 +75,20 @@ export function apiserver(input: ProfileInput, index: number): ProcessSpec {
     eventLog: eventLogAccess(input, "apiserver"),
     logStore: logStoreAccess(input),
   });
+  return { ...spec, isOnlyBackend: options.apiservers === 1 };
 }
 
 export function scheduler(input: ProfileInput, index: number): ProcessSpec {
   const healthPort = ports.schedulerHealth(input.identity.options, index);
-  return schedulerSpec(onLoopback(input, `scheduler-${index}`, healthPort), {
+  const spec = schedulerSpec(onLoopback(input, `scheduler-${index}`, healthPort), {
     kubeconfig: kubeconfigOf(input, "scheduler"),
     configFile: input.identity.options.schedulerConfig,
     deschedulerIntervalMs: input.identity.options.deschedulerIntervalMs,
     eventLog: eventLogAccess(input, "scheduler"),
   });
+  const { schedulers, schedulerConfig, extraArgs } = input.identity.options;
+  // The file may have timings of its own, which flags would override.
+  return schedulers === 1 && schedulerConfig === undefined ? withRareRenewals(spec, extraArgs) : spec;
 }
 
 export function controllerManager(input: ProfileInput, index: number): ProcessSpec {
@@ -92,7 +97,7 @@ export function controllerManager(input: ProfileInput, index: number): ProcessSp
   const { disabled } = input.identity.options;
   // It is our proxy that announces a pool. Simulated nodes have no address to offer, which an Event then says.
   const pool = disabled?.includes("proxy") === true ? undefined : input.realNodes?.network.families;
-  return controllerManagerSpec(onLoopback(input, `controller-manager-${index}`, healthPort), {
+  const spec = controllerManagerSpec(onLoopback(input, `controller-manager-${index}`, healthPort), {
     kubeconfig: kubeconfigOf(input, "controller-manager"),
     ca: { certFile: certificateFile, keyFile },
     loadBalancer: { addresses: pool?.map(({ loadBalancerRange }) => loadBalancerRange) ?? ["nodes"] },
@@ -100,6 +105,8 @@ export function controllerManager(input: ProfileInput, index: number): ProcessSp
     hasCloudProvider: input.identity.options.cloudProvider !== undefined,
     eventLog: eventLogAccess(input, "controller-manager"),
   });
+  const { controllerManagers, extraArgs } = input.identity.options;
+  return controllerManagers === 1 ? withRareRenewals(spec, extraArgs) : spec;
 }
 
 /** None unless the cluster has the cloud provider `local`. */

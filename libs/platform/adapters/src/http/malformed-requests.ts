@@ -1,8 +1,9 @@
 // Answers an HTTP/1.1 request that Node's parser has rejected. Node would close the socket at once. With unread bytes in it,
 // the kernel then sends a reset, which can overtake the response, and the client never learns what was wrong.
-import { type Server, type ServerResponse, STATUS_CODES } from "node:http";
+import type { Server, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { malformedRequestLingerMs } from "./limits.ts";
+import { STATUS_CODES } from "./node-http.ts";
 
 /** The statuses that Node itself sends. Any other error is a 400. */
 const statusOfCode: Readonly<Record<string, number>> = {
