@@ -24,7 +24,7 @@ function start() {
     },
   };
   const state = { serves: false };
-  void announced(group, [url], { clock, scope }).then(() => (state.serves = true));
+  void announced(group, [url], scope).then(() => (state.serves = true));
   const tell = (urls: readonly string[]): void => {
     clientUrls = urls;
     for (const callback of callbacks) callback(status());

@@ -1,19 +1,13 @@
 // The settings of the archive, from the --archive flags.
 import { archiveDirectory, keysWithPrefix } from "@keelson/archive";
 import { utf8 } from "@keelson/base";
-import type { FlagValues } from "@keelson/process";
-import type { storeFlags } from "./flags.ts";
+import type { Findings, StoreFlagValues } from "./flags.ts";
 import type { ArchiveSettings } from "./member/archive/parts.ts";
 
-type Context = {
-  readonly dataDir: string;
-  readonly given: ReadonlySet<string>;
-  readonly problems: string[];
-  readonly warnings: string[];
-};
+type Context = Findings & { readonly dataDir: string; readonly given: ReadonlySet<string> };
 
 /** Undefined without --archive. */
-export function archiveSettings(values: FlagValues<typeof storeFlags>, context: Context): ArchiveSettings | undefined {
+export function archiveSettings(values: StoreFlagValues, context: Context): ArchiveSettings | undefined {
   const { dataDir, given, problems, warnings } = context;
   if (!values.archive) {
     for (const name of given)

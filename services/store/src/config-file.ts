@@ -1,41 +1,30 @@
 // Reads etcd's configuration file into settings by flag name.
-import { type FlagSpec, parseFlags } from "@keelson/process";
-import { storeFlags } from "./flags.ts";
+import { messageOf } from "@keelson/base";
+import type { FlagSpec } from "@keelson/process";
+import type { Findings } from "./flags.ts";
 
 /** Reads a configuration file into a plain value. Throws an error that is fit to show to the user. */
 export type LoadFile = (path: string) => unknown;
 
-type Reading = { readonly flags: FlagSpec; readonly problems: string[]; readonly warnings: string[] };
+type Reading = Findings & { readonly flags: FlagSpec };
 
-/** Settings by flag name from the file that `--config-file` names, if it does. */
-export function readConfigFile(
-  argv: readonly string[],
-  env: Readonly<Record<string, string>>,
-  { loadFile, ...reading }: Reading & { readonly loadFile: LoadFile },
-): Record<string, string> {
-  const path = configFileOf(argv, env);
-  if (path === undefined) return {};
+/** The value of `--config-file`, which is needed before the other flags are parsed. */
+export function configFileOf(argv: readonly string[], env: Readonly<Record<string, string>>): string | undefined {
+  for (const [index, argument] of argv.entries()) {
+    const match = /^--?config-file(?:=(.*))?$/s.exec(argument);
+    if (match !== null) return match[1] ?? argv[index + 1];
+  }
+  return env["ETCD_CONFIG_FILE"];
+}
+
+/** The file's settings by flag name. */
+export function readConfigFile(path: string, loadFile: LoadFile, reading: Reading): Record<string, string> {
   try {
     return flatten(loadFile(path), reading);
   } catch (error) {
-    reading.problems.push(
-      `cannot read --config-file ${path}: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    reading.problems.push(`cannot read --config-file ${path}: ${messageOf(error)}`);
     return {};
   }
-}
-
-export function configFileOf(argv: readonly string[], env: Readonly<Record<string, string>>): string | undefined {
-  const given = parseFlags(
-    { "config-file": storeFlags["config-file"] },
-    { argv: onlyConfigFile(argv), env, envPrefix: "ETCD" },
-  );
-  return given.ok ? given.values["config-file"] : undefined;
-}
-
-function onlyConfigFile(argv: readonly string[]): string[] {
-  const at = argv.findIndex((argument) => /^--?config-file(=|$)/.test(argument));
-  return at < 0 ? [] : argv.slice(at, at + 2).filter((_argument, i) => i === 0 || !(argv[at] as string).includes("="));
 }
 
 /** The groups of etcd's file, with the prefix that turns their keys into flag names. */

@@ -4,22 +4,19 @@ import type { DataFormat } from "@keelson/etcd";
 import type { HistoryIndexKind } from "@keelson/mvcc";
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
-import { flagsHelp, parseFlags, type FlagSpec, type FlagValues, type TlsFiles } from "@keelson/process";
+import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { type EventLogAccess, eventLogAccessOf } from "@keelson/process/internal";
 import type { StoreUrl } from "@keelson/replication";
 import { archiveSettings } from "./archive-config.ts";
 import { type BootstrapConfig, bootstrapConfig } from "./bootstrap/bootstrap-config.ts";
-import { type LoadFile, readConfigFile } from "./config-file.ts";
-import { storeFlags } from "./flags.ts";
+import { configFileOf, type LoadFile, readConfigFile } from "./config-file.ts";
+import { type Findings, storeFlags, type StoreFlagValues as Values } from "./flags.ts";
 import { findIgnored, findRefusals, ignoredFlags, refusedFlags, withoutObsoleteFlags } from "./unsupported-flags.ts";
 import type { WebRules } from "./gateway/web-guard.ts";
 import type { ArchiveSettings } from "./member/archive/parts.ts";
-import { asClient, requireTls, tlsFiles, tlsWarnings } from "./tls-config.ts";
+import type { AutoCompactionPolicy } from "./member/auto-compaction.ts";
+import { type TlsConfig, tlsConfig } from "./tls-config.ts";
 import { parseUrls } from "./urls.ts";
-
-export type AutoCompaction =
-  | { readonly mode: "periodic"; readonly retentionMs: number; readonly historyBytesMax: number | undefined }
-  | { readonly mode: "revision"; readonly revisions: number };
 
 export type AuthTokenConfig =
   | { readonly kind: "simple"; readonly ttlMs: number }
@@ -38,7 +35,9 @@ export type EventLogConfig = Omit<EventLogAccess, "seedFile"> & {
   readonly isCaptured?: boolean;
 };
 
-export type StoreConfig = BootstrapConfig & {
+export type StoreConfig = BootstrapConfig & TlsConfig & MemberConfig;
+
+type MemberConfig = {
   readonly name: string;
   readonly dataDir: string;
   readonly walDir: string;
@@ -70,21 +69,17 @@ export type StoreConfig = BootstrapConfig & {
   readonly snapshotCatchupEntries: number;
   /** Undefined: no limit. */
   readonly quotaBytes: number | undefined;
-  readonly autoCompaction: AutoCompaction | undefined;
+  readonly autoCompaction: AutoCompactionPolicy | undefined;
   /** Undefined: compacted revisions are gone, as in etcd. */
   readonly archive?: ArchiveSettings | undefined;
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
-  readonly clientTls: TlsFiles | undefined;
   /** The common name of a client certificate authenticates a user. */
   readonly certificateUsers: boolean;
   readonly authToken: AuthTokenConfig;
   readonly bcryptCost: number;
   /** With --unsafe-no-fsync. */
   readonly skipsSyncs: boolean;
-  readonly peerTls: TlsFiles | undefined;
-  /** The TLS files for outbound peer connections. */
-  readonly peerClientTls: TlsFiles | undefined;
   readonly metricsUrls: readonly StoreUrl[];
   readonly progressNotifyMs: number;
   readonly eventLog: EventLogConfig | undefined;
@@ -110,7 +105,6 @@ export type StoreConfigResult =
 /** All programs share --log-level on the command line. The store also reads it from etcd's variable and file. */
 const logLevelFlag = { kind: "string", default: undefined, help: "" } as const;
 const allFlags = { ...refusedFlags, ...ignoredFlags, ...storeFlags, "log-level": logLevelFlag } as const;
-type Values = FlagValues<typeof storeFlags>;
 
 const defaultQuotaBytes = 2 * 1024 ** 3;
 const progressNotifyMinMs = 100;
@@ -130,33 +124,35 @@ export function parseStoreConfig(
   const { problems, warnings } = findings;
   // As in etcd, an empty variable counts as unset.
   const variables = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== ""));
-  const file = readConfigFile(argv, variables, { loadFile, flags: allFlags, ...findings });
+  const path = configFileOf(argv, variables);
+  const file = path === undefined ? {} : readConfigFile(path, loadFile, { flags: allFlags, ...findings });
   const sources = { argv: withoutObsoleteFlags(argv, warnings), env: variables, envPrefix: "ETCD", file };
   const parsed = parseFlags(allFlags, sources);
   if (!parsed.ok) return { ok: false, problems: [...problems, ...parsed.problems] };
-  problems.push(...findRefusals(parsed.values as unknown as Parameters<typeof findRefusals>[0], parsed.given));
+  problems.push(...findRefusals(parsed.values));
   if (parsed.positional.length > 0) problems.push(`unexpected argument: ${parsed.positional.join(" ")}`);
   warnings.push(...parsed.warnings, ...findIgnored(parsed.given));
-  const config = build(withDefaults(parsed.values as unknown as Values), parsed.given, findings);
+  const config = build(effectiveValues(parsed.values, parsed.given), parsed.given, findings);
   if (problems.length > 0) return { ok: false, problems };
   return { ok: true, config, warnings, logLevel: parsed.values["log-level"] };
 }
 
 /** Flags for which etcd reads 0 or an empty string as the default. */
 const zeroMeansDefault =
-  /^(experimental-)?(name|snapshot-count|snapshot-catchup-entries|auth-token|auth-token-ttl|auto-compaction-retention|watch-progress-notify-interval|warning-unary-request-duration)$/;
+  /^(name|snapshot-count|snapshot-catchup-entries|auth-token|auth-token-ttl|auto-compaction-retention|watch-progress-notify-interval|warning-unary-request-duration)$/;
 
-/** Replaces the values that stand for "unset", which includes the empty value of every flag without a default. */
-function withDefaults(values: Values): Values {
-  const entries = Object.entries(values).map(([name, value]) => {
-    const fallback = (allFlags as FlagSpec)[name]?.default;
+/**
+ * Takes a flag's value from its older name, unless the current one was given. Then it replaces the values that stand for
+ * "unset", which includes the empty value of every flag without a default.
+ */
+function effectiveValues(parsed: Readonly<Record<string, unknown>>, given: ReadonlySet<string>): Values {
+  const entries = Object.entries(storeFlags as FlagSpec).map(([name, { default: fallback }]) => {
+    const value = parsed[!given.has(name) && given.has(`experimental-${name}`) ? `experimental-${name}` : name];
     const isZero = value === "" || (typeof value === "number" && value <= 0);
     return [name, isZero && (fallback === undefined || zeroMeansDefault.test(name)) ? fallback : value];
   });
   return Object.fromEntries(entries) as Values;
 }
-
-type Findings = { readonly problems: string[]; readonly warnings: string[] };
 
 function dataFormatOf(values: Values, problems: string[]): DataFormat | undefined {
   const format = ([1, 2, 3, 4] as const).find((number) => String(number) === values["data-format"]);
@@ -168,25 +164,19 @@ function dataFormatOf(values: Values, problems: string[]): DataFormat | undefine
 
 function build(values: Values, given: ReadonlySet<string>, findings: Findings): StoreConfig {
   const { problems, warnings } = findings;
-  const listenClientUrls = parseUrls("listen-client-urls", values["listen-client-urls"], problems);
-  const listenPeerUrls = parseUrls("listen-peer-urls", values["listen-peer-urls"], problems);
+  const urlsOf = (flag: `listen-${string}-urls` & keyof Values): StoreUrl[] => parseUrls(flag, values[flag], problems);
+  const listen = {
+    client: urlsOf("listen-client-urls"),
+    "client-http": urlsOf("listen-client-http-urls"),
+    metrics: urlsOf("listen-metrics-urls"),
+    peer: urlsOf("listen-peer-urls"),
+  };
   const advertiseClientUrls =
     values["advertise-client-urls"].length > 0 ? values["advertise-client-urls"] : values["listen-client-urls"];
   parseUrls("advertise-client-urls", advertiseClientUrls, problems);
   const bootstrap = bootstrapConfig(values, problems);
   const dataDir = values["data-dir"] ?? `${values.name}.etcd`;
-  const ports = [
-    { prefix: "", listenUrls: listenClientUrls, dataDir },
-    { prefix: "peer-", listenUrls: listenPeerUrls, dataDir },
-  ] as const;
-  const [clientTls, peerTls] = ports.map((port) => tlsFiles(values, port, problems));
-  warnings.push(...tlsWarnings(values, ports));
-  requireTls("listen-client-urls", listenClientUrls, clientTls, "cert-file and --key-file", problems);
-  const metricsUrls = parseUrls("listen-metrics-urls", values["listen-metrics-urls"], problems);
-  const listenHttpUrls = parseUrls("listen-client-http-urls", values["listen-client-http-urls"], problems);
-  requireTls("listen-client-http-urls", listenHttpUrls, clientTls, "cert-file and --key-file", problems);
-  requireTls("listen-metrics-urls", metricsUrls, clientTls, "cert-file and --key-file", problems);
-  requireTls("listen-peer-urls", listenPeerUrls, peerTls, "peer-cert-file and --peer-key-file", problems);
+  const tls = tlsConfig(values, { listen, dataDir }, findings);
   const { heartbeatMs, electionMs } = raftTiming(values, given);
   if (heartbeatMs < 1) problems.push("--heartbeat-interval must be at least 1ms");
   if (electionMs < heartbeatsPerElection * heartbeatMs)
@@ -197,24 +187,18 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
   if (values["take-over"] && values["force-new-cluster"])
     problems.push("--take-over and --force-new-cluster exclude each other");
   const quota = values["quota-backend-bytes"];
-  const renamed = (
-    name:
-      | "max-learners"
-      | "snapshot-catchup-entries"
-      | "watch-progress-notify-interval"
-      | "warning-unary-request-duration",
-  ): number => (given.has(name) ? values[name] : values[`experimental-${name}`]);
   if (!["basic", "extensive"].includes(values.metrics))
     warnings.push(`--metrics must be basic or extensive, not "${values.metrics}"; using basic`);
   return {
     name: values.name,
     dataDir,
     walDir: values["wal-dir"] ?? `${dataDir}/wal`,
-    listenClientUrls,
-    listenHttpUrls,
+    listenClientUrls: listen.client,
+    listenHttpUrls: listen["client-http"],
     advertiseClientUrls,
-    listenPeerUrls,
+    listenPeerUrls: listen.peer,
     ...bootstrap,
+    ...tls,
     tellsPeerUrls: values["initial-advertise-peer-urls"].length > 0 && bootstrap.discovery === undefined,
     peerAddressesFile: values["peer-addresses-file"],
     initialClusterState: values["initial-cluster-state"] === "existing" ? "existing" : "new",
@@ -223,31 +207,28 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
     strictReconfigCheck: values["strict-reconfig-check"],
     autoPromote: values["auto-promote"],
     avoidsLeadership: values["avoid-leadership"],
-    maxLearners: renamed("max-learners"),
+    maxLearners: values["max-learners"],
     heartbeatMs,
     electionMs,
     historyIndex: (["sparse", "full"] as const).find((kind) => kind === values["history-index"]),
     dataFormat: dataFormatOf(values, problems),
     snapshotCount: values["snapshot-count"],
-    snapshotCatchupEntries: renamed("snapshot-catchup-entries"),
+    snapshotCatchupEntries: values["snapshot-catchup-entries"],
     quotaBytes: quota < 0 ? undefined : quota === 0 ? defaultQuotaBytes : quota,
     autoCompaction: autoCompaction(values, findings),
     archive: archiveSettings(values, { dataDir, given, ...findings }),
     maxRequestBytes: values["max-request-bytes"],
     maxTxnOps: values["max-txn-ops"],
-    clientTls,
     certificateUsers: values["client-cert-auth"],
     authToken: authToken(values, findings),
     skipsSyncs: values["unsafe-no-fsync"],
     bcryptCost: bcryptCost(values["bcrypt-cost"], warnings),
-    peerTls,
-    peerClientTls: asClient(peerTls, values, problems),
-    metricsUrls,
-    progressNotifyMs: Math.max(progressNotifyMinMs, renamed("watch-progress-notify-interval")),
+    metricsUrls: listen.metrics,
+    progressNotifyMs: Math.max(progressNotifyMinMs, values["watch-progress-notify-interval"]),
     eventLog: eventLog(values),
     jsonGateway: values["enable-grpc-gateway"],
     web: { origins: values.cors, hosts: values["host-whitelist"] },
-    slowRequestMs: renamed("warning-unary-request-duration"),
+    slowRequestMs: values["warning-unary-request-duration"],
     extensiveMetrics: values.metrics === "extensive",
   };
 }
@@ -302,7 +283,7 @@ function authToken(values: Values, { problems, warnings }: Findings): AuthTokenC
   return { kind: "jwt", signMethod: signMethod ?? "", privateKeyFile, publicKeyFile, ttlMs: ttlMs ?? jwtTtlMs };
 }
 
-function autoCompaction(values: Values, { problems, warnings }: Findings): AutoCompaction | undefined {
+function autoCompaction(values: Values, { problems, warnings }: Findings): AutoCompactionPolicy | undefined {
   const text = values["auto-compaction-retention"];
   const count = /^\+?\d+$/.test(text) ? Number(text) : undefined;
   const retentionMs = count === undefined ? parseDuration(text) : count * 3_600_000;

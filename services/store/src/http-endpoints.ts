@@ -10,10 +10,13 @@ import { refuse, valueOf } from "./rpc/outcome.ts";
 import { apiVersion, clusterVersion, storageVersion } from "./version.ts";
 
 type Check = () => Promise<void>;
-type Query = ReadonlyMap<string, readonly string[]>;
+/** The parameters of a request, each as `name` or `name=value`. */
+type Query = readonly string[];
 
 const plain = { "content-type": "text/plain; charset=utf-8" };
 const json = { "content-type": "application/json" };
+const notFound = { status: 404, headers: plain, body: "404 page not found\n" };
+const knownPath = /^\/(metrics|version|health|(livez|readyz)(\/[a-z_]+)?)$/;
 
 export type Endpoints = (method: string, target: string) => Promise<PlainHttpAnswer>;
 
@@ -26,7 +29,7 @@ export function createEndpoints(options: {
   const counters = healthMetrics(options.metrics);
   return async (method, target) => {
     const [path = "/", rest = ""] = target.split("?", 2);
-    if (!known(path)) return { status: 404, headers: plain, body: "404 page not found\n" };
+    if (!knownPath.test(path)) return notFound;
     if (method !== "GET" && method !== "HEAD")
       return { status: 405, headers: { ...plain, allow: "GET" }, body: "Method Not Allowed\n" };
     if (path === "/metrics")
@@ -39,7 +42,7 @@ export function createEndpoints(options: {
     const forClients = path === "/health" || path.startsWith("/readyz");
     if (node === undefined || (forClients && !options.serving()))
       return { status: 503, headers: plain, body: "starting\n" };
-    const query = parseQuery(rest);
+    const query = rest.split("&");
     if (path === "/version") return version();
     if (path === "/health") return health(node, query, counters);
     const all = path.startsWith("/livez") ? liveChecks(node) : readyChecks(node);
@@ -58,12 +61,6 @@ export function endpointsHandler(
     response.head(status, { ...headers, ...extraHeaders });
     response.end(utf8(body));
   };
-}
-
-function known(path: string): boolean {
-  return (
-    path === "/metrics" || path === "/version" || path === "/health" || /^\/(livez|readyz)(\/[a-z_]+)?$/.test(path)
-  );
 }
 
 function version(): PlainHttpAnswer {
@@ -95,12 +92,11 @@ async function health(node: StoreNode, query: Query, counters: HealthMetrics): P
 }
 
 async function unhealthy(node: StoreNode, query: Query): Promise<string | undefined> {
-  const excluded = new Set(query.get("exclude"));
   for (const { alarm } of alarms(node)) {
     const name = alarm === etcdserverpb.AlarmType.NOSPACE ? "NOSPACE" : "CORRUPT";
-    if (!excluded.has(name)) return `ALARM ${name}`;
+    if (!query.includes(`exclude=${name}`)) return `ALARM ${name}`;
   }
-  const serializable = query.get("serializable")?.[0] === "true";
+  const serializable = query.includes("serializable=true");
   if (!serializable && node.group.status().leader === undefined) return "RAFT NO LEADER";
   try {
     await read(node, serializable);
@@ -139,31 +135,21 @@ type Checks = {
 };
 
 async function runChecks(path: string, { query, all, counters }: Checks): Promise<PlainHttpAnswer> {
-  const type = path.split("/")[1] ?? "";
-  const mark = (name: string, status: "success" | "error"): void => {
-    counters.last.set(status === "success" ? 1 : 0, { type, name });
-    counters.total.add(1, { type, name, status });
+  const [, type = "", only] = path.split("/");
+  if (only !== undefined && !Object.hasOwn(all, only)) return notFound;
+  const isWanted = (name: string): boolean => (only === undefined ? !query.includes(`exclude=${name}`) : name === only);
+  const run = async ([name, check]: readonly [string, Check]): Promise<string> => {
+    const problem = await check().then(() => undefined, errorText);
+    counters.last.set(problem === undefined ? 1 : 0, { type, name });
+    counters.total.add(1, { type, name, status: problem === undefined ? "success" : "error" });
+    return problem === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${problem}\n`;
   };
-  const only = path.split("/")[2];
-  if (only !== undefined && !Object.hasOwn(all, only))
-    return { status: 404, headers: plain, body: "404 page not found\n" };
-  const excluded = new Set(query.get("exclude"));
-  const names = Object.keys(all).filter((name) => (only === undefined ? !excluded.has(name) : name === only));
-  const lines = await Promise.all(
-    names.map(async (name) => {
-      try {
-        await (all[name] as Check)();
-        mark(name, "success");
-        return { failed: false, line: `[+]${name} ok\n` };
-      } catch (error) {
-        mark(name, "error");
-        return { failed: true, line: `[-]${name} failed: ${errorText(error)}\n` };
-      }
-    }),
-  );
-  const report = lines.map(({ line }) => line).join("");
-  if (lines.some(({ failed }) => failed)) return { status: 503, headers: plain, body: report };
-  return { status: 200, headers: plain, body: query.has("verbose") ? `${report}ok\n` : "ok\n" };
+  const checks = Object.entries(all).filter(([name]) => isWanted(name));
+  const lines = await Promise.all(checks.map(run));
+  const report = lines.join("");
+  if (lines.some((line) => line.startsWith("[-]"))) return { status: 503, headers: plain, body: report };
+  const isVerbose = query.some((parameter) => /^verbose(=|$)/.test(parameter));
+  return { status: 200, headers: plain, body: isVerbose ? `${report}ok\n` : "ok\n" };
 }
 
 const probe = etcdserverpb.RangeRequest.decode(
@@ -181,16 +167,4 @@ async function read(node: StoreNode, serializable: boolean): Promise<void> {
   refuse(checkRange(probe));
   if (!serializable) await node.barrier.wait();
   valueOf(node.state.range(probe, { skipCount: true }));
-}
-
-function parseQuery(text: string): Query {
-  const query = new Map<string, string[]>();
-  for (const part of text.split("&")) {
-    if (part === "") continue;
-    const [name = "", value = ""] = part.split("=", 2);
-    const values = query.get(name);
-    if (values === undefined) query.set(name, [value]);
-    else values.push(value);
-  }
-  return query;
 }

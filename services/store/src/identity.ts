@@ -1,6 +1,7 @@
 // This member's identity. The flags determine it at the first start, and the data directory afterwards.
-import { AppError, strictText } from "@keelson/base";
+import { AppError } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
+import type { ClusterDescription } from "@keelson/replication";
 import {
   firstIdentity,
   identityFile,
@@ -10,12 +11,11 @@ import {
   writeIdentity,
 } from "./member/store-identity.ts";
 import type { StoreConfig } from "./config.ts";
-import { type DescribeCluster, requireAlone } from "./force-new-cluster.ts";
+import { readFields } from "./read-fields.ts";
+import { notAlone, unlessSilent } from "./recovery/survivors.ts";
 
-/** The identity that the flags describe. */
-export function identityFromFlags(config: StoreConfig): StoreIdentity {
-  return firstIdentity(config);
-}
+/** Asks the member at a peer URL for the membership. Rejects with AppError when it is unreachable. */
+type DescribeCluster = (peerUrl: string) => Promise<ClusterDescription>;
 
 /**
  * Reads or writes the directory's identity. Throws AppError `store.foreign-data` when the directory is another member's,
@@ -27,7 +27,7 @@ export async function claimIdentity(
   config: StoreConfig,
   describe: DescribeCluster,
 ): Promise<StoreIdentity> {
-  const wanted = identityFromFlags(config);
+  const wanted = firstIdentity(config);
   const path = `${config.dataDir}/${identityFile}`;
   await disk.makeDirectory(config.dataDir);
   if (await disk.exists(path)) {
@@ -35,7 +35,7 @@ export async function claimIdentity(
     await requireLogInWalDir(disk, config);
     if (config.forceNewCluster) {
       const identity = { ...wanted, ...stored, isForced: true };
-      await requireAlone(config, identity, describe);
+      await requireAlone(config, stored.clusterId, describe);
       if (stored.isForced !== true) await writeIdentity(disk, path, identity);
       return identity;
     }
@@ -70,6 +70,18 @@ export async function claimIdentity(
   return identity;
 }
 
+/** This checks the members that the flags name. `recovery/recover.ts` checks those of the log. */
+async function requireAlone(config: StoreConfig, clusterId: bigint, describe: DescribeCluster): Promise<void> {
+  const urls = otherPeerUrls(config);
+  const answers = await Promise.all(urls.map((url) => describe(url).catch(unlessSilent)));
+  const url = urls.find((_, i) => answers[i]?.clusterId === clusterId);
+  if (url !== undefined) throw notAlone(url);
+}
+
+function otherPeerUrls({ initialCluster, advertisePeerUrls }: StoreConfig): string[] {
+  return initialCluster.flatMap(({ peerUrls }) => peerUrls).filter((url) => !advertisePeerUrls.includes(url));
+}
+
 async function holds(disk: Disk, directory: string, ending: string): Promise<boolean> {
   return (await disk.exists(directory)) && (await disk.list(directory)).some((name) => name.endsWith(ending));
 }
@@ -96,11 +108,9 @@ const joinRoundsMax = 10;
 
 /** Joins with the id that the cluster assigned to these peer URLs, and with its current members. */
 async function joinCluster(config: StoreConfig, describe: DescribeCluster): Promise<StoreIdentity> {
-  const own = new Set(config.advertisePeerUrls);
-  const others = config.initialCluster.flatMap(({ peerUrls }) => peerUrls).filter((url) => !own.has(url));
   let problem = "--initial-cluster names no other member";
   for (let round = 0; round < joinRoundsMax; round++) {
-    for (const url of others) {
+    for (const url of otherPeerUrls(config)) {
       try {
         const { clusterId: cluster, mark, met } = await describe(url);
         if (mark.conf.votersOutgoing.length > 0) {
@@ -132,50 +142,26 @@ function sameUrls(a: readonly string[], b: readonly string[]): boolean {
 
 /** Rejects a directory in a newer format with AppError `store.newer-data`. Changes nothing. */
 export async function requireKnownFormat(disk: Disk, dataDir: string): Promise<void> {
-  const path = `${dataDir}/${identityFile}`;
-  if (!(await disk.exists(path))) return;
-  const { version } = parse(await readText(disk, path));
+  const { version } = await readFields(disk, `${dataDir}/${identityFile}`);
   if (typeof version !== "number" || version <= identityVersion) return;
   const text = `the data directory ${dataDir} has format ${version}, this version reads up to format ${identityVersion}: start the version that wrote it, or a later one`;
   throw new AppError("store.newer-data", text);
-}
-
-export async function readText(disk: Disk, path: string): Promise<string> {
-  const file = await disk.open(path);
-  const bytes = await file.read(0, await file.size());
-  await file.close();
-  return strictText(bytes) ?? "";
 }
 
 type StoredIdentity = Pick<StoreIdentity, "clusterId" | "memberId"> & Partial<StoreIdentity>;
 
 /** Reads the identity file. A joined member's also holds the membership at the join, needed until it has a WAL. */
 export async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity> {
-  const fields = parse(await readText(disk, path));
-  const [cluster, member] = [fields["clusterId"], fields["memberId"]];
-  if (typeof cluster !== "string" || typeof member !== "string" || !isHex(cluster) || !isHex(member)) {
+  const { clusterId, memberId, name, forced, joined } = await readFields(disk, path);
+  const atJoin = joined === undefined ? {} : membersAtJoin(joined);
+  if (!isHex(clusterId) || !isHex(memberId) || atJoin === undefined)
     throw foreign(`${path} is not an identity file of this store`);
-  }
-  const forced = fields["forced"] === true ? { isForced: true } : {};
-  const named = typeof fields["name"] === "string" ? { name: fields["name"] } : {};
-  const identity = { clusterId: BigInt(`0x${cluster}`), memberId: BigInt(`0x${member}`), ...named, ...forced };
-  if (fields["joined"] === undefined) return identity;
-  const joined = membersAtJoin(fields["joined"]);
-  if (joined === undefined) throw foreign(`${path} is not an identity file of this store`);
-  return { ...identity, ...joined };
+  const ids = { clusterId: BigInt(`0x${clusterId}`), memberId: BigInt(`0x${memberId}`) };
+  return { ...ids, ...(typeof name === "string" && { name }), ...(forced === true && { isForced: true }), ...atJoin };
 }
 
-function parse(text: string): Record<string, unknown> {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {};
-  } catch {
-    return {}; // reported by the caller as "not an identity file"
-  }
-}
-
-function isHex(text: string): boolean {
-  return /^[0-9a-f]{16}$/.test(text);
+function isHex(field: unknown): field is string {
+  return typeof field === "string" && /^[0-9a-f]{16}$/.test(field);
 }
 
 function hex(id: bigint): string {

@@ -1,7 +1,8 @@
 // The store as a service: what `main.ts` and the simulator start.
-export type { AutoCompaction, EventLogConfig, StoreConfig, StoreConfigResult } from "./config.ts";
+export type { EventLogConfig, StoreConfig, StoreConfigResult } from "./config.ts";
 export { parseStoreConfig, storeHelp } from "./config.ts";
-export type { StoreWorld } from "./service.ts";
+export type { AutoCompactionPolicy as AutoCompaction } from "./member/auto-compaction.ts";
+export type { StoreWorld } from "./world.ts";
 export { createStoreService } from "./service.ts";
 export type { ClusterEntry } from "./urls.ts";
 export { parseInitialCluster } from "./urls.ts";

@@ -2,7 +2,6 @@
 // is that of /etc/hosts: an address, then member names. The file may be missing, and is reloaded when it changes.
 import { AppError, ipFamily } from "@keelson/base";
 import type { Logger, Scope } from "@keelson/ports";
-import { LiveFiles } from "@keelson/process";
 import type { PeerAddress } from "@keelson/replication";
 import { peerAddressesReloadMs } from "./limits.ts";
 import type { ClusterEntry } from "./urls.ts";
@@ -17,19 +16,13 @@ export type PeerAddressList = {
 export function parsePeerAddresses(text: string): PeerAddressList {
   const addresses = new Map<string, string[]>();
   const problems: string[] = [];
-  for (const [index, line] of text
-    .replace(/^\uFEFF/, "")
-    .split(/\r\n|\n|\r/)
-    .entries()) {
+  for (const [index, line] of text.split(/\r\n|\n|\r/).entries()) {
+    // `trim` also removes a byte order mark.
     const [address = "", ...names] = line.replace(/#.*$/, "").trim().split(/\s+/);
     if (address === "") continue;
     if (ipFamily(address) === undefined || names.length === 0)
       problems.push(`line ${index + 1} is not of the form ADDRESS NAME`);
-    else
-      for (const name of names) {
-        const known = addresses.get(name) ?? [];
-        addresses.set(name, known.includes(address) ? known : [...known, address]);
-      }
+    else for (const name of names) addresses.set(name, [...new Set(addresses.get(name)).add(address)]);
   }
   return { addresses, problems };
 }
@@ -52,20 +45,18 @@ export type PeerAddressesOptions = {
 
 export class PeerAddresses {
   readonly #options: PeerAddressesOptions;
-  readonly #file: LiveFiles<{ readonly text: string | undefined }> | undefined;
-  #list: PeerAddressList = { addresses: new Map(), problems: [] };
+  /** The file's contents as last read. A missing file is empty. */
+  #text: string | undefined;
+  #addresses: PeerAddressList["addresses"] = new Map();
 
   constructor(options: PeerAddressesOptions) {
     this.#options = options;
-    const { path } = options;
-    if (path === undefined) return;
-    this.#file = new LiveFiles(() => ({ text: textOrNothing(() => options.readFile(path)) }));
-    this.#take();
+    if (options.path !== undefined) this.#load(options.path);
   }
 
   /** The URLs to dial: the file's addresses first, then the member's own URLs, since the file may be outdated too. */
   urlsOf({ name = "", urls }: Pick<PeerAddress, "name" | "urls">): readonly string[] {
-    const addresses = this.#list.addresses.get(name === "" ? this.#nameAt(urls) : name) ?? [];
+    const addresses = this.#addresses.get(name === "" ? this.#nameAt(urls) : name) ?? [];
     return [...new Set([...addresses.flatMap((address) => urls.map((url) => urlAt(url, address))), ...urls])];
   }
 
@@ -76,21 +67,20 @@ export class PeerAddresses {
 
   /** Reads the file again whenever it has changed, until the scope stops. */
   watch(scope: Scope): void {
-    const file = this.#file;
-    if (file === undefined) return;
+    const { path } = this.#options;
+    if (path === undefined) return;
     scope.run("peer-addresses", async () => {
-      for (;;) {
-        await scope.sleep(peerAddressesReloadMs);
-        if (scope.stopped) return;
-        if (file.reload()) this.#take();
-      }
+      for (; !scope.stopped; await scope.sleep(peerAddressesReloadMs)) this.#load(path);
     });
   }
 
-  #take(): void {
-    const { path, logger } = this.#options;
-    this.#list = parsePeerAddresses(this.#file?.current.text ?? "");
-    const { addresses, problems } = this.#list;
+  #load(path: string): void {
+    const { readFile, logger } = this.#options;
+    const text = textOrEmpty(() => readFile(path));
+    if (text === this.#text) return;
+    const { addresses, problems } = parsePeerAddresses(text);
+    this.#text = text;
+    this.#addresses = addresses;
     for (const problem of problems)
       logger.log("warn", "skipped an invalid line of the peer addresses file", { path, problem });
     logger.log("info", "loaded the peer addresses file", { path, members: Object.fromEntries(addresses) });
@@ -101,11 +91,11 @@ export class PeerAddresses {
   }
 }
 
-function textOrNothing(read: () => string): string | undefined {
+function textOrEmpty(read: () => string): string {
   try {
     return read();
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return undefined;
+    return "";
   }
 }

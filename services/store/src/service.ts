@@ -2,35 +2,21 @@
 // transfers leadership, ends streams, and closes the WAL and the database.
 import { AppError, must, utf8 } from "@keelson/base";
 import type {
-  Clock,
-  Compression,
-  Disk,
-  Entropy,
   EventBus,
   HttpHandler,
   HttpListener,
-  HttpServer,
   Metrics,
-  Names,
-  NetProbe,
-  OrderedStorage,
-  OwnedScope,
-  RpcClient,
   RpcListener,
   RpcRegistration,
-  RpcServer,
   Secrets,
-  SelfSignedOrder,
-  Telemetry,
 } from "@keelson/ports";
 import { createEventPublisher } from "@keelson/feeds";
 import { createRpcPeerTransport, describeCluster, meterTransport } from "@keelson/replication";
 import { LiveTls, type Service, type TlsFiles, watchCertificates } from "@keelson/process";
-import type { DiskSpace } from "./member/disk-alarm.ts";
 import { countTotal } from "./member/running-total.ts";
 import { startStoreNode, type StoreNode } from "./member/store-node.ts";
 import type { AuthTokenKind } from "./member/auth-tokens.ts";
-import { identityFile, type StoreIdentity } from "./member/store-identity.ts";
+import { firstIdentity, identityFile, type StoreIdentity } from "./member/store-identity.ts";
 import { announced } from "./announcement.ts";
 import { withInitialMembers } from "./bootstrap/initial-members.ts";
 import type { EventLogConfig, StoreConfig } from "./config.ts";
@@ -40,7 +26,7 @@ import { createGateway } from "./gateway/gateway.ts";
 import { isGatewayPath } from "./gateway/routes.ts";
 import { checkWebRequest } from "./gateway/web-guard.ts";
 import { createEndpoints, endpointsHandler, type Endpoints } from "./http-endpoints.ts";
-import { claimIdentity, identityFromFlags, requireKnownFormat } from "./identity.ts";
+import { claimIdentity, requireKnownFormat } from "./identity.ts";
 import { drainMs, firstStartBytesMin, streamBytesMax, streamReplicasMax } from "./limits.ts";
 import { logLostQuorum } from "./lost-quorum.ts";
 import { ReplicaLag, replicaStatusService } from "./replica/lag.ts";
@@ -64,49 +50,7 @@ import { sessionsService } from "./rpc/sessions.ts";
 import { withReflection } from "./rpc/reflection.ts";
 import { StopSignal } from "./rpc/stop-signal.ts";
 import { watchService } from "./rpc/watch.ts";
-
-/** The store's injected dependencies. */
-export type StoreWorld = {
-  readonly clock: Clock;
-  readonly entropy: Entropy;
-  readonly secrets: Secrets;
-  readonly disk: Disk;
-  /** Required with --archive. */
-  readonly compression?: Compression;
-  readonly scope: OwnedScope;
-  readonly telemetry: Telemetry;
-  readonly rpcServer: RpcServer;
-  readonly rpcClient: RpcClient;
-  readonly netProbe: NetProbe;
-  /** Resolves the names of the initial members. */
-  readonly names?: Names;
-  readonly httpServer: HttpServer;
-  readonly readFile: (path: string) => string;
-  /** Serial numbers of a revocation list; undefined when it cannot be read. */
-  readonly readRevocationList?: (path: string) => readonly string[] | undefined;
-  /** Rejects with AppError `dir.locked` when another process has the directory. */
-  readonly lockDirectory: (path: string) => Promise<void>;
-  /** Throws AppError `dir.unusable` or `disk.full`. */
-  readonly requireRoom?: (directory: string, bytesMin: number) => void;
-  /** The size and free space of the file system that holds a directory. */
-  readonly diskSpace?: (directory: string) => DiskSpace;
-  readonly createSelfSigned: (
-    order: SelfSignedOrder,
-  ) => Promise<{ readonly certificate: string; readonly key: string }>;
-  readonly openStorage: (directory: string) => Promise<OrderedStorage>;
-  /** Connects to the event log's servers. */
-  readonly openEventBus: (config: EventLogConfig) => EventBus | Promise<EventBus>;
-  /** Ends the process: the disk failed or the log is damaged. */
-  readonly fatal: (error: unknown) => void;
-  /** Ends the process: the cluster has removed this member. */
-  readonly removed: () => void;
-  /** Only the simulator sets it: sizes small enough for short runs, and access to the running member. */
-  readonly simulation?: {
-    readonly raft: { readonly snapshotCatchupEntries: number; readonly walSegmentBytes: number };
-    readonly stepSize?: StoreNode["options"]["stepSize"];
-    readonly observe: (node: StoreNode) => void;
-  };
-};
+import type { StoreWorld } from "./world.ts";
 
 export function createStoreService(world: StoreWorld, flags: StoreConfig): Service {
   const stop = new StopSignal();
@@ -127,8 +71,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
         world.requireRoom?.(directory, isFirst ? firstStartBytesMin : 0);
       await requireKnownFormat(world.disk, config.dataDir);
       await world.lockDirectory(config.dataDir);
-      const signing = { ...world, nowMs: world.clock.wallMs() };
-      for (const files of [config.clientTls, config.peerTls]) await makeSelfSigned(signing, files);
+      for (const files of [config.clientTls, config.peerTls]) await makeSelfSigned(world, files);
       const peerTls = liveTls(world, config.peerTls);
       const peerClientTls = config.peerClientTls === config.peerTls ? peerTls : liveTls(world, config.peerClientTls);
       const clientTls = liveTls(world, config.clientTls);
@@ -149,13 +92,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
         listeners.push(await listener);
       }
       const peerAccess = { client: world.rpcClient, tls: peerClientTls, addresses: peers };
-      const identity = await recoverIfDue({
-        ...world,
-        config,
-        identity: claimed,
-        peers: peerAccess,
-        walSegmentBytes: world.simulation?.raft.walSegmentBytes,
-      });
+      const identity = await recoverIfDue({ ...world, config, identity: claimed, peers: peerAccess });
       const started = await startMember(world, config, { identity, peerTls, peerClientTls, peers });
       node = started;
       const { scope, transport } = started.options;
@@ -166,7 +103,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       const lag = new ReplicaLag(started, config.dataDir);
       if (started.isReplica()) await lag.start();
       if (started.isReplica() && config.autoPromote) logger.log("warn", "--auto-promote has no effect on a replica");
-      await announced(started.group, config.advertiseClientUrls, { clock: world.clock, scope: started.options.scope });
+      await announced(started.group, config.advertiseClientUrls, scope);
       if (stop.stopped) return;
       const served = [...services(started, stop, world.secrets), replicaStatusService(started, lag)];
       const registrations = guarded(started, withReflection(served, stop), {
@@ -178,18 +115,14 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       serving = true;
       countTraffic(world.telemetry.metrics, clients);
       if (config.eventLog !== undefined) bus = await startPublishing(world, config.eventLog, started);
-      watchCertificates({
-        ...world,
-        scope: started.options.scope,
-        certificates: [
-          ...(clientTls === undefined ? [] : [{ port: "client", tls: clientTls }]),
-          ...(peerTls === undefined ? [] : [{ port: "peer", tls: peerTls }]),
-          ...(peerClientTls === undefined || peerClientTls === peerTls
-            ? []
-            : [{ port: "peer-client", tls: peerClientTls }]),
-        ],
-      });
-      world.telemetry.logger.log("info", "serving", {
+      const tlsByPort = {
+        client: clientTls,
+        peer: peerTls,
+        "peer-client": peerClientTls === peerTls ? undefined : peerClientTls,
+      };
+      const certificates = Object.entries(tlsByPort).flatMap(([port, tls]) => (tls === undefined ? [] : { port, tls }));
+      watchCertificates({ ...world, scope, certificates });
+      logger.log("info", "serving", {
         cluster: identity.clusterId,
         member: identity.memberId,
         clients: config.listenClientUrls.map((url) => url.text),
@@ -332,7 +265,7 @@ async function startMember(
         peerUrls: config.advertisePeerUrls,
         clientUrls: config.advertiseClientUrls,
         tellsPeerUrls: config.tellsPeerUrls,
-        firstPeerUrls: identityFromFlags(config).memberId === identity.memberId ? config.advertisePeerUrls : undefined,
+        firstPeerUrls: firstIdentity(config).memberId === identity.memberId ? config.advertisePeerUrls : undefined,
       },
       autoPromote: config.autoPromote,
       avoidsLeadership: config.avoidsLeadership === true,

@@ -1,26 +1,50 @@
 // Converts the TLS flags of the client and peer ports to listener settings. Pure.
-import { type FlagValues, openSslCiphers, type TlsFiles } from "@keelson/process";
+import { openSslCiphers, type TlsFiles } from "@keelson/process";
 import type { StoreUrl } from "@keelson/replication";
-import type { storeFlags } from "./flags.ts";
+import type { Findings, StoreFlagValues as Values } from "./flags.ts";
 
-type Values = FlagValues<typeof storeFlags>;
-
-export type TlsPort = {
-  readonly prefix: "" | "peer-";
-  readonly listenUrls: readonly StoreUrl[];
-  readonly dataDir: string;
+export type TlsConfig = {
+  readonly clientTls: TlsFiles | undefined;
+  readonly peerTls: TlsFiles | undefined;
+  /** The TLS files for outbound peer connections. */
+  readonly peerClientTls: TlsFiles | undefined;
 };
 
+type TlsPort = { readonly prefix: "" | "peer-"; readonly listenUrls: readonly StoreUrl[]; readonly dataDir: string };
+
+/** The URLs of each flag `--listen-NAME-urls`. */
+type ListenUrls = Readonly<Record<"client" | "client-http" | "metrics" | "peer", readonly StoreUrl[]>>;
+
+export function tlsConfig(
+  values: Values,
+  { listen, dataDir }: { readonly listen: ListenUrls; readonly dataDir: string },
+  { problems, warnings }: Findings,
+): TlsConfig {
+  const ports = [
+    { prefix: "", listenUrls: listen.client, dataDir },
+    { prefix: "peer-", listenUrls: listen.peer, dataDir },
+  ] as const;
+  const [clientTls, peerTls] = ports.map((port) => tlsFiles(values, port, problems));
+  warnings.push(...tlsWarnings(values, ports));
+  for (const [name, urls] of Object.entries(listen)) {
+    const secure = urls.find((url) => url.secure);
+    const prefix = name === "peer" ? "peer-" : "";
+    if (secure !== undefined && (name === "peer" ? peerTls : clientTls) === undefined)
+      problems.push(`--listen-${name}-urls: ${secure.text} needs --${prefix}cert-file and --${prefix}key-file`);
+  }
+  return { clientTls, peerTls, peerClientTls: asClient(peerTls, values, problems) };
+}
+
 /** The files of the client port (`prefix` "") or of the peer port; undefined without a certificate. */
-export function tlsFiles(values: Values, port: TlsPort, problems: string[]): TlsFiles | undefined {
+function tlsFiles(values: Values, port: TlsPort, problems: string[]): TlsFiles | undefined {
   const { prefix } = port;
+  const side = prefix === "" ? "client" : "peer";
   const made = generated(values, port);
   const certFile = made?.certFile ?? values[`${prefix}cert-file`];
   const keyFile = made?.keyFile ?? values[`${prefix}key-file`];
   const caFile = values[`${prefix}trusted-ca-file`];
   const clientAuth = values[`${prefix}client-cert-auth`];
-  const revocationFile = prefix === "" ? values["client-crl-file"] : values["peer-crl-file"];
-  const side = prefix === "" ? "client" : "peer";
+  const revocationFile = values[`${side}-crl-file`];
   const allowedHostname = values[`${side}-cert-allowed-hostname`];
   const allowedCommonName = values[`${side}-cert-allowed-cn`];
   if ((certFile === undefined) !== (keyFile === undefined)) {
@@ -75,24 +99,12 @@ function generated(
 }
 
 /** The TLS files for outbound peer connections, which may use a separate client certificate. */
-export function asClient(peer: TlsFiles | undefined, values: Values, problems: string[]): TlsFiles | undefined {
+function asClient(peer: TlsFiles | undefined, values: Values, problems: string[]): TlsFiles | undefined {
   const { "peer-client-cert-file": certFile, "peer-client-key-file": keyFile } = values;
   if (certFile === undefined && keyFile === undefined) return peer;
   if (certFile !== undefined && keyFile !== undefined && peer !== undefined) return { ...peer, certFile, keyFile };
   problems.push("--peer-client-cert-file and --peer-client-key-file must be given together, and need --peer-cert-file");
   return peer;
-}
-
-/** One problem when a URL of the flag is an https one and there is no certificate. */
-export function requireTls(
-  flag: string,
-  urls: readonly StoreUrl[],
-  tls: TlsFiles | undefined,
-  needed: string,
-  problems: string[],
-): void {
-  const secure = urls.find((url) => url.secure);
-  if (secure !== undefined && tls === undefined) problems.push(`--${flag}: ${secure.text} needs --${needed}`);
 }
 
 function protocol(values: Values, problems: string[]): Pick<TlsFiles, "ciphers" | "minVersion" | "maxVersion"> {
@@ -115,7 +127,7 @@ function protocol(values: Values, problems: string[]): Pick<TlsFiles, "ciphers" 
 }
 
 /** Warnings for TLS settings that are valid, but protect nothing. */
-export function tlsWarnings(values: Values, ports: readonly TlsPort[]): string[] {
+function tlsWarnings(values: Values, ports: readonly TlsPort[]): string[] {
   const warnings = openSslCiphers(values["cipher-suites"]).unavailable.map(
     (name) => `--cipher-suites: ${name} has no effect: RC4 and 3DES are not supported`,
   );

@@ -1,9 +1,11 @@
 // etcd's flags that have no effect here. Harmless ones are accepted with a warning, so that existing units and
 // manifests start. Those whose absence would surprise the operator are rejected with a reason.
-import type { FlagSpec } from "@keelson/process";
+import type { Flag, FlagSpec } from "@keelson/process";
+import { graduated } from "./flags.ts";
 
 const ignored = (why: string) => ({ kind: "string", default: undefined, help: why }) as const;
 const ignoredSwitch = (why: string) => ({ kind: "bool", default: false, help: why }) as const;
+const alsoExperimental = (name: string, flag: Flag): FlagSpec => graduated(name, flag, flag.help);
 
 const logs = "logs are JSON lines on stderr";
 const online = "compaction runs online and freed space is reused";
@@ -11,9 +13,8 @@ const hashes = "members always compare their state hashes";
 const files = "only --snapshot-count controls log compaction";
 const pings = "keepalive pings use etcd's default intervals";
 const proxy = "there is no v2 proxy";
-const noDiscovery = "there is no v2 discovery";
 const polling = "discovery polls, and --discovery-request-timeout limits each request";
-const defrag = "run etcdctl defrag, which does not interrupt service";
+const discovery = "there is no v2 discovery: use --initial-cluster, --discovery-srv or --discovery-endpoints";
 const tracing = "use --otlp-endpoint and the OTEL_ variables";
 
 /** Accepted, without effect. */
@@ -35,34 +36,29 @@ export const ignoredFlags = {
   "max-concurrent-streams": ignored("streams are not limited per client; heavy clients are queued fairly"),
   "backend-batch-interval": ignored("the database's commit interval is not configurable"),
   "backend-batch-limit": ignored("the database's commit interval is not configurable"),
-  "backend-bbolt-freelist-type": ignored(online),
-  "experimental-backend-bbolt-freelist-type": ignored(online),
-  "bootstrap-defrag-threshold-megabytes": ignored(defrag),
-  "experimental-bootstrap-defrag-threshold-megabytes": ignored(defrag),
-  "compaction-batch-limit": ignored(online),
-  "experimental-compaction-batch-limit": ignored(online),
-  "compaction-sleep-interval": ignored(online),
-  "experimental-compaction-sleep-interval": ignored(online),
+  ...alsoExperimental("backend-bbolt-freelist-type", ignored(online)),
+  ...alsoExperimental(
+    "bootstrap-defrag-threshold-megabytes",
+    ignored("run etcdctl defrag, which does not interrupt service"),
+  ),
+  ...alsoExperimental("compaction-batch-limit", ignored(online)),
+  ...alsoExperimental("compaction-sleep-interval", ignored(online)),
   "experimental-stop-grpc-service-on-defrag": ignoredSwitch("defragmentation does not interrupt service"),
   "experimental-initial-corrupt-check": ignoredSwitch(hashes),
-  "experimental-corrupt-check-time": ignored(hashes),
-  "corrupt-check-time": ignored(hashes),
+  ...alsoExperimental("corrupt-check-time", ignored(hashes)),
   "experimental-compact-hash-check-enabled": ignoredSwitch(hashes),
-  "experimental-compact-hash-check-time": ignored(hashes),
-  "compact-hash-check-time": ignored(hashes),
+  ...alsoExperimental("compact-hash-check-time", ignored(hashes)),
   "experimental-enable-lease-checkpoint": ignoredSwitch("lease deadlines are always replicated"),
   "experimental-enable-lease-checkpoint-persist": ignoredSwitch("lease deadlines are always replicated"),
-  "experimental-memory-mlock": ignoredSwitch("memory is not locked"),
-  "memory-mlock": ignoredSwitch("memory is not locked"),
+  ...alsoExperimental("memory-mlock", ignoredSwitch("memory is not locked")),
   "experimental-txn-mode-write-with-shared-buffer": ignoredSwitch("transactions do not copy a read buffer"),
-  "experimental-downgrade-check-time": ignored("a downgrade has no effect"),
-  "downgrade-check-time": ignored("a downgrade has no effect"),
-  "experimental-warning-apply-duration": ignored("use --warning-unary-request-duration"),
-  "warning-apply-duration": ignored("use --warning-unary-request-duration"),
-  "experimental-peer-skip-client-san-verification": ignoredSwitch("addresses in peer certificates are not checked"),
-  "peer-skip-client-san-verification": ignoredSwitch("addresses in peer certificates are not checked"),
-  "experimental-enable-distributed-tracing": ignoredSwitch("use --otlp-endpoint"),
-  "enable-distributed-tracing": ignoredSwitch("use --otlp-endpoint"),
+  ...alsoExperimental("downgrade-check-time", ignored("a downgrade has no effect")),
+  ...alsoExperimental("warning-apply-duration", ignored("use --warning-unary-request-duration")),
+  ...alsoExperimental(
+    "peer-skip-client-san-verification",
+    ignoredSwitch("addresses in peer certificates are not checked"),
+  ),
+  ...alsoExperimental("enable-distributed-tracing", ignoredSwitch("use --otlp-endpoint")),
   "experimental-wait-cluster-ready-timeout": ignored("clients are served after at most 5s"),
   "raft-read-timeout": ignored("peers detect dead connections themselves"),
   "raft-write-timeout": ignored("peers detect dead connections themselves"),
@@ -78,7 +74,7 @@ export const ignoredFlags = {
   "distributed-tracing-service-name": ignored(tracing),
   "distributed-tracing-instance-id": ignored(tracing),
   "distributed-tracing-sampling-rate": ignored(tracing),
-  "discovery-fallback": ignored(noDiscovery),
+  "discovery-fallback": ignored("there is no v2 discovery"),
   "discovery-dial-timeout": ignored(polling),
   "discovery-keepalive-time": ignored(polling),
   "discovery-keepalive-timeout": ignored(polling),
@@ -109,32 +105,17 @@ export function findIgnored(given: ReadonlySet<string>): string[] {
     .map(([name, { help }]) => `--${name} has no effect: ${help}`);
 }
 
-type Refused = { readonly harmless: readonly string[]; readonly why: string };
+/** Rejected, unless their value asks for nothing. */
+export const refusedFlags = {
+  discovery: ignored(discovery),
+  "discovery-proxy": ignored(discovery),
+  proxy: ignored(proxy),
+  "experimental-enable-v2v3": ignored("there is no v2 API"),
+} as const satisfies FlagSpec;
 
-const discovery: Refused = {
-  harmless: [""],
-  why: "there is no v2 discovery: use --initial-cluster, --discovery-srv or --discovery-endpoints",
-};
-
-/** The rejected flags, each with its reason and its harmless values. */
-export const refusals: Readonly<Record<string, Refused>> = {
-  discovery,
-  "discovery-proxy": discovery,
-  proxy: { harmless: ["off", ""], why: proxy },
-  "experimental-enable-v2v3": { harmless: [""], why: "there is no v2 API" },
-};
-
-/** Declares the rejected flags to the parser. */
-export const refusedFlags: FlagSpec = Object.fromEntries(
-  Object.entries(refusals).map(([name, { why }]) => [name, ignored(why)]),
-);
-
-/** One problem for each rejected flag that is set to a value other than a harmless one. */
-export function findRefusals(
-  values: Readonly<Record<string, string | boolean | undefined>>,
-  given: ReadonlySet<string>,
-): string[] {
-  return Object.entries(refusals)
-    .filter(([name, { harmless }]) => given.has(name) && !harmless.includes(String(values[name] ?? "")))
-    .map(([name, { why }]) => `--${name} is not supported: ${why}`);
+/** One problem for each rejected flag that has a value. `--proxy=off` is etcd's default. */
+export function findRefusals(values: Readonly<Record<string, unknown>>): string[] {
+  return Object.entries(refusedFlags)
+    .filter(([name]) => Boolean(values[name]) && !(name === "proxy" && values[name] === "off"))
+    .map(([name, { help }]) => `--${name} is not supported: ${help}`);
 }

@@ -29,6 +29,7 @@ export type ClusterEntry = { readonly name: string; readonly peerUrls: readonly 
 /** Reads `name=url,name=url`; a name that comes twice has several peer URLs. */
 export function parseInitialCluster(items: readonly string[], problems: string[]): ClusterEntry[] {
   const byName = new Map<string, string[]>();
+  const nameByUrl = new Map<string, string>();
   for (const item of items) {
     const equals = item.indexOf("=");
     const [name, url] = [item.slice(0, equals), item.slice(equals + 1)];
@@ -36,17 +37,10 @@ export function parseInitialCluster(items: readonly string[], problems: string[]
       problems.push(`--initial-cluster: "${item}" is not of the form name=http://host:port`);
       continue;
     }
-    const urls = byName.get(name);
-    if (urls === undefined) byName.set(name, [url]);
-    else urls.push(url);
-  }
-  const seen = new Map<string, string>();
-  for (const [name, urls] of byName) {
-    for (const url of urls) {
-      const other = seen.get(url);
-      if (other !== undefined) problems.push(`--initial-cluster: ${url} is given twice (${other}, ${name})`);
-      seen.set(url, name);
-    }
+    const other = nameByUrl.get(url);
+    if (other !== undefined) problems.push(`--initial-cluster: ${url} is given twice (${other}, ${name})`);
+    nameByUrl.set(url, name);
+    byName.set(name, [...(byName.get(name) ?? []), url]);
   }
   return [...byName].map(([name, peerUrls]) => ({ name, peerUrls }));
 }

@@ -1,13 +1,10 @@
 // The flags that name a cluster's initial members. As in etcd they count only at a member's first start, so their
 // problems are recorded here and reported then.
-import type { FlagValues } from "@keelson/process";
 import { parseStoreUrl } from "@keelson/replication";
-import type { storeFlags } from "../flags.ts";
+import type { StoreFlagValues } from "../flags.ts";
 import { type ClusterEntry, parseInitialCluster, parseUrls } from "../urls.ts";
 import type { SrvDiscovery } from "./srv-discovery.ts";
 import type { TokenDiscovery } from "./token-discovery.ts";
-
-type Values = FlagValues<typeof storeFlags>;
 
 export type BootstrapConfig = {
   readonly advertisePeerUrls: readonly string[];
@@ -24,7 +21,7 @@ const defaultPeerUrl = "http://localhost:2380";
 /** etcd's default, which it replaces when the member has a name or a peer URL of its own. */
 const defaultInitialCluster = `default=${defaultPeerUrl}`;
 
-export function bootstrapConfig(values: Values, problems: string[]): BootstrapConfig {
+export function bootstrapConfig(values: StoreFlagValues, problems: string[]): BootstrapConfig {
   const { name, "discovery-srv": domain } = values;
   const asked = values["initial-advertise-peer-urls"];
   const isReplaced =
@@ -58,7 +55,7 @@ export function bootstrapConfig(values: Values, problems: string[]): BootstrapCo
   };
 }
 
-function tokenDiscoveryOf(values: Values, problems: string[]): TokenDiscovery | undefined {
+function tokenDiscoveryOf(values: StoreFlagValues, problems: string[]): TokenDiscovery | undefined {
   const { "discovery-token": token, "discovery-endpoints": texts } = values;
   if (token === undefined && texts.length === 0) return undefined;
   if (token === undefined || texts.length === 0) {

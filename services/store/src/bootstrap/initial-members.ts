@@ -2,14 +2,12 @@
 import { AppError, must } from "@keelson/base";
 import type { Names } from "@keelson/ports";
 import type { StoreConfig } from "../config.ts";
+import type { StoreWorld } from "../world.ts";
 import { discoverMembers, resolvedAddresses } from "./srv-discovery.ts";
-import { type DiscoveryWorld, registerAndWait } from "./token-discovery.ts";
+import { registerAndWait } from "./token-discovery.ts";
 
 /** The configuration with its initial members. Rejects with AppError `store.bad-initial-cluster` or `store.not-discovered`. */
-export async function withInitialMembers(
-  world: DiscoveryWorld & { readonly names?: Names },
-  config: StoreConfig,
-): Promise<StoreConfig> {
+export async function withInitialMembers(world: StoreWorld, config: StoreConfig): Promise<StoreConfig> {
   const { discovery, tokenDiscovery, initialClusterProblems } = config;
   if (initialClusterProblems.length > 0) throw badInitialCluster(initialClusterProblems.join("; "));
   if (discovery !== undefined)

@@ -1,12 +1,13 @@
 // etcd's v3 discovery protocol. Under /_etcd/registry/TOKEN in another store, `_config/size` holds the size of the new
 // cluster, and each member registers itself below `members/`. The first `size` registrations form the cluster.
 import { AppError, messageOf, prefixEnd, strictText, utf8 } from "@keelson/base";
-import { type RpcChannel, type RpcClient, RpcError, rpcStatus, type Scope, type Telemetry } from "@keelson/ports";
+import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import type { StoreUrl } from "@keelson/replication";
 import { etcdserverpb } from "@keelson/wire";
 import { discoveryFailuresMax, discoveryPollMs } from "../limits.ts";
 import { memberId } from "../member/member-ids.ts";
 import { type ClusterEntry, parseInitialCluster } from "../urls.ts";
+import type { StoreWorld } from "../world.ts";
 
 const { Auth, KV, SortOrder, SortTarget } = etcdserverpb;
 
@@ -20,18 +21,11 @@ export type TokenDiscovery = {
   readonly requestTimeoutMs: number;
 };
 
-export type DiscoveryWorld = {
-  readonly rpcClient: RpcClient;
-  readonly scope: Scope;
-  readonly telemetry: Telemetry;
-  readonly readFile: (path: string) => string;
-};
-
 type Self = { readonly name: string; readonly advertisePeerUrls: readonly string[] };
 
 /** Registers this member and waits for the others. Rejects with AppError `store.not-discovered`. */
 export async function registerAndWait(
-  world: DiscoveryWorld,
+  world: StoreWorld,
   discovery: TokenDiscovery,
   self: Self,
 ): Promise<ClusterEntry[]> {
@@ -58,7 +52,7 @@ export async function registerAndWait(
   }
 }
 
-function connect({ rpcClient, readFile }: DiscoveryWorld, { tls }: TokenDiscovery, endpoint: StoreUrl): RpcChannel {
+function connect({ rpcClient, readFile }: StoreWorld, { tls }: TokenDiscovery, endpoint: StoreUrl): RpcChannel {
   if (!endpoint.secure) return rpcClient.connect(endpoint.address, undefined);
   return rpcClient.connect(endpoint.address, {
     ca: tls.caFile === undefined ? undefined : readFile(tls.caFile),

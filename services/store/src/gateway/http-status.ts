@@ -3,52 +3,36 @@ import { JsonError } from "@keelson/wire";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { AppError, messageOf } from "@keelson/base";
 
-/** HTTP status by gRPC code. Other codes map to 500. */
-const statuses: ReadonlyMap<number, number> = new Map([
-  [rpcStatus.ok, 200],
-  [rpcStatus.canceled, 408],
-  [rpcStatus.invalidArgument, 400],
-  [rpcStatus.deadlineExceeded, 504],
-  [rpcStatus.notFound, 404],
-  [rpcStatus.alreadyExists, 409],
-  [rpcStatus.permissionDenied, 403],
-  [rpcStatus.resourceExhausted, 429],
-  [rpcStatus.failedPrecondition, 412],
-  [rpcStatus.aborted, 409],
-  [rpcStatus.outOfRange, 400],
-  [rpcStatus.unimplemented, 501],
-  [rpcStatus.unavailable, 503],
-  [rpcStatus.unauthenticated, 401],
-]);
+type HttpStatus = { readonly status: number; readonly text: string };
 
-const texts: Readonly<Record<number, string>> = {
-  400: "Bad Request",
-  401: "Unauthorized",
-  403: "Forbidden",
-  404: "Not Found",
-  408: "Request Timeout",
-  409: "Conflict",
-  412: "Precondition Failed",
-  413: "Request Entity Too Large",
-  429: "Too Many Requests",
-  500: "Internal Server Error",
-  501: "Not Implemented",
-  503: "Service Unavailable",
-  504: "Gateway Timeout",
-};
+/** By gRPC code. Other codes are internal errors. */
+const statuses: ReadonlyMap<number, HttpStatus> = new Map([
+  [rpcStatus.canceled, { status: 408, text: "Request Timeout" }],
+  [rpcStatus.invalidArgument, { status: 400, text: "Bad Request" }],
+  [rpcStatus.deadlineExceeded, { status: 504, text: "Gateway Timeout" }],
+  [rpcStatus.notFound, { status: 404, text: "Not Found" }],
+  [rpcStatus.alreadyExists, { status: 409, text: "Conflict" }],
+  [rpcStatus.permissionDenied, { status: 403, text: "Forbidden" }],
+  [rpcStatus.resourceExhausted, { status: 429, text: "Too Many Requests" }],
+  [rpcStatus.failedPrecondition, { status: 412, text: "Precondition Failed" }],
+  [rpcStatus.aborted, { status: 409, text: "Conflict" }],
+  [rpcStatus.outOfRange, { status: 400, text: "Bad Request" }],
+  [rpcStatus.unimplemented, { status: 501, text: "Not Implemented" }],
+  [rpcStatus.unavailable, { status: 503, text: "Service Unavailable" }],
+  [rpcStatus.unauthenticated, { status: 401, text: "Unauthorized" }],
+]);
+const internalError: HttpStatus = { status: 500, text: "Internal Server Error" };
+const tooLarge: HttpStatus = { status: 413, text: "Request Entity Too Large" };
 
 /** An error with both its gRPC code and its HTTP status. */
-export type Failure = { readonly code: number; readonly status: number; readonly message: string };
+export type Failure = HttpStatus & { readonly code: number; readonly message: string };
 
 export function failureOf(error: unknown): Failure {
-  if (error instanceof RpcError) {
-    return { code: error.status, status: statuses.get(error.status) ?? 500, message: error.message };
-  }
-  if (error instanceof JsonError) return { code: rpcStatus.invalidArgument, status: 400, message: error.message };
-  if (error instanceof AppError && error.code === "http.body-too-large") {
-    return { code: rpcStatus.resourceExhausted, status: 413, message: "etcdserver: request is too large" };
-  }
-  return { code: rpcStatus.unknown, status: 500, message: messageOf(error) };
+  if (error instanceof AppError && error.code === "http.body-too-large")
+    return { ...tooLarge, code: rpcStatus.resourceExhausted, message: "etcdserver: request is too large" };
+  const otherCode = error instanceof JsonError ? rpcStatus.invalidArgument : rpcStatus.unknown;
+  const code = error instanceof RpcError ? error.status : otherCode;
+  return { ...(statuses.get(code) ?? internalError), code, message: messageOf(error) };
 }
 
 /** The body of an error response. */
@@ -57,6 +41,6 @@ export function errorBody({ code, message }: Failure): string {
 }
 
 /** The last line of a stream that failed after it had begun. */
-export function errorLine({ code, status, message }: Failure): string {
-  return `${JSON.stringify({ error: { grpc_code: code, http_code: status, message, http_status: texts[status] ?? "" } })}\n`;
+export function errorLine({ code, status, text, message }: Failure): string {
+  return `${JSON.stringify({ error: { grpc_code: code, http_code: status, message, http_status: text } })}\n`;
 }

@@ -7,7 +7,7 @@ import type { Quietness } from "./protocol.ts";
 import { nameKeys, type Write } from "./recent-writes.ts";
 import type { ImportSource } from "./source.ts";
 
-type Parts = {
+export type ImportParts = {
   readonly scope: Scope;
   readonly clock: Clock;
   readonly source: ImportSource;
@@ -15,12 +15,12 @@ type Parts = {
 };
 
 export class QuietPeriod {
-  readonly #parts: Parts;
+  readonly #parts: ImportParts;
   readonly #quietMs: number;
   /** etcd's revision when the period was measured. Any later write fails the switch. */
   #revision = 0;
 
-  constructor(parts: Parts, quietMs: number) {
+  constructor(parts: ImportParts, quietMs: number) {
     this.#parts = parts;
     this.#quietMs = quietMs;
   }

@@ -5,21 +5,16 @@
 //      anything has failed, the members follow etcd again, and nothing is lost.
 //   4. Every member completes its data directory. Then it checks etcd once more, since it cannot lock writers out.
 import { AppError, messageOf, toHex } from "@keelson/base";
-import type { Clock, Entropy, Scope } from "@keelson/ports";
-import type { ImportingMember } from "./importing-member.ts";
+import type { Entropy } from "@keelson/ports";
 import { leastDetail } from "./last-events.ts";
 import { catchUpMs, switchAttemptsMax } from "./limits.ts";
 import type { Agreement, Participant, SwitchResult } from "./protocol.ts";
-import { QuietPeriod } from "./quiet-period.ts";
+import { type ImportParts, QuietPeriod } from "./quiet-period.ts";
 import { emptiedLeaseOf } from "./recent-writes.ts";
 import { type ImportSource, quoteKey, type SourceRevision } from "./source.ts";
 
-export type Coordinator = {
-  readonly scope: Scope;
-  readonly clock: Clock;
+export type Coordinator = ImportParts & {
   readonly entropy: Entropy;
-  readonly source: ImportSource;
-  readonly own: ImportingMember;
   /** All members by name, including `own`. */
   readonly members: ReadonlyMap<string, Participant>;
   readonly checkV2Keys: () => Promise<string | undefined>;

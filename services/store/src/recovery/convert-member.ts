@@ -14,7 +14,6 @@ import { relabelArchive } from "@keelson/archive/internal";
 import { must, toHex } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
 import { clockWaitMs, revisionAt } from "@keelson/etcd/internal";
-import type { Clock, Compression, Disk, Entropy, OrderedStorage, Secrets, Telemetry } from "@keelson/ports";
 import type { CommittedEntry } from "@keelson/replication";
 import { memberIdFrom, removeLog } from "@keelson/replication/internal";
 import type { StoreConfig } from "../config.ts";
@@ -25,24 +24,17 @@ import { Sealer } from "../member/archive/sealer.ts";
 import { loadDatabase, withBackup, writeFirstLog } from "../member/backup-file.ts";
 import { identityFile, type StoreIdentity, writeIdentity } from "../member/store-identity.ts";
 import { databaseVersion } from "../version.ts";
+import type { StoreWorld } from "../world.ts";
 import type { PeerAccess } from "./survivors.ts";
 
 export const snapshotFile = "takeover.db";
 export const nextIdentityFile = "takeover.json";
 
-export type Recovery = {
-  readonly clock: Clock;
-  readonly entropy: Entropy;
-  readonly secrets: Secrets;
-  readonly disk: Disk;
-  readonly compression?: Compression;
-  readonly telemetry: Telemetry;
+export type Recovery = StoreWorld & {
   readonly config: StoreConfig;
   /** The identity that the data directory has now. */
   readonly identity: StoreIdentity;
   readonly peers: PeerAccess;
-  readonly walSegmentBytes: number | undefined;
-  readonly openStorage: (directory: string) => Promise<OrderedStorage>;
 };
 
 /** Steps 1 and 2. `entries` are those of the log that the new store keeps and `state` has yet to apply. */
@@ -76,7 +68,8 @@ export async function convert(recovery: Recovery, state: StoreState): Promise<St
     });
   if (await disk.exists(`${dataDir}/${archiveDirectory}`)) await adoptHistory(recovery, next, state);
   await removeLog(disk, walDir);
-  await writeFirstLog(recovery, { directory: walDir, identity: next });
+  const walSegmentBytes = recovery.simulation?.raft.walSegmentBytes;
+  await writeFirstLog({ ...recovery, walSegmentBytes }, { directory: walDir, identity: next });
   return next;
 }
 

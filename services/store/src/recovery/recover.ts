@@ -7,7 +7,6 @@ import { decodeProposal } from "@keelson/etcd/internal";
 import { writeAtomically } from "@keelson/process";
 import type { CommittedEntry } from "@keelson/replication";
 import { isReplicaId, readStoppedMember } from "@keelson/replication/internal";
-import { notAlone } from "../force-new-cluster.ts";
 import type { StoreIdentity } from "../member/store-identity.ts";
 import { progressFile, readProgress } from "../replica/lag.ts";
 import {
@@ -18,7 +17,7 @@ import {
   type Recovery,
   snapshotFile,
 } from "./convert-member.ts";
-import { findSurvivors } from "./survivors.ts";
+import { findSurvivors, notAlone } from "./survivors.ts";
 
 /** A takeover found the store running. */
 const refusalFile = "takeover.refused";

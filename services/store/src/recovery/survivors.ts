@@ -75,7 +75,18 @@ async function readLineage({ client, tls }: PeerAccess, url: string): Promise<st
   }
 }
 
-function unlessSilent(error: unknown): undefined {
+/** `--force-new-cluster` is rejected while another member responds, because the store would then run twice. */
+export function notAlone(url: string): AppError {
+  const remedy =
+    "start without the flag, or, if the rest are lost for good, stop all members and force the one with the highest Raft index in etcdctl endpoint status";
+  return new AppError(
+    "store.not-alone",
+    `--force-new-cluster: another member of the cluster answers at ${url}: ${remedy}`,
+  );
+}
+
+/** For `catch`: a member that cannot be asked gives no answer. */
+export function unlessSilent(error: unknown): undefined {
   if (error instanceof AppError || error instanceof RpcError) return undefined;
   throw error;
 }

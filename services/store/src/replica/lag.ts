@@ -5,9 +5,9 @@ import { AppError } from "@keelson/base";
 import { type Disk, type RpcRegistration, unary } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
 import { storepb } from "@keelson/wire";
-import { readText } from "../identity.ts";
 import { lagCheckMs, lagSaveMs, lagTimeoutMs } from "../limits.ts";
 import type { StoreNode } from "../member/store-node.ts";
+import { readFields } from "../read-fields.ts";
 
 export const progressFile = "replica.json";
 
@@ -20,15 +20,9 @@ export type ReplicaProgress = {
 
 /** Undefined if the replica has never caught up, or the file is damaged. */
 export async function readProgress(disk: Disk, dataDir: string): Promise<ReplicaProgress | undefined> {
-  const path = `${dataDir}/${progressFile}`;
-  if (!(await disk.exists(path))) return undefined;
-  const text = await readText(disk, path);
-  try {
-    const { completeAtMs, appliedIndex } = JSON.parse(text) as ReplicaProgress;
-    return [completeAtMs, appliedIndex].every(Number.isSafeInteger) ? { completeAtMs, appliedIndex } : undefined;
-  } catch {
-    return undefined; // the next measurement replaces the file
-  }
+  const { completeAtMs, appliedIndex } = await readFields(disk, `${dataDir}/${progressFile}`);
+  if (![completeAtMs, appliedIndex].every(Number.isSafeInteger)) return undefined;
+  return { completeAtMs, appliedIndex } as ReplicaProgress;
 }
 
 export class ReplicaLag {
