@@ -111,7 +111,9 @@ export class Capture {
     return this.#identity === undefined ? unmatchableFence : revision - this.#identity.base - 1;
   }
 
+  /** Effects that were not taken yet are dropped, or a later term would replace or purge the stream unconfirmed. */
   stop(): void {
+    this.#effects.length = 0;
     this.#epoch++;
     this.#outstanding = 0;
     this.#probe = undefined;

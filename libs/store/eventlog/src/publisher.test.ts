@@ -232,6 +232,18 @@ test("an unconfirmed leader replaces nothing", () => {
   expect(step(1_000)).toEqual(["ask-stream"]);
 });
 
+test("a confirmation does not outlast its term", () => {
+  machine.lead(3, 0);
+  machine.streamAnswered(ask(0), "missing", 1);
+  machine.step(connection, 2);
+  const confirm = effects()[0];
+  if (confirm?.kind !== "confirm") throw new Error("no confirmation asked for");
+  machine.confirmed(confirm.request, true, 3);
+  machine.resign();
+  machine.lead(5, 60_000);
+  expect([...step(60_000), ...step(61_000)]).toEqual(["ask-stream"]);
+});
+
 test("a stream that ends below the compaction revision starts a new generation there", () => {
   commit(30);
   compacted = 20;
