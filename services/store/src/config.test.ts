@@ -188,6 +188,8 @@ describe("sources", () => {
   it("take a setting by its older name, too", () => {
     expect(config("--experimental-snapshot-catchup-entries=70").snapshotCatchupEntries).toBe(70);
     expect(config("--snapshot-catchup-entries=80").snapshotCatchupEntries).toBe(80);
+    expect(config("--max-learners=2", "--experimental-max-learners=3").maxLearners).toBe(2);
+    expect(config("--experimental-snapshot-catchup-entries=0").snapshotCatchupEntries).toBe(5_000);
   });
 
   it("know the names that later releases of etcd brought", () => {

@@ -2,7 +2,7 @@
 // fixed when it is created, and its stream is opened when the loop begins.
 import { AppError, must } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
-import { type CallOptions, type Connection, isTransient } from "./connection.ts";
+import { type CallOptions, type Connection, throughOutage } from "./connection.ts";
 import {
   type Data,
   type Decoded,
@@ -131,17 +131,9 @@ async function* batches(
   let known = origin;
   // No stream is opened until the store has shown that it still has the same history.
   const reopening = async (): Promise<void> => {
-    while (!scope.stopped) {
-      try {
-        const now = await readOrigin(connection, range, { signal });
-        requireSameHistory(known, now);
-        known = { lineage: now.lineage ?? known.lineage, revision: now.revision };
-        return;
-      } catch (error) {
-        // A transient error comes only after many attempts with backoff.
-        if (!isTransient(error)) throw error;
-      }
-    }
+    const now = await throughOutage(() => readOrigin(connection, range, { signal }), signal);
+    requireSameHistory(known, now);
+    known = { lineage: now.lineage ?? known.lineage, revision: now.revision };
   };
   try {
     if (isLate) await reopening();

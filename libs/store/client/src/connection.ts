@@ -193,6 +193,17 @@ export function isTransient(error: unknown): error is AppError {
   return error instanceof AppError && error.retryable;
 }
 
+/** Repeats a call through any outage, until the signal aborts. Each call has its own attempts and backoff. */
+export async function throughOutage<T>(call: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  for (;;) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!isTransient(error) || signal?.aborted === true) throw error;
+    }
+  }
+}
+
 function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return work;
   return new Promise((resolve, reject) => {

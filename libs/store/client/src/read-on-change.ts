@@ -3,24 +3,18 @@
 import type { Init } from "@keelson/base";
 import type { OwnedScope } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import { type CallOptions, type Connection, isTransient } from "./connection.ts";
+import { type CallOptions, type Connection, throughOutage } from "./connection.ts";
 import type { KeyRange } from "./entries.ts";
 import { recheckMs } from "./limits.ts";
 
 /** Runs a read-only transaction. It waits through any outage, until the signal aborts or the client is closed. */
-export async function readThroughOutage(
+export function readThroughOutage(
   connection: Connection,
   request: Init<etcdserverpb.TxnRequest>,
   { signal }: CallOptions,
 ): Promise<etcdserverpb.TxnResponse> {
-  for (;;) {
-    try {
-      return await connection.repeat(etcdserverpb.KV.Txn, request, { signal, firstAttemptMs: recheckMs });
-    } catch (error) {
-      // A transient error comes only after many attempts with backoff.
-      if (!isTransient(error) || signal?.aborted === true) throw error;
-    }
-  }
+  const options = { signal, firstAttemptMs: recheckMs };
+  return throughOutage(() => connection.repeat(etcdserverpb.KV.Txn, request, options), signal);
 }
 
 /** Resolves when it is time to read again: the range has changed after `revision`, it may have, or the signal has aborted. */
