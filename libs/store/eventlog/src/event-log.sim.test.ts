@@ -7,7 +7,8 @@ import { decodeEnvelope, resourceOfKey, type RevisionRecord } from "@keelson/wir
 import { expect, test } from "vitest";
 import { EventFollower } from "./follower.ts";
 import { wholeLog } from "./follower-effects.ts";
-import { EventPublisher, type PublisherSource } from "./publisher.ts";
+import type { PublisherSource } from "./publisher-source.ts";
+import { EventPublisher } from "./publisher.ts";
 import { parseStreamDescription } from "./stream-identity.ts";
 
 const resources = ["pods", "minions", "leases", "secrets"] as const;
