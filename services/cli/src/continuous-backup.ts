@@ -32,13 +32,18 @@ export const continuousFlags = {
     default: 30 * 24 * 3_600_000,
     help: "how far back a restore can go, such as 7d or 36h",
   },
-  "take-over": {
+  "claim-location": {
     kind: "bool",
     default: false,
     help: "use a location that holds the backup of another cluster, which this one replaces",
   },
+  "take-over": { kind: "bool", default: false, help: "older name of --claim-location" },
   ...backupSourceFlags,
 } as const satisfies FlagSpec;
+
+export function claimsLocation(values: FlagValues<typeof continuousFlags>): boolean {
+  return values["claim-location"] || values["take-over"];
+}
 
 const idWait = { tries: 100, everyMs: 100 };
 

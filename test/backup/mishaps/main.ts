@@ -49,10 +49,10 @@ const mishaps: Record<string, (site: Site) => Promise<void>> = {
     await site.start([1]);
     const restarted = site.backUp([1]);
     for (const backup of [restarted, running])
-      await eventually("the rejection", () => backup.output().includes("--take-over"));
+      await eventually("the rejection", () => backup.output().includes("--claim-location"));
     await expectRestored(site, contents);
     await running.stop();
-    site.backUp([1], { flags: ["--take-over"] });
+    site.backUp([1], { flags: ["--claim-location"] });
     await site.shipped(await site.write(1, 1), 2);
     await expectRestored(site, await site.contents(1));
   },

@@ -24,7 +24,14 @@ import type { RpcChannel } from "@keelson/ports";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
 import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
 import type { Command, CommandContext } from "../command.ts";
-import { checkLocation, continuousFlags, newShipperId, runContinuousBackup, settingsOf } from "../continuous-backup.ts";
+import {
+  checkLocation,
+  claimsLocation,
+  continuousFlags,
+  newShipperId,
+  runContinuousBackup,
+  settingsOf,
+} from "../continuous-backup.ts";
 import { asText, timelineLines } from "../render-timelines.ts";
 import { withStore } from "../store-access.ts";
 import { controlPlaneOf, type Machine, manifestOf } from "./backup-source.ts";
@@ -117,7 +124,7 @@ async function set(cluster: Cluster, values: FlagValues<typeof flags>, context: 
     const log = storeLogOver([channel]);
     const { machine } = cluster;
     const manifest = machine && (() => manifestOf(machine, channel));
-    const isTakeover = values["take-over"];
+    const isTakeover = claimsLocation(values);
     const warn = (text: string): void => context.err(`warning: ${text}\n`);
     await manifest?.();
     for (const warning of await checkLocation(settings, log, isTakeover)) warn(warning);

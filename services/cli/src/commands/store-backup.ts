@@ -2,7 +2,13 @@
 import { listFiles, openStorage, storeLogOver } from "@keelson/backup";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
-import { checkLocation, continuousFlags, runContinuousBackup, settingsOf } from "../continuous-backup.ts";
+import {
+  checkLocation,
+  claimsLocation,
+  continuousFlags,
+  runContinuousBackup,
+  settingsOf,
+} from "../continuous-backup.ts";
 import { parseCredentials, storeTlsFlags, withStore } from "../store-access.ts";
 import { usage } from "./snapshot.ts";
 
@@ -39,7 +45,7 @@ ${flagsHelp(flags)}`,
     if (values.endpoints.length === 0) throw usage(["specify the store with --endpoints"]);
     const credentials = user === undefined ? undefined : parseCredentials(user);
     await withStore({ ...values, credentials }, async (members, any) => {
-      const isTakeover = values["take-over"];
+      const isTakeover = claimsLocation(values);
       for (const warning of await checkLocation(settings, storeLogOver([any]), isTakeover))
         context.problem(`warning: ${warning}`);
       // This command keeps no state, so only its user knows whether there should have been files.

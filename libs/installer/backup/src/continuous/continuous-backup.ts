@@ -67,7 +67,7 @@ export class ContinuousBackup {
     const { checked, rivals } = this.#maintenance;
     if (state === "shipping" && rivals.length > 0)
       warnings.push(
-        `${subject} shares its location with timeline ${rivals.join(" and ")}, which this cluster does not replace, so a restore needs --timeline; stop the other's backup, and set this one again with --take-over`,
+        `${subject} shares its location with timeline ${rivals.join(" and ")}, which this cluster does not replace, so a restore needs --timeline; stop the other's backup, and set this one again with --claim-location`,
       );
     const problems = state === "shipping" ? (checked?.problems ?? []) : [];
     warnings.push(...problems.map((problem) => `a cluster restored from ${subject} would not work: ${problem}`));

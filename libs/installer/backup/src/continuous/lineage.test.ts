@@ -124,7 +124,7 @@ test("a store that takes a location over is the latest there, and removes nothin
   expect((await restore(cluster.location, latest, "1")).state).toEqual(presentOf(cluster));
 });
 
-test("--take-over does not cover a loss of data after it", async () => {
+test("--claim-location does not cover a loss of data after it", async () => {
   const cluster = new TestCluster();
   const machine = await cluster.started("a", { isTakeover: true });
   await cluster.work(2, machine);

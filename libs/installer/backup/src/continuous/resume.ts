@@ -79,7 +79,7 @@ export async function resume(repository: Repository, log: StoreLog, options: Res
   if (found.length > 0 && !isAllowed)
     throw new AppError(
       "backup.foreign",
-      `${repository.storage.locate("")} holds the continuous backup of another cluster, or of this one before it lost its data; restore from it, use another location, or give --take-over if this cluster replaces that one`,
+      `${repository.storage.locate("")} holds the continuous backup of another cluster, or of this one before it lost its data; restore from it, use another location, or give --claim-location if this cluster replaces that one`,
     );
   const position = await present(log, { timeline: (found.at(-1)?.timeline ?? 0) + 1, store });
   const isFork = [...compared.values()].some(({ past }) => past === "forked");
