@@ -22,7 +22,8 @@ function configWith(...keys: readonly number[]): string {
   });
 }
 
-async function setUp() {
+/** Each patch of the migrator takes `patchMs`. */
+async function setUp(patchMs = 0) {
   const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   const file = { config: configWith(1) };
   const flags = ["--encryption-provider-config=/etc/enc.yaml", "--encryption-provider-config-automatic-reload"];
@@ -32,6 +33,8 @@ async function setUp() {
   const { scope } = server.server.world;
   const admin = clientOf(server, clock);
   const client = clientOf(server, clock, { commonName: "system:kube-controller-manager", organizations: [] });
+  const patch = client.patch.bind(client);
+  if (patchMs > 0) client.patch = (...args) => scope.sleep(patchMs).then(() => patch(...args));
   const list = () =>
     server.server.objects.cachedBelow("/registry/storageversionmigrations/") as readonly StorageVersionMigration[];
   const migrations = {
@@ -68,6 +71,13 @@ test("after a key rotation, a migration leaves no Secret under the old key", asy
   expect(await migrate("secrets")).toMatch(/^Succeeded: 20 objects/);
   expect(migrations.get("secrets")?.status?.conditions?.[0]?.message).toBe("20 of 20 objects migrated");
   for (const name of names) expect(await stored(`/registry/secrets/default/${name}`)).toContain(":key2:");
+});
+
+test("a slow migration says how many objects are done", async () => {
+  const { admin, migrate } = await setUp(12_000);
+  for (let index = 0; index < 30; index++)
+    await admin.create(resources.secrets, { metadata: { name: `s${index}`, namespace: "default" } });
+  expect(await migrate("secrets")).toBe("Running: 16 of 30 objects migrated");
 });
 
 test("custom resources move to the storage version, which becomes the only stored one", async () => {

@@ -6,8 +6,10 @@ import { type ApiClient, createInformers } from "@keelson/control";
 import { createMemoryApi } from "@keelson/control/memory-api";
 import { createScope } from "@keelson/process";
 import { parseControllerManagerConfig, prepareControllers } from "@keelson/service-controller-manager";
+import { parseSchedulerConfig } from "@keelson/service-scheduler";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it, onTestFinished } from "vitest";
+import { parseProxyConfig } from "../../services/kube-proxy/src/config.ts";
 
 const metadata = { namespace: "default", name: "web" };
 const labels = { app: "web" };
@@ -145,4 +147,23 @@ it("claims, StatefulSets and informers have upstream's metrics", async () => {
   await api.delete(resources.statefulsets, "default/web", {});
   await clock.advance(1_000);
   expect(metrics.expose()).not.toContain("statefulset_name");
+});
+
+it("the scheduler, the controller manager and the proxy describe themselves for /flagz and /configz", () => {
+  const flags = ["--kubeconfig=k", "--leader-elect-resource-name=mine"];
+  const leaderElection = { resourceName: "mine" };
+  expect(parseSchedulerConfig(flags, {})).toMatchObject({
+    description: {
+      flags: { "leader-elect-resource-name": "mine" },
+      configz: { componentconfig: { leaderElection, profiles: [{ schedulerName: "default-scheduler" }] } },
+    },
+  });
+  expect(parseControllerManagerConfig(flags, {})).toMatchObject({
+    description: {
+      configz: { "kubecontrollermanager.config.k8s.io": { Generic: { LeaderElection: leaderElection } } },
+    },
+  });
+  expect(parseProxyConfig(["--kubeconfig=k", "--proxy-mode=nftables"], {}, () => undefined)).toMatchObject({
+    description: { configz: { "kubeproxy.config.k8s.io": { mode: "nftables" } } },
+  });
 });

@@ -15,7 +15,10 @@ import { createCloudControllers } from "./service.ts";
 
 const machine = (i: number, isOn = true) => ({ name: `node-${i}`, addresses: [`172.30.0.1${i}`], isOn });
 
-async function startCloud(change: (provider: CloudProvider) => CloudProvider = (same) => same) {
+async function startCloud(
+  change: (provider: CloudProvider) => CloudProvider = (same) => same,
+  flags: readonly string[] = [],
+) {
   const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   const client = createMemoryApi(clock);
   const scope = createScope("cloud", { clock, onFailure: (_path, error) => expect.unreachable(String(error)) });
@@ -40,7 +43,7 @@ async function startCloud(change: (provider: CloudProvider) => CloudProvider = (
     write: (path: string, text: string) => void disk.set(path, text),
   };
   const parsed = parseCloudControllerManagerConfig(
-    ["--kubeconfig=k", "--cloud-config=config", "--cluster-cidr=10.244.0.0/16"],
+    ["--kubeconfig=k", "--cloud-config=config", "--cluster-cidr=10.244.0.0/16", ...flags],
     {},
   );
   if (!parsed.ok) throw new Error(parsed.problems.join());
@@ -179,4 +182,23 @@ test("a load balancer is released before its Service goes, and then serves one t
   await client.patch(resources.services, "default/b", { spec: { type: "ClusterIP" } }, { type: "merge" });
   await clock.advance(2_000);
   expect([service("b")?.metadata.finalizers ?? [], disk.get("reserved")]).toEqual([[], "{}"]);
+});
+
+test("the initialization of nodes and the updates of their addresses each have their own number of workers", async () => {
+  const asked: string[] = [];
+  const { client, register } = await startCloud(
+    (provider) => ({
+      ...provider,
+      instanceOf: (node) => {
+        asked.push(node.metadata.name ?? "");
+        return new Promise(() => undefined);
+      },
+    }),
+    ["--controllers=cloud-node", "--concurrent-node-syncs=1", "--concurrent-node-status-updates=2"],
+  );
+  for (const name of ["a", "b", "c"])
+    await client.create(resources.nodes, { metadata: { name }, spec: { providerID: `keelson-local://c/${name}` } });
+  await register(1);
+  await register(2);
+  expect(asked).toEqual(["a", "b", "node-1"]);
 });

@@ -4,6 +4,7 @@ import { concatBytes, text, utf8 } from "@keelson/base";
 import { describe, expect, test } from "vitest";
 import {
   budget,
+  claim,
   deployment,
   type Manifest,
   manifest,
@@ -272,6 +273,19 @@ test("operators, autoscalers, the webhooks of pods and later effects are named, 
   expect(
     (await plan(cluster, apply(cache("big")), { send: refusing(cluster, /customresourcedefinitions/) })).rejected,
   ).toHaveLength(1);
+});
+
+test("a VolumeAttributesClass stays Terminating only if it is in use", async () => {
+  const classes = ["used", "unused"].map((name) =>
+    manifest("storage.k8s.io/v1 VolumeAttributesClass", name, { driverName: "x.io", parameters: { iops: "1" } }),
+  );
+  const user = patched(claim("data", "disk"), { spec: { volumeAttributesClassName: "used" } });
+  const cluster = await startMemoryCluster([...nodes, disks, ...classes, user]);
+  const targets = ["used", "unused"].map((name) => ({ resource: "volumeattributesclasses", namespace: "", name }));
+  const lines = linesOf(await plan(cluster, { kind: "delete", targets }));
+  expect(lines.filter((line) => line.includes("Terminating"))).toEqual([
+    expect.stringContaining(" used stays Terminating until no claim or volume refers to it"),
+  ]);
 });
 
 test("a request that could change the cluster is never sent", () => {
