@@ -29,8 +29,16 @@ export const logBugs: readonly PlantedBug[] = [
     file: `${log}/log-file.ts`,
     find: "checksumOfEntry(id, bytes) === checksum",
     replace: "true",
+    // One flipped bit in a file often misses the values that clients read before the member is replaced.
+    setting: [
+      {
+        file: "test/sim/store/damage.ts",
+        find: "files.damage(name, prng);",
+        replace: "for (let bit = 0; bit < 10; bit++) files.damage(name, prng);",
+      },
+    ],
     narrow: damagedFiles,
-    seed: 9,
+    seed: 1,
   },
   {
     name: "manifest-keeps-removed-file",

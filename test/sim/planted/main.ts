@@ -1,10 +1,11 @@
 // `npm run sim -- planted [NAME…]`: plants each bug in turn, in a process of its own, and runs seeds until one of them
 // finds it; then runs that seed without the bug, which must pass. Prints the table of the README; exit code 1 when a bug
-// was not found within the budget.
+// was not found within the budget. With `--pin`, a seed that differs from the bug's own is written into its definition.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { plantedBugs } from "./bugs.ts";
+import { pinSeed } from "./pin-seed.ts";
 import { historyJudges, type PlantedBug } from "./planted-bug.ts";
 
 /** Exit code of a hunt that used up its time. */
@@ -57,6 +58,7 @@ async function huntAll(): Promise<void> {
       seconds: { type: "string" },
       world: { type: "string", default: "store" },
       workers: { type: "string", default: "1" },
+      pin: { type: "boolean", default: false },
     },
   });
   const ofCluster = values.world === "cluster";
@@ -71,7 +73,11 @@ async function huntAll(): Promise<void> {
   const queue = bugs.values();
   const missed: PlantedBug[] = [];
   const worker = async (): Promise<void> => {
-    for (const bug of queue) if (!(await hunt(bug, budget))) missed.push(bug);
+    for (const bug of queue) {
+      const seed = await hunt(bug, budget);
+      if (seed === undefined) missed.push(bug);
+      else if (values.pin && seed !== (bug.seed ?? 1)) pinSeed(bug.name, seed);
+    }
   };
   await Promise.all(Array.from({ length: Number(values.workers) }, worker));
   const seconds = ((performance.now() - startedMs) / 1000).toFixed(0);
@@ -88,8 +94,8 @@ function bugOf(name: string): PlantedBug {
 
 type Budget = { readonly seeds: number; readonly seconds: number };
 
-/** Whether a seed found it in time, and passes without it. The seed that found it the last time comes first. */
-async function hunt(bug: PlantedBug, budget: Budget): Promise<boolean> {
+/** The seed that found it in time, and passes without it. The seed that found it the last time comes first. */
+async function hunt(bug: PlantedBug, budget: Budget): Promise<number | undefined> {
   let seeds = 0;
   let cpu = 0;
   const left = (): number => budget.seconds - cpu;
@@ -115,7 +121,7 @@ async function hunt(bug: PlantedBug, budget: Budget): Promise<boolean> {
   const words = found === undefined ? `**${why}**` : `${finder}${found.violation}`;
   const cell = words.slice(0, 120).replaceAll("|", "/").trim();
   say(`| \`${bug.name}\` | ${bug.what} | ${cell} | ${found?.seed ?? ""} | ${seeds} | ${took} |`);
-  return found !== undefined;
+  return found?.seed;
 }
 
 type Finding = { readonly seed: number; readonly violation: string };

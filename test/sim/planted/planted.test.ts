@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { plantedBugs } from "./bugs.ts";
+import { withSeed } from "./pin-seed.ts";
 import { editsOf } from "./planted-bug.ts";
 
 const repository = join(import.meta.dirname, "../../..");
@@ -24,4 +25,13 @@ test("the list of bugs loads no file that a bug changes, which would then stay a
   expect(loaded).toContain("/cluster-bugs.ts");
   const edited = plantedBugs.flatMap((bug) => editsOf(bug, false)).map(({ file }) => file);
   expect(edited.filter((file) => loaded.includes(`/${file} `))).toEqual([]);
+});
+
+test("pinning a seed changes that bug alone, whether or not it had one", () => {
+  const list = (first: string, second: string): string =>
+    `[\n  {\n    name: "a",${first}\n  },\n  {\n    name: "b",${second}\n  },\n]`;
+  const source = list("", "\n    seed: 2,");
+  expect(withSeed(source, { name: "a", seed: 7 })).toBe(list("\n    seed: 7,", "\n    seed: 2,"));
+  expect(withSeed(source, { name: "b", seed: 7 })).toBe(list("", "\n    seed: 7,"));
+  expect(withSeed(source, { name: "c", seed: 7 })).toBeUndefined();
 });
