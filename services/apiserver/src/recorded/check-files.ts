@@ -7,6 +7,7 @@ import { loadKubeconfig } from "@keelson/control";
 import { readAdmissionFile } from "../admission/config-file.ts";
 import { readAuthorizationFile } from "../auth/authorization-config.ts";
 import { readAuthenticationFile } from "../auth/tokens/config.ts";
+import { readEgressRoutes } from "../egress/selector.ts";
 import { readEncryptionConfig } from "../encryption/config.ts";
 
 export { checkDecryption, type StoredValue, type ValueGroup } from "./check-decryption.ts";
@@ -25,6 +26,7 @@ const readers: Readonly<Record<string, (path: string, readFile: ReadFile) => unk
       if (step.mode === "Webhook") loadKubeconfig(step.webhook.configFile, readFile);
   },
   "authorization-webhook-config-file": loadKubeconfig,
+  "egress-selector-config-file": readEgressRoutes,
   "encryption-provider-config": (path, readFile) => valid(path, readEncryptionConfig(readFile(path))),
 };
 

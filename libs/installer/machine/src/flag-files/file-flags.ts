@@ -30,6 +30,7 @@ function each(rule: FileRule, ...flags: readonly string[]): Readonly<Record<stri
   return Object.fromEntries(flags.map((flag) => [flag, rule]));
 }
 
+const proxyTls = "egressSelections.connection.transport.tcp.tlsConfig";
 const signers = ["", "kube-apiserver-client-", "kubelet-client-", "kubelet-serving-", "legacy-unknown-"];
 const ofEventLog = {
   ...each(shared, "event-log-ca-file", "event-log-nkey-seed-file", "event-log-creds-file"),
@@ -50,6 +51,12 @@ export const fileFlags: Readonly<Record<string, Readonly<Record<string, FileRule
     "authorization-webhook-config-file": kubeconfig,
     "authorization-config": { fields: { "authorizers.webhook.connectionInfo.kubeConfigFile": kubeconfig } },
     "admission-control-config-file": { fields: { "plugins.path": shared } },
+    "egress-selector-config-file": {
+      fields: {
+        [`${proxyTls}.caBundle`]: shared,
+        ...each(perMachine, `${proxyTls}.clientCert`, `${proxyTls}.clientKey`),
+      },
+    },
     "service-account-key-file": { pathsIn: (value) => value.split(",") },
   },
   "controller-manager": {
