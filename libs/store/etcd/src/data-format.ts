@@ -21,3 +21,9 @@ export function dataFormatOf({ historyIndex, valueLayout }: TableLayout): DataFo
   if (valueLayout === "separate") return 3;
   return historyIndex === "sparse" ? 2 : 1;
 }
+
+/** The format that a change of the history index leads to. Only format 1 has a full one. */
+export function formatWithIndex(format: DataFormat, kind: HistoryIndexKind): DataFormat {
+  if (kind === "full") return 1;
+  return format === 1 ? 2 : format;
+}

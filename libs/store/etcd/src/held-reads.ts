@@ -22,13 +22,13 @@ export function* heldSteps<T>(state: StateInstance, steps: Steps<Outcome<T>>): S
 }
 
 /**
- * Streams a snapshot, and throws AppError `state.replaced`. It calls `release` at the end, on failure and on `return`,
+ * Streams what is read from a state, and throws AppError `state.replaced`. It calls `release` at the end, on failure and on `return`,
  * even if nothing was pulled, which a generator cannot do.
  */
 export function heldChunks(
   source: Pick<StateInstance, "isReplaced">,
   chunks: Generator<Uint8Array, void>,
-  release: () => void,
+  release: () => void = () => undefined,
 ): Iterable<Uint8Array> {
   const next = (): IteratorResult<Uint8Array, void> => {
     let step: IteratorResult<Uint8Array, void> | undefined;

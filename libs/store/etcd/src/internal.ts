@@ -2,7 +2,7 @@
 export { DuplicateFilter } from "./sessions/duplicate-filter.ts";
 export { rebuildResponse } from "./sessions/txn-outcome.ts";
 export { type ImportEnd, readDatabaseSettings, StateImport } from "./database/state-import.ts";
-export { stateReplaced } from "./held-reads.ts";
+export { heldChunks, stateReplaced } from "./held-reads.ts";
 export { isCopy } from "./copy/copy-frames.ts";
 export { measureEventsInSteps } from "./watch-events.ts";
 export { clockWaitMs, type Rebirth, revisionAt } from "./new-history.ts";

@@ -24,7 +24,7 @@ export class LogMaintenance {
 
   /** True while freed values that must leave the disk are still in a file. */
   get isPurging(): boolean {
-    return this.#state.store().reclaimer?.isPurging === true;
+    return this.#state.store().reclaimer.isPurging;
   }
 
   /** True if the database has format 4, but its free pages may have values from a time in another format. */
@@ -54,15 +54,14 @@ export class LogMaintenance {
   /** Does one step of rewriting files. Returns false if there was nothing to do, or the disk has no room for it. */
   reclaim(): boolean {
     const { reclaimer, sweepPending } = this.#state.store();
-    if (reclaimer?.plan({ isSweeping: sweepPending }) !== true) return false;
+    if (!reclaimer.plan({ isSweeping: sweepPending })) return false;
     this.#state.write(() => reclaimer.step());
     return true;
   }
 
   /** Marks the files with swept or erased values, so that `reclaim` removes those from the disk. */
   purge(): void {
-    const { reclaimer } = this.#state.store();
-    if (reclaimer !== undefined) this.#state.write(() => reclaimer.purge());
+    this.#state.write(() => this.#state.store().reclaimer.purge());
   }
 
   /**
@@ -70,16 +69,14 @@ export class LogMaintenance {
    * files are purged. That happens once, although a member repeats its erasures at each start.
    */
   purgeErased(revision: number): void {
-    const { valueLog } = this.#state.store();
-    if (valueLog === undefined || revision <= valueLog.purgedRevision) return;
-    this.purge();
-    this.#state.write(() => (valueLog.purgedRevision = revision));
+    const { reclaimer } = this.#state.store();
+    if (revision > reclaimer.purgedRevision) this.#state.write(() => reclaimer.purge(revision));
   }
 
   /** Checks the next file, after the last one the first. Throws AppError `storage.damaged`. */
   *scrub(): Steps {
     const store = this.#state.store();
-    const steps = store.reclaimer?.scrub();
-    while (store === this.#state.store() && steps?.next().done === false) yield;
+    const steps = store.reclaimer.scrub();
+    while (store === this.#state.store() && steps.next().done !== true) yield;
   }
 }

@@ -49,7 +49,7 @@ import type {
 import { StateCopies } from "./copy/state-copies.ts";
 import { DatabaseLoader } from "./database/database-loader.ts";
 import { databaseOf } from "./database/write-database.ts";
-import { type DataFormat, dataFormatOf, dataFormats, type TableLayout } from "./data-format.ts";
+import { type DataFormat, dataFormatOf, dataFormats, formatWithIndex, type TableLayout } from "./data-format.ts";
 import { readDowngradeTarget } from "./downgrade-target.ts";
 import { dumpState } from "./dump.ts";
 import { DumpLoader } from "./dump-loader.ts";
@@ -296,7 +296,7 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   reindex(kind: HistoryIndexKind): Generator<void, void> {
-    return this.convert(kind === "full" ? 1 : this.dataFormat === 1 ? 2 : this.dataFormat);
+    return this.convert(formatWithIndex(this.dataFormat, kind));
   }
 
   get dataFormat(): DataFormat {

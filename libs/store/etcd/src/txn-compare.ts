@@ -38,17 +38,13 @@ function* holdsForRange(view: PastView, compare: etcdserverpb.Compare, meter: St
 function holdsForStored(view: PastView, compare: etcdserverpb.Compare, stored: Uint8Array): boolean {
   // Fast path for the compare that Kubernetes sends with every update.
   if (compare.target === target.MOD) return agrees(compare, modRevisionOf(stored) - (compare.modRevision ?? 0));
-  return holdsFor(compare, mvccpb.KeyValue.decode(view.log.whole(stored)));
+  return agrees(compare, orderOf(compare, mvccpb.KeyValue.decode(view.log.whole(stored))));
 }
 
 const noKeyValue = mvccpb.KeyValue.decode(new Uint8Array(0));
 
 function holdsForNone(compare: etcdserverpb.Compare): boolean {
-  return compare.target !== target.VALUE && holdsFor(compare, noKeyValue);
-}
-
-function holdsFor(compare: etcdserverpb.Compare, kv: mvccpb.KeyValue): boolean {
-  return agrees(compare, orderOf(compare, kv));
+  return compare.target !== target.VALUE && agrees(compare, orderOf(compare, noKeyValue));
 }
 
 /** Whether the ordering of the stored and the given value satisfies the compare's operator. */

@@ -29,27 +29,20 @@ export function checkOverlap(ops: Ops): EtcdError | undefined {
 function touchedBy(ops: Ops): Touched | undefined {
   const puts = new Set<string>();
   const deletes = ops.flatMap((op) => (op.requestDeleteRange === undefined ? [] : [deletedBy(op.requestDeleteRange)]));
+  const addPut = (key: string): boolean => {
+    if (puts.has(key) || covered(deletes, key)) return false;
+    puts.add(key);
+    return true;
+  };
   for (const { requestTxn } of ops) {
     if (requestTxn === undefined) continue;
     const success = touchedBy(requestTxn.success);
-    const failure = success === undefined ? undefined : touchedBy(requestTxn.failure);
+    const failure = success && touchedBy(requestTxn.failure);
     if (success === undefined || failure === undefined) return undefined;
-    for (const key of success.puts) {
-      if (puts.has(key) || covered(deletes, key)) return undefined;
-      puts.add(key);
-    }
-    for (const key of failure.puts) {
-      if ((puts.has(key) && !success.puts.has(key)) || covered(deletes, key)) return undefined;
-      puts.add(key);
-    }
+    for (const key of new Set([...success.puts, ...failure.puts])) if (!addPut(key)) return undefined;
     deletes.push(...success.deletes, ...failure.deletes);
   }
-  for (const { requestPut } of ops) {
-    if (requestPut === undefined) continue;
-    const key = byteString(requestPut.key);
-    if (puts.has(key) || covered(deletes, key)) return undefined;
-    puts.add(key);
-  }
+  for (const { requestPut } of ops) if (requestPut && !addPut(byteString(requestPut.key))) return undefined;
   return { puts, deletes };
 }
 

@@ -32,34 +32,24 @@ export type HasLease = (id: bigint) => boolean;
 
 /** True when neither branch, nor any nested one, writes: such a transaction needs no Raft entry. */
 export function isReadOnlyTxn(request: etcdserverpb.TxnRequest): boolean {
-  return request.success.every(onlyReads) && request.failure.every(onlyReads);
-}
-
-function onlyReads({ requestPut, requestDeleteRange, requestTxn }: etcdserverpb.RequestOp): boolean {
-  return (
-    requestPut === undefined &&
-    requestDeleteRange === undefined &&
-    (requestTxn === undefined || isReadOnlyTxn(requestTxn))
-  );
+  return !hasOperation(request, (op) => op.requestPut !== undefined || op.requestDeleteRange !== undefined);
 }
 
 /** True when every range in it is serializable, so that local state may answer (etcd's rule for read-only transactions). */
 export function isSerializableTxn(request: etcdserverpb.TxnRequest): boolean {
-  return [...request.success, ...request.failure].every(
-    (op) =>
-      (op.requestRange === undefined || op.requestRange.serializable) &&
-      (op.requestTxn === undefined || isSerializableTxn(op.requestTxn)),
-  );
+  return !hasOperation(request, ({ requestRange }) => requestRange !== undefined && !requestRange.serializable);
 }
 
 /** True when some branch reads or deletes a range of keys, which can take any amount of work. */
 export function hasRanges(request: etcdserverpb.TxnRequest): boolean {
-  return request.success.some(isOnRange) || request.failure.some(isOnRange);
+  return hasOperation(request, (op) => ((op.requestRange ?? op.requestDeleteRange)?.rangeEnd.length ?? 0) > 0);
 }
 
-function isOnRange({ requestRange, requestDeleteRange, requestTxn }: etcdserverpb.RequestOp): boolean {
-  if (requestTxn !== undefined) return hasRanges(requestTxn);
-  return ((requestRange ?? requestDeleteRange)?.rangeEnd.length ?? 0) > 0;
+/** Searches both branches, at every level of nesting. */
+function hasOperation(request: etcdserverpb.TxnRequest, test: (op: etcdserverpb.RequestOp) => boolean): boolean {
+  const passes = (op: etcdserverpb.RequestOp): boolean =>
+    op.requestTxn ? hasOperation(op.requestTxn, test) : test(op);
+  return request.success.some(passes) || request.failure.some(passes);
 }
 
 export function* decidePath(view: PastView, request: etcdserverpb.TxnRequest, meter: StepMeter): Steps<TxnPath> {
@@ -127,12 +117,10 @@ type Deletion = { readonly deleted: number; readonly prevKvs: readonly Uint8Arra
 /** Runs the path, with a write transaction unless it has no writes. */
 export class TxnRun {
   readonly #store: MvccStore;
-  readonly #txn: WriteTxn | undefined;
   readonly #options: TxnRunOptions;
 
   constructor(store: MvccStore, options: TxnRunOptions) {
     this.#store = store;
-    this.#txn = options.txn;
     this.#options = options;
   }
 
@@ -146,10 +134,8 @@ export class TxnRun {
         const deletion = yield* this.deleteRange(op.requestDeleteRange, { mayOmitPrevKvs: false });
         responses.push({ responseDeleteRange: { header: this.#header(), ...deletion } });
       } else {
-        const inner = yield* this.run(
-          must(op.requestTxn, "an operation was checked"),
-          must(nested.next().value, "a path covers it"),
-        );
+        const innerPath = must(nested.next().value, "a path covers it");
+        const inner = yield* this.run(must(op.requestTxn, "an operation was checked"), innerPath);
         responses.push({ responseTxn: { ...inner, header: {} } });
       }
     }
@@ -157,13 +143,13 @@ export class TxnRun {
   }
 
   put(request: etcdserverpb.PutRequest): Init<etcdserverpb.PutResponse> {
-    const txn = must(this.#txn, "writes come with a write transaction");
-    const before = keepsAnything(request) ? this.#before(request.key) : undefined;
-    const value = request.ignoreValue ? must(before, "the key was checked").value : request.value;
-    const lease = request.ignoreLease ? must(before, "the key was checked").lease : request.lease;
-    const prevKv = request.prevKv ? this.#store.get(request.key) : undefined;
+    const txn = must(this.#options.txn, "writes come with a write transaction");
+    const before = request.prevKv || keepsAnything(request) ? this.#store.get(request.key) : undefined;
+    const kept = keepsAnything(request) ? mvccpb.KeyValue.decode(must(before, "the key was checked")) : request;
+    const { value } = request.ignoreValue ? kept : request;
+    const { lease } = request.ignoreLease ? kept : request;
     txn.set({ key: request.key, value, lease });
-    return { header: this.#header(), prevKv };
+    return { header: this.#header(), prevKv: request.prevKv ? before : undefined };
   }
 
   /** With `mayOmitPrevKvs`, previous key-values that are too many to hold are left for the caller to read. */
@@ -171,7 +157,7 @@ export class TxnRun {
     request: etcdserverpb.DeleteRangeRequest,
     { mayOmitPrevKvs }: { readonly mayOmitPrevKvs: boolean },
   ): Steps<Deletion> {
-    const txn = must(this.#txn, "writes come with a write transaction");
+    const txn = must(this.#options.txn, "writes come with a write transaction");
     const { meter, reads } = this.#options;
     const { log } = this.#store;
     const range = keyRange(request.key, request.rangeEnd);
@@ -217,10 +203,6 @@ export class TxnRun {
 
   #header(): Init<etcdserverpb.ResponseHeader> {
     return { revision: this.#revision };
-  }
-
-  #before(key: Uint8Array): mvccpb.KeyValue {
-    return mvccpb.KeyValue.decode(must(this.#store.get(key), "the key was checked"));
   }
 }
 

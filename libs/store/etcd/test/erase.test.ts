@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { createStoreState, type StoreState } from "../src/mod.ts";
 import { Harness } from "./harness.ts";
 
-/** Every value in the event log, as a new or a previous one. */
+/** Every value in the revision log, as a new or a previous one. */
 function loggedValues(state: StoreState): string {
   const events = state.scanRevisions(Math.max(state.compactedRevision, 2), Infinity).flatMap((record) => record.events);
   return events

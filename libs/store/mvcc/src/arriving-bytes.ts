@@ -14,18 +14,25 @@ export class ArrivingBytes {
     this.length += chunk.length;
   }
 
-  /** Returns all that has arrived, once that is at least `length`. Chunks are joined only then, since it can be large. */
+  /** Returns all that has arrived, once that is at least `length`. */
   *peek(length: number): Steps<Uint8Array> {
     while (this.length < length) yield;
-    if (this.#chunks.length > 1) this.#chunks = [concatBytes(this.#chunks)];
-    return this.#chunks[0] ?? emptyBytes;
+    return this.#joined();
   }
 
   /** Removes and returns the next bytes, once they have arrived. */
   *take(length: number): Steps<Uint8Array> {
-    const bytes = yield* this.peek(length);
+    while (this.length < length) yield;
+    const bytes = this.#joined();
     this.length -= length;
-    this.#chunks = this.length === 0 ? [] : [bytes.subarray(length)];
+    if (this.length === 0) this.#chunks.pop();
+    else this.#chunks[0] = bytes.subarray(length);
     return bytes.subarray(0, length);
+  }
+
+  /** Chunks are joined only once all that is wanted has arrived, because that can be large. */
+  #joined(): Uint8Array {
+    if (this.#chunks.length > 1) this.#chunks = [concatBytes(this.#chunks)];
+    return this.#chunks[0] ?? emptyBytes;
   }
 }

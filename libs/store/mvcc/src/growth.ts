@@ -23,20 +23,25 @@ export function* growthAfter(log: RevisionLog, revision: number, bounds: KeyBoun
   const { rows } = log.stepSize;
   // The open record comes first, because it changes at the first pause.
   if (openRecord !== undefined) {
-    const isTooLong = eventCountAt(openRecord, 0) > rows * countedEventsPerRow;
-    yield isTooLong ? { keys: 0, events: Number.POSITIVE_INFINITY } : scanRecord(openRecord, 0, bounds);
+    const events = eventCountAt(openRecord, 0);
+    const isTooLong = events > rows * countedEventsPerRow;
+    yield isTooLong
+      ? { keys: 0, events: Number.POSITIVE_INFINITY }
+      : { keys: growthOf(new EventCursor(openRecord), events, bounds), events };
   }
   for (const { bytes, first, offsets } of storedSegmentsBetween(log, revision + 1, lastFinished)) {
     const sum = { keys: 0, events: 0 };
+    const cursor = new EventCursor(bytes);
     for (const offset of offsets.slice(Math.max(0, revision + 1 - first), lastFinished + 1 - first)) {
-      if (eventCountAt(bytes, offset) > rows) {
+      const events = eventCountAt(bytes, offset);
+      if (events > rows) {
         const large = new StoredRevision(recordAt(bytes, offset), log);
         for (const { deleted, previous } of large.eventsIn(bounds))
           yield { keys: deleted ? -1 : Number(previous === undefined), events: indexedEventCost };
         continue;
       }
-      const { keys, events } = scanRecord(bytes, offset, bounds);
-      sum.keys += keys;
+      cursor.at = offset + recordHeadBytes;
+      sum.keys += growthOf(cursor, events, bounds);
       sum.events += events;
     }
     yield sum;
@@ -46,14 +51,13 @@ export function* growthAfter(log: RevisionLog, revision: number, bounds: KeyBoun
 /** An event that is read through the record's index takes about as long as this many that are passed over. */
 const indexedEventCost = 5;
 
-function scanRecord(bytes: Uint8Array, offset: number, { from, to }: KeyBounds): Growth {
-  const events = eventCountAt(bytes, offset);
+/** The keys that the next events have added to the range. */
+function growthOf(cursor: EventCursor, events: number, { from, to }: KeyBounds): number {
   let keys = 0;
-  const cursor = new EventCursor(bytes, offset + recordHeadBytes);
   for (let left = events; left > 0; left--) {
     const change = cursor.advance().deleted ? -1 : Number(cursor.prevStart === 0);
     if (change === 0 || cursor.compareKey(from) < 0) continue;
     if (to === undefined || cursor.compareKey(to) < 0) keys += change;
   }
-  return { keys, events };
+  return keys;
 }

@@ -3,11 +3,13 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { mvccpb } from "@keelson/wire";
 import {
+  createRevisionOf,
   keyOf,
-  KeyValueFront,
   keyValueLength,
+  leaseOf,
   modRevisionOf,
-  readFront,
+  valueSpan,
+  versionOf,
   withoutValue,
   writeKeyValue,
 } from "./key-value-bytes.ts";
@@ -30,11 +32,8 @@ test("a key-value has the generated encoder's bytes, and its parts are found in 
       expect(bytes).toEqual(mvccpb.KeyValue.encode(kv));
       expect(keyOf(bytes)).toEqual(kv.key);
       expect(modRevisionOf(bytes)).toBe(kv.modRevision);
-      const front = new KeyValueFront();
-      readFront(bytes, front);
-      const { createRevision, modRevision, version } = kv;
-      const lengths = { keyLength: kv.key.length, valueLength: kv.value.length };
-      expect(front).toEqual({ createRevision, modRevision, version, ...lengths, hasLease: kv.lease !== 0n });
+      expect([createRevisionOf(bytes), versionOf(bytes)]).toEqual([kv.createRevision, kv.version]);
+      expect([valueSpan(bytes).length, leaseOf(bytes)]).toEqual([kv.value.length, kv.lease]);
       const bare = mvccpb.KeyValue.decode(withoutValue(bytes));
       expect(bare).toEqual({ ...kv, value: new Uint8Array(0), lease: 0n });
     }),

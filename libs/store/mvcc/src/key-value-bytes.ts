@@ -72,46 +72,7 @@ function leaseField(lease: bigint): Uint8Array {
   return lastLease.field;
 }
 
-/** The fields of a key-value that a put or a filter needs. `readFront` overwrites them. */
-export class KeyValueFront {
-  createRevision = 0;
-  modRevision = 0;
-  version = 0;
-  keyLength = 0;
-  valueLength = 0;
-  hasLease = false;
-}
-
 const number = { value: 0, next: 0 };
-
-/** Reads those fields from an encoded key-value without copying. */
-export function readFront(kv: Uint8Array, out: KeyValueFront): void {
-  assert(kv[0] === tagKey, "an encoded key-value starts with its key");
-  readVarint(kv, 1, number);
-  out.keyLength = number.value;
-  out.createRevision = 0;
-  out.modRevision = 0;
-  out.version = 0;
-  out.valueLength = 0;
-  out.hasLease = false;
-  for (let at = number.next + number.value; at < kv.length;) {
-    const tag = kv[at];
-    readVarint(kv, at + 1, number);
-    at = number.next;
-    if (tag === tagCreate) out.createRevision = number.value;
-    else if (tag === tagMod) out.modRevision = number.value;
-    else if (tag === tagVersion) out.version = number.value;
-    else if (tag === tagValue) {
-      out.valueLength = number.value;
-      at += number.value;
-    } else if (tag === tagLogged) {
-      out.valueLength = number.value;
-      readVarint(kv, at, number);
-      at = number.next;
-    } else if (tag === tagReference) out.valueLength = number.value;
-    else if (tag === tagLease) out.hasLease = true;
-  }
-}
 
 const span = { start: 0, end: 0 };
 

@@ -2,6 +2,7 @@
 // (log/log-layout.ts). Formats 1 to 3 implement the same interface in legacy/, which only store-parts.ts imports.
 import type { HistoryIndex, HistoryIndexKind } from "./history-index.ts";
 import type { EntryLog } from "./log/entry-log.ts";
+import type { Reclaimer } from "./log/reclaimer.ts";
 import type { RangeTombstones } from "./range-tombstones.ts";
 import type { Segment } from "./segment.ts";
 import type { Steps } from "./steps.ts";
@@ -17,8 +18,10 @@ export interface Layout {
   readonly rangeTombstones: RangeTombstones;
   /** Whether a large delete may write a range tombstone. Otherwise there never is one. */
   readonly defersDeletes: boolean;
-  /** The value log. The earlier formats have none, and so neither reclaim files nor exchange copies. */
+  /** The value log. The earlier formats have none, and so exchange no copies. */
   readonly valueLog: EntryLog | undefined;
+  /** The background work on the value log. Without one, it never has any. */
+  readonly reclaimer: Pick<Reclaimer, keyof Reclaimer>;
   /** What the format row must say now. */
   format(): TableFormat;
   /** Converts the history index. `segments` are all that the sweep has left, and `revision` is the store's. */

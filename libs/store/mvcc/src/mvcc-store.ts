@@ -17,14 +17,13 @@ import { defaultStepSize } from "./limits.ts";
 import { SegmentLoader } from "./segment-loader.ts";
 import type { Steps, StepSize } from "./steps.ts";
 import { openTables, type Generation, type Tables } from "./tables.ts";
-import { openParts, type StoreParts } from "./store-parts.ts";
+import { newestLayout, openParts, type StoreParts } from "./store-parts.ts";
 import type { StoredRevision } from "./stored-revision.ts";
 import { sweepSteps } from "./sweep.ts";
-import { keyOf, modRevisionOf } from "./key-value-bytes.ts";
+import { keyOf, leaseOf, modRevisionOf, valueSpan } from "./key-value-bytes.ts";
 import { readFormat, type ValueLayout, writeFormat } from "./table-format.ts";
 import { undoEvents } from "./undo-log.ts";
 import type { DamageListener } from "./log/entry-log.ts";
-import { Reclaimer } from "./log/reclaimer.ts";
 import {
   type LeaseChange,
   liveBytesOf,
@@ -46,9 +45,9 @@ export class MvccStore {
   readonly tables: Tables;
   readonly log: RevisionLog;
   readonly valueLayout: ValueLayout;
-  /** The value log and its background work. Both are undefined before data format 4. */
+  /** Undefined before data format 4. */
   readonly valueLog: StoreParts["valueLog"];
-  readonly reclaimer: Reclaimer | undefined;
+  readonly reclaimer: StoreParts["reclaimer"];
   readonly #parts: StoreParts;
   readonly #counters: StoreCounters;
   #compacted: number;
@@ -70,7 +69,7 @@ export class MvccStore {
     storage: OrderedStorage,
     generation: Generation,
     historyIndex: HistoryIndexKind = "sparse",
-    valueLayout: ValueLayout = historyIndex === "full" ? "inline" : storage.files === undefined ? "separate" : "log",
+    valueLayout: ValueLayout = newestLayout(storage, historyIndex),
     stepSize: StepSize = defaultStepSize,
     onDamage?: DamageListener,
   ) {
@@ -91,7 +90,7 @@ export class MvccStore {
     this.log = this.#parts.log;
     this.log.lastFinished = revision;
     this.valueLog = this.#parts.valueLog;
-    this.reclaimer = this.valueLog && new Reclaimer(this.valueLog, this.log.stepSize);
+    this.reclaimer = this.#parts.reclaimer;
     this.#writer = new WriteTxn(this.#parts, this.#counters);
     // A segment's revisions count as swept before its rows are deleted, so a restart may have come in between.
     const [leftOver] = this.tables.events.range(encodeU64(0), encodeU64(this.#swept), { limit: 1, keysOnly: true });
@@ -341,7 +340,7 @@ export class MvccStore {
     const key = new Uint8Array(kv.key);
     this.tables.current.put(key, this.log.values.load(bytes, "current"));
     this.#parts.counts.added(key);
-    this.#counters.liveBytes += liveBytesOf(kv);
+    this.#counters.liveBytes += liveBytesOf(key, kv.value);
     return kv;
   }
 
@@ -367,12 +366,11 @@ export class MvccStore {
   dropCurrent(key: Uint8Array): LeaseChange {
     const stored = this.tables.current.get(key);
     if (stored === undefined) return { key, from: 0n, to: 0n };
-    const kv = mvccpb.KeyValue.decode(this.log.whole(stored));
     this.log.values.delete(stored);
     this.tables.current.delete(key);
     this.#parts.counts.removed(key);
-    this.#counters.liveBytes -= liveBytesOf(kv);
-    return { key, from: kv.lease, to: 0n };
+    this.#counters.liveBytes -= liveBytesOf(key, valueSpan(stored));
+    return { key, from: leaseOf(stored), to: 0n };
   }
 
   /** Sets the current revision, so that the next transaction creates `revision + 1`. */

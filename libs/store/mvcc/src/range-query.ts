@@ -5,7 +5,15 @@ import { etcdserverpb, mvccpb } from "@keelson/wire";
 import type { KeyBounds } from "./contract.ts";
 import { type PastView, storedAt } from "./history.ts";
 import { KeySorter, type TieBreak } from "./key-sorter.ts";
-import { keyOf, KeyValueFront, readFront, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
+import {
+  createRevisionOf,
+  keyOf,
+  modRevisionOf,
+  valueSpan,
+  versionOf,
+  wholeLengthOf,
+  withoutValue,
+} from "./key-value-bytes.ts";
 import { count, scan } from "./scan.ts";
 import { StepMeter, type Steps } from "./steps.ts";
 
@@ -63,14 +71,14 @@ export function* rangeSlices(view: PastView, query: RangeQuery): Generator<Range
   const slice = (isLast: boolean): RangeSlice => {
     const stored = found.kvs.splice(0);
     const last = stored.at(-1);
-    const { more, count: keys } = found;
-    return withWriter(view, query, {
+    const result = {
       kvs: stored.map(encode),
-      more,
-      count: keys,
+      more: found.more,
+      count: found.count,
       lastKey: last && keyOf(last),
       isLast,
-    });
+    };
+    return withWriter(view, query, result);
   };
   for (const _ of find(view, query, found)) yield slice(false);
   yield slice(true);
@@ -134,7 +142,6 @@ function* findSorted(view: PastView, query: RangeQuery, found: Found): Steps {
   }
 }
 
-const front = new KeyValueFront();
 /** This many bytes of a value are exact in a number. */
 const rankedValueBytes = 6;
 
@@ -146,9 +153,8 @@ function rankOf(view: PastView, kv: Uint8Array, sortTarget: number): number {
     for (let i = 0; i < rankedValueBytes; i++) rank = rank * 256 + (value[i] ?? 0);
     return rank;
   }
-  readFront(kv, front);
-  if (sortTarget === target.VERSION) return front.version;
-  return sortTarget === target.CREATE ? front.createRevision : front.modRevision;
+  if (sortTarget === target.VERSION) return versionOf(kv);
+  return sortTarget === target.CREATE ? createRevisionOf(kv) : modRevisionOf(kv);
 }
 
 function compareValues(view: PastView, direction: number): TieBreak {
@@ -200,9 +206,13 @@ export function isFiltered(query: RangeQuery | etcdserverpb.RangeRequest): boole
 }
 
 function passes(kv: Uint8Array, query: RangeQuery): boolean {
-  readFront(kv, front);
-  if (query.minModRevision !== 0 && front.modRevision < query.minModRevision) return false;
-  if (query.maxModRevision !== 0 && front.modRevision > query.maxModRevision) return false;
-  if (query.minCreateRevision !== 0 && front.createRevision < query.minCreateRevision) return false;
-  return query.maxCreateRevision === 0 || front.createRevision <= query.maxCreateRevision;
+  return (
+    isWithin(modRevisionOf(kv), query.minModRevision, query.maxModRevision) &&
+    isWithin(createRevisionOf(kv), query.minCreateRevision, query.maxCreateRevision)
+  );
+}
+
+/** A bound of 0 is none. */
+function isWithin(revision: number, min: number, max: number): boolean {
+  return revision >= min && (max === 0 || revision <= max);
 }

@@ -23,7 +23,7 @@ export interface ScanOptions {
 /** Visits the keys in order. No cursor stays open across a pause: each step starts behind the last row of the one before. */
 export function* scan(view: PastView, bounds: KeyBounds, { reverse = false, readsValues, visit }: ScanOptions): Steps {
   const meter = new StepMeter(view.log.stepSize);
-  for (let rest = bounds; ; yield) {
+  for (let rest = bounds; ;) {
     const step: { lastKey?: Uint8Array } = {};
     const take = (kv: Uint8Array | undefined, key: Uint8Array | undefined, rows: number): boolean => {
       if (kv !== undefined && !visit(kv)) return false;
@@ -35,6 +35,7 @@ export function* scan(view: PastView, bounds: KeyBounds, { reverse = false, read
     else visitPast(view, rest, { reverse, take });
     if (step.lastKey === undefined) return;
     rest = reverse ? { from: rest.from, to: step.lastKey } : { from: keyAfter(step.lastKey), to: rest.to };
+    yield;
   }
 }
 

@@ -11,7 +11,7 @@
 // A plain segment holds whole key-values. In tables with separate values, a key-value may be a reference, and a previous
 // one may be a difference to the event's own (`flagDelta`). Dumps and the state hash always use the plain form.
 import { AppError, assert, revision as toRevision, term as toTerm, text, readVarint } from "@keelson/base";
-import { mvccpb } from "@keelson/wire";
+import { ByteReader, mvccpb } from "@keelson/wire";
 import type { RevisionRecord, StoredEvent } from "./contract.ts";
 import { applyDelta } from "./delta.ts";
 import { keyOf, keySpan } from "./key-value-bytes.ts";
@@ -166,35 +166,20 @@ export function decodeRecord(
   const cursor = new EventCursor(bytes, offset + recordHeadBytes);
   const events: StoredEvent[] = [];
   for (let left = eventCountAt(bytes, offset); left > 0; left--) events.push(decodeEvent(cursor.advance(), whole));
-  const { term, cause, previous } = decodeTrailer(bytes, cursor.at);
-  assert(varint.next === offset + readU32(bytes, offset), "a record has its declared length", { offset });
+  const trailer = new ByteReader(bytes, cursor.at, offset + readU32(bytes, offset));
+  const { term, cause, previous } = decodeTrailer(trailer);
+  assert(trailer.done, "a record has its declared length", { offset });
   const stateHash = stateHashAt(bytes, offset);
   return { revision: toRevision(revisionAt(bytes, offset)), term, cause, previous, stateHash, events };
 }
 
-/** The cause in the part of a record that follows its events. */
-export function causeOf(trailer: Uint8Array): Uint8Array {
-  readVarint(trailer, 0, varint);
-  readVarint(trailer, varint.next, varint);
-  return trailer.subarray(varint.next, varint.next + varint.value);
-}
-
-/** The part of a record that follows its events, at `at`. */
-export function decodeTrailer(bytes: Uint8Array, at: number): Pick<RevisionRecord, "term" | "cause" | "previous"> {
-  readVarint(bytes, at, varint);
-  const term = varint.value;
-  readVarint(bytes, varint.next, varint);
-  const cause = bytes.subarray(varint.next, varint.next + varint.value);
-  readVarint(bytes, varint.next + varint.value, varint);
+/** The part of a record that follows its events. */
+export function decodeTrailer(trailer: ByteReader): Pick<RevisionRecord, "term" | "cause" | "previous"> {
+  const term = toTerm(trailer.int64());
+  const cause = trailer.bytes();
   const previous = new Map<string, number>();
-  for (let left = varint.value; left > 0; left--) {
-    readVarint(bytes, varint.next, varint);
-    const nameEnd = varint.next + varint.value;
-    const name = text(bytes.subarray(varint.next, nameEnd));
-    readVarint(bytes, nameEnd, varint);
-    previous.set(name, varint.value);
-  }
-  return { term: toTerm(term), cause, previous };
+  for (let left = trailer.uint32(); left > 0; left--) previous.set(text(trailer.bytes()), trailer.int64());
+  return { term, cause, previous };
 }
 
 export function decodeEvent(

@@ -1,13 +1,12 @@
 // One revision, read in parts. A single delete can have millions of events, and gigabytes of previous values. Decoding
 // it whole would stop the member for seconds, so this decodes only what is asked for.
 import { compareBytes, emptyBytes, MinHeap } from "@keelson/base";
-import { mvccpb } from "@keelson/wire";
+import { ByteReader, mvccpb } from "@keelson/wire";
 import type { KeyBounds, RevisionRecord, StoredEvent } from "./contract.ts";
 import { leaseOf, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
 import { decodedEventBytes, largeRevisionSteps, replacedSampleEvents } from "./limits.ts";
 import type { RecordIndex, Run } from "./record-index.ts";
 import {
-  causeOf,
   decodeEvent,
   decodeTrailer,
   eventCountAt,
@@ -74,11 +73,13 @@ export class StoredRevision {
   }
 
   get cause(): Uint8Array {
-    return causeOf(this.trailer);
+    const trailer = new ByteReader(this.trailer);
+    trailer.int64(); // the term
+    return trailer.bytes();
   }
 
   readTrailer(): Pick<RevisionRecord, "term" | "cause" | "previous"> {
-    return decodeTrailer(this.trailer, 0);
+    return decodeTrailer(new ByteReader(this.trailer));
   }
 
   /** The whole key-value for one of an event's. */

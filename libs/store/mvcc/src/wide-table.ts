@@ -63,10 +63,7 @@ export class WideTable {
 
   put(key: Uint8Array, value: Uint8Array): void {
     assert(key.length > 0 && key.length <= rowKeyBytesMax, "a key is within its bounds", { length: key.length });
-    if (key.length < segment) {
-      this.#main.put(key, value);
-      return;
-    }
+    if (key.length < segment) return this.#main.put(key, value);
     let slot = must(this.#walk(key).at(-1), "a walk starts at the root");
     while (slot.rest.length >= segment) {
       const node = encodeU64(this.#newNode());
@@ -77,10 +74,7 @@ export class WideTable {
   }
 
   delete(key: Uint8Array): void {
-    if (key.length < segment) {
-      this.#main.delete(key);
-      return;
-    }
+    if (key.length < segment) return this.#main.delete(key);
     const path = this.#walk(key);
     const last = must(path.pop(), "a walk starts at the root");
     if (last.rest.length >= segment) return;
@@ -102,20 +96,21 @@ export class WideTable {
     let left = options.limit ?? Number.POSITIVE_INFINITY;
     if (left <= 0) return;
     const scan = { reverse: options.reverse === true, keysOnly: options.keysOnly === true };
-    for (const entry of this.#scan({ table: this.#main, prefix: emptyBytes }, from, to, scan)) {
+    for (const entry of this.#scan(emptyBytes, from, to, scan)) {
       yield entry;
       if (--left <= 0) return;
     }
   }
 
+  /** The entries under the node with this key prefix, which is empty for the root. */
   *#scan(
-    node: { readonly table: OrderedTable; readonly prefix: Uint8Array },
+    prefix: Uint8Array,
     from: Uint8Array,
     to: Uint8Array | undefined,
-    options: { readonly reverse: boolean; readonly keysOnly: boolean },
+    options: RangeOptions,
   ): Generator<TableEntry, void> {
-    const { table, prefix } = node;
     const isRoot = prefix.length === 0;
+    const table = isRoot ? this.#main : this.#overflow;
     const start = concatBytes([prefix, from.subarray(0, segment)]);
     const end = rowEnd(prefix, to);
     for (const row of table.range(start, end, options)) {
@@ -124,11 +119,10 @@ export class WideTable {
         yield isRoot ? row : { key: rest, value: row.value };
         continue;
       }
-      const pointer = options.keysOnly ? must(table.get(row.key), "a pointer row was just read") : row.value;
-      const child = { table: this.#overflow, prefix: pointer };
+      const pointer = options.keysOnly === true ? must(table.get(row.key), "a pointer row was just read") : row.value;
       const childFrom = onPath(rest, from) ? from.subarray(segment) : emptyBytes;
       const childTo = to !== undefined && onPath(rest, to) ? to.subarray(segment) : undefined;
-      for (const entry of this.#scan(child, childFrom, childTo, options)) {
+      for (const entry of this.#scan(pointer, childFrom, childTo, options)) {
         yield { key: concatBytes([rest, entry.key]), value: entry.value };
       }
     }

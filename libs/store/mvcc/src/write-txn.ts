@@ -7,7 +7,15 @@
 import { assert, crc32c, emptyBytes, keyAfter, must } from "@keelson/base";
 import { resourceOfKey } from "@keelson/wire";
 import type { KeyBounds } from "./contract.ts";
-import { copyOfKey, keyOf, type KeyValueFields, KeyValueFront, leaseOf, readFront } from "./key-value-bytes.ts";
+import {
+  copyOfKey,
+  createRevisionOf,
+  keyOf,
+  type KeyValueFields,
+  leaseOf,
+  valueSpan,
+  versionOf,
+} from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
 import type { RangeTombstone } from "./range-tombstones.ts";
 import { recordHeadBytes } from "./segment.ts";
@@ -48,7 +56,6 @@ export class WriteTxn {
   readonly #parts: StoreParts;
   readonly #writer: OpenSegment;
   readonly #counters: StoreCounters;
-  readonly #front = new KeyValueFront();
   /** The resources that were touched, in order, and the same as a set once there are several. */
   #previous: PreviousHead[] = [];
   #resources: Set<string> | undefined;
@@ -114,19 +121,15 @@ export class WriteTxn {
   /** Sets a key. A transaction sets a key at most once. */
   set({ key, value, lease }: PutInput): void {
     const before = this.#parts.tables.current.get(key);
-    const front = this.#front;
-    if (before !== undefined) readFront(before, front);
     const modRevision = this.#revision;
-    const createRevision = before === undefined ? modRevision : front.createRevision;
-    const version = before === undefined ? 1 : front.version + 1;
+    const createRevision = before === undefined ? modRevision : createRevisionOf(before);
+    const version = before === undefined ? 1 : versionOf(before) + 1;
     this.#set({ key, createRevision, modRevision, version, value, lease }, before);
   }
 
   /** Imports a key-value of this revision from another store, unchanged. */
   take(kv: KeyValueFields): void {
-    const before = this.#parts.tables.current.get(kv.key);
-    if (before !== undefined) readFront(before, this.#front);
-    this.#set(kv, before);
+    this.#set(kv, this.#parts.tables.current.get(kv.key));
   }
 
   /** Removes the keys of a range in key order, and yields each stored key-value. The caller may pause after any. */
@@ -182,19 +185,17 @@ export class WriteTxn {
     return must(this.#writer.first, "a record is open");
   }
 
-  /** `#front` must hold the fields of `before`. */
   #set(kv: KeyValueFields, before: Uint8Array | undefined): void {
     const { key, value, lease } = kv;
-    const front = this.#front;
     const kvBytes = this.#writer.event(false, kv, before);
     this.#parts.tables.current.put(key, kvBytes);
     this.#parts.history.add(key, kv.version, this.#segmentFirst);
     if (before === undefined) {
       this.#parts.counts.added(key);
       this.#parts.history.addCreation(key);
-    } else this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
-    this.#liveBytes += liveBytesPerKey + key.length + value.length;
-    const leaseBefore = before !== undefined && front.hasLease ? leaseOf(before) : 0n;
+    } else this.#liveBytes -= liveBytesOf(key, valueSpan(before));
+    this.#liveBytes += liveBytesOf(key, value);
+    const leaseBefore = before === undefined ? 0n : leaseOf(before);
     if (leaseBefore !== lease) this.#leaseChanges.push({ key: keyOf(kvBytes), from: leaseBefore, to: lease });
     this.#touched(key);
   }
@@ -206,15 +207,14 @@ export class WriteTxn {
 
   /** Returns the event's copy of the key, which a table may keep. */
   #recordDeletion(key: Uint8Array, before: Uint8Array): Uint8Array {
-    const front = this.#front;
-    readFront(before, front);
     const revision = this.#revision;
     const kv = { key, createRevision: 0, modRevision: revision, version: 0, value: emptyBytes, lease: 0n };
     const kept = this.#parts.log.values.keptByDeletion(before, this.#writer.openRecordLength);
     const ownKey = keyOf(this.#writer.event(true, kv, kept));
     this.#parts.counts.removed(ownKey);
-    this.#liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
-    if (front.hasLease) this.#leaseChanges.push({ key: ownKey, from: leaseOf(before), to: 0n });
+    this.#liveBytes -= liveBytesOf(key, valueSpan(before));
+    const lease = leaseOf(before);
+    if (lease !== 0n) this.#leaseChanges.push({ key: ownKey, from: lease, to: 0n });
     this.#touched(key);
     return ownKey;
   }
@@ -234,6 +234,6 @@ export class WriteTxn {
 }
 
 /** The accounted size of a current key. It is the same on every member, whatever its storage engine. */
-export function liveBytesOf(kv: { readonly key: Uint8Array; readonly value: Uint8Array }): number {
-  return liveBytesPerKey + kv.key.length + kv.value.length;
+export function liveBytesOf(key: Uint8Array, value: { readonly length: number }): number {
+  return liveBytesPerKey + key.length + value.length;
 }

@@ -6,7 +6,7 @@
 //   2. Each file is the sender's: it arrived under the stream's checksum, or has the SHA-256 that the sender stated.
 //   3. Before the copy becomes current, its generation has exactly the files that its manifest lists.
 import { AppError, assert, equalBytes, must, text } from "@keelson/base";
-import { type Generation, openTables, type Steps } from "@keelson/mvcc";
+import { openTables, type Steps } from "@keelson/mvcc";
 import { ArrivingBytes, FileCopy, listedFileBytes } from "@keelson/mvcc/internal";
 import type { OrderedStorage, OrderedTable, Sha256, StorageFiles } from "@keelson/ports";
 import { ByteReader, storepb } from "@keelson/wire";
@@ -27,7 +27,6 @@ export class CopyLoader implements StateLoader {
   neededBytes: number | undefined;
   readonly #options: CopyLoaderOptions;
   readonly #storage: OrderedStorage;
-  readonly #generation: Generation;
   readonly #received: ReceivedFiles;
   readonly #input = new ArrivingBytes();
   readonly #reading = readCopyFrames(this.#input, (frame) => this.#load(frame));
@@ -45,8 +44,7 @@ export class CopyLoader implements StateLoader {
   constructor(options: CopyLoaderOptions) {
     this.#options = options;
     this.#storage = options.storage;
-    this.#generation = options.generation;
-    this.#received = new ReceivedFiles(this.#storage, this.#generation);
+    this.#received = new ReceivedFiles(this.#storage, this.#options.generation);
     this.#unclaimed = new Set(this.#received.list());
     this.#storage.write(() => this.#received.clearAllElse());
   }
@@ -62,7 +60,7 @@ export class CopyLoader implements StateLoader {
     // This fails only now, so that one more transfer brings all of those files.
     if (this.#unusableFiles > 0) throw badDump(`${this.#unusableFiles} files of an earlier transfer cannot be reused`);
     const { stepSize } = this.#options.current.store.log;
-    const { store, leases } = openState(this.#storage, this.#generation, { stepSize });
+    const { store, leases } = openState(this.#storage, this.#options.generation, { stepSize });
     // Opening the state has checked that no file is missing.
     assert(store.valueLog?.strayFiles().length === 0, "a copy has only the files of its manifest");
     while (store.isInterrupted) {
@@ -93,7 +91,7 @@ export class CopyLoader implements StateLoader {
       case frameKinds.begin:
         return;
       case frameKinds.table:
-        this.#table = this.#storage.table(`${this.#generation}.${text(payload)}`);
+        this.#table = this.#storage.table(`${this.#options.generation}.${text(payload)}`);
         return;
       case frameKinds.rows:
         return this.#storage.write(() => this.#putRows(payload));
@@ -117,7 +115,7 @@ export class CopyLoader implements StateLoader {
   /** The rows come first, and list the files. So a copy that cannot fit fails before it has filled the disk. */
   #requireRoom(): void {
     if (this.neededBytes !== undefined) return;
-    const fileBytes = listedFileBytes(openTables(this.#storage, this.#generation).meta);
+    const fileBytes = listedFileBytes(openTables(this.#storage, this.#options.generation).meta);
     // Rows take up to twice their bytes, in half-filled pages.
     this.neededBytes = fileBytes + 2 * this.#rowBytes;
     let roomBytes = this.#storage.files?.roomBytes ?? Infinity;

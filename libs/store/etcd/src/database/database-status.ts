@@ -3,7 +3,7 @@ import { byteString, crc32c, text } from "@keelson/base";
 import { type BoltReading, openBolt, readBucket } from "@keelson/bolt";
 import { mvccpb } from "@keelson/wire";
 import { bucketNames, decodeRowName } from "./names.ts";
-import { compactionOf, readSmallBuckets, type SmallBuckets, storageVersionOf } from "./small-buckets.ts";
+import { compactionOf, readSmallBuckets, storageVersionOf } from "./small-buckets.ts";
 
 export interface DatabaseStatus {
   /** CRC-32C over all buckets with their names. */
@@ -20,7 +20,7 @@ export interface DatabaseStatus {
 export function* readDatabaseStatus(fileBytes: number): BoltReading<DatabaseStatus> {
   const file = yield* openBolt(fileBytes);
   const meta = yield* readSmallBuckets(file, [bucketNames.meta]);
-  const keys = new KeyTally(meta);
+  const keys = new KeyTally(compactionOf(meta));
   let hash = 0;
   for (const bucket of file.buckets) {
     hash = crc32c(bucket.name, hash);
@@ -41,17 +41,14 @@ export function* readDatabaseStatus(fileBytes: number): BoltReading<DatabaseStat
  * deletions adjust the count. Keys are stored only when a compaction was left unfinished.
  */
 class KeyTally {
-  readonly #finished: number;
-  readonly #scheduled: number;
+  readonly #compaction: ReturnType<typeof compactionOf>;
   readonly #unsettled = new Set<string>();
   #settled = 0;
   #marked = false;
   revision = 0;
 
-  constructor(meta: SmallBuckets) {
-    const { finished, scheduled } = compactionOf(meta);
-    this.#finished = finished;
-    this.#scheduled = scheduled;
+  constructor(compaction: ReturnType<typeof compactionOf>) {
+    this.#compaction = compaction;
   }
 
   /** etcd also counts the marker row of a bumped revision. */
@@ -62,12 +59,13 @@ class KeyTally {
   add(name: Uint8Array, value: Uint8Array): void {
     const { revision, deleted } = decodeRowName(name);
     this.revision = revision;
+    const { finished, scheduled } = this.#compaction;
     const { key, version } = mvccpb.KeyValue.decode(value);
     if (key.length === 0) this.#marked = true;
-    else if (this.#scheduled > this.#finished) {
+    else if (scheduled > finished) {
       if (deleted) this.#unsettled.delete(byteString(key));
       else this.#unsettled.add(byteString(key));
-    } else if (deleted) this.#settled -= revision > this.#finished ? 1 : 0;
-    else if (revision <= this.#finished || version === 1) this.#settled++;
+    } else if (deleted) this.#settled -= revision > finished ? 1 : 0;
+    else if (revision <= finished || version === 1) this.#settled++;
   }
 }

@@ -93,7 +93,7 @@ export class StateImport {
   /** Does one step of freeing the disk space of replaced values. Returns false if there was nothing to do. */
   reclaim(): boolean {
     const { reclaimer } = this.#state.store;
-    if (reclaimer?.plan({ isSweeping: false }) !== true) return false;
+    if (!reclaimer.plan({ isSweeping: false })) return false;
     this.#storage.write(() => reclaimer.step());
     return true;
   }

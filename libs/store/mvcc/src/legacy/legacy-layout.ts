@@ -26,6 +26,7 @@ export function openLegacyLayout(tables: Tables, format: TableFormat, stepSize: 
     rangeTombstones: new RangeTombstones(tables),
     defersDeletes: false,
     valueLog: undefined,
+    reclaimer: idleReclaimer,
     format: () => ({ valueLayout, historyIndex: history.kind, fullUpTo: history.fullUpTo }),
     reindex: (kind, segments, revision) => history.convert(kind, segments, revision),
   };
@@ -48,6 +49,16 @@ function recordRows({ events, meta }: Tables): RecordStore {
     settle: () => undefined,
   };
 }
+
+/** There are no files to rewrite or check. */
+const idleReclaimer: Layout["reclaimer"] = {
+  isPurging: false,
+  purgedRevision: Infinity,
+  plan: () => false,
+  step: () => undefined,
+  purge: () => undefined,
+  scrub: function* () {},
+};
 
 /** No value is stored apart, so there is no reference. */
 const inlineValues: ValueStore = {

@@ -31,6 +31,11 @@ export class Reclaimer {
     return this.#log.files.some(({ mustPurge }) => mustPurge);
   }
 
+  /** The files were marked for the erasures up to this revision. */
+  get purgedRevision(): number {
+    return this.#log.purgedRevision;
+  }
+
   /** Chooses the next rewrite unless one is under way. Returns whether `step` has work. */
   plan({ isSweeping }: { readonly isSweeping: boolean }): boolean {
     if (this.#rewriting !== undefined) return true;
@@ -45,7 +50,8 @@ export class Reclaimer {
   }
 
   /** Marks each file with freed entries for rewriting, so that erased values leave the disk. Call it inside a write. */
-  purge(): void {
+  purge(erasedRevision: number = this.purgedRevision): void {
+    this.#log.purgedRevision = erasedRevision;
     this.#rewriting = undefined; // its copy may have such entries
     this.#log.seal();
     for (const file of this.#log.files) this.#log.markForPurge(file);

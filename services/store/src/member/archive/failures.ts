@@ -5,23 +5,19 @@ import type { Clock, Logger, Scope } from "@keelson/ports";
 import { isDiskFull } from "@keelson/replication";
 import { retryMsMax, tickMs } from "./limits.ts";
 
-type Failure = {
-  readonly message: string;
-  readonly isDiskFull: boolean;
-  readonly delayMs: number;
-  readonly retryAtMs: number;
-};
+type Failure = { readonly error: unknown; readonly delayMs: number; readonly retryAtMs: number };
+type World = { readonly clock: Clock; readonly logger: Logger; readonly scope: Scope };
 
 export class Failures {
-  readonly #world: { readonly clock: Clock; readonly logger: Logger; readonly scope: Scope };
+  readonly #world: World;
   readonly #failures = new Map<string, Failure>();
 
-  constructor(world: { readonly clock: Clock; readonly logger: Logger; readonly scope: Scope }) {
+  constructor(world: World) {
     this.#world = world;
   }
 
   get warnings(): string[] {
-    return [...this.#failures].map(([task, { message }]) => `the archive cannot ${task}: ${message}`);
+    return [...this.#failures].map(([task, { error }]) => `the archive cannot ${task}: ${messageOf(error)}`);
   }
 
   has(task: string): boolean {
@@ -30,7 +26,7 @@ export class Failures {
 
   /** Whether the task failed for lack of disk space. */
   lacksRoom(task: string): boolean {
-    return this.#failures.get(task)?.isDiskFull === true;
+    return isDiskFull(this.#failures.get(task)?.error);
   }
 
   /** Lets a failed task be tried again at once. */
@@ -51,12 +47,7 @@ export class Failures {
     } catch (error) {
       if (before === undefined && !scope.stopped) logger.log("warn", `the archive cannot ${task}`, { cause: error });
       const delayMs = nextBackoffMs(before?.delayMs ?? 0, tickMs / 2, retryMsMax);
-      this.#failures.set(task, {
-        message: messageOf(error),
-        isDiskFull: isDiskFull(error),
-        delayMs,
-        retryAtMs: clock.monoMs() + delayMs,
-      });
+      this.#failures.set(task, { error, delayMs, retryAtMs: clock.monoMs() + delayMs });
       return undefined;
     }
   }

@@ -2,30 +2,22 @@
 // rest. Both run in the background, and nothing in the write path waits for them.
 import { Archive } from "@keelson/archive";
 import { AppError } from "@keelson/base";
-import type { StoreState } from "@keelson/etcd";
-import type { Clock, Compression, Disk, FlushTime, Scope, Telemetry } from "@keelson/ports";
+import type { Disk, FlushTime, Telemetry } from "@keelson/ports";
 import type { Turns } from "@keelson/process/internal";
-import { type DiskSpace, isNearlyFull } from "../disk-alarm.ts";
+import { isNearlyFull } from "../disk-alarm.ts";
 import { CatchUp } from "./catch-up.ts";
 import { Eraser } from "./eraser.ts";
 import { Failures } from "./failures.ts";
 import { diskShareMax, sealRevisionsMax, tickMs } from "./limits.ts";
-import type { ArchiveParts, ArchiveSettings } from "./parts.ts";
+import type { ArchiveParts } from "./parts.ts";
 import { RevisionTimes } from "./revision-times.ts";
 import { Sealer } from "./sealer.ts";
 import { type Membership, Maintenance } from "./maintenance.ts";
 
-export interface MemberArchiveOptions {
-  readonly settings: ArchiveSettings;
-  readonly state: StoreState;
-  readonly clusterId: bigint;
-  readonly clock: Clock;
+export interface MemberArchiveOptions extends Omit<ArchiveParts, "archive" | "pause" | "requireRoom"> {
   readonly disk: Disk;
-  readonly compression: Compression;
-  readonly scope: Scope;
   readonly telemetry: Telemetry;
   readonly turns: Turns;
-  readonly diskSpace: () => DiskSpace | undefined;
   /** The sweep may go further than before. */
   readonly onReleased: () => void;
 }
@@ -79,12 +71,8 @@ export class MemberArchive {
     this.failures = new Failures({ clock, logger, scope });
     this.catchUp = new CatchUp(this.parts);
     this.eraser = new Eraser(this.parts);
-    this.maintenance = new Maintenance({
-      ...this.parts,
-      catchUp: this.catchUp,
-      eraser: this.eraser,
-      failures: this.failures,
-    });
+    const { catchUp, eraser, failures } = this;
+    this.maintenance = new Maintenance({ ...this.parts, catchUp, eraser, failures });
     this.#times = new RevisionTimes(clock, state.revision);
     this.#sealer = new Sealer(this.parts, this.#times);
     this.#pendingAfter = state.retainedRevision;
@@ -127,9 +115,10 @@ export class MemberArchive {
     const { scope } = this.#options;
     await this.#open(member);
     scope.run("archive-sealing", async () => {
-      for (; !scope.stopped; await scope.sleep(tickMs)) {
+      while (!scope.stopped) {
         await (this.isOpen ? this.#seal() : this.#open(member));
         this.#limitSweep(member);
+        await scope.sleep(tickMs);
       }
     });
     scope.run("archive-maintenance", async () => {

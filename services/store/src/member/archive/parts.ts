@@ -2,6 +2,7 @@
 import type { Archive, KeyRange, Retention } from "@keelson/archive";
 import type { StoreState } from "@keelson/etcd";
 import type { Clock, Compression, Scope } from "@keelson/ports";
+import type { DiskSpace } from "../disk-alarm.ts";
 
 /** Infinity stands for no limit. */
 export interface ArchiveSettings extends Retention {
@@ -9,7 +10,6 @@ export interface ArchiveSettings extends Retention {
   readonly secrets: { readonly ranges: readonly KeyRange[]; readonly retentionMs: number };
   readonly heartbeats: { readonly ranges: readonly KeyRange[]; readonly retentionMs: number };
 }
-import type { DiskSpace } from "../disk-alarm.ts";
 
 export interface ArchiveParts {
   readonly archive: Archive;

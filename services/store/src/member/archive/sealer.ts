@@ -10,8 +10,7 @@ import {
 } from "@keelson/archive";
 import { segmentSizeMax } from "@keelson/archive/internal";
 import { AppError, assert } from "@keelson/base";
-import type { PinnedRevision } from "@keelson/etcd";
-import { stateReplaced } from "@keelson/etcd/internal";
+import { heldChunks } from "@keelson/etcd/internal";
 import type { StoredRevision } from "@keelson/mvcc";
 import type { FlushTime } from "@keelson/ports";
 import { diskMarginBytes } from "../disk-alarm.ts";
@@ -62,7 +61,7 @@ export class Sealer {
 
   /** Writes all pending revisions, due or not. Nothing may be applied meanwhile. */
   async sealAll(): Promise<void> {
-    for (let { pending } = this; pending !== undefined; { pending } = this) {
+    for (let pending = this.pending; pending !== undefined; pending = this.pending) {
       await this.#seal(pending, "now");
       assert(this.pending?.after !== pending.after, "a segment was written", { after: pending.after });
     }
@@ -76,7 +75,8 @@ export class Sealer {
     if (first === undefined || firstMade > Math.max(pending.after, 1) + 1) {
       const last = Math.min(firstMade - 1, pending.last);
       await this.#makeDurable(last, flushTime);
-      return void (await archive.add(segmentChunks([], { clusterId, after: pending.after, last, compression })));
+      await archive.add(segmentChunks([], { clusterId, after: pending.after, last, compression }));
+      return;
     }
     const last = Math.min(pending.last, firstMade - 1 + sealRevisionsMax);
     const label = { clusterId, after: pending.after, last, compression };
@@ -84,8 +84,7 @@ export class Sealer {
     try {
       await this.#makeDurable(last, flushTime);
       if (pinned.isReplaced) return;
-      const chunks = this.#chunks(first, label);
-      await archive.add(this.#whileRoom(untilReplaced(chunks, pinned)));
+      await archive.add(this.#whileRoom(heldChunks(pinned, this.#chunks(first, label))));
     } catch (error) {
       if (!pinned.isReplaced) throw error; // otherwise the next attempt finds what the snapshot has left to seal
     } finally {
@@ -108,7 +107,7 @@ export class Sealer {
     }
   }
 
-  #chunks(first: StoredRevision, label: EncodeOptions): Iterator<Uint8Array> {
+  #chunks(first: StoredRevision, label: EncodeOptions): Generator<Uint8Array, void> {
     const open = (revision: number): StoredRevision | undefined => this.#parts.state.openRevision(revision);
     const roomBytes = sealFreeShareMax * (this.#parts.diskSpace()?.freeBytes ?? Infinity);
     const bytesMax = Math.max(batchBytesMax, Math.min(segmentSizeMax(this.#parts.settings), roomBytes));
@@ -132,14 +131,4 @@ export class Sealer {
       segments.findLast(({ summary }) => summary.last <= revision && summary.revisions > 0)?.summary.lastTimeMs ?? 0
     );
   }
-}
-
-/** The chunks are read from the database, which a snapshot may replace between two of them. */
-function* untilReplaced(chunks: Iterator<Uint8Array>, pinned: PinnedRevision): Generator<Uint8Array, void> {
-  while (!pinned.isReplaced) {
-    const next = chunks.next();
-    if (next.done === true) return;
-    yield next.value;
-  }
-  throw stateReplaced();
 }
