@@ -196,3 +196,14 @@ it("a node that was deleted comes back, and one that was given up is ready again
     expect(status?.conditions?.find(({ type }) => type === "Ready")?.status).toBe("True");
   }
 });
+
+it("a running pod reports its resize", async () => {
+  const sized = (cpu: string) => ({ resources: { requests: { cpu } } });
+  await run("resized", sized("100m"));
+  await clock.advance(1_000);
+  const pod = await get<Pod>(`${pods}/resized`);
+  const body = { ...pod, spec: { ...pod.spec, ...sized("200m") } };
+  expect((await test.send({ method: "PUT", path: `${pods}/resized/resize`, body })).code).toBe(200);
+  await clock.advance(1_000);
+  expect((await get<Pod>(`${pods}/resized`)).status).toMatchObject({ ...sized("200m"), podIP: pod.status?.podIP });
+});

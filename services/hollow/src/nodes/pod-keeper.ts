@@ -35,7 +35,9 @@ export function shortened(pod: Pod): Pod {
 
 /** Whether the pod is ready, and stays so until it is changed or deleted. */
 function isSteady(pod: Pod): boolean {
-  const { spec, status } = pod;
+  const { metadata, spec, status } = pod;
+  // A change of the spec, such as a resize, has yet to be reported.
+  if (status?.observedGeneration !== metadata.generation) return false;
   const isReady = status?.phase === "Running" && readiness(status) === "True" && status.podIP !== undefined;
   return isReady && spec?.restartPolicy === "Always" && runsForEver(pod);
 }
@@ -50,7 +52,7 @@ function outline(status: PodStatus | undefined): string {
     state?.waiting?.message,
     state?.terminated?.exitCode,
   ]);
-  return JSON.stringify([status?.phase, status?.podIP, readiness(status), states]);
+  return JSON.stringify([status?.observedGeneration, status?.phase, status?.podIP, readiness(status), states]);
 }
 
 function readiness(status: PodStatus | undefined): string | undefined {
@@ -117,7 +119,7 @@ export class PodKeeper {
     if (Number.isFinite(changesMs)) queue.addAfter(key, Math.min(changesMs - nowMs, podWakeMsMax));
     if (outline(status) === outline(pod.status)) return;
     await this.#report(key, pod, status);
-    if (known === undefined) events.record(firstEvent(pod, status), "kubelet");
+    if (known === undefined && pod.status?.podIP === undefined) events.record(firstEvent(pod, status), "kubelet");
   }
 
   async #report(key: string, pod: Pod, status: PodStatus): Promise<void> {
