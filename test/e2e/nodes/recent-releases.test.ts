@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
 import { type Container, decodeProtobuf, type Pod, type PodSpec } from "@keelson/api";
 import { podsapi } from "@keelson/wire/plugins";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { hasRegistry, type Login } from "../../registry/server.ts";
 import {
   cliMain,
@@ -92,6 +92,7 @@ describe.skipIf(whyNoMachine() !== undefined || !hasRegistry || availableParalle
     });
 
     test("pod-level resources are resized in place", async () => {
+      onTestFinished(async () => void (await kubectl("delete", "pod", "whole")));
       await run("whole", { resources: sized("100m", "64Mi") });
       const limits =
         "cd /sys/fs/cgroup; cat memory.max cpu.max || cat memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us";
@@ -115,7 +116,6 @@ describe.skipIf(whyNoMachine() !== undefined || !hasRegistry || availableParalle
         });
         expect(await exec("whole", limits)).toMatch(new RegExp(`^${mebibytes * 2 ** 20}\\n${quota}\\b`));
       }
-      await kubectl("delete", "pod", "whole");
     });
 
     test("a rule restarts all containers, which also replaces a subPath whose directory was removed", async () => {
