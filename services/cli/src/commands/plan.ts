@@ -1,6 +1,5 @@
 // `keelson plan`: shows what would follow from a change, on any Kubernetes cluster. `../plan/` reads the change and writes
 // the report.
-import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import { createNodeClock } from "@keelson/adapters/node";
 import type { Change, Send } from "@keelson/plan";
 import { type Caveat, exitCodeOf, type Gate } from "@keelson/plan/report";
@@ -69,7 +68,6 @@ function commandFor(readChange: ReadChange): Command {
       const { change, caveats } = await readChange(run, patient);
       // This loads a whole control plane.
       const { planChange } = await import("@keelson/plan");
-      tuneProgram(memorySettings.plan);
       const report = await planChange(change, {
         send,
         caveats,

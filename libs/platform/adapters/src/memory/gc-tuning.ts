@@ -1,58 +1,72 @@
 // GC tuning: samples the heap periodically and applies the decisions of heap-policy.ts to V8.
+import { performance } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { optionalLibcFunction } from "../node/libc-function.ts";
-import { type HeapSample, busySampleMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
-import { bufferBytes, takeYoungCollections } from "./tune-program.ts";
+import { busySampleMs, type HeapDecision, type HeapMode, HeapPolicy, type HeapSample } from "./heap-policy.ts";
+import { bufferBytes, takeStreamingCollections } from "./tune-program.ts";
 import { collectAll, isGcTuningOn, setV8Flags } from "./v8.ts";
-
-type Tuning = HeapSize | "streaming" | "trickling";
 
 const mallocTrim = optionalLibcFunction("int malloc_trim(size_t)");
 
 const buffersCounted = "--external-memory-accounted-in-global-limit";
 const buffersApart = "--no-external-memory-accounted-in-global-limit";
-const flagsOf: Readonly<Record<Tuning, readonly string[]>> = {
-  // Left to itself, V8 lets a busy heap grow to four times its live size.
+const flagsOf: Readonly<Record<HeapMode, readonly string[]>> = {
+  // V8 would leave a small heap only a few megabytes of headroom, above all after an idle period.
   small: ["--heap-growing-percent=100", "--no-memory-reducer-favors-memory", buffersApart],
+  // Buffers use up the headroom too, so large values would cause a full collection after every few megabytes.
   streaming: ["--heap-growing-percent=250", "--no-memory-reducer-favors-memory", buffersApart],
-  trickling: ["--heap-growing-percent=30", "--no-memory-reducer-favors-memory", buffersApart],
+  "light-load": ["--heap-growing-percent=30", "--no-memory-reducer-favors-memory", buffersApart],
   medium: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", buffersApart],
-  // Without an idle core, marking such a heap holds up requests for a second or more, so it is done less often.
+  // V8 runs a full collection for every 64 MB of buffers, unless they count as growth of the heap. In a smaller heap,
+  // counting them would let garbage grow to many times its size.
   large: ["--heap-growing-percent=100", "--memory-reducer-favors-memory", buffersCounted],
 };
+
+type FlagSettings = Pick<HeapDecision, "mode" | "mayGrowYoung">;
 
 /** Runs for the life of the process. Call it after startup, because changing V8 flags invalidates the compile cache. */
 export function startGcTuning(): void {
   if (!isGcTuningOn()) return;
   const policy = new HeapPolicy();
-  let before = process.cpuUsage();
-  let told: Tuning = "small";
-  let growsYoung = true;
-  setV8Flags(flagsOf[told]);
-  const lookAfter = (passedMs: number): void => void setTimeout(look, passedMs, passedMs).unref();
-  const look = (passedMs: number): void => {
-    const { system, user } = process.cpuUsage(before);
-    const sample = { ...sizes(), passedMs, busyMs: (user + system) / 1_000, youngCollections: takeYoungCollections() };
-    const { size, isStreaming, isTrickling, mayGrowYoung, giveBack, trimsMalloc, nextMs } = policy.look(sample);
-    const tuning = isStreaming ? "streaming" : isTrickling ? "trickling" : size;
-    if (tuning !== told) setV8Flags(flagsOf[tuning]);
-    told = tuning;
-    if (mayGrowYoung !== growsYoung) setV8Flags([`--semi-space-growth-factor=${mayGrowYoung ? 2 : 1}`]);
-    growsYoung = mayGrowYoung;
-    if (giveBack) collectAll();
-    if (trimsMalloc) mallocTrim()?.(0);
-    before = process.cpuUsage();
-    lookAfter(nextMs);
+  let applied: FlagSettings = { mode: "small", mayGrowYoung: true };
+  setV8Flags(flagsOf[applied.mode]);
+
+  const decideAfter = (elapsedMs: number): void => {
+    const takeSample = startSample(elapsedMs);
+    setTimeout(() => {
+      const decision = policy.decide(takeSample());
+      changeFlags(applied, decision);
+      applied = decision;
+      if (decision.shouldCollect) collectAll();
+      if (decision.shouldTrimMalloc) mallocTrim()?.(0);
+      decideAfter(decision.nextSampleMs);
+    }, elapsedMs).unref();
   };
-  lookAfter(busySampleMs);
+  decideAfter(busySampleMs);
 }
 
-function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes" | "semiSpaceBytes"> {
-  const heap = getHeapStatistics();
-  const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-  return {
-    oldBytes: heap.used_heap_size - (young?.space_used_size ?? 0),
-    semiSpaceBytes: (young?.space_used_size ?? 0) + (young?.space_available_size ?? 0),
-    heldBytes: heap.total_physical_size + bufferBytes(),
+function changeFlags(from: FlagSettings, to: FlagSettings): void {
+  if (to.mode !== from.mode) setV8Flags(flagsOf[to.mode]);
+  if (to.mayGrowYoung !== from.mayGrowYoung) setV8Flags([`--semi-space-growth-factor=${to.mayGrowYoung ? 2 : 1}`]);
+}
+
+/** Starts to measure the load. Call the result after `elapsedMs`. */
+function startSample(elapsedMs: number): () => HeapSample {
+  const cpuAtStart = process.cpuUsage();
+  const loopAtStart = performance.eventLoopUtilization();
+  return () => {
+    const { system, user } = process.cpuUsage(cpuAtStart);
+    const heap = getHeapStatistics();
+    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+    const youngBytes = young?.space_used_size ?? 0;
+    return {
+      elapsedMs,
+      cpuMs: (user + system) / 1_000,
+      utilization: performance.eventLoopUtilization(loopAtStart).utilization,
+      oldBytes: heap.used_heap_size - youngBytes,
+      totalBytes: heap.total_physical_size + bufferBytes(),
+      semiSpaceBytes: youngBytes + (young?.space_available_size ?? 0),
+      streamingCollections: takeStreamingCollections(),
+    };
   };
 }

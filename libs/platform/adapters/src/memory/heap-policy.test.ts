@@ -1,86 +1,109 @@
-// Proves that memory is released after startup and after load, never during load, and that garbage does not accumulate
-// over an idle week.
+// Proves that a collection is forced after startup and after load, never during load, that garbage does not accumulate
+// over an idle week, and that the heap's limits follow the load, also in a process that waits for a core.
 import { expect, test } from "vitest";
-import { type HeapSample, HeapPolicy } from "./heap-policy.ts";
+import { type HeapDecision, HeapPolicy, type HeapSample } from "./heap-policy.ts";
 
 const mb = 1024 * 1024;
-const rest = (held: number, old = 20): HeapSample => ({
-  passedMs: 10_000,
-  busyMs: 50,
-  oldBytes: old * mb,
-  heldBytes: held * mb,
+const idle = (totalMb: number, oldMb = 20): HeapSample => ({
+  elapsedMs: 10_000,
+  cpuMs: 50,
+  utilization: 0.005,
+  oldBytes: oldMb * mb,
+  totalBytes: totalMb * mb,
+  semiSpaceBytes: mb,
+  streamingCollections: 0,
 });
-const work = (held: number): HeapSample => ({ ...rest(held), busyMs: 4_000 });
-const times = (count: number, look: HeapSample): HeapSample[] => Array.from({ length: count }, () => look);
+const busy = (totalMb: number): HeapSample => ({ ...idle(totalMb), cpuMs: 4_000, utilization: 0.4 });
+const times = (count: number, sample: HeapSample): HeapSample[] => Array.from({ length: count }, () => sample);
 
-/** The samples at which memory is released. */
-function givenBack(looks: readonly HeapSample[]): number[] {
+function decisionsOn(samples: readonly HeapSample[]): HeapDecision[] {
   const policy = new HeapPolicy();
-  return looks.flatMap((look, i) => (policy.look(look).giveBack ? [i] : []));
+  return samples.map((sample) => policy.decide(sample));
 }
 
-test("what the start left goes at the first rest, and then nothing is done", () => {
-  expect(givenBack([work(60), work(60), { ...rest(60), passedMs: 2_000 }, ...times(100, rest(25))])).toEqual([2]);
+/** The indexes of the samples at which a collection is forced. */
+function collectionsOn(samples: readonly HeapSample[]): number[] {
+  return decisionsOn(samples).flatMap(({ shouldCollect }, i) => (shouldCollect ? [i] : []));
+}
+
+test("the garbage of the start is collected once, when the process is first idle", () => {
+  expect(collectionsOn([busy(60), busy(60), { ...idle(60), elapsedMs: 2_000 }, ...times(100, idle(25))])).toEqual([2]);
 });
 
-test("a pause between two bursts is no rest, a minute is, and what stays then is not asked for again", () => {
-  const bursts = [work(200), ...times(5, rest(200)), work(200)];
-  expect(givenBack([rest(60), rest(25), ...bursts, ...times(50, rest(200))])).toEqual([0, 14]);
+test("a collection follows a minute of idling, not a pause between bursts, and is not repeated for what survives", () => {
+  const bursts = [busy(200), ...times(5, idle(200)), busy(200)];
+  expect(collectionsOn([idle(60), idle(25), ...bursts, ...times(50, idle(200))])).toEqual([0, 14]);
 });
 
-test("a little garbage goes after a longer rest", () => {
-  expect(givenBack([rest(60), rest(25), ...times(50, rest(30))])).toEqual([0, 18]);
+test("a little garbage is collected after a longer idle period", () => {
+  expect(collectionsOn([idle(60), idle(25), ...times(50, idle(30))])).toEqual([0, 18]);
 });
 
-test("a heap that is not small is left to V8", () => {
-  expect(new HeapPolicy().look(rest(400, 100))).toMatchObject({ size: "medium", giveBack: false });
-  expect(new HeapPolicy().look(rest(400, 300))).toMatchObject({ size: "large", giveBack: false });
+test("a heap that is not small gets no forced collection", () => {
+  expect(decisionsOn(times(50, idle(400, 100))).at(-1)?.mode).toBe("medium");
+  expect(decisionsOn(times(50, idle(400, 300))).at(-1)?.mode).toBe("large");
+  expect(collectionsOn([...times(50, idle(400, 100)), ...times(50, idle(400, 300))])).toEqual([]);
 });
 
 test("a small heap gets more headroom only while buffers stream through it", () => {
-  const looks = [work(60), { ...work(60), youngCollections: 5 }, { ...rest(400, 100), youngCollections: 5 }, work(60)];
-  const policy = new HeapPolicy();
-  expect(looks.map((look) => policy.look(look).isStreaming)).toEqual([false, true, false, false]);
+  const streaming = { ...busy(60), streamingCollections: 5 };
+  const decisions = decisionsOn([busy(60), streaming, { ...streaming, oldBytes: 100 * mb }, busy(60)]);
+  expect(decisions.map(({ mode }) => mode === "streaming")).toEqual([false, true, false, false]);
 });
 
-test("garbage that gathers in a week at rest stays within bounds", () => {
+test("garbage that gathers in an idle week stays within bounds", () => {
   const policy = new HeapPolicy();
-  let [held, most] = [25, 0];
-  for (let look = 0; look < 7 * 8_640; look++) {
-    held = policy.look(rest(held)).giveBack ? 25 : held + 0.05;
-    most = Math.max(most, held);
+  let totalMb = 25;
+  let peakMb = 0;
+  for (let i = 0; i < 7 * 8_640; i++) {
+    totalMb = policy.decide(idle(totalMb)).shouldCollect ? 25 : totalMb + 0.05;
+    peakMb = Math.max(peakMb, totalMb);
   }
-  expect(most).toBeLessThan(42);
+  expect(peakMb).toBeLessThan(42);
 });
 
 test.for([
-  { busyMs: 500, old: 20, reaches: 4 },
-  { busyMs: 4_500, old: 100, reaches: 8 },
-  { busyMs: 8_000, old: 20, reaches: 64 },
-  { busyMs: 500, old: 300, reaches: 64 },
-])("busy for $busyMs ms in 10 s, with $old MB, the semi-space grows to $reaches MB", ({ busyMs, old, reaches }) => {
+  { when: "under a light load", cpuMs: 500, utilization: 0.05, oldMb: 20, reachesMb: 4 },
+  { when: "under a moderate load", cpuMs: 7_000, utilization: 0.7, oldMb: 100, reachesMb: 8 },
+  { when: "in a busy process", cpuMs: 10_000, utilization: 0.95, oldMb: 20, reachesMb: 64 },
+  { when: "in a busy process that waits for a core", cpuMs: 2_000, utilization: 0.95, oldMb: 20, reachesMb: 64 },
+  { when: "in a large heap", cpuMs: 500, utilization: 0.05, oldMb: 300, reachesMb: 64 },
+])("$when, the semi-space grows to $reachesMb MB", ({ cpuMs, utilization, oldMb, reachesMb }) => {
   const policy = new HeapPolicy();
-  let size = 1;
-  while (size < 64 && policy.look({ ...rest(400, old), busyMs, semiSpaceBytes: size * mb }).mayGrowYoung) size *= 2;
-  expect(size).toBe(reaches);
+  const sample = { ...idle(400, oldMb), cpuMs, utilization };
+  let sizeMb = 1;
+  while (sizeMb < 64 && policy.decide({ ...sample, semiSpaceBytes: sizeMb * mb }).mayGrowYoung) sizeMb *= 2;
+  expect(sizeMb).toBe(reachesMb);
+});
+
+test("a burst of a few seconds does not enlarge the young generation", () => {
+  const burst = { ...idle(60), elapsedMs: 2_000, cpuMs: 2_000, utilization: 1, semiSpaceBytes: 4 * mb };
+  expect(decisionsOn(times(4, burst)).some(({ mayGrowYoung }) => mayGrowYoung)).toBe(false);
 });
 
 test.for([
-  { when: "every 10 s under load", look: { ...work(60), passedMs: 2_000, busyMs: 2_000 }, at: [4, 9] },
-  { when: "after the start and then rarely at rest", look: { ...rest(25), busyMs: 30 }, at: [0, 8] },
-  { when: "never beside a large heap", look: { ...rest(400, 300), busyMs: 9_000 }, at: [] },
-])("malloc is trimmed $when", ({ look, at }) => {
-  const policy = new HeapPolicy();
-  expect(times(10, look).flatMap((one, i) => (policy.look(one).trimsMalloc ? [i] : []))).toEqual(at);
+  { when: "every 10 s under load", sample: { ...busy(60), elapsedMs: 2_000, cpuMs: 2_000 }, at: [4, 9] },
+  { when: "after the start and then rarely when idle", sample: { ...idle(25), cpuMs: 30 }, at: [0, 8] },
+  { when: "never beside a large heap", sample: { ...idle(400, 300), cpuMs: 9_000 }, at: [] },
+])("malloc is trimmed $when", ({ sample, at }) => {
+  expect(decisionsOn(times(10, sample)).flatMap(({ shouldTrimMalloc }, i) => (shouldTrimMalloc ? [i] : []))).toEqual(
+    at,
+  );
 });
 
 test.for([
-  { when: "a trickle of work fills it slowly", busyMs: 200, cycle: 15, isTrickling: true },
-  { when: "it is collected every few seconds", busyMs: 200, cycle: 4, isTrickling: false },
-  { when: "the process is busy", busyMs: 1_500, cycle: 100, isTrickling: false },
-  { when: "the process is idle", busyMs: 10, cycle: 100, isTrickling: false },
-])("a heap gets less headroom when $when: $isTrickling", ({ busyMs, cycle, isTrickling }) => {
-  const policy = new HeapPolicy();
-  const looks = Array.from({ length: 60 }, (_, i) => ({ ...rest(60, 62 + (i % cycle) / 4), passedMs: 2_000, busyMs }));
-  expect(looks.map((look) => policy.look(look).isTrickling).slice(40)).toEqual(Array(20).fill(isTrickling));
+  { when: "a light load fills it slowly", cpuMs: 200, utilization: 0.1, cycle: 15, isLight: true },
+  { when: "it is collected every few seconds", cpuMs: 200, utilization: 0.1, cycle: 4, isLight: false },
+  { when: "the process is busy", cpuMs: 1_500, utilization: 0.75, cycle: 100, isLight: false },
+  { when: "the process is busy and waits for a core", cpuMs: 200, utilization: 1, cycle: 100, isLight: false },
+  { when: "the process is idle", cpuMs: 10, utilization: 0.005, cycle: 100, isLight: false },
+])("a heap gets less headroom when $when: $isLight", ({ cpuMs, utilization, cycle, isLight }) => {
+  const samples = Array.from({ length: 60 }, (_, i) => ({
+    ...idle(60, 62 + (i % cycle) / 4),
+    elapsedMs: 2_000,
+    cpuMs,
+    utilization,
+  }));
+  const modes = decisionsOn(samples).map(({ mode }) => mode === "light-load");
+  expect(modes.slice(40)).toEqual(Array(20).fill(isLight));
 });

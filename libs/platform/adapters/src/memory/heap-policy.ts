@@ -1,132 +1,157 @@
-// Decides how much a heap may grow and when it releases memory. By default V8 treats a few idle seconds as the end of
-// all work: it drops compiled code and leaves only a few megabytes of headroom, so the next burst of requests causes
-// several full collections a second. A small heap therefore always keeps headroom, and is collected explicitly: after
-// startup, and when it has grown and the process has been idle for a while. Larger heaps are left to V8, which collects
-// concurrently.
-//
-// V8 also runs a full collection for every 64 MB of buffers allocated, so a request would cost more the more objects
-// there are. For a large heap, buffers count as heap growth instead. For smaller heaps that would let garbage grow to
-// many times their size.
-//
-// Below those 64 MB, buffers use up the heap's headroom. So a small heap gets more of it while large values pass
-// through, or it would be collected fully after every few megabytes of them.
-//
-// A process with a steady trickle of work is never idle, and would fill all of its headroom with garbage. It gets less for
-// as long as its full collections are rare.
-//
-// V8 doubles the young generation whenever its size in survivors has added up, however long that took. So any steady
-// trickle of work would take it to its maximum. Here it grows only as far as the load makes that pay.
-//
-// Buffers and the compiler's scratch memory come from malloc. glibc returns only the free end of an arena to the system, so
-// a process would keep the most that it has ever needed. The free pages are therefore trimmed after some work.
+// Decides, from periodic samples of a process, how far its heap may grow and when it returns memory to the system.
+// gc-tuning.ts takes the samples and applies the decisions. The package's README gives what each measure saves.
+
+const mb = 1024 * 1024;
 
 /** The sampling interval under load; a heap can fill within seconds. */
 export const busySampleMs = 2_000;
 const idleSampleMs = 10_000;
 /** The CPU share between two samples below which the process counts as idle. */
-const idleShare = 0.05;
-/** Memory is released after either: the first follows a burst of work, and the second a trickle of garbage. */
-const releases = [
-  { idleMsMin: 60_000, grownBytesMin: 8 * 1024 * 1024 },
-  { idleMsMin: 180_000, grownBytesMin: 2 * 1024 * 1024 },
+const idleCpuShare = 0.05;
+/** The event loop's utilization is averaged over about this time. */
+const utilizationWindowMs = 10_000;
+
+/** A forced full collection pauses the process for about a millisecond per megabyte, so only a small heap gets one. */
+const smallBytesMax = 64 * mb;
+const largeBytesMin = 192 * mb;
+
+/** An idle process is collected after either: the first follows a burst of work, and the second a slow build-up of garbage. */
+const idleCollections = [
+  { idleMsMin: 60_000, grownBytesMin: 8 * mb },
+  { idleMsMin: 180_000, grownBytesMin: 2 * mb },
 ] as const;
-/** A full collection pauses the process for about a millisecond per megabyte. */
-const smallBytesMax = 64 * 1024 * 1024;
-const largeBytesMin = 192 * 1024 * 1024;
-/** Forced young collections between two samples from which the process counts as streaming. */
-const streamingCollectionsMin = 2;
-/** The size up to which a semi-space may grow, below each CPU share. Above these, and in a large heap, only V8's flag limits it. */
+
+/** The size up to which a semi-space may grow, below each utilization. Above these, and in a large heap, only V8's flag limits it. */
 const semiSpaceLimits = [
-  { shareBelow: 0.4, bytesMax: 4 * 1024 * 1024 },
-  { shareBelow: 0.5, bytesMax: 8 * 1024 * 1024 },
-  { shareBelow: 0.6, bytesMax: 16 * 1024 * 1024 },
+  { utilizationBelow: 0.6, bytesMax: 4 * mb },
+  { utilizationBelow: 0.75, bytesMax: 8 * mb },
+  { utilizationBelow: 0.9, bytesMax: 16 * mb },
 ] as const;
-/** Work is a trickle below this CPU share, without a long rest, and for `lastsMs` after a time without a full collection. */
-const trickle = { shareBelow: 0.4, restedMsBelow: 60_000, uncollectedMsMin: 8_000, lastsMs: 20_000 } as const;
+
+/** The load is light below this utilization, without a long idle period, and for `lastsMs` after a time without a full collection. */
+const lightLoad = { utilizationBelow: 0.6, idleMsBelow: 60_000, uncollectedMsMin: 8_000, lastsMs: 20_000 } as const;
+
+/** A process is streaming if dead buffers have forced this many young collections between two samples. */
+const streamingCollectionsMin = 2;
+
 /** The elapsed time and the CPU time between two trims. A trim takes about half a millisecond for each megabyte it frees. */
-const trimAfter = { passedMs: 10_000, busyMs: 250 } as const;
+const trimAfter = { elapsedMs: 10_000, cpuMs: 250 } as const;
 
-export type HeapSize = "small" | "medium" | "large";
+/** Selects how far the old generation may grow before the next full collection: by its size, unless the load is special. */
+export type HeapMode = HeapSize | "streaming" | "light-load";
+type HeapSize = "small" | "medium" | "large";
 
-export interface HeapSample {
-  /** Elapsed time and CPU time since the last sample. */
-  readonly passedMs: number;
-  readonly busyMs: number;
+export type HeapSample = {
+  /** The time since the last sample. */
+  readonly elapsedMs: number;
+  /** The CPU time of all threads since the last sample. */
+  readonly cpuMs: number;
+  /** The share of `elapsedMs` in which the event loop had work. Unlike CPU time, it is high in a busy process that waits for a core. */
+  readonly utilization: number;
   /** The size of the old generation, including garbage. */
   readonly oldBytes: number;
   /** The memory that the heap has allocated, plus external buffers. */
-  readonly heldBytes: number;
-  /** Young collections forced since the last sample, each for some megabytes of short-lived buffers. */
-  readonly youngCollections?: number;
+  readonly totalBytes: number;
   /** The capacity of one of the young generation's two halves. */
-  readonly semiSpaceBytes?: number;
-}
+  readonly semiSpaceBytes: number;
+  /** The young collections that dead buffers have forced since the last sample. */
+  readonly streamingCollections: number;
+};
 
-export interface HeapDecision {
-  readonly size: HeapSize;
-  /** Whether a small heap gets more headroom for buffers. */
-  readonly isStreaming: boolean;
-  /** Whether the heap gets less headroom, because it fills slowly. Never a large one. */
-  readonly isTrickling: boolean;
+export type HeapDecision = {
+  readonly mode: HeapMode;
   /** Whether the young generation may double. */
   readonly mayGrowYoung: boolean;
-  readonly giveBack: boolean;
-  /** Whether malloc's free pages go back to the system. Never with a large heap, where that pause would be long. */
-  readonly trimsMalloc: boolean;
-  /** Time until the next sample. */
-  readonly nextMs: number;
-}
+  /** Whether to force a full collection now. */
+  readonly shouldCollect: boolean;
+  /** Whether to return malloc's free pages to the system now. */
+  readonly shouldTrimMalloc: boolean;
+  readonly nextSampleMs: number;
+};
 
 export class HeapPolicy {
-  #restedMs = 0;
-  /** The CPU share, as a moving average over about `idleSampleMs`. */
-  #share = 0;
-  /** The lowest `heldBytes` since memory was last released; undefined before the first release. */
-  #leastBytes: number | undefined;
+  /** How long the process has been idle, since the last forced collection at most. */
+  #idleMs = 0;
+  #meanUtilization = 0;
+  /** The lowest `totalBytes` since the last forced collection; undefined before the first. */
+  #lowestBytes: number | undefined;
   #lastOldBytes = 0;
   /** The time since the old generation last shrank. */
   #uncollectedMs = 0;
-  #trickleLeftMs = 0;
-  #sinceTrim = { passedMs: 0, busyMs: 0 };
+  #lightLoadLeftMs = 0;
+  #sinceTrim = { elapsedMs: 0, cpuMs: 0 };
 
-  look({ passedMs, busyMs, oldBytes, heldBytes, youngCollections = 0, semiSpaceBytes = 0 }: HeapSample): HeapDecision {
-    const rests = busyMs < passedMs * idleShare;
-    this.#restedMs = rests ? this.#restedMs + passedMs : 0;
-    const least = this.#leastBytes;
-    const isDue =
-      least === undefined
-        ? rests
-        : releases.some(
-            ({ idleMsMin, grownBytesMin }) => this.#restedMs >= idleMsMin && heldBytes - least >= grownBytesMin,
-          );
+  decide(sample: HeapSample): HeapDecision {
+    const { elapsedMs, cpuMs, utilization, oldBytes } = sample;
+    const isIdle = cpuMs < elapsedMs * idleCpuShare;
+    this.#idleMs = isIdle ? this.#idleMs + elapsedMs : 0;
+    this.#meanUtilization += (utilization - this.#meanUtilization) * Math.min(1, elapsedMs / utilizationWindowMs);
+
     const size = oldBytes < smallBytesMax ? "small" : oldBytes < largeBytesMin ? "medium" : "large";
-    const giveBack = size === "small" && isDue;
-    if (giveBack) {
-      this.#leastBytes = heldBytes;
-      this.#restedMs = 0;
-    } else if (least !== undefined) this.#leastBytes = Math.min(least, heldBytes);
-    const isStreaming = size === "small" && youngCollections >= streamingCollectionsMin;
-    this.#share += (busyMs - this.#share * passedMs) / Math.max(passedMs, idleSampleMs);
-    const limit = semiSpaceLimits.find(({ shareBelow }) => this.#share < shareBelow);
-    const mayGrowYoung = size === "large" || limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
-    const trimsMalloc = size !== "large" && (this.#isTrimDue(passedMs, busyMs) || giveBack);
-    const isTrickling = this.#fillsSlowly(passedMs, oldBytes) && size !== "large" && !isStreaming && !giveBack;
-    const nextMs = rests ? idleSampleMs : busySampleMs;
-    return { size, isStreaming, isTrickling, mayGrowYoung, giveBack, trimsMalloc, nextMs };
+    const shouldCollect = size === "small" && this.#isCollectionDue(sample);
+    this.#trackLowestBytes(sample, shouldCollect);
+    if (shouldCollect) this.#idleMs = 0;
+    const isLoadLight = this.#isLoadLight(sample) && !shouldCollect;
+    const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
+    return {
+      mode: modeOf(size, { isLoadLight, isStreaming }),
+      mayGrowYoung: size === "large" || this.#mayGrowYoung(sample),
+      // Beside a large heap, a trim would pause the process for too long.
+      shouldTrimMalloc: size !== "large" && (this.#isTrimDue(sample) || shouldCollect),
+      shouldCollect,
+      nextSampleMs: isIdle ? idleSampleMs : busySampleMs,
+    };
   }
 
-  #fillsSlowly(passedMs: number, oldBytes: number): boolean {
-    this.#uncollectedMs = oldBytes < this.#lastOldBytes ? 0 : this.#uncollectedMs + passedMs;
+  /** The first collection frees the garbage of the start, as soon as the process is idle. */
+  #isCollectionDue({ totalBytes }: HeapSample): boolean {
+    if (this.#lowestBytes === undefined) return this.#idleMs > 0;
+    const grownBytes = totalBytes - this.#lowestBytes;
+    return idleCollections.some(
+      ({ idleMsMin, grownBytesMin }) => this.#idleMs >= idleMsMin && grownBytes >= grownBytesMin,
+    );
+  }
+
+  #trackLowestBytes({ totalBytes }: HeapSample, isCollecting: boolean): void {
+    if (isCollecting) this.#lowestBytes = totalBytes;
+    else if (this.#lowestBytes !== undefined) this.#lowestBytes = Math.min(this.#lowestBytes, totalBytes);
+  }
+
+  /**
+   * A process under a light, steady load is never idle, and would fill all of its headroom with garbage. It can do with
+   * less for as long as its full collections are rare.
+   */
+  #isLoadLight({ elapsedMs, oldBytes }: HeapSample): boolean {
+    this.#uncollectedMs = oldBytes < this.#lastOldBytes ? 0 : this.#uncollectedMs + elapsedMs;
     this.#lastOldBytes = oldBytes;
-    const { shareBelow, restedMsBelow, uncollectedMsMin, lastsMs } = trickle;
-    this.#trickleLeftMs = this.#uncollectedMs >= uncollectedMsMin ? lastsMs : this.#trickleLeftMs - passedMs;
-    return this.#share < shareBelow && this.#restedMs < restedMsBelow && this.#trickleLeftMs > 0;
+    const { utilizationBelow, idleMsBelow, uncollectedMsMin, lastsMs } = lightLoad;
+    this.#lightLoadLeftMs = this.#uncollectedMs >= uncollectedMsMin ? lastsMs : this.#lightLoadLeftMs - elapsedMs;
+    return this.#meanUtilization < utilizationBelow && this.#idleMs < idleMsBelow && this.#lightLoadLeftMs > 0;
   }
 
-  #isTrimDue(passedMs: number, busyMs: number): boolean {
-    const since = { passedMs: this.#sinceTrim.passedMs + passedMs, busyMs: this.#sinceTrim.busyMs + busyMs };
-    const isDue = since.passedMs >= trimAfter.passedMs && since.busyMs >= trimAfter.busyMs;
-    this.#sinceTrim = isDue ? { passedMs: 0, busyMs: 0 } : since;
+  /**
+   * V8 doubles the young generation whenever its size in survivors has added up, however long that took. So any steady
+   * load would take it to its maximum, which pays only in a busy process.
+   */
+  #mayGrowYoung({ semiSpaceBytes }: HeapSample): boolean {
+    const limit = semiSpaceLimits.find(({ utilizationBelow }) => this.#meanUtilization < utilizationBelow);
+    return limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
+  }
+
+  /**
+   * Buffers and the compiler's scratch memory come from malloc. glibc returns only the free end of an arena to the
+   * system, so a process would keep the most that it has ever needed.
+   */
+  #isTrimDue({ elapsedMs, cpuMs }: HeapSample): boolean {
+    const since = { elapsedMs: this.#sinceTrim.elapsedMs + elapsedMs, cpuMs: this.#sinceTrim.cpuMs + cpuMs };
+    const isDue = since.elapsedMs >= trimAfter.elapsedMs && since.cpuMs >= trimAfter.cpuMs;
+    this.#sinceTrim = isDue ? { elapsedMs: 0, cpuMs: 0 } : since;
     return isDue;
   }
+}
+
+function modeOf(size: HeapSize, load: { readonly isLoadLight: boolean; readonly isStreaming: boolean }): HeapMode {
+  if (size === "small" && load.isStreaming) return "streaming";
+  if (size !== "large" && load.isLoadLight) return "light-load";
+  return size;
 }

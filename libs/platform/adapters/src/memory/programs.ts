@@ -6,10 +6,12 @@ export type MemorySettings = {
   /** Flags that V8 takes only when the process starts. */
   readonly nodeFlags: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** Flags that the program sets while it runs. The sub-commands of `keelson` need them, because they share one process start. */
+  /** Flags that the program sets while it runs. A sub-command of `keelson` needs them, because all share one process start. */
   readonly runtimeFlags?: readonly string[];
   /** The growth of buffer memory at which the program forces a young collection. */
   readonly deadBufferMbMax?: number;
+  /** Whether a small heap gets more headroom while those collections are frequent. It trades memory for CPU time. */
+  readonly hasStreamingMode?: boolean;
 };
 
 export type MemoryProfile = keyof typeof table;

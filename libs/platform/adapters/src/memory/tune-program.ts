@@ -5,10 +5,13 @@ import { DeadBuffers } from "./dead-buffers.ts";
 import type { MemorySettings } from "./programs.ts";
 import { collectYoung, isGcTuningOn, setV8Flags } from "./v8.ts";
 
-const state: { buffers: DeadBuffers | undefined; collections: number } = { buffers: undefined, collections: 0 };
+const state: { buffers: DeadBuffers | undefined; streamingCollections: number } = {
+  buffers: undefined,
+  streamingCollections: 0,
+};
 
 /** Call it when the program's code is loaded. It does nothing if GC tuning is off. */
-export function tuneProgram({ runtimeFlags = [], deadBufferMbMax }: MemorySettings): void {
+export function tuneProgram({ runtimeFlags = [], deadBufferMbMax, hasStreamingMode = false }: MemorySettings): void {
   if (!isGcTuningOn()) return;
   setV8Flags(runtimeFlags);
   if (deadBufferMbMax === undefined) return;
@@ -16,7 +19,7 @@ export function tuneProgram({ runtimeFlags = [], deadBufferMbMax }: MemorySettin
     bytesMax: deadBufferMbMax * 1024 * 1024,
     measure: bufferBytes,
     collect: () => {
-      state.collections++;
+      if (hasStreamingMode) state.streamingCollections++;
       collectYoung();
     },
   });
@@ -27,11 +30,11 @@ export function countTraffic(bytes: number): void {
   state.buffers?.moved(bytes);
 }
 
-/** Returns the number of young collections that were forced since the last call. */
-export function takeYoungCollections(): number {
-  const { collections } = state;
-  state.collections = 0;
-  return collections;
+/** Returns the number of young collections that were forced since the last call; 0 in a program without the streaming mode. */
+export function takeStreamingCollections(): number {
+  const { streamingCollections } = state;
+  state.streamingCollections = 0;
+  return streamingCollections;
 }
 
 /** Returns the memory of all buffers. V8 counts mapped files too, which the kernel can drop at any time. */

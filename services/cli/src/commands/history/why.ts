@@ -1,6 +1,5 @@
 // `keelson why`: what is wrong with a cluster, a namespace or an object, and the changes that led to it.
 import { resolve } from "node:path";
-import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import { AppError, shellWord } from "@keelson/base";
 import { type Change, type Explanation, isComponent, resourceName } from "@keelson/history";
 import type { LogOptions, Report } from "@keelson/history/examine";
@@ -39,9 +38,6 @@ const flags = {
 type WhyRun = Run<typeof flags>;
 
 const exitCodes: Readonly<Record<Report["health"], number>> = { healthy: 0, problems: 2, unknown: 3 };
-
-/** An answer that takes longer than this is taken to be about a large cluster. */
-const largeClusterMs = 500;
 
 export const whyCommand = historyCommand({
   name: "why",
@@ -119,15 +115,11 @@ async function explainProblems(run: WhyRun, object: string | undefined): Promise
     import("../../why/ask.ts"),
     import("../../why/render-report.ts"),
   ]);
-  // The pages of a large cluster are garbage at once, and V8 would let them pile up to four times the live heap. A
-  // changed flag invalidates the compile cache, so a quick answer does without it.
-  const tuning = setTimeout(() => tuneProgram(memorySettings.why), largeClusterMs);
-  const asking = askWhy(
+  const { report, explanation } = await askWhy(
     connection,
     { object, namespace },
     { ...logOptionsOf(values), guardLogs: run.context.guardLogs },
   );
-  const { report, explanation } = await asking.finally(() => clearTimeout(tuning));
   await printLimits(connection, output, ...extentsOf(report, connection));
   const steps = explanation?.steps.filter(({ isReport }) => values.all || !isReport) ?? [];
   if (output.isJson) output.json({ ...report, ...(explanation && { ...explanation, steps }) });
