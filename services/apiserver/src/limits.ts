@@ -6,8 +6,6 @@ export const bodyBytesMax = 3 * 1024 * 1024;
 export const seatWaitMs = 15_000;
 /** The newest revisions that an open feed keeps. After `ageMsMax` it also asks the store again. */
 export const liveRevisions = { countMax: 1_024, bytesMax: 4 << 20, ageMsMax: 1_000 } as const;
-/** The large pages of all change feeds share a young collection after this many bytes. */
-export const feedPages = { largeBytesMin: 128 << 10, bytesPerCollection: 4 << 20 } as const;
 /** Once more than `sizeMin` nodes renew their Leases in a window, renewals wait for its end or for `sizeMax` of them. */
 export const nodeLeaseBatch = { windowMs: 50, sizeMin: 4, sizeMax: 32 } as const;
 /** Interval for reconciling FlowSchemas and priority levels. */

@@ -1,5 +1,6 @@
 // Entry point of keelson-apiserver.
 import { hostname } from "node:os";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import { runMain } from "@keelson/adapters/node";
 import { kubernetesGitVersion } from "@keelson/base";
 import { apiserverHelp, parseApiserverConfig } from "./config.ts";
@@ -10,5 +11,8 @@ await runMain({
   help: apiserverHelp,
   versions: [`Kubernetes ${kubernetesGitVersion}`],
   parse: parseApiserverConfig,
-  create: (world, config) => createNodeApiserver(world, config, { world: { hostname: hostname() } }),
+  create: (world, config) => {
+    tuneProgram(memorySettings.apiserver);
+    return createNodeApiserver(world, config, { world: { hostname: hostname() } });
+  },
 });

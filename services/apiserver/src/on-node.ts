@@ -3,7 +3,6 @@ import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { compressGzip, compressGzipPieces, createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
 import { GzipStream } from "@keelson/adapters/internal";
-import { collectingAfter } from "@keelson/adapters/memory/internal";
 import { createJwtKeys, verifyJwt, verifySignature } from "@keelson/adapters/tokens";
 import {
   createNodeNames,
@@ -22,7 +21,6 @@ import { watchCertificates } from "@keelson/process";
 import { parseTokenFile } from "./auth/authenticate.ts";
 import type { ApiserverConfig } from "./config.ts";
 import { readEgressRoutes, selectingEgress } from "./egress/selector.ts";
-import { feedPages } from "./limits.ts";
 import { liveTokenKeys } from "./live-token-keys.ts";
 import { ensureSelfSigned } from "./self-signed.ts";
 import { type ApiserverSecrets, type ApiserverService, createApiserverService } from "./service.ts";
@@ -92,7 +90,6 @@ export async function createNodeApiserver(
       eventBus: nats?.openEventBus(world, eventLog, "apiserver"),
       logStores: nats?.openLogStores(world, logStore),
       tokenKeys: signer?.tokenKeys ?? tokenKeys,
-      countFeedPage: collectingAfter(feedPages.bytesPerCollection),
       compress: compressGzip,
       compressPieces: compressGzipPieces,
       gzipStream: () => new GzipStream(),

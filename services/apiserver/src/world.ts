@@ -107,8 +107,6 @@ export type ApiserverWorld = {
   readonly sha256?: ((text: string) => string) | undefined;
   /** Undefined: the server holds no Lease. */
   readonly hostname?: string | undefined;
-  /** Counts a large page of the change feed that has been sent, so that its copies are freed early. */
-  readonly countFeedPage?: ((bytes: number) => void) | undefined;
   /** gzip of a response body. */
   readonly compress: (bytes: Uint8Array) => Promise<Uint8Array>;
 };

@@ -37,7 +37,7 @@ export type HistoryRequestParts = {
   readonly objects: ObjectStore;
   readonly authorizer: Authorizer;
   readonly kinds: () => KindTable;
-  readonly world: Pick<ApiserverWorld, "clock" | "countFeedPage">;
+  readonly world: Pick<ApiserverWorld, "clock">;
 };
 
 /** Parameters that cannot be parsed throw AppError `history.bad-request`. */

@@ -4,7 +4,7 @@ import { AppError, utf8 } from "@keelson/base";
 import type { FeedSelection } from "@keelson/history/feed-events";
 import { ClusterScope, clusterView, type FeedLog, readFeed, resumePosition } from "@keelson/history/internal";
 import { first, flag } from "@keelson/rest";
-import { feedPages, historyWatchMs } from "../limits.ts";
+import { historyWatchMs } from "../limits.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { commonHeaders } from "../request/respond.ts";
 import { HistoryRequest } from "./history-request.ts";
@@ -27,7 +27,7 @@ export async function watchFeed(parts: WatchChangesParts, context: RequestContex
     const firstPage = await pages.next();
     context.warnings.push(...warningsOf(parts, scope, selection));
     context.response.head(200, { "content-type": "application/json", ...commonHeaders(context) }, { flush: true });
-    await sendPages(parts, context, { firstPage, pages });
+    await sendPages(context, { firstPage, pages });
   } finally {
     unsubscribe();
   }
@@ -63,17 +63,10 @@ type Pages = {
   readonly pages: AsyncIterator<string[], void>;
 };
 
-async function sendPages(
-  { world }: WatchChangesParts,
-  { response }: RequestContext,
-  { firstPage, pages }: Pages,
-): Promise<void> {
+async function sendPages({ response }: RequestContext, { firstPage, pages }: Pages): Promise<void> {
   try {
     for (let page = firstPage; page.done !== true && !response.closed; page = await pages.next()) {
-      // The lines are taken out of the page, so that they are garbage while the client reads.
-      const bytes = utf8(`${page.value.splice(0).join("\n")}\n`);
-      const hasRoom = response.write(bytes);
-      if (bytes.length >= feedPages.largeBytesMin) world.countFeedPage?.(bytes.length);
+      const hasRoom = writePage(response, page.value);
       if (!hasRoom) await response.drained();
     }
   } catch (error) {
@@ -81,6 +74,14 @@ async function sendPages(
     if (!(error instanceof AppError)) throw error;
   }
   response.end();
+}
+
+/**
+ * Takes the lines out of the page and writes them, so that no text is retained while the client reads. It is a function of
+ * its own because a suspended async function can keep its temporary values alive.
+ */
+function writePage(response: RequestContext["response"], lines: string[]): boolean {
+  return response.write(utf8([...lines.splice(0), ""].join("\n")));
 }
 
 function feedLogOf(

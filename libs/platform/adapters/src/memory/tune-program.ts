@@ -41,17 +41,3 @@ export function takeStreamingCollections(): number {
 export function bufferBytes(): number {
   return Math.max(0, getHeapStatistics().external_memory - mappedFileBytes());
 }
-
-/**
- * Returns a function that counts bytes which have passed through several short-lived copies, and runs a young collection
- * each time they reach `bytesMax`. V8 would let the copies take the whole young generation, and more outside the heap.
- */
-export function collectingAfter(bytesMax: number): (bytes: number) => void {
-  let passed = 0;
-  return (bytes) => {
-    passed += bytes;
-    if (passed < bytesMax) return;
-    passed = 0;
-    collectYoung();
-  };
-}

@@ -31,8 +31,6 @@ export type BaseWorld = {
   readonly followers: LifelineFollowers;
   /** The value of --instance-name, if set. */
   readonly instanceName: string | undefined;
-  /** False with --gc-tuning=off: the service must not force a garbage collection. */
-  readonly tunesGc: boolean;
   /** /statusz, /flagz and /configz, if the service has a `description`. */
   readonly zPages?: ZPages | undefined;
   /** Reads a small text file (certificates, kubeconfig); throws AppError `file.unreadable`. */
@@ -157,7 +155,6 @@ async function live<Config>(
     followers: new LifelineFollowers(),
     disk: createNodeDisk(),
     instanceName: flags["instance-name"],
-    tunesGc: flags["gc-tuning"] === "on",
     zPages:
       description &&
       createZPages({ ...description, flags: { ...description.flags, ...flagTexts(sharedFlags, flags) } }, clock),

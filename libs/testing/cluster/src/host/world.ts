@@ -40,6 +40,5 @@ export async function createWorld(log: number, onCrash: (problem: string) => voi
     lifeline: undefined,
     followers: new LifelineFollowers(),
     instanceName: undefined,
-    tunesGc: false,
   };
 }
