@@ -12,6 +12,7 @@ import { ExternalJWTSigner } from "@keelson/wire/internal";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { connectSigner } from "../../services/apiserver/src/auth/external-signer.ts";
 import { testWorld } from "../../services/apiserver/src/testing/test-server.ts";
+import { startWith } from "./api-fixtures.ts";
 
 const claims = { iss: "cluster", sub: "a" };
 
@@ -86,6 +87,17 @@ it("a token is not handed out with a wrong header, a wrong signature or an unpub
     signer.current = key;
     await expect(tokenKeys.sign(claims)).rejects.toThrow("none of its keys");
   }
+});
+
+it("the API server accepts a token that the signer has signed", async () => {
+  const { connect } = await startSigner();
+  const test = await startWith({ world: { tokenKeys: (await connect()).tokenKeys } });
+  const accounts = "/api/v1/namespaces/default/serviceaccounts";
+  await test.create(accounts, { metadata: { name: "a" } });
+  const { token } = (await test.create(`${accounts}/a/token`, { spec: {} }))["status"] as { token: string };
+  const codeWith = async (bearer: string) =>
+    (await test.send({ path: "/api", user: null, headers: { authorization: `Bearer ${bearer}` } })).code;
+  expect([await codeWith(token), await codeWith(token.slice(0, -4))]).toEqual([200, 401]);
 });
 
 it("the signer limits the lifetime of tokens", async () => {

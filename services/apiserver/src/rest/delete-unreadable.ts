@@ -1,7 +1,6 @@
 // DELETE with `ignoreStoreReadErrorWithClusterBreakingPotential`, which removes a value that cannot be decrypted or
 // decoded. Finalizers and admission need the object, so they are skipped, and the request needs a verb of its own.
 import {
-  deletedStatus,
   type FailureStatus,
   forbidden,
   invalid,
@@ -9,6 +8,7 @@ import {
   type Kind,
   modifiedConflict,
   notFound,
+  successStatus,
 } from "@keelson/api";
 import { type DeleteOptions, flag } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
@@ -47,7 +47,7 @@ export async function removeUnreadable(
   if (!allowed) return answerFailure(forbidden(kind, name, `not permitted to do "${verb}", reason: ${reason}`));
   const how = modifyOptions(objects, context, target, options.dryRun);
   const outcome = await objects.removeUnreadable(keyOfTarget(target), how);
-  if (outcome === "written") return answerObject(deletedStatus(kind, name, ""));
+  if (outcome === "written") return answerObject({ ...successStatus(), details: { name, kind: kind.kind }, code: 200 });
   if (outcome === "missing") return answerFailure(notFound(kind, name));
   const conflict = modifiedConflict(kind, name);
   if (outcome !== "readable") return answerFailure(conflict);
