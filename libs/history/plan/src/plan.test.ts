@@ -282,8 +282,9 @@ test("a VolumeAttributesClass stays Terminating only if it is in use", async () 
   const user = patched(claim("data", "disk"), { spec: { volumeAttributesClassName: "used" } });
   const cluster = await startMemoryCluster([...nodes, disks, ...classes, user]);
   const targets = ["used", "unused"].map((name) => ({ resource: "volumeattributesclasses", namespace: "", name }));
-  const lines = linesOf(await plan(cluster, { kind: "delete", targets }));
-  expect(lines.filter((line) => line.includes("Terminating"))).toEqual([
+  const report = await plan(cluster, { kind: "delete", targets });
+  expect(caveatsOf(report)).not.toContain("finalizers");
+  expect(linesOf(report).filter((line) => line.includes("Terminating"))).toEqual([
     expect.stringContaining(" used stays Terminating until no claim or volume refers to it"),
   ]);
 });

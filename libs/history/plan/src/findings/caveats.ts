@@ -139,7 +139,7 @@ function operators({ simulation, touched, appeared }: Facts): readonly Caveat[] 
     return owner !== undefined && !builtinKinds.groups.some(({ group }) => group === groupOf(owner.apiVersion));
   });
   const isHeld = ({ metadata }: Appearance["object"], one: string): boolean =>
-    isTerminating({ metadata }) && !/^kubernetes\.io\/pvc?-protection$|^keelson\.dev\//.test(one);
+    isTerminating({ metadata }) && !/^kubernetes\.io\/(pvc?|vac)-protection$|^keelson\.dev\//.test(one);
   const finalizers = deleted.flatMap(({ object }) =>
     (object.metadata.finalizers ?? []).filter((one) => isHeld(object, one)),
   );
