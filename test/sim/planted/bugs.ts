@@ -335,7 +335,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "const next = this.#published + 1;",
     replace: "const next = this.options.state.revision + 1;",
     narrow: snapshots,
-    seed: 2,
+    seed: 6,
   },
   {
     name: "back-in-time-after-install",
@@ -363,7 +363,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "const unseen = revisions.findIndex((revision) => revision >= watcher.next);",
     replace: "const unseen = 0;",
     narrow: snapshots,
-    seed: 11,
+    seed: 2,
   },
   {
     name: "revision-split",
@@ -413,6 +413,7 @@ const storeBugs: readonly PlantedBug[] = [
       },
     ],
     narrow: { ...snapshots, leases: 4 },
+    seed: 3,
   },
   {
     name: "partial-transaction",

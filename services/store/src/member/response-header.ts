@@ -1,6 +1,6 @@
 // The header of every response: cluster, member, revision and term. Reads at one revision share a header. Every write
 // needs its own, so the ids, which cost the most, are encoded once.
-import { lengthOfVarint, putVarint } from "@keelson/base";
+import { concatBytes } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 
 export type HeaderOptions = {
@@ -9,9 +9,6 @@ export type HeaderOptions = {
   readonly revision: () => number;
   readonly term: () => number;
 };
-
-const revisionTag = 0x18;
-const termTag = 0x20;
 
 export class ResponseHeaders {
   readonly #options: HeaderOptions;
@@ -29,22 +26,10 @@ export class ResponseHeaders {
   readonly at = (revision = this.#options.revision()): Uint8Array => {
     const term = this.#options.term();
     if (revision !== this.#revision || term !== this.#term) {
-      const ids = this.#ids;
-      const bytes = new Uint8Array(ids.length + fieldLength(revision) + fieldLength(term));
-      bytes.set(ids);
-      putField(bytes, putField(bytes, ids.length, revisionTag, revision), termTag, term);
-      this.#bytes = bytes;
+      this.#bytes = concatBytes([this.#ids, etcdserverpb.ResponseHeader.encode({ revision, raftTerm: term })]);
       this.#revision = revision;
       this.#term = term;
     }
     return this.#bytes;
   };
-}
-
-function fieldLength(value: number): number {
-  return value === 0 ? 0 : 1 + lengthOfVarint(value);
-}
-
-function putField(bytes: Uint8Array, at: number, tag: number, value: number): number {
-  return value === 0 ? at : putVarint(bytes, putVarint(bytes, at, tag), value);
 }

@@ -17,16 +17,8 @@ export function healthService(stop: StopSignal): RpcRegistration[] {
         sink.send({ status: request.service === "" ? current() : ServingStatus.SERVICE_UNKNOWN });
         break;
       }
-      await new Promise<void>((resolve) => {
-        const forget = stop.onStop(() => {
-          sink.send({ status: ServingStatus.NOT_SERVING });
-          resolve();
-        });
-        context.onCancel(() => {
-          forget();
-          resolve();
-        });
-      });
+      const canceled = new Promise<void>((resolve) => context.onCancel(resolve));
+      await stop.race(canceled).catch(() => sink.send({ status: ServingStatus.NOT_SERVING }));
     }),
   ];
 }

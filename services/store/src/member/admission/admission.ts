@@ -23,6 +23,7 @@ export type AdmissionOptions = {
 };
 
 const { KV, Lease, Maintenance } = etcdserverpb;
+const { History, Sessions } = storepb;
 
 const sessionTxnCost = ({ txn }: storepb.SessionTxnRequest): number => (txn ? txnCost(txn) : baseCost());
 const oneWalk = (): number => 1;
@@ -37,30 +38,22 @@ export class Admission {
   /** Full scans: hashes and snapshots. */
   readonly walks = new FairLane(walkLane);
   readonly #clock: Clock;
-  readonly #gates: ReadonlyMap<string, Gate>;
+  readonly #gates = new Map<string, Gate>();
 
   constructor({ clock, metrics }: AdmissionOptions) {
     this.#clock = clock;
     const { writes, leases, reads, walks } = this;
     this.turns = new Turns(clock, { isLoaded: () => writes.inFlight + leases.inFlight + reads.inFlight > 0 });
-    this.#gates = new Map<string, Gate>([
-      [KV.Put.path, { lane: writes, costOf: putCost }],
-      [KV.Txn.path, { lane: writes, costOf: txnCost }],
-      [storepb.Sessions.Open.path, { lane: writes, costOf: baseCost }],
-      [storepb.Sessions.Txn.path, { lane: writes, costOf: sessionTxnCost }],
-      [KV.DeleteRange.path, { lane: writes, costOf: baseCost }],
-      [KV.Compact.path, { lane: writes, costOf: baseCost }],
-      [KV.Range.path, { lane: reads, costOf: baseCost }],
-      [storepb.History.Revisions.path, { lane: reads, costOf: baseCost }],
-      [storepb.History.Scan.path, { lane: reads, costOf: baseCost }],
-      [storepb.History.Range.path, { lane: reads, costOf: baseCost }],
-      [Lease.LeaseGrant.path, { lane: leases, costOf: baseCost }],
-      [Lease.LeaseRevoke.path, { lane: leases, costOf: baseCost }],
-      [Lease.LeaseTimeToLive.path, { lane: leases, costOf: baseCost }],
-      [Lease.LeaseLeases.path, { lane: leases, costOf: baseCost }],
-      [Maintenance.Hash.path, { lane: walks, costOf: oneWalk }],
-      [Maintenance.HashKV.path, { lane: walks, costOf: oneWalk }],
-    ]);
+    const gate = (lane: FairLane, costOf: Gate["costOf"], ...methods: readonly { readonly path: string }[]): void => {
+      for (const { path } of methods) this.#gates.set(path, { lane, costOf });
+    };
+    gate(writes, putCost, KV.Put);
+    gate(writes, txnCost, KV.Txn);
+    gate(writes, sessionTxnCost, Sessions.Txn);
+    gate(writes, baseCost, KV.DeleteRange, KV.Compact, Sessions.Open);
+    gate(reads, baseCost, KV.Range, History.Revisions, History.Scan, History.Range);
+    gate(leases, baseCost, Lease.LeaseGrant, Lease.LeaseRevoke, Lease.LeaseTimeToLive, Lease.LeaseLeases);
+    gate(walks, oneWalk, Maintenance.Hash, Maintenance.HashKV);
     this.#register(metrics);
   }
 
