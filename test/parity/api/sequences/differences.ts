@@ -44,7 +44,13 @@ export const listedDifferences: Readonly<Record<string, readonly ListedDifferenc
     },
   ],
   "apply-preconditions": [otherUid("other uid")],
-  "apply-custom": [internalError("unknown field")],
+  "apply-custom": [
+    internalError("unknown field"),
+    {
+      pattern: /Apply status\.fieldsV1\.f:metadata: upstream .*, ours undefined/,
+      reason: "A write to the status of a custom resource owns no metadata, as in Kubernetes 1.36 and later.",
+    },
+  ],
   "apply-deployment": [nullTime],
   "apply-subresources": [scaleTime],
   "apply-finalizers": [revisionOfDeletion("released")],
