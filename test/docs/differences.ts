@@ -1,7 +1,7 @@
 // The generated sections of docs/start/differences.md: about workloads, from the lists that the comparison with upstream
 // checks, and about upstream's latest releases, from the table of their changes.
 import { differences } from "../parity/workloads/verdict.ts";
-import { type Change, changes } from "../releases/changes.ts";
+import { changes, type ExplainedChange } from "../releases/changes.ts";
 
 const titles: Readonly<Record<keyof typeof differences, string>> = {
   pods: "Kubelet",
@@ -23,20 +23,22 @@ function withSection(page: string, heading: string, section: string): string {
 
 function releasesSection(): string {
   const { built, missing, untested, notApplicable } = changes;
-  const table = (rows: readonly Change[]): string =>
-    rows.map(({ change, source }) => `| ${source.release} | ${change} | ${source.gate ?? ""} |\n`).join("");
-  const head = "| Release | Upstream's behaviour | Feature gate |\n|---|---|---|\n";
+  const totals = [
+    `${built.length} are built and tested`,
+    `${missing.length} are missing`,
+    ...(untested.length === 0 ? [] : [`${untested.length} are not tested`]),
+  ];
   return `Of the [changes in upstream's release notes](../../test/releases/README.md) that a user can see, and the older features that are on by default,
-${built.length} are built and tested, ${missing.length} are missing, ${untested.length} are not tested, and ${notApplicable.length} do not apply. \`npm run docs\` generates this section.
+${totals.join(", ")}, and ${notApplicable.length} do not apply. \`npm run docs\` generates this section.
+${changesTable("Missing", missing)}${changesTable("Not tested", untested)}`;
+}
 
-### Missing
-
-${head}${table(missing)}
-### Not tested
-
-Keelson may or may not behave like this.
-
-${head}${table(untested)}`;
+function changesTable(title: string, rows: readonly ExplainedChange[]): string {
+  if (rows.length === 0) return "";
+  const lines = rows.map(
+    ({ change, source, because }) => `| ${source.release} | ${change} | ${source.gate ?? ""} | ${because} |\n`,
+  );
+  return `\n### ${title}\n\n| Release | Upstream's behaviour | Feature gate | Reason |\n|---|---|---|---|\n${lines.join("")}`;
 }
 
 function workloadsSection(): string {

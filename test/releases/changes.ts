@@ -7,12 +7,14 @@ export type Change = {
   readonly source: { readonly release: string; readonly pulls?: readonly number[]; readonly gate?: string };
 };
 
+export type ExplainedChange = Change & { readonly because: string };
+
 export type Changes = {
   /** `test` is a file, and a text in it that names the test. */
   readonly built: readonly (Change & { readonly test: readonly [file: string, name: string] })[];
-  readonly missing: readonly Change[];
-  readonly untested: readonly Change[];
-  readonly notApplicable: readonly (Change & { readonly because: string })[];
+  readonly missing: readonly ExplainedChange[];
+  readonly untested: readonly ExplainedChange[];
+  readonly notApplicable: readonly ExplainedChange[];
 };
 
 export const changes = parse(readFileSync(new URL("changes.yaml", import.meta.url), "utf8")) as Changes;

@@ -318,160 +318,272 @@ built:
   - change: "a token request's UID must be that of its service account"
     source: { release: earlier, gate: TokenRequestServiceAccountUIDValidation }
     test: [test/releases/api-server.test.ts, "a token request for an earlier service account of the name is refused"]
-
-missing:
-  - change: "nodes score higher for an earlier alternative of `firstAvailable`"
-    source: { release: "1.35", pulls: [134711] }
-  - change: "a DeviceTaintRule's condition `EvictionInProgress`"
-    source: { release: "1.35", pulls: [134152] }
-  - change: "the scheduler sets `nominatedNodeName` while a pod waits for its volumes or devices"
-    source: { release: "1.35", pulls: [135103, 135007], gate: NominatedNodeNameForExpectation }
-  - change: "the Events `Created` and `Started` leave out the name of the container"
-    source: { release: "1.35", pulls: [134043] }
-  - change: "the Event `FreeDiskSpaceFailed`"
-    source: { release: "1.35", pulls: [132578] }
-  - change: "the kubelet refuses cgroup v1 unless `failCgroupV1` is false"
-    source: { release: "1.35", pulls: [134298] }
-  - change: "the kubelet's `userNamespaces.idsPerPod`"
-    source: { release: "1.35", pulls: [133373] }
-  - change: "the CPU, memory and topology managers, and their options"
-    source: { release: "1.35", pulls: [134388, 134614] }
-  - change: "`--min-compatibility-version`"
+  - change: "`--min-compatibility-version` from 1.34 to 1.36"
     source: { release: "1.35", pulls: [133980] }
-  - change: "the image verification policies `AlwaysVerify` and `NeverVerifyAllowlistedImages`"
-    source: { release: "1.35", pulls: [135228] }
-  - change: "pods get the devices of a DeviceClass through an extended resource"
-    source: { release: "1.36", pulls: [135048, 138488, 133363, 134058, 134882], gate: DRAExtendedResource }
-  - change: "a pod is bound once its devices are ready"
-    source: { release: "1.36", pulls: [137795, 134905], gate: DRADeviceBindingConditions }
-  - change: "the health of devices in a pod's status"
-    source: { release: "1.36", pulls: [135147, 134875, 139477], gate: ResourceHealthStatus }
-  - change: "pod-level resources are resized in place"
-    source: { release: "1.36", pulls: [137684, 132919], gate: InPlacePodLevelResourcesVerticalScaling }
+    test: [test/releases/api-operation.test.ts, "/version has the --min-compatibility-version"]
   - change: "the admission plugin NodeDeclaredFeatureValidator, which refuses a resize that the pod's kubelet does not declare"
     source: { release: "1.36", pulls: [136042] }
+    test: [test/releases/api-objects.test.ts, "a resize of pod-level resources needs a kubelet that declares it"]
   - change: "an external signer of service account tokens"
     source: { release: "1.36", pulls: [136118], gate: ExternalServiceAccountTokenSigner }
-  - change: "API servers of different versions forward requests to each other"
-    source: { release: "1.36", pulls: [137172, 133648], gate: UnknownVersionInteroperabilityProxy }
+    test: [test/releases/external-signer.test.ts, "an external signer signs tokens"]
   - change: "`/statusz` and `/flagz`"
     source: { release: "1.36", pulls: [137384, 137386, 137173, 137174], gate: ComponentStatusz }
+    test: [test/releases/api-operation.test.ts, "the API server shows /flagz and /statusz to those who are authorized"]
   - change: "`/configz`"
     source: { release: "1.36", pulls: [136044] }
-  - change: "queries of a node's system logs through the kubelet"
-    source: { release: "1.36", pulls: [137544], gate: NodeLogQuery }
-  - change: "pressure stall information in the kubelet's statistics"
-    source: { release: "1.36", pulls: [136548], gate: KubeletPSI }
-  - change: "volumes are mounted with an SELinux context"
-    source: { release: "1.36", pulls: [136912, 139956], gate: SELinuxMount }
+    test: [libs/platform/process/src/z-pages.test.ts, "only a component with a configuration has /configz"]
   - change: "rotated audit logs are kept for 366 days and 100 files by default, and a size of 0 turns rotation off"
     source: { release: "1.36", pulls: [136478] }
-  - change: "`--tls-curve-preferences`"
+    test: [test/releases/api-operation.test.ts, "rotated audit logs are limited by default"]
+  - change: "the API server's `--tls-curve-preferences`"
     source: { release: "1.36", pulls: [137115] }
+    test: [test/releases/api-connections.test.ts, "--tls-curve-preferences limits the key exchange"]
   - change: "`tlsServerName` of an egress selector"
     source: { release: "1.36", pulls: [136640] }
-  - change: "the score for balanced resources compares a node with and without the pod"
-    source: { release: "1.36", pulls: [135573] }
-  - change: "flags for the number of workers of the claim, node and disruption controllers"
-    source: { release: "1.36", pulls: [134701, 136716, 140014] }
+    test: [test/releases/api-connections.test.ts, "whose certificate can have another name"]
   - change: "audit annotations with the latency of slow requests"
     source: { release: "1.36", pulls: [135685, 137523] }
+    test: [test/releases/api-operation.test.ts, "the audit event of a slow request says where its time went"]
   - change: "webhooks and policies are loaded from files"
     source: { release: "1.37", pulls: [140559, 137346], gate: ManifestBasedAdmissionControlConfig }
+    test: [test/releases/admission-manifests.test.ts, "a policy from a file denies requests"]
   - change: "`ignoreStoreReadErrorWithClusterBreakingPotential` deletes an object that cannot be read"
     source: { release: "1.37", pulls: [140785, 134037], gate: AllowUnsafeMalformedObjectDeletion }
+    test: [test/releases/api-objects.test.ts, "an unsafe deletion removes only what cannot be read"]
   - change: "a watch that begins with the current objects is compressed"
     source: { release: "1.37", pulls: [139308, 140140], gate: WatchListCompression }
-  - change: "`memory.min`, `memory.low` and `memory.high` follow a pod's requests"
-    source: { release: "1.37", pulls: [140007, 137719], gate: MemoryQoS }
-  - change: "the kubelet runs in a user namespace"
-    source: { release: "1.37", pulls: [134639], gate: KubeletInUserNamespace }
-  - change: "the kubelet's gRPC service for its pods"
-    source: { release: "1.37", pulls: [140286, 134627], gate: PodsAPI }
-  - change: "derived attributes in a claim's constraints"
-    source: { release: "1.37", pulls: [140029] }
-  - change: "`PodReadyToStartContainers` says why it is false"
-    source: { release: "1.37", pulls: [135300] }
-  - change: "`FailedToRetrieveImagePullSecret` is reported only after a pull has failed"
-    source: { release: "1.37", pulls: [138432] }
-  - change: "a variable from a Secret keeps bytes that are not UTF-8"
-    source: { release: "1.37", pulls: [139168] }
+    test: [test/releases/api-operation.test.ts, "a watch that begins with the current objects is compressed"]
   - change: "only the effective default StorageClass is marked in its table"
     source: { release: "1.37", pulls: [135964] }
+    test: [test/releases/api-objects.test.ts, "a table marks only the default StorageClass that claims get"]
   - change: "an update may keep `CAP_SYS_ADMIN` together with `allowPrivilegeEscalation: false`"
     source: { release: "1.37", pulls: [138834] }
-  - change: "a StorageVersionMigration's condition counts the objects that are done"
-    source: { release: "1.37", pulls: [138875] }
-  - change: "a preempting pod's condition names the node and the number of victims"
-    source: { release: "1.37", pulls: [140180] }
-  - change: "a node's Lease is read from the API server again before the node is marked unhealthy"
-    source: { release: "1.37", pulls: [138698] }
-  - change: "the kubelet's `eventRecordQPS`"
-    source: { release: "1.37", pulls: [117119] }
-  - change: "the metrics that these three releases added or renamed"
+    test: [test/releases/api-objects.test.ts, "an update may keep CAP_SYS_ADMIN"]
+  - change: "the API server's metrics of impersonation, of JWT issuers' keys and of received storage events"
     source: { release: "1.37" }
+    test: [test/releases/api-operation.test.ts, "metrics count impersonation and the changes that the cache receives"]
+  - change: "the kubelet's metrics of ended containers, pending resizes, pod-level resources, image verification, memory QoS and the Pods API"
+    source: { release: "1.37" }
+    test: [services/kubelet/src/metrics/pod-metrics.test.ts, "each run of a container is counted once when it ends"]
+  - change: "metrics of the scheduler and the controllers about claims, binding conditions, queues, stale caches, StatefulSets, autoscalers, routes and informers' revisions"
+    source: { release: "1.37" }
+    test: [test/releases/controllers.test.ts, "have upstream's metrics"]
   - change: "each API server holds a Lease in `kube-system`"
     source: { release: earlier, gate: APIServerIdentity }
+    test: [test/releases/api-operation.test.ts, "each API server holds a Lease"]
   - change: "a client certificate gives its user's UID"
     source: { release: earlier, gate: AllowParsingUserUIDFromCertAuth }
-  - change: "the kubelet's API for checkpoints of containers"
-    source: { release: earlier, gate: ContainerCheckpoint }
-  - change: "a separate file system for the writable layers of containers"
-    source: { release: earlier, gate: KubeletSeparateDiskGC }
+    test: [test/releases/api-connections.test.ts, "a client certificate gives its user's UID"]
   - change: "`storageVersionHash` in discovery"
     source: { release: earlier, gate: StorageVersionHash }
+    test: [test/releases/api-objects.test.ts, "discovery has upstream's storage version hashes"]
   - change: "an egress selector for the requests to a JWT issuer"
     source: { release: earlier, gate: StructuredAuthenticationConfigurationEgressSelector }
-
-untested:
-  - change: "a node's volume limit is read from its CSI driver periodically"
-    source: { release: "1.35", pulls: [134647, 136230], gate: MutableCSINodeAllocatableCount }
-  - change: "a pod names one claim in several volumes"
-    source: { release: "1.35", pulls: [122140] }
-  - change: "Events about nodes name the node's API version and UID"
-    source: { release: "1.35", pulls: [134545, 139921] }
+    test: [test/releases/api-connections.test.ts, "the keys of a JWT issuer are fetched through its egress selection"]
   - change: "a custom resource with a status subresource and no status in its schema"
     source: { release: "1.35", pulls: [133721] }
-  - change: "VolumeAttributesClasses"
-    source: { release: "1.36", pulls: [134556], gate: VolumeAttributesClass }
-  - change: "`Get` and the devices of claims in the kubelet's pod resources service"
-    source: { release: "1.36", pulls: [136728], gate: KubeletPodResourcesGet }
-  - change: "the kubelet reloads its client CA and its serving certificate"
-    source: { release: "1.36", pulls: [136762, 133654], gate: ReloadKubeletClientCAFile }
-  - change: "`PodReadyToStartContainers` is set before images are pulled"
-    source: { release: "1.36", pulls: [134660] }
-  - change: "a hook ends when its pod's grace period does"
-    source: { release: "1.36", pulls: [136598] }
-  - change: "VolumeAttachments are removed when their driver stops requiring them"
-    source: { release: "1.36", pulls: [129664] }
-  - change: "a ResourceClaim's reservations for others than pods are left alone"
-    source: { release: "1.36", pulls: [136450] }
+    test: [test/releases/api-objects.test.ts, "a status subresource and no status in its schema"]
   - change: "field ownership in server-side apply of a status, and of empty lists and maps"
     source: { release: "1.36", pulls: [137689, 137715, 135391, 140294, 140654] }
-  - change: "a Node's `kubeProxyVersion` is empty"
-    source: { release: "1.36", pulls: [136673], gate: DisableNodeKubeProxyVersion }
-  - change: "controllers wait until their cache has their own writes"
-    source: { release: "1.36", pulls: [134937, 137210, 137212, 137254, 139025] }
+    test: [test/releases/api-objects.test.ts, "server-side apply owns only what it writes"]
   - change: "the audit annotation of policies has the failures of all bindings"
     source: { release: "1.37", pulls: [140001] }
+    test: [test/releases/api-objects.test.ts, "the audit annotation of policies has the failures of all bindings"]
   - change: "equality and concatenation of set and map lists in CEL, and the estimated cost of names"
     source: { release: "1.37", pulls: [140293, 139573] }
-  - change: "the configuration in a claim's allocation has no duplicates, and omits `requests` if it is for all"
-    source: { release: "1.37", pulls: [139731, 139732] }
-  - change: "fractional, extreme and exhausted amounts of a device's capacity"
-    source: { release: "1.37", pulls: [140161, 140442, 140666, 139698, 140769, 140600] }
-  - change: "a container recovers from a stale `subPath` mount"
-    source: { release: "1.37", pulls: [138856, 139275] }
+    test: [test/releases/api-objects.test.ts, "CEL compares and joins set and map lists by their keys"]
   - change: "calls of a webhook are spread over its Service's endpoints"
     source: { release: "1.37", pulls: [139237], gate: WebhookRoundTripLoadBalancing }
-  - change: "a UDP flow ends when its Service loses the last endpoint"
-    source: { release: "1.37", pulls: [139629] }
-  - change: "the proxy follows a change of its Node's addresses"
-    source: { release: "1.37", pulls: [138183] }
+    test: [test/releases/api-operation.test.ts, "calls of a webhook are spread over its Service's endpoints"]
   - change: "`matchLabelKeys` in topology spread constraints"
     source: { release: earlier, gate: MatchLabelKeysInPodTopologySpread }
+    test: [test/releases/api-objects.test.ts, "matchLabelKeys of a spread constraint are merged"]
+  - change: "`matchLabelKeys` in topology spread constraints"
+    source: { release: earlier, gate: MatchLabelKeysInPodTopologySpread }
+    test: [test/releases/scheduling.test.ts, "matchLabelKeys spreads a pod"]
   - change: "HTTP/2 connections of unauthenticated clients are closed"
     source: { release: earlier, gate: UnauthenticatedHTTP2DOSMitigation }
+    test: [test/releases/api-connections.test.ts, "HTTP/2 connections of unauthenticated clients are closed"]
+  - change: "the Events `Created` and `Started` leave out the name of the container"
+    source: { release: "1.35", pulls: [134043] }
+    test: [services/kubelet/src/pods/pod-worker.test.ts, "the Events Created and Started do not name the container"]
+  - change: "the Event `FreeDiskSpaceFailed`"
+    source: { release: "1.35", pulls: [132578] }
+    test: [services/kubelet/src/upkeep/upkeep.test.ts, "FreeDiskSpaceFailed says that removing images was not enough"]
+  - change: "`failCgroupV1` makes the kubelet refuse cgroup v1; here it is false by default, so that running nodes still start"
+    source: { release: "1.35", pulls: [134298] }
+    test: [services/kubelet/src/host/prepare-host.test.ts, "--fail-cgroupv1"]
+  - change: "the kubelet's `userNamespaces.idsPerPod`"
+    source: { release: "1.35", pulls: [133373] }
+    test: [services/kubelet/src/host/user-namespaces.test.ts, "idsPerPod sets the length of new ranges"]
+  - change: "the CPU manager's static policy, with `strict-cpu-reservation` and `full-pcpus-only`"
+    source: { release: "1.35", pulls: [134388, 134614] }
+    test:
+      [
+        services/kubelet/src/cpus/cpu-manager.test.ts,
+        "strict-cpu-reservation keeps all containers off the reserved CPUs",
+      ]
+  - change: "the image verification policies `AlwaysVerify` and `NeverVerifyAllowlistedImages`"
+    source: { release: "1.35", pulls: [135228] }
+    test: [services/kubelet/src/pods/pull-records.test.ts, "the policy says whether a preloaded image needs a pull"]
+  - change: "pod-level resources are resized in place"
+    source: { release: "1.36", pulls: [137684, 132919], gate: InPlacePodLevelResourcesVerticalScaling }
+    test: [services/kubelet/src/pods/pod-resize.test.ts, "pod-level resources are resized in place"]
+  - change: "queries of a node's system logs through the kubelet"
+    source: { release: "1.36", pulls: [137544], gate: NodeLogQuery }
+    test: [services/kubelet/src/api/node-logs.test.ts, "a query reads a file or the journal"]
+  - change: "pressure stall information in the kubelet's statistics"
+    source: { release: "1.36", pulls: [136548], gate: KubeletPSI }
+    test:
+      [
+        services/kubelet/src/metrics/pod-details.test.ts,
+        "pressure stall information is reported for the node, pods and containers",
+      ]
+  - change: "`memory.min`, `memory.low` and `memory.high` follow a pod's requests"
+    source: { release: "1.37", pulls: [140007, 137719], gate: MemoryQoS }
+    test: [services/kubelet/src/cgroups/node-cgroups.test.ts, "memory QoS protects requests by class"]
+  - change: "the kubelet runs in a user namespace"
+    source: { release: "1.37", pulls: [134639], gate: KubeletInUserNamespace }
+    test: [services/kubelet/src/host/prepare-host.test.ts, "a kubelet in a user namespace knows that"]
+  - change: "the kubelet's gRPC service for its pods"
+    source: { release: "1.37", pulls: [140286, 134627], gate: PodsAPI }
+    test: [services/kubelet/src/api/pods-api.test.ts, "pods are listed, read and watched"]
+  - change: "`PodReadyToStartContainers` says why it is false"
+    source: { release: "1.37", pulls: [135300] }
+    test: [services/kubelet/src/pods/pod-worker.test.ts, "and says why it is false"]
+  - change: "`FailedToRetrieveImagePullSecret` is reported only after a pull has failed"
+    source: { release: "1.37", pulls: [138432] }
+    test: [services/kubelet/src/pods/pull-records.test.ts, "a missing pull Secret is reported only if the pull fails"]
+  - change: "a container starts with a variable from a Secret that is not UTF-8; each invalid byte becomes U+FFFD"
+    source: { release: "1.37", pulls: [139168] }
+    test:
+      [
+        libs/node/pods/src/config/replaced-text.prop.test.ts,
+        "a variable from a binary Secret has U+FFFD for each invalid byte",
+      ]
+  - change: "the kubelet's `eventRecordQPS`"
+    source: { release: "1.37", pulls: [117119] }
+    test: [services/kubelet/src/config.test.ts, "eventRecordQPS 0 is no limit"]
+  - change: "the kubelet's API for checkpoints of containers"
+    source: { release: earlier, gate: ContainerCheckpoint }
+    test: [services/kubelet/src/api/checkpoint.test.ts, "a running container is checkpointed"]
+  - change: "a separate file system for the writable layers of containers"
+    source: { release: earlier, gate: KubeletSeparateDiskGC }
+    test: [services/kubelet/src/upkeep/upkeep.test.ts, "a full file system of writable layers evicts a pod"]
+  - change: "a node's volume limit is read from its CSI driver periodically"
+    source: { release: "1.35", pulls: [134647, 136230], gate: MutableCSINodeAllocatableCount }
+    test: [services/kubelet/src/csi/csi-volumes.test.ts, "the node's volume limit follows its driver"]
+  - change: "a pod names one claim in several volumes"
+    source: { release: "1.35", pulls: [122140] }
+    test: [services/kubelet/src/csi/csi-volumes.test.ts, "a pod names one claim in several volumes"]
+  - change: "`Get` and the devices of claims in the kubelet's pod resources service"
+    source: { release: "1.36", pulls: [136728], gate: KubeletPodResourcesGet }
+    test: [services/kubelet/src/dra/claim-manager.test.ts, "Get of the pod resources service has the devices of claims"]
+  - change: "the kubelet reloads its client CA and its serving certificate"
+    source: { release: "1.36", pulls: [136762, 133654], gate: ReloadKubeletClientCAFile }
+    test:
+      [
+        services/kubelet/src/certificates/credentials.test.ts,
+        "the kubelet reloads its client CA and its serving certificate",
+      ]
+  - change: "`PodReadyToStartContainers` is set before images are pulled"
+    source: { release: "1.36", pulls: [134660] }
+    test: [services/kubelet/src/pods/pod-worker.test.ts, "PodReadyToStartContainers is true before the image is there"]
+  - change: "a hook ends when its pod's grace period does"
+    source: { release: "1.36", pulls: [136598] }
+    test: [services/kubelet/src/pods/pod-worker.test.ts, "hook does not outlast its pod's grace period"]
+  - change: "a Node's `kubeProxyVersion` is empty"
+    source: { release: "1.36", pulls: [136673], gate: DisableNodeKubeProxyVersion }
+    test: [services/kubelet/src/node/node-object.test.ts, "kubeProxyVersion is emptied"]
+  - change: "a container recovers from a stale `subPath` mount"
+    source: { release: "1.37", pulls: [138856, 139275] }
+    test: [services/kubelet/src/volumes/disk-volumes.test.ts, "replaces a stale subPath mount"]
+  - change: "nodes score higher for an earlier alternative of `firstAvailable`"
+    source: { release: "1.35", pulls: [134711] }
+    test: [test/scheduler/devices.test.ts, "satisfies an earlier alternative"]
+  - change: "a DeviceTaintRule's condition `EvictionInProgress`"
+    source: { release: "1.35", pulls: [134152] }
+    test: [test/scheduler/devices.test.ts, "reports EvictionInProgress until they are done"]
+  - change: "the scheduler sets `nominatedNodeName` while a pod waits for its volumes or devices"
+    source: { release: "1.35", pulls: [135103, 135007], gate: NominatedNodeNameForExpectation }
+    test: [test/scheduler/waiting.test.ts, "pods are nominated while their volume is provisioned"]
+  - change: "pods get the devices of a DeviceClass through an extended resource"
+    source: { release: "1.36", pulls: [135048, 138488, 133363, 134058, 134882], gate: DRAExtendedResource }
+    test: [test/scheduler/extended-resources.test.ts, "gets a claim"]
+  - change: "a pod is bound once its devices are ready"
+    source: { release: "1.36", pulls: [137795, 134905], gate: DRADeviceBindingConditions }
+    test: [test/scheduler/waiting.test.ts, "once all binding conditions are true"]
+  - change: "the score for balanced resources compares a node with and without the pod"
+    source: { release: "1.36", pulls: [135573] }
+    test: [test/releases/scheduling.test.ts, "the change that the pod makes"]
+  - change: "flags for the number of workers of the claim, node and disruption controllers"
+    source: { release: "1.36", pulls: [134701, 136716, 140014] }
+    test: [test/releases/controllers.test.ts, "--concurrent-disruption-syncs"]
+  - change: "a StorageVersionMigration's condition counts the objects that are done"
+    source: { release: "1.37", pulls: [138875] }
+    test: [test/encryption/migration.test.ts, "says how many objects are done"]
+  - change: "a preempting pod's condition names the node and the number of victims"
+    source: { release: "1.37", pulls: [140180] }
+    test: [test/scheduler/waiting.test.ts, "names the node and the number of victims"]
+  - change: "a node's Lease is read from the API server again before the node is marked unhealthy"
+    source: { release: "1.37", pulls: [138698] }
+    test: [test/releases/controllers.test.ts, "although the controller's view lags"]
+  - change: "Events about nodes name the node's API version and UID"
+    source: { release: "1.35", pulls: [134545, 139921] }
+    test: [test/releases/controllers.test.ts, "Events about nodes name the node's API version and UID"]
+  - change: "VolumeAttributesClasses"
+    source: { release: "1.36", pulls: [134556], gate: VolumeAttributesClass }
+    test: [libs/kubernetes/controllers/src/persistentvolume/attributes-class-protection.test.ts, "vac-protection"]
+  - change: "VolumeAttachments are removed when their driver stops requiring them"
+    source: { release: "1.36", pulls: [129664] }
+    test: [libs/kubernetes/controllers/src/attachdetach/attachdetach.test.ts, "when its driver stops requiring one"]
+  - change: "a ResourceClaim's reservations for others than pods are left alone"
+    source: { release: "1.36", pulls: [136450] }
+    test: [test/scheduler/devices.test.ts, "a reservation that is not a pod's stays"]
+  - change: "controllers wait until their cache has their own writes"
+    source: { release: "1.36", pulls: [134937, 137210, 137212, 137254, 139025] }
+    test: [test/releases/controllers.test.ts, "waits until its cache has its own writes"]
+  - change: "the configuration in a claim's allocation has no duplicates, and omits `requests` if it is for all"
+    source: { release: "1.37", pulls: [139731, 139732] }
+    test: [test/scheduler/devices.test.ts, "has each configuration once"]
+  - change: "fractional, extreme and exhausted amounts of a device's capacity"
+    source: { release: "1.37", pulls: [140161, 140442, 140666, 139698, 140769, 140600] }
+    test: [test/scheduler/devices.test.ts, "fractional shares that are rounded up"]
+  - change: "a UDP flow ends when its Service loses the last endpoint"
+    source: { release: "1.37", pulls: [139629] }
+    test: [services/kube-proxy/src/conntrack-cleaner.test.ts, "when its Service loses the last endpoint"]
+  - change: "the proxy follows a change of its Node's addresses"
+    source: { release: "1.37", pulls: [138183] }
+    test: [services/kube-proxy/src/rule-loop.test.ts, "when its Node's address changes"]
+
+missing:
+  - change: "CEL's `includes()` in new expressions, with `--min-compatibility-version=1.37`"
+    source: { release: "1.35", pulls: [133980] }
+    because: "it is off by default. That value of the flag gets a warning that names the function"
+  - change: "with `--peer-ca-file`, API servers of different versions forward requests to each other"
+    source: { release: "1.36", pulls: [137172, 133648], gate: UnknownVersionInteroperabilityProxy }
+    because: "it is off without that flag, which gets a warning. It needs authentication by a front proxy's headers, which is not implemented"
+  - change: "the API server's alpha metrics `apiserver_storage_list_*`, `apiserver_watch_events_dispatch_duration_seconds`, `apiserver_watch_cache_initialization_duration_seconds`, `apiserver_peer_*`, `etcd_bookmark_total`, and those of informers"
+    source: { release: "1.37" }
+    because: "the dispatch histogram costs time for every event and watcher, and the others describe parts of upstream's cache, informers and peer proxy"
+  - change: "the metrics `scheduler_queue_incoming_entities_total`, `scheduler_preemption_…` and `volume_operation_errors_total`"
+    source: { release: "1.37" }
+    because: "they are among upstream's metrics that are not implemented"
+  - change: "the kubelet's metrics of image volumes, pod certificates, device operations and dropped events of the Pods API, and `volume_operation_total_seconds`"
+    source: { release: "1.37" }
+    because: "they are among upstream's metrics that are not implemented"
+  - change: "the memory and topology managers, and the CPU manager's other options"
+    source: { release: "1.35", pulls: [134388, 134614] }
+    because: "they align by NUMA node or cache, which is not implemented"
+  - change: "the health of devices in a pod's status"
+    source: { release: "1.36", pulls: [135147, 134875, 139477], gate: ResourceHealthStatus }
+    because: "device health is not implemented"
+  - change: "volumes are mounted with an SELinux context"
+    source: { release: "1.36", pulls: [136912, 139956], gate: SELinuxMount }
+    because: "SELinux mount contexts are not implemented"
+
+untested: []
 
 notApplicable:
   - change: "`--requestheader-allowed-names` is required if the two client CAs overlap"
@@ -522,3 +634,9 @@ notApplicable:
   - change: "huge pages do not count as available memory for eviction"
     source: { release: "1.37", pulls: [138127], gate: HugepageAwareEviction }
     because: "available memory is the kernel's `MemAvailable`, which never includes them"
+  - change: "the metrics `informer_queued_items`, `informer_processing_latency_seconds`, `scheduler_batch_…` and those about pod groups"
+    source: { release: "1.37" }
+    because: "informers here have no queue, and the scheduler has no batches or pod groups"
+  - change: "derived attributes in a claim's constraints"
+    source: { release: "1.37", pulls: [140029] }
+    because: "the gate DRADerivedAttributes is alpha, and off by default in 1.37"
