@@ -32,7 +32,7 @@ test("a delete of many keys, before and after it is swept", async () => {
   await archive.open(state.revision);
 
   for (const lastSwept of [0, state.revision]) {
-    const reader = new RevisionReader(deletion.after, state, archive);
+    const reader = new RevisionReader([deletion.after], state, archive);
     expect(reader.lastSwept).toBe(lastSwept);
     const opened = must(await reader.open(deletion), "the revision is kept");
     for (const bytesMax of [1, 1_000, Infinity]) expect(await deletedIn(opened, bytesMax)).toEqual(keys);
@@ -54,5 +54,25 @@ test("a delete of many keys, before and after it is swept", async () => {
     await reader.release();
     while (state.sweep(1_000));
   }
-  expect(await new RevisionReader(deletion.after, state, undefined).open(deletion)).toBeUndefined();
+  expect(await new RevisionReader([deletion.after], state, undefined).open(deletion)).toBeUndefined();
+});
+
+test.each([
+  { what: "the archive", starts: [1], lastSwept: 7 },
+  { what: "the database", starts: [4], lastSwept: 3 },
+  { what: "both", starts: [1, 4], lastSwept: 3 },
+])("with a reader of $what, the sweep gets to revision $lastSwept", async ({ starts, lastSwept }) => {
+  const state = createStoreState({ storage: new MemoryStorage() });
+  const apply = (proposal: Parameters<typeof encodeProposal>[0]): unknown =>
+    state.applyBatch([{ index: logIndex(state.appliedIndex + 1), term: term(1), payload: encodeProposal(proposal) }]);
+  const compact = (revision: number): void => {
+    apply({ compaction: { revision } });
+    while (state.sweep(1_000));
+  };
+  for (const key of keys) apply({ put: { key: utf8(key) } });
+  compact(3);
+  const reader = new RevisionReader(starts, state, undefined);
+  compact(7);
+  expect(state.retainedRevision).toBe(lastSwept);
+  await reader.release();
 });

@@ -1,6 +1,7 @@
 // Reads past revisions as etcd's events: from the database what the sweep has left, and older ones from the archive.
 // One delete can have a million events, so a caller opens a revision and reads it in pages. Most are a single page.
 import type { Archive, LogRow, OpenedRevision, RevisionRange } from "@keelson/archive";
+import { must } from "@keelson/base";
 import type { PinnedRevision, StoreState } from "@keelson/etcd";
 import { stateReplaced } from "@keelson/etcd/internal";
 import { decodedEventBytes, type StoredEvent, type StoredRevision, versionOf } from "@keelson/mvcc";
@@ -13,8 +14,8 @@ type NowOrLater<T> = T | Promise<T>;
 export interface PagedRevision extends Pick<OpenedRevision, "revision" | "cause" | "eventCount" | "keys"> {
   /** 0 in the archive, which keeps none. */
   readonly stateHash: number;
-  /** Whether its events take more memory. It reads no values. The archive does not know, and says false. */
-  exceeds(bytesMax: number): boolean;
+  /** True if its events are known to take more memory. It reads no values. The archive does not know, and says false. */
+  exceeds(bytesMax: number, omit?: PageOptions["omit"]): boolean;
   /** At least one event, unless `first` is past the last. Each has its previous key-value, unless it created the key. */
   page(options: PageOptions): NowOrLater<readonly mvccpb.Event[]>;
 }
@@ -33,16 +34,19 @@ export class RevisionReader {
   /** The revisions up to this one are swept. Only the archive may have them. */
   readonly lastSwept: number;
   readonly #state: StoreState;
-  readonly #pinned: PinnedRevision;
+  /** Undefined if only the archive is read, which must not stop the sweep. */
+  readonly #pinned: PinnedRevision | undefined;
   readonly #archive: ReturnType<Archive["hold"]> | undefined;
   #isReleased = false;
 
-  /** It reads the revisions after `after`. */
-  constructor(after: number, state: StoreState, archive: Archive | undefined) {
+  /** Each of `starts` is a revision after which it reads: in the archive if the next one is swept, else in the database. */
+  constructor(starts: readonly number[], state: StoreState, archive: Archive | undefined) {
     this.lastSwept = state.retainedRevision;
     this.#state = state;
-    this.#pinned = state.pinRetained(Math.min(Math.max(after + 1, this.lastSwept, 1), state.revision));
-    this.#archive = after < this.lastSwept ? archive?.hold() : undefined;
+    const unswept = starts.filter((after) => after >= this.lastSwept);
+    const firstUnswept = Math.min(Math.max(Math.min(...unswept) + 1, 1), state.revision);
+    this.#pinned = unswept.length > 0 ? state.pinRetained(firstUnswept) : undefined;
+    this.#archive = unswept.length < starts.length ? archive?.hold() : undefined;
   }
 
   /** The first revision within the range. A range that begins among the swept revisions ends with them. */
@@ -70,7 +74,7 @@ export class RevisionReader {
 
   async release(): Promise<void> {
     this.#isReleased = true;
-    this.#pinned.release();
+    this.#pinned?.release();
     await this.#archive?.release();
   }
 
@@ -85,7 +89,8 @@ export class RevisionReader {
   }
 
   readonly #requireHeld = (): void => {
-    if (this.#isReleased || this.#pinned.isReplaced) throw stateReplaced();
+    const pinned = must(this.#pinned, "a reader of the database has a start in it");
+    if (this.#isReleased || pinned.isReplaced) throw stateReplaced();
   };
 }
 
@@ -108,12 +113,13 @@ export function keysOf(stored: StoredRevision): IteratorObject<LogRow["keys"][nu
 
 function pagedFromDatabase(stored: StoredRevision, requireHeld: () => void): PagedRevision {
   const { revision, cause, eventCount, stateHash } = stored;
-  const exceeds = (bytesMax: number): boolean => stored.exceeds(bytesMax);
+  const placeholderOf = (omit: PageOptions["omit"]): Uint8Array | undefined =>
+    omit !== undefined && eventCount > 1 && stored.exceeds(omit.beyondBytes) ? omit.placeholder : undefined;
+  const exceeds: PagedRevision["exceeds"] = (bytesMax, omit) =>
+    stored.exceeds(bytesMax) && placeholderOf(omit) === undefined;
   const page: PagedRevision["page"] = ({ first, bytesMax, omit }) => {
     requireHeld();
-    const omits = omit !== undefined && eventCount > 1 && exceeds(omit.beyondBytes);
-    const previousValue = omits ? omit.placeholder : undefined;
-    return stored.readEvents({ first, bytesMax, previousValue }).map(eventOf);
+    return stored.readEvents({ first, bytesMax, previousValue: placeholderOf(omit) }).map(eventOf);
   };
   return { revision, cause, eventCount, stateHash, keys: () => keysOf(stored), exceeds, page };
 }

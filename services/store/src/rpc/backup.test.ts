@@ -1,12 +1,16 @@
 // Proves that a snapshot with the revisions, leases and roles that the Backup service gives after it equals the store.
+import { Archive, segmentChunks } from "@keelson/archive";
+import { noCompression } from "@keelson/archive/testing";
 import { storeLogOver } from "@keelson/backup";
 import { must, text, utf8 } from "@keelson/base";
 import { createStoreState, type StoreState } from "@keelson/etcd";
 import type { RpcCallContext, RpcChannel } from "@keelson/ports";
-import { MemoryStorage } from "@keelson/sim";
+import { createMemoryDisk, MemoryStorage } from "@keelson/sim";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { Cluster, ids } from "../../../../test/sim/store/virtual-cluster.ts";
+import { eventOf } from "../member/revision-reader.ts";
+import type { StoreNode } from "../member/store-node.ts";
 import { backupService } from "./backup.ts";
 
 const everything = etcdserverpb.RangeRequest.decode(
@@ -77,10 +81,11 @@ test("a snapshot and the log after it restore the store", async () => {
   expect(await logAfter(7)).toMatchObject({ isCompacted: false, revisions: [] });
 });
 
+// The clock is virtual. Writing 36 MB to three members takes seconds of real time, and far longer on a busy machine.
 test.each([
   ["is sent in pages", 6, 0, (value: string) => value],
   ["lacks the values that it removed, if they are too large", 36, 1, () => "keelson: not in the backup"],
-])("a large delete %s", async (_, count, laterRevisions, shipped) => {
+])("a large delete %s", { timeout: 120_000 }, async (_, count, laterRevisions, shipped) => {
   const cluster = new Cluster();
   for (const id of ids) await cluster.start(id);
   onTestFinished(() => ids.forEach((id) => cluster.kill(id)));
@@ -108,8 +113,8 @@ test.each([
   await propose({ put: { key: utf8("after") } });
 
   const read = (after: number) => log.read({ after, bytesMax: 4_000_000 });
-  expect((await read(deletion - 2)).revisions.map(({ revision }) => revision)).toEqual([deletion - 1]);
-  // Without its values the delete is one page, which later revisions may follow.
+  // Without its values the delete is one page, which may share a response with its neighbours.
+  expect((await read(deletion - 2)).revisions).toHaveLength(1 + 2 * laterRevisions);
   const { revisions, lastHash } = await read(deletion - 1);
   expect(revisions).toHaveLength(1 + laterRevisions);
   expect(lastHash).toBe(node.state.readRevision(deletion + laterRevisions)?.stateHash);
@@ -119,4 +124,33 @@ test.each([
   );
   expect(previous.every(({ value }, i) => text(value) === shipped(values[i] ?? ""))).toBe(true);
   expect(Math.max(...sizes)).toBeLessThan(4_000_000);
+});
+
+test("a revision that exceeds the response comes alone, from the database and from the archive", async () => {
+  const cluster = new Cluster();
+  for (const id of ids) await cluster.start(id);
+  onTestFinished(() => ids.forEach((id) => cluster.kill(id)));
+  const node = await cluster.leader();
+  const world = { clusterId: 1n, compression: noCompression };
+  const archive = new Archive({ ...world, disk: createMemoryDisk(), directory: "/archive" });
+  const archiving = { ...node, archive: { parts: { archive } } } as unknown as StoreNode;
+  const { handler } = must(backupService(archiving)[0], "it is served");
+  const readLog = handler as unknown as (request: unknown) => Promise<storepb.ReadLogResponse>;
+  const revisionsAfter = async (after: number): Promise<number[]> =>
+    (await readLog({ after, bytesMax: 5_000 })).revisions.map(({ revision }) => revision);
+
+  await cluster.put(node, "before");
+  await cluster.done(node.proposer.propose({ put: { key: utf8("large"), value: new Uint8Array(10_000) } }));
+  for (const key of ["after", "last"]) await cluster.put(node, key);
+  expect(await Promise.all([1, 2, 3].map(revisionsAfter))).toEqual([[2], [3], [4, 5]]);
+
+  const revisions = [2, 3, 4, 5].map((revision) => {
+    const { cause, events } = must(node.state.readRevision(revision), "it is not compacted");
+    return { revision, cause, timeMs: 1, events: events.map(eventOf) };
+  });
+  await archive.open(5);
+  await archive.add(segmentChunks(revisions, { ...world, after: 1, last: 5 }));
+  await cluster.done(node.proposer.propose({ compaction: { revision: 5 } }));
+  await cluster.done(node.sweep.finished());
+  expect(await Promise.all([1, 2, 3].map(revisionsAfter))).toEqual([[2], [3], [4, 5]]);
 });

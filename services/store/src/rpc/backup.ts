@@ -81,32 +81,34 @@ function retainedHash(state: StoreNode["state"], revision: number): number {
   return state.openRevision(revision)?.stateHash ?? 0;
 }
 
-/** Up to the first revision that is missing, such as a heartbeat that was thinned. A page of a revision is sent alone. */
+/**
+ * Up to the first revision that is missing, such as a heartbeat that was thinned. Only the first may exceed the
+ * response's size or be incomplete, and it is then sent alone.
+ */
 async function readRevisions(
   { state, archive }: Pick<StoreNode, "state" | "archive">,
   request: storepb.ReadLogRequest,
 ): Promise<readonly RevisionPage[]> {
   const { after, acceptsPages, firstEvent } = request;
-  const reader = new RevisionReader(after, state, archive?.parts.archive);
+  const reader = new RevisionReader([after], state, archive?.parts.archive);
   const isArchived = after < reader.lastSwept;
   const last = isArchived ? Math.min(after + archivedRevisionsMax, reader.lastSwept) : after + revisionsMax;
   const pageBytes = acceptsPages ? pageBytesMax : Infinity;
+  const omission = acceptsPages ? omit : undefined;
   const pages: RevisionPage[] = [];
   try {
     let left = Math.min(request.bytesMax, bytesMax);
     for (let revision = after + 1; revision <= last && left > 0; revision++) {
       const opened = await reader.open({ after: revision - 1, last: revision });
       const isFirst = pages.length === 0;
-      if (opened === undefined || (!isFirst && opened.exceeds(Math.min(left, pageBytes)))) break;
+      const room = isFirst ? Infinity : left;
+      // Measuring first saves reading the values of the revision that no longer fits.
+      if (opened === undefined || (!isFirst && opened.exceeds(room, omission))) break;
       const first = acceptsPages && isFirst ? Math.max(0, firstEvent) : 0;
-      const events = await opened.page({
-        first,
-        bytesMax: pageBytes,
-        omit: acceptsPages && isFirst ? omit : undefined,
-      });
+      const events = await opened.page({ first, bytesMax: Math.min(room, pageBytes), omit: omission });
       const isPart = events.length < opened.eventCount;
-      if (isPart && !isFirst) break;
       left -= events.reduce((sum, event) => sum + decodedEventBytes + bytesOf(event), opened.cause.length);
+      if (!isFirst && (isPart || left < 0)) break;
       const eventsLeft = Math.max(0, opened.eventCount - first - events.length);
       pages.push({
         revision,

@@ -48,8 +48,8 @@ export function historyService(node: StoreNode): RpcRegistration[] {
         throw new RpcError(rpcStatus.invalidArgument, `at most ${revisionsMax} revisions can be requested at once`);
       const needed = request.asOf > 0 ? Math.max(request.asOf, ...request.revisions) : Infinity;
       const call = callOf(request, context);
-      const after = Math.min(...request.revisions) - 1;
-      return read(() => reading(call, after, (reader) => storedRevisions(call, reader, request)), needed);
+      const starts = request.revisions.map((revision) => revision - 1);
+      return read(() => reading(call, starts, (reader) => storedRevisions(call, reader, request)), needed);
     }),
     unary(storepb.History.Scan, (request, context) => read(() => scan(callOf(request, context), request))),
     unary(storepb.History.Range, (request) => read(() => pastRange(node, request))),
@@ -68,13 +68,13 @@ function readableFrom({ state, archive }: Sources, wanted: number): number {
   return from;
 }
 
-/** Runs `use` with a reader of the revisions after this one. A result in pieces goes on reading, and releases it itself. */
+/** Runs `use` with a reader of the revisions after `starts`. A result in pieces goes on reading, and releases it itself. */
 async function reading<T>(
   { state, archive }: Sources,
-  after: number,
+  starts: readonly number[],
   use: (reader: RevisionReader) => Promise<T>,
 ): Promise<T> {
-  const reader = new RevisionReader(after, state, archive?.parts.archive);
+  const reader = new RevisionReader(starts, state, archive?.parts.archive);
   let result: T | undefined;
   try {
     result = await use(reader);
@@ -153,7 +153,7 @@ async function scan(call: Call, request: storepb.ScanRequest): Promise<Init<stor
     after = Math.max(after, archivedFrom);
     const empty = { ...positions, revisions: [] };
     if (after >= until) return empty;
-    const answer = await reading(call, after, async (reader) => {
+    const answer = await reading(call, [after], async (reader) => {
       const range = { after, last: Math.min(until, positions.currentRevision) };
       const revisions = await reader.scan(range);
       if (revisions.length > 0) return { ...positions, revisions };
