@@ -8,7 +8,7 @@ import { createVirtualClock, MemoryStorage, silentTelemetry } from "@keelson/sim
 import { etcdserverpb, type storepb } from "@keelson/wire";
 import { Admission } from "./admission/admission.ts";
 import { sliceKeysMax } from "./admission/limits.ts";
-import { answerHeldBytesMax } from "./limits.ts";
+import { answerHeldBytesMax, pieceBufferBytes } from "./limits.ts";
 import { encodeRangeResponse } from "./range-answer.ts";
 import { RangeReader } from "./range-reader.ts";
 
@@ -143,6 +143,22 @@ it("holds no more than a part of a very large answer, and lets its revision go w
   expect(bench.state.sweepPending).toBe(false); // the rest of what is compacted is held
   caller.close();
   expect(bench.state.sweepPending).toBe(true);
+});
+
+it("goes on in pieces when large values follow the small ones that it judged the size by", async () => {
+  const bench = new Bench();
+  bench.fill(sliceKeysMax + 10, 1);
+  const value = new Uint8Array(1_000_000);
+  for (let i = 0; i < answerHeldBytesMax / value.length + 2; i++) bench.apply({ put: { key: utf8(`k/z${i}`), value } });
+  const whole = bench.state.range(range({}));
+  if (!whole.ok) throw new Error(whole.error.text);
+  const expected = encodeRangeResponse({ header: bench.header, ...whole.value });
+  const callers = [new Caller("one"), new Caller("other")];
+  const answers = await bench.settled(Promise.all(callers.map(async (caller) => bench.reader.read(range({}), caller))));
+  expect(bench.admission.answers.cost).toBe(callers.length * pieceBufferBytes);
+  for (const answer of answers) expect(Buffer.compare(await bench.settled(bytesOf(answer)), expected)).toBe(0);
+  for (const caller of callers) caller.close();
+  expect(bench.admission.answers.cost).toBe(0);
 });
 
 it("keeps a very large answer in the order asked for, the second time too", async () => {

@@ -91,16 +91,17 @@ export class RangeReader {
   }
 
   async #large(request: Request, context: RpcCallContext, cost: number): Promise<Answer> {
-    const { admission } = this.#options;
+    const { admission, header } = this.#options;
     const inPieces = cost > answerHeldBytesMax;
     const ticket = await admission.enter(admission.answers, context, inPieces ? pieceBufferBytes : cost);
     try {
-      if (inPieces) {
+      const held = inPieces ? undefined : await this.#shared.of(request, header(), () => this.#whole(request));
+      if (held === undefined) {
+        admission.answers.recost(ticket, pieceBufferBytes);
         const answer = await this.#pieces(this.#layoutOf(request), context, ticket);
         this.#sizes.note(request, answer.byteLength);
         return answer;
       }
-      const held = await this.#shared.of(request, this.#options.header(), () => this.#whole(request));
       this.#sizes.note(request, held.byteLength);
       held.join(ticket);
       admission.holdUntilClosed(ticket, context, () => held.leave(ticket));
@@ -125,11 +126,18 @@ export class RangeReader {
     };
   }
 
-  /** The answer in encoded parts, read in slices. */
-  async #whole(request: Request): Promise<Uint8Array[]> {
+  /** The answer in encoded parts, read in slices. Undefined as soon as they are too many bytes to hold. */
+  async #whole(request: Request): Promise<Uint8Array[] | undefined> {
     const layout = this.#layoutOf(request);
+    const parts: Uint8Array[] = [];
+    let size = 0;
     try {
-      return await Array.fromAsync(this.#parts(layout));
+      for await (const part of this.#parts(layout)) {
+        size += part.length;
+        if (size > answerHeldBytesMax) return undefined;
+        parts.push(part);
+      }
+      return parts;
     } finally {
       layout.pinned.release();
     }

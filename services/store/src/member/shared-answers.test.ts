@@ -1,6 +1,6 @@
 // Proves that a large range response is built once per request and revision, and is charged to one of its holders.
 import { expect, it } from "vitest";
-import { utf8 } from "@keelson/base";
+import { must, utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import { FairLane } from "./admission/fair-lane.ts";
 import { answerLane } from "./admission/limits.ts";
@@ -37,7 +37,8 @@ it("makes an answer once per request and header, and forgets it with the revisio
 it("charges the bytes of a shared answer once, to whoever holds it", async () => {
   const lane = new FairLane(answerLane);
   const answers = new SharedAnswers(lane);
-  const held = await answers.of(request({}), new Uint8Array(), async () => [new Uint8Array(1_000_000)]);
+  const made = await answers.of(request({}), new Uint8Array(), async () => [new Uint8Array(1_000_000)]);
+  const held = must(made, "it has parts");
   const [one, two] = [lane.force("one", 5), lane.force("two", 5)];
   held.join(one);
   held.join(two);

@@ -35,9 +35,12 @@ export class HeldAnswer {
   }
 }
 
+/** Reads a response in encoded parts. Resolves with undefined if it turns out too large to hold. */
+type Make = () => Promise<readonly Uint8Array[] | undefined>;
+
 export class SharedAnswers {
   readonly #lane: FairLane;
-  readonly #answers = new Map<string, Promise<HeldAnswer>>();
+  readonly #answers = new Map<string, Promise<HeldAnswer | undefined>>();
   /** The header of all cached responses. A new revision or term has a new one. */
   #header: Uint8Array | undefined;
   #bytes = 0;
@@ -47,11 +50,7 @@ export class SharedAnswers {
   }
 
   /** The response to a request under this header, from the cache or from `make`, which is called immediately. */
-  of(
-    request: etcdserverpb.RangeRequest,
-    header: Uint8Array,
-    make: () => Promise<readonly Uint8Array[]>,
-  ): Promise<HeldAnswer> {
+  of(request: etcdserverpb.RangeRequest, header: Uint8Array, make: Make): Promise<HeldAnswer | undefined> {
     if (header !== this.#header) this.#clear(header);
     // The read barrier has already been passed, so `serializable` does not affect the response.
     const name = byteString(etcdserverpb.RangeRequest.encode({ ...request, serializable: false }));
@@ -63,9 +62,11 @@ export class SharedAnswers {
     return answer;
   }
 
-  async #make(name: string, header: Uint8Array, make: () => Promise<readonly Uint8Array[]>): Promise<HeldAnswer> {
+  async #make(name: string, header: Uint8Array, make: Make): Promise<HeldAnswer | undefined> {
     try {
-      const answer = new HeldAnswer(await make(), this.#lane);
+      const parts = await make();
+      if (parts === undefined) return undefined;
+      const answer = new HeldAnswer(parts, this.#lane);
       if (header === this.#header) {
         if (this.#bytes + answer.byteLength > sharedAnswersBytesMax) this.#answers.delete(name);
         else this.#bytes += answer.byteLength;
