@@ -22,7 +22,7 @@ import {
   unary,
 } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
-import { peerByteCounters, peerLabel, sizedExchange, type SizedFrame } from "./counted-frames.ts";
+import { peerByteCounters, peerSeries, sizedExchange, type SizedFrame } from "./counted-frames.ts";
 import type { MemberId } from "./member.ts";
 import { describeCluster } from "./describe-cluster.ts";
 import { decodePeerMessage, validated } from "./raft-codec.ts";
@@ -133,14 +133,13 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
   /** A guest's connects and exits are not reported, since it is not a known member yet. */
   #dial(peer: PeerAddress, { isGuest }: { readonly isGuest: boolean }): PeerLink {
     const { identity, handler } = this.#running();
-    const labels = { To: peerLabel(peer.id) };
     return new PeerLink({
       ...this.#options,
       identity,
       handler,
       peer,
       urlsOf: this.#urlsOf,
-      onSent: (bytes) => this.#bytes.sent.add(bytes, labels),
+      onSent: peerSeries(this.#bytes.sent, "To", peer.id),
       ownUrls: () => this.#ownUrls,
       onGreeting: (bootId) => {
         this.#noteBoot(peer.id, bootId);
@@ -214,12 +213,11 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
   ): Promise<void> {
     const { identity, handler } = this.#running();
     let from: MemberId | undefined;
-    const labels = { From: "" };
+    let countReceived: ((bytes: number) => void) | undefined;
     try {
       for await (const frame of frames) {
         if (from === undefined) {
           from = await this.#admit(frame.greeting, context);
-          labels.From = peerLabel(from);
           const publishedUrls = usableUrls(frame.greeting?.peerUrls ?? []);
           const link = this.#links.get(from);
           if (link === undefined) this.#guests.enter(from, publishedUrls);
@@ -229,7 +227,8 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
           }
           sink.send({ ...identity, to: from, peerUrls: [] });
         }
-        this.#bytes.received.add(frame.frameBytes, labels);
+        countReceived ??= peerSeries(this.#bytes.received, "From", from);
+        countReceived(frame.frameBytes);
         if (frame.messages.length > 0)
           handler.onMessages(
             from,

@@ -1,5 +1,5 @@
 // Per-RPC metrics, under the names of Go's gRPC Prometheus interceptors.
-import { rpcStatus, type Metrics, type RpcRegistration } from "@keelson/ports";
+import { rpcStatus, type Counter, type Metrics, type RpcRegistration } from "@keelson/ports";
 import { etcdserverpb, storepb } from "@keelson/wire";
 
 const { KV } = etcdserverpb;
@@ -51,19 +51,24 @@ export function rpcMetricsOf(method: Method, { metrics, timed }: { metrics: Metr
     : undefined;
   const isRange = method.path === KV.Range.path || method.path === KV.RangeStream.path;
   const labels = labelsOf(method);
-  const labelsByCode = codeNames.map((name) => ({ ...labels, grpc_code: name }));
+  const addStarted = seriesOf(started, labels);
+  const addHandled = codeNames.map((name) => seriesOf(handled, { ...labels, grpc_code: name }));
+  const record = seconds?.bind?.(labels) ?? ((value: number) => seconds?.record(value, labels));
   // As in etcd, every series exists from the start. An alert on a rate would otherwise miss the first failures.
-  started.add(0, labels);
-  for (const ofCode of labelsByCode) handled.add(0, ofCode);
+  for (const add of [addStarted, ...addHandled]) add(0);
   seconds?.declare?.(labels);
   return {
-    started: () => started.add(1, labels),
+    started: () => addStarted(1),
     handled: (code, tookMs) => {
-      handled.add(1, labelsByCode[code] ?? labelsByCode[rpcStatus.unknown]);
-      seconds?.record(tookMs / 1000, labels);
+      (addHandled[code] ?? addHandled[rpcStatus.unknown])?.(1);
+      record(tookMs / 1000);
       if (isRange && code === rpcStatus.ok) ranges.add(1);
     },
   };
+}
+
+function seriesOf(counter: Counter, labels: Labels): (value: number) => void {
+  return counter.bind?.(labels) ?? ((value) => counter.add(value, labels));
 }
 
 function labelsOf({ path, requestStream, responseStream }: Method): Labels {
