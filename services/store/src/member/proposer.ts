@@ -53,7 +53,10 @@ export class Proposer {
     });
   }
 
-  /** Stores the results of one step, or those known ahead, just before the group notifies their callers. */
+  /**
+   * Stores results just before the group notifies their callers. They are those of one apply step, or those of the lease
+   * renewals that wait behind a large entry, which are answered before they are applied (`StoreState.foresee`).
+   */
   applied(results: readonly ApplyResult[]): void {
     this.#results = results;
   }
@@ -61,7 +64,7 @@ export class Proposer {
   #resultOf(index: LogIndex): ApplyResult | undefined {
     const first = this.#results[0]?.index;
     const expected = first === undefined ? undefined : this.#results[index - first];
-    // Results that are known ahead are not consecutive.
+    // A step's results have consecutive indexes. Those of waiting renewals have gaps, and need a search.
     return expected?.index === index ? expected : this.#results.find((result) => result.index === index);
   }
 }

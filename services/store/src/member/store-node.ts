@@ -201,8 +201,8 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     ...options,
     stateMachine,
     config: raft,
-    proposalStamp: (leads) => clusterTimeStamp(time.stamp(leads)),
-    proposalFilter: (payload, leads, index) => duplicates.filter(payload, leads, index),
+    proposalStamp: (leaderTerm) => clusterTimeStamp(time.stamp(leaderTerm)),
+    proposalFilter: (payload, leaderTerm, index) => duplicates.filter(payload, leaderTerm, index),
     hasWatchers: () => hub.hasStreams,
     stateHash: (revision) => state.openRevision(revision)?.stateHash,
   });

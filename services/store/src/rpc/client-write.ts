@@ -11,12 +11,12 @@ export type ClientWrite = {
   /** The cause to store with the revision. */
   readonly cause: Uint8Array | undefined;
   /** Takes a proposal that was just made, and returns it. In a trace, it gets a span until it is applied. */
-  readonly commit: (proposed: Promise<ApplyResult>) => Promise<ApplyResult>;
+  readonly traced: (proposed: Promise<ApplyResult>) => Promise<ApplyResult>;
 };
 
 type Answer<Request, Response> = ReturnType<Parameters<typeof unary<Request, Response>>[1]>;
 
-const untraced: ClientWrite["commit"] = (proposed) => proposed;
+const untraced: ClientWrite["traced"] = (proposed) => proposed;
 
 /** Registers a method that may write. A call gets a span only if spans are exported and the caller names a trace. */
 export function writeMethod<Request, Response>(
@@ -31,11 +31,11 @@ export function writeMethod<Request, Response>(
     const given = readCause(context.metadata);
     const cause = user === "" ? given : authoredBy(node, user, given);
     const parent = telemetry.recording === true ? traceOf(context.metadata, cause) : undefined;
-    if (parent === undefined) return handle(request, { context, actor, cause, commit: untraced });
+    if (parent === undefined) return handle(request, { context, actor, cause, traced: untraced });
     const span = telemetry.span(spanName, { kind: "server", parent, attributes: rpcAttributes(method.path) });
     if (user !== "") span.set("user.name", user);
-    const commit: ClientWrite["commit"] = (proposed) => traceCommit(node, span, proposed);
-    const answer = handle(request, { context, actor, cause: withTrace(cause, span.traceparent), commit });
+    const traced: ClientWrite["traced"] = (proposed) => traceCommit(node, span, proposed);
+    const answer = handle(request, { context, actor, cause: withTrace(cause, span.traceparent), traced });
     endRpcSpan(span, "server", answer);
     return answer;
   });

@@ -37,26 +37,26 @@ export function kvService(node: StoreNode): RpcRegistration[] {
     streaming(KV.RangeStream, async (requests, sink, context) => {
       for await (const request of requests) await streamRange(node, request, { sink, context });
     }),
-    writeMethod(node, { method: KV.Put, spanName: "store.put" }, async (request, { actor, cause, commit }) => {
+    writeMethod(node, { method: KV.Put, spanName: "store.put" }, async (request, { actor, cause, traced }) => {
       refuse(checkPut(request));
-      const result = await commit(node.proposeGrowth({ put: request, cause, actor }));
+      const result = await traced(node.proposeGrowth({ put: request, cause, actor }));
       const { prevKv } = messageOf("put", result);
       return PutResponse.encode({ header: node.headers.at(result.revision), prevKv });
     }),
     writeMethod(node, { method: KV.DeleteRange, spanName: "store.delete" }, async (request, write) => {
-      const { context, actor, cause, commit } = write;
+      const { context, actor, cause, traced } = write;
       refuse(checkDeleteRange(request));
-      const result = await commit(node.proposer.propose({ deleteRange: request, cause, actor }));
+      const result = await traced(node.proposer.propose({ deleteRange: request, cause, actor }));
       const { outcome, revision } = result;
       const front = DeleteRangeResponse.encode(responseOf(node, "deleteRange", result));
       const isIncomplete = outcome.ok && outcome.value.op === "deleteRange" && outcome.value.omitsPrevKvs === true;
       return isIncomplete ? reader.readDeleted(request, context, { revision, front }) : front;
     }),
-    writeMethod(node, { method: KV.Txn, spanName: "store.txn" }, async (request, { context, actor, cause, commit }) => {
+    writeMethod(node, { method: KV.Txn, spanName: "store.txn" }, async (request, { context, actor, cause, traced }) => {
       refuse(checkTxn(request, node.options));
       if (isReadOnlyTxn(request)) return readTxn(node, request, context);
       const proposal = { txn: request, cause, actor };
-      const result = await commit(txnGrows(request) ? node.proposeGrowth(proposal) : node.proposer.propose(proposal));
+      const result = await traced(txnGrows(request) ? node.proposeGrowth(proposal) : node.proposer.propose(proposal));
       const { succeeded, responses } = messageOf("txn", result);
       return TxnResponse.encode({ header: node.headers.at(result.revision), succeeded, responses });
     }),

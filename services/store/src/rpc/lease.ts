@@ -23,8 +23,8 @@ export function leaseService(node: StoreNode, stop: StopSignal): RpcRegistration
       return responseOf(node, "leaseGrant", result);
     }),
     writeMethod(node, { method: Lease.LeaseRevoke, spanName: "lease.revoke" }, async (leaseRevoke, write) => {
-      const { cause, actor, commit } = write;
-      const result = await commit(node.proposer.propose({ leaseRevoke, cause, actor }));
+      const { cause, actor, traced } = write;
+      const result = await traced(node.proposer.propose({ leaseRevoke, cause, actor }));
       return responseOf(node, "leaseRevoke", result);
     }),
     streaming(Lease.LeaseKeepAlive, (requests, sink) => stop.race(keepAlive(node, requests, sink))),

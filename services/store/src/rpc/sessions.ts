@@ -33,13 +33,13 @@ export function sessionsService(node: StoreNode): RpcRegistration[] {
     "Repeated transactions that this member answered with their first outcome.",
   );
 
-  const write = async (request: SessionTxn, { context, actor, cause, commit }: ClientWrite): Promise<Response> => {
+  const write = async (request: SessionTxn, { context, actor, cause, traced }: ClientWrite): Promise<Response> => {
     const txn = sessionTxnOf(request);
     const { session, sequence, lowestOpen } = request;
     const sessionWrite = { session, sequence, lowestOpen, user: actor.user };
     const offer = { write: sessionWrite, proposal: encodeProposal({ txn, cause, actor, sessionWrite }) };
     for (let offers = 0; offers < sessionOffersMax; offers++) {
-      const result = await commit(txnGrows(txn) ? node.proposeGrowth({ offer }) : node.proposer.propose({ offer }));
+      const result = await traced(txnGrows(txn) ? node.proposeGrowth({ offer }) : node.proposer.propose({ offer }));
       const applied = result.outcome.ok ? result.outcome.value : undefined;
       if (applied?.op === "txn") {
         const { succeeded, responses } = applied.message;
