@@ -9,7 +9,7 @@ import type { Member } from "../store/cluster.ts";
 import { callOnce, callUnary, framed, openSession } from "../store/grpc-call.ts";
 import type { ObservedServers } from "./servers.ts";
 
-/** `get` is linearizable, and `past` is a linearizable get at the revision before the operation. */
+/** `get` is linearizable, and `past` is a serializable get at the revision before the operation. */
 const kinds = ["put", "get", "past", "renewal"] as const;
 type Kind = (typeof kinds)[number];
 
@@ -148,7 +148,8 @@ export class Observer {
     const send = (path: string, message: Uint8Array) => callUnary(session, path, framed(message), callMs);
     if (kind === "put") return send(KV.Put.path, KV.Put.encodeRequest({ key, value: new Uint8Array(256) }));
     if (kind === "renewal") return send(Lease.LeaseKeepAlive.path, Lease.LeaseKeepAlive.encodeRequest({ ID: leaseId }));
-    return send(KV.Range.path, KV.Range.encodeRequest({ key, revision: kind === "past" ? this.#revision : 0 }));
+    const request = kind === "past" ? { key, revision: this.#revision, serializable: true } : { key };
+    return send(KV.Range.path, KV.Range.encodeRequest(request));
   }
 
   async #sampleMemory(): Promise<void> {

@@ -111,8 +111,6 @@ function checkRealTime(history: readonly Operation[], ledger: Ledger): string[] 
     if (question.kind === "range" && question.serializable) continue;
     const before = atStart.get(operation) ?? 1;
     const { revision } = result.answer;
-    // A read of an earlier revision does not wait out a large entry, and its header says so (test/exemptions.md).
-    if (question.kind === "range" && question.revision > 0 && ledger.beforeLargeEntry.has(revision)) continue;
     const wrote = ledger.byOperation.has(operation.id);
     if (wrote ? revision <= before : revision < before) {
       problems.push(

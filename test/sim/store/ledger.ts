@@ -19,8 +19,6 @@ export class Ledger {
   readonly #context: SimContext;
   readonly entries = new Map<number, Entry>();
   readonly byOperation = new Map<string, number[]>();
-  /** The revisions that a member had while it was between two steps of a large entry. */
-  readonly beforeLargeEntry = new Set<number>();
   readonly #leaders = new Map<number, string>();
   readonly #states = new Map<number, { readonly hash: number; readonly revision: number; readonly by: string }>();
   readonly #renewals = new Map<number, string>();
@@ -63,7 +61,6 @@ export class Ledger {
       for (const result of results) this.#compareRenewal(name, result);
       if (state.isApplying) {
         this.#context.count("entry paused");
-        this.beforeLargeEntry.add(state.revision);
         this.#compareState(name, state);
       }
       return results;

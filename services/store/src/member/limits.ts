@@ -86,9 +86,6 @@ export const sweepRowsPerRevision = 2;
 /** How often work that waits for the storage's commits looks whether they have caught up. */
 export const pressurePollMs = 2;
 
-/** How long a linearizable read of a past revision waits for a large entry, before it is answered without it. */
-export const pastReadWaitMs = 100;
-
 /** A revision with more events than this many steps have rows is published as a reference. */
 export const publishedStepsMax = 20;
 

@@ -1,16 +1,11 @@
 // Linearizable reads. All waiting reads share one ReadIndex round. A read joins the next round to start, never one in
 // flight, so it cannot get an index from before it arrived.
-import type { StoreState } from "@keelson/etcd";
-import type { Clock } from "@keelson/ports";
 import type { RaftGroup } from "@keelson/replication";
-import { pastReadWaitMs } from "./limits.ts";
 import { raftFailure } from "./store-errors.ts";
 
 export type ReadBarrierOptions = {
   readonly group: Pick<RaftGroup, "leader" | "linearizable">;
   readonly timeoutMs: number;
-  readonly clock: Clock;
-  readonly state: Pick<StoreState, "revision" | "isApplying">;
 };
 
 export class ReadBarrier {
@@ -30,26 +25,6 @@ export class ReadBarrier {
     const round = this.#next.promise;
     if (!this.#running) void this.#run();
     return round;
-  }
-
-  /**
-   * `wait` for a read at `revision`, where 0 is the newest. The keys at a revision that this member has are the same
-   * whatever it applies later, so such a read does not wait out a large entry. Its header then has the revision before
-   * that entry, and it does not see a compaction that waits behind it.
-   */
-  waitToRead(revision: number): Promise<void> {
-    const { clock, state } = this.#options;
-    if (revision <= 0 || revision > state.revision) return this.wait();
-    return new Promise((resolve, reject) => {
-      const look = (): void => {
-        if (state.isApplying) resolve();
-        else timer = clock.after(pastReadWaitMs, look);
-      };
-      let timer = clock.after(pastReadWaitMs, look);
-      void this.wait()
-        .then(resolve, reject)
-        .finally(() => timer.cancel());
-    });
   }
 
   async #run(): Promise<void> {

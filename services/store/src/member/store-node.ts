@@ -215,7 +215,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   sweep.poke();
   erasures.poke();
   logDataFormat(state, logger);
-  const barrier = new ReadBarrier({ group, timeoutMs, clock, state });
+  const barrier = new ReadBarrier({ group, timeoutMs });
   const { NOSPACE, CORRUPT } = etcdserverpb.AlarmType;
   const raised = (kind: number): boolean => state.alarms.length > 0 && state.alarms.some(({ alarm }) => alarm === kind);
   const quota = new Quota({ clock, state, bytesMax: options.quotaBytes });

@@ -30,7 +30,7 @@ export function kvService(node: StoreNode): RpcRegistration[] {
   return [
     unary(KV.Range, async (request, context) => {
       refuse(checkRange(request));
-      if (!request.serializable) await node.barrier.waitToRead(request.revision);
+      if (!request.serializable) await node.barrier.wait();
       if (admission.answers.cost > 0) await admission.beforeRead(context);
       return reader.read(request, context);
     }),
@@ -122,7 +122,7 @@ async function streamRange(
   { sink, context }: StreamEnds,
 ): Promise<void> {
   refuse(checkRangeStream(request));
-  if (!request.serializable) await node.barrier.waitToRead(request.revision);
+  if (!request.serializable) await node.barrier.wait();
   const { admission } = node;
   const ticket = await admission.enter(admission.answers, context, sliceBytesMax);
   admission.holdUntilClosed(ticket, context);
