@@ -20,9 +20,14 @@ export function parsePeerAddresses(text: string): PeerAddressList {
     // `trim` also removes a byte order mark.
     const [address = "", ...names] = line.replace(/#.*$/, "").trim().split(/\s+/);
     if (address === "") continue;
-    if (ipFamily(address) === undefined || names.length === 0)
+    if (ipFamily(address) === undefined || names.length === 0) {
       problems.push(`line ${index + 1} is not of the form ADDRESS NAME`);
-    else for (const name of names) addresses.set(name, [...new Set(addresses.get(name)).add(address)]);
+      continue;
+    }
+    for (const name of names) {
+      const known = addresses.get(name) ?? [];
+      if (!known.includes(address)) addresses.set(name, [...known, address]);
+    }
   }
   return { addresses, problems };
 }
@@ -70,7 +75,10 @@ export class PeerAddresses {
     const { path } = this.#options;
     if (path === undefined) return;
     scope.run("peer-addresses", async () => {
-      for (; !scope.stopped; await scope.sleep(peerAddressesReloadMs)) this.#load(path);
+      while (!scope.stopped) {
+        this.#load(path);
+        await scope.sleep(peerAddressesReloadMs);
+      }
     });
   }
 

@@ -6,9 +6,9 @@ import { ArrivingBytes, decodeU32 } from "@keelson/mvcc/internal";
 import { storepb, WireError } from "@keelson/wire";
 import { eventsTag, framePrefixBytes } from "./dump.ts";
 
-/** Takes the revisions of a part in pages. Most parts are one page. The checksum is checked before the last. */
+/** Takes the revisions of a large part in pages, as they arrive. The checksum is checked before the last page. */
 export interface RevisionSink {
-  /** The first page waits for this many bytes, so a part up to this size is one page. Later ones are what has arrived. */
+  /** Frames from this size on are passed to the sink. Smaller ones are checked first, and go to `onPart`. */
   readonly bytesMin: number;
   /** `totalBytes` is the length of all records of the part. */
   push(records: Uint8Array, totalBytes: number): void;
@@ -34,11 +34,12 @@ export class DumpFrames {
     this.#sink = sink;
   }
 
-  /** Calls `onPart` for every part that is whole now. Throws AppError `state.bad-dump`. */
+  /** Calls `onPart` for every part that is whole now. The chunk is not kept. Throws AppError `state.bad-dump`. */
   push(chunk: Uint8Array, onPart: PartListener): void {
     this.#onPart = onPart;
     this.#input.push(chunk);
     this.#reading.next();
+    this.#input.release(chunk);
   }
 
   *#readFrames(): Steps {
@@ -47,7 +48,7 @@ export class DumpFrames {
       const prefix = yield* input.take(framePrefixBytes);
       const checksum = decodeU32(prefix, 4);
       const { length, recordsAt } = yield* this.#measurePart(decodeU32(prefix));
-      if (recordsAt !== undefined && this.#sink !== undefined) {
+      if (recordsAt !== undefined && this.#sink !== undefined && framePrefixBytes + length >= this.#sink.bytesMin) {
         this.#checksum = crc32c(yield* input.take(recordsAt), this.#checksum);
         yield* this.#passRecords(this.#sink, { totalBytes: length - recordsAt, checksum });
         continue;
@@ -76,7 +77,6 @@ export class DumpFrames {
   }
 
   *#passRecords(sink: RevisionSink, part: { readonly totalBytes: number; readonly checksum: number }): Steps {
-    yield* this.#input.peek(Math.min(part.totalBytes, sink.bytesMin));
     for (let left = part.totalBytes; left > 0;) {
       const page = yield* this.#input.take(Math.min(left, Math.max(this.#input.length, 1)));
       left -= page.length;

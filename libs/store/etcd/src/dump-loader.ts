@@ -1,5 +1,5 @@
 // Fills an empty state from a dump, chunk by chunk, and derives the rows that the dump omits. A part is loaded only
-// when its checksum is correct, except for the first pages of one that has several. Nothing is visible until `finish`
+// when its checksum is correct, except for a large one, which is loaded as it arrives. Nothing is visible until `finish`
 // makes the state current in a single write.
 import { AppError, assert, messageOf } from "@keelson/base";
 import { countRecords, type SegmentLoader } from "@keelson/mvcc";
@@ -8,6 +8,7 @@ import type { LoadOptions, StateLoader } from "./contract.ts";
 import { dumpFormatVersion } from "./dump.ts";
 import { badDump, DumpFrames, type RevisionSink } from "./dump-frames.ts";
 import { leaseOfRow } from "./lease-store.ts";
+import { heldPartSteps } from "./limits.ts";
 import { LineageStore } from "./lineage-store.ts";
 import { beginHistory } from "./new-history.ts";
 import { clearState, type LoadTarget, type StateInstance } from "./state-instance.ts";
@@ -111,7 +112,7 @@ export class DumpLoader implements StateLoader {
         }
       });
     return {
-      bytesMin: store.log.stepSize.bytes,
+      bytesMin: heldPartSteps * store.log.stepSize.bytes,
       push: (records, totalBytes) => write((current) => current.push(records), totalBytes),
       finish: () => {
         write((current) => (this.#revisionCount += current.finish()));

@@ -12,6 +12,9 @@ export const txnDepthMax = 32;
 /** A delete's response holds previous key-values of up to the bytes of this many steps. More are read afterwards. */
 export const heldPrevKvSteps = 4;
 
+/** A part of a dump that has the bytes of more than this many steps is loaded as it arrives, if it holds revisions. */
+export const heldPartSteps = 4;
+
 /** A larger part of a dump is emitted in pieces of this size. */
 export const dumpPieceBytes = 1024 * 1024;
 

@@ -42,7 +42,10 @@ function touchedBy(ops: Ops): Touched | undefined {
     for (const key of new Set([...success.puts, ...failure.puts])) if (!addPut(key)) return undefined;
     deletes.push(...success.deletes, ...failure.deletes);
   }
-  for (const { requestPut } of ops) if (requestPut && !addPut(byteString(requestPut.key))) return undefined;
+  for (const { requestPut } of ops) {
+    if (requestPut === undefined) continue;
+    if (!addPut(byteString(requestPut.key))) return undefined;
+  }
   return { puts, deletes };
 }
 

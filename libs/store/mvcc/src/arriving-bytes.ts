@@ -14,6 +14,12 @@ export class ArrivingBytes {
     this.length += chunk.length;
   }
 
+  /** Copies what is left of the last chunk that was pushed, so that its owner may overwrite it. */
+  release(chunk: Uint8Array): void {
+    const rest = this.#chunks.at(-1);
+    if (rest?.buffer === chunk.buffer) this.#chunks[this.#chunks.length - 1] = new Uint8Array(rest);
+  }
+
   /** Returns all that has arrived, once that is at least `length`. */
   *peek(length: number): Steps<Uint8Array> {
     while (this.length < length) yield;

@@ -13,11 +13,13 @@ const pageKeys = 4_096;
 export class KeySorter {
   readonly #meter: StepMeter;
   readonly #tieBreak: TieBreak | undefined;
-  #pages: GrowingBytes[] = [];
+  readonly #pages: GrowingBytes[] = [];
   /** Where each key ends in its page. */
-  #ends: number[] = [];
-  #ranks: number[] = [];
+  readonly #ends: number[] = [];
+  readonly #ranks: number[] = [];
   #isStepFull = false;
+  /** The number of keys. The arrays may be longer, because `keepFirst` leaves their room for later keys. */
+  size = 0;
   /** The total length of the keys. */
   bytes = 0;
 
@@ -27,17 +29,16 @@ export class KeySorter {
     this.#tieBreak = tieBreak;
   }
 
-  get size(): number {
-    return this.#ranks.length;
-  }
-
   add(key: Uint8Array, rank: number): void {
+    const number = this.size++;
     // A page is about as long as the one before it.
-    if (this.size % pageKeys === 0) this.#pages.push(new GrowingBytes(Math.ceil(1.1 * (this.#ends.at(-1) ?? 0))));
-    const page = this.#pages.at(-1) as GrowingBytes;
+    if (number === this.#pages.length * pageKeys)
+      this.#pages.push(new GrowingBytes(Math.ceil(1.1 * (this.#ends.at(-1) ?? 0))));
+    const page = this.#pages[Math.floor(number / pageKeys)] as GrowingBytes;
+    if (number % pageKeys === 0) page.length = 0;
     page.append(key);
-    this.#ends.push(page.length);
-    this.#ranks.push(rank);
+    this.#ends[number] = page.length;
+    this.#ranks[number] = rank;
     this.bytes += key.length;
   }
 
@@ -75,18 +76,23 @@ export class KeySorter {
     return order;
   }
 
-  /** Drops all but the first `count` keys of the sorted order. */
-  *keepFirst(count: number): Steps {
+  /**
+   * Drops all but the first `count` keys of the sorted order, and returns the new number of the last of them. It works
+   * in place: keys only move towards the start, so none overwrites a key that has yet to move.
+   */
+  *keepFirst(count: number): Steps<number> {
     const order = yield* this.sort();
-    const kept = new KeySorter(this.#meter);
-    for (const number of order.subarray(0, count)) {
-      kept.add(this.key(number), this.rank(number));
+    const isKept = new Uint8Array(this.size);
+    for (const number of order.subarray(0, count)) isKept[number] = 1;
+    let last = 0;
+    this.size = 0;
+    this.bytes = 0;
+    for (let number = 0; number < isKept.length; number++) {
+      if (number === order[count - 1]) last = this.size;
+      if (isKept[number] === 1) this.add(this.key(number), this.rank(number));
       if (this.#meter.add(1)) yield;
     }
-    this.bytes = kept.bytes;
-    this.#pages = kept.#pages;
-    this.#ends = kept.#ends;
-    this.#ranks = kept.#ranks;
+    return last;
   }
 
   #compare(a: number, b: number): number {

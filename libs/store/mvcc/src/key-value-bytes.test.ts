@@ -8,6 +8,8 @@ import {
   keyValueLength,
   leaseOf,
   modRevisionOf,
+  referenceTo,
+  summaryOf,
   valueSpan,
   versionOf,
   withoutValue,
@@ -21,7 +23,11 @@ const keyValue = fc.record({
   modRevision: number,
   version: number,
   value: fc.uint8Array({ maxLength: 300 }),
-  lease: fc.oneof(fc.constant(0n), fc.bigInt({ min: 1n, max: 2n ** 63n - 1n })),
+  lease: fc.oneof(
+    fc.constant(0n),
+    fc.bigInt({ min: 1n, max: 2n ** 29n }),
+    fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
+  ),
 });
 
 test("a key-value has the generated encoder's bytes, and its parts are found in them", () => {
@@ -34,6 +40,9 @@ test("a key-value has the generated encoder's bytes, and its parts are found in 
       expect(modRevisionOf(bytes)).toBe(kv.modRevision);
       expect([createRevisionOf(bytes), versionOf(bytes)]).toEqual([kv.createRevision, kv.version]);
       expect([valueSpan(bytes).length, leaseOf(bytes)]).toEqual([kv.value.length, kv.lease]);
+      const { createRevision, version, lease, value } = kv;
+      for (const stored of value.length === 0 ? [bytes] : [bytes, referenceTo(bytes), referenceTo(bytes, 300)])
+        expect(summaryOf(stored)).toEqual({ stored, createRevision, version, lease, valueLength: value.length });
       const bare = mvccpb.KeyValue.decode(withoutValue(bytes));
       expect(bare).toEqual({ ...kv, value: new Uint8Array(0), lease: 0n });
     }),

@@ -5,7 +5,7 @@
 // A reference is a key-value whose value is stored apart (value-store.ts). It has `tagReference` in place of the value's
 // tag and lacks the value's bytes, or it has `tagLogged` and the varint ID of a log entry in their place. The functions
 // here read all forms. The generated decoder rejects a reference.
-import { allocateBytes, assert, crc32c, emptyBytes, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
+import { allocateBytes, assert, crc32c, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
 
 const tagKey = 0x0a;
@@ -28,7 +28,7 @@ export function keyValueLength(kv: KeyValueFields): number {
   if (kv.modRevision !== 0) size += 1 + lengthOfVarint(kv.modRevision);
   if (kv.version !== 0) size += 1 + lengthOfVarint(kv.version);
   if (kv.value.length > 0) size += 1 + lengthOfVarint(kv.value.length) + kv.value.length;
-  return kv.lease === 0n ? size : size + leaseField(kv.lease).length;
+  return kv.lease === 0n ? size : size + putLease(leaseScratch, 0, kv.lease);
 }
 
 /** Writes the encoded key-value at `start`, or with an `id` from `ValueStore.put` its reference. Returns its end. */
@@ -46,10 +46,7 @@ export function writeKeyValue(out: Uint8Array, start: number, kv: KeyValueFields
     out.set(kv.value, at);
     at += kv.value.length;
   }
-  if (kv.lease === 0n) return at;
-  const lease = leaseField(kv.lease);
-  out.set(lease, at);
-  return at + lease.length;
+  return kv.lease === 0n ? at : putLease(out, at, kv.lease);
 }
 
 /** The bytes that a reference has in place of its value's. */
@@ -63,13 +60,19 @@ function putReference(out: Uint8Array, at: number, length: number, id: number): 
   return id === 0 ? end : putVarint(out, end, id);
 }
 
-/** A put asks for its lease's field twice, and the next put often has the same lease. */
-const lastLease = { lease: 0n, field: emptyBytes };
+/** Room for a lease's field, in which it is measured. */
+const leaseScratch = new Uint8Array(11);
+const leaseBits = new DataView(new ArrayBuffer(8));
 
-function leaseField(lease: bigint): Uint8Array {
-  if (lease !== lastLease.lease) lastLease.field = mvccpb.KeyValue.encode({ lease });
-  lastLease.lease = lease;
-  return lastLease.field;
+/** A lease has more bits than a number holds, and arithmetic on a bigint allocates. So it is split after 28 bits. */
+function putLease(out: Uint8Array, at: number, lease: bigint): number {
+  leaseBits.setBigUint64(0, lease);
+  const low = leaseBits.getUint32(4);
+  const high = leaseBits.getUint32(0) * 16 + (low >>> 28);
+  out[at] = tagLease;
+  if (high === 0) return putVarint(out, at + 1, low);
+  for (let i = 0; i < 4; i++) out[at + 1 + i] = (low >>> (7 * i)) | 0x80;
+  return putVarint(out, at + 5, high);
 }
 
 const number = { value: 0, next: 0 };
@@ -145,8 +148,28 @@ export function valueSpan(kv: Uint8Array): ValueSpan {
 
 /** The lease, 0n without one. */
 export function leaseOf(kv: Uint8Array): bigint {
-  const { end } = valueSpan(kv);
-  return end === kv.length ? 0n : mvccpb.KeyValue.decode(kv.subarray(end)).lease;
+  return summaryOf(kv).lease;
+}
+
+export interface KeyValueSummary extends Pick<KeyValueFields, "createRevision" | "version" | "lease"> {
+  readonly stored: Uint8Array;
+  readonly valueLength: number;
+}
+
+/** Reads what a change needs to know of the key-value that it replaces, in one pass. */
+export function summaryOf(stored: Uint8Array): KeyValueSummary {
+  const summary = { stored, createRevision: 0, version: 0, valueLength: 0, lease: 0n };
+  for (let at = keyEnd(stored); at < stored.length;) {
+    const tag = stored[at];
+    readVarint(stored, at + 1, number);
+    if (tag === tagCreate) summary.createRevision = number.value;
+    else if (tag === tagVersion) summary.version = number.value;
+    else if (tag === tagLease) summary.lease = mvccpb.KeyValue.decode(stored.subarray(at)).lease;
+    else if (tag !== tagMod) summary.valueLength = number.value;
+    at = tag === tagValue ? number.next + number.value : number.next;
+    if (tag === tagLogged) at = afterVarint(stored, at);
+  }
+  return summary;
 }
 
 /** The reference for a whole key-value that has a value. */

@@ -20,7 +20,7 @@ import { openTables, type Generation, type Tables } from "./tables.ts";
 import { newestLayout, openParts, type StoreParts } from "./store-parts.ts";
 import type { StoredRevision } from "./stored-revision.ts";
 import { sweepSteps } from "./sweep.ts";
-import { keyOf, leaseOf, modRevisionOf, valueSpan } from "./key-value-bytes.ts";
+import { keyOf, modRevisionOf, summaryOf } from "./key-value-bytes.ts";
 import { readFormat, type ValueLayout, writeFormat } from "./table-format.ts";
 import { undoEvents } from "./undo-log.ts";
 import type { DamageListener } from "./log/entry-log.ts";
@@ -61,7 +61,8 @@ export class MvccStore {
   sweepLimit = Number.POSITIVE_INFINITY;
   /** The sweep that is under way. */
   #sweeping: Steps | undefined;
-  readonly #writer: WriteTxn;
+  /** Every transaction uses this instance. `#txn` is set while one is open. */
+  readonly #reusedTxn: WriteTxn;
   #txn: WriteTxn | undefined;
 
   /** `historyIndex` and `valueLayout` apply only to empty tables. Existing tables keep their format. */
@@ -91,7 +92,7 @@ export class MvccStore {
     this.log.lastFinished = revision;
     this.valueLog = this.#parts.valueLog;
     this.reclaimer = this.#parts.reclaimer;
-    this.#writer = new WriteTxn(this.#parts, this.#counters);
+    this.#reusedTxn = new WriteTxn(this.#parts, this.#counters);
     // A segment's revisions count as swept before its rows are deleted, so a restart may have come in between.
     const [leftOver] = this.tables.events.range(encodeU64(0), encodeU64(this.#swept), { limit: 1, keysOnly: true });
     if (leftOver !== undefined) this.#sweeping = this.#beginSweep();
@@ -155,14 +156,14 @@ export class MvccStore {
   /** Starts a transaction; only one may be open. Call `commit` next, or discard the store. */
   begin(origin: TxnOrigin, options: TxnOptions = {}): WriteTxn {
     assert(this.#txn === undefined, "transactions are not nested");
-    this.#txn = this.#writer;
+    this.#txn = this.#reusedTxn;
     this.#txn.begin(origin, options);
     return this.#txn;
   }
 
   /** Ends the transaction; true when it made a revision. */
   commit(): boolean {
-    const made = this.#writer.commit();
+    const made = this.#reusedTxn.commit();
     this.#txn = undefined;
     return made;
   }
@@ -340,7 +341,7 @@ export class MvccStore {
     const key = new Uint8Array(kv.key);
     this.tables.current.put(key, this.log.values.load(bytes, "current"));
     this.#parts.counts.added(key);
-    this.#counters.liveBytes += liveBytesOf(key, kv.value);
+    this.#counters.liveBytes += liveBytesOf(key, kv.value.length);
     return kv;
   }
 
@@ -369,8 +370,9 @@ export class MvccStore {
     this.log.values.delete(stored);
     this.tables.current.delete(key);
     this.#parts.counts.removed(key);
-    this.#counters.liveBytes -= liveBytesOf(key, valueSpan(stored));
-    return { key, from: leaseOf(stored), to: 0n };
+    const { valueLength, lease } = summaryOf(stored);
+    this.#counters.liveBytes -= liveBytesOf(key, valueLength);
+    return { key, from: lease, to: 0n };
   }
 
   /** Sets the current revision, so that the next transaction creates `revision + 1`. */

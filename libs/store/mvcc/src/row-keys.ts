@@ -11,7 +11,7 @@ export function decodeU64(bytes: Uint8Array, at = 0): number {
 }
 
 export function encodeU32(value: number): Uint8Array {
-  return writeNumber(new Uint8Array(4), value);
+  return writeU32(new Uint8Array(4), 0, value);
 }
 
 export function decodeU32(bytes: Uint8Array, at = 0): number {
@@ -37,9 +37,14 @@ export function historyKey(key: Uint8Array, first: number): Uint8Array {
   return writeNumber(out, first);
 }
 
-/** Writes a number into the zeros before `end`. It uses no DataView, for which V8 would move a short array off its heap. */
+/** Writes the eight bytes before `end`. It uses no DataView, for which V8 would move a short array off its heap. */
 export function writeNumber(out: Uint8Array, value: number, end = out.length): Uint8Array {
-  for (let at = end - 1, rest = value; rest > 0; at--, rest = Math.floor(rest / 256)) out[at] = rest % 256;
+  writeU32(out, end - 8, Math.floor(value / 2 ** 32));
+  return writeU32(out, end - 4, value);
+}
+
+function writeU32(out: Uint8Array, at: number, value: number): Uint8Array {
+  for (let i = 0; i < 4; i++) out[at + i] = value >>> (24 - 8 * i);
   return out;
 }
 

@@ -7,15 +7,7 @@
 import { assert, crc32c, emptyBytes, keyAfter, must } from "@keelson/base";
 import { resourceOfKey } from "@keelson/wire";
 import type { KeyBounds } from "./contract.ts";
-import {
-  copyOfKey,
-  createRevisionOf,
-  keyOf,
-  type KeyValueFields,
-  leaseOf,
-  valueSpan,
-  versionOf,
-} from "./key-value-bytes.ts";
+import { copyOfKey, keyOf, type KeyValueFields, type KeyValueSummary, summaryOf } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
 import type { RangeTombstone } from "./range-tombstones.ts";
 import { recordHeadBytes } from "./segment.ts";
@@ -54,7 +46,7 @@ export interface LeaseChange {
 
 export class WriteTxn {
   readonly #parts: StoreParts;
-  readonly #writer: OpenSegment;
+  readonly #segment: OpenSegment;
   readonly #counters: StoreCounters;
   /** The resources that were touched, in order, and the same as a set once there are several. */
   #previous: PreviousHead[] = [];
@@ -70,7 +62,7 @@ export class WriteTxn {
 
   constructor(parts: StoreParts, counters: StoreCounters) {
     this.#parts = parts;
-    this.#writer = parts.log.writer;
+    this.#segment = parts.log.writer;
     this.#counters = counters;
   }
 
@@ -106,7 +98,7 @@ export class WriteTxn {
   /** Ends a step. The storage may then commit what the transaction has changed so far. */
   pause(): void {
     assert(this.#savedBytes !== undefined, "the transaction may pause");
-    const record = must(this.#writer.openRecord, "a record is open");
+    const record = must(this.#segment.openRecord, "a record is open");
     if (record.length > this.#savedBytes) this.#parts.undo.push(record.slice(this.#savedBytes));
     this.#savedBytes = record.length;
   }
@@ -120,16 +112,16 @@ export class WriteTxn {
 
   /** Sets a key. A transaction sets a key at most once. */
   set({ key, value, lease }: PutInput): void {
-    const before = this.#parts.tables.current.get(key);
+    const before = this.#current(key);
     const modRevision = this.#revision;
-    const createRevision = before === undefined ? modRevision : createRevisionOf(before);
-    const version = before === undefined ? 1 : versionOf(before) + 1;
+    const createRevision = before?.createRevision ?? modRevision;
+    const version = (before?.version ?? 0) + 1;
     this.#set({ key, createRevision, modRevision, version, value, lease }, before);
   }
 
   /** Imports a key-value of this revision from another store, unchanged. */
   take(kv: KeyValueFields): void {
-    this.#set(kv, this.#parts.tables.current.get(kv.key));
+    this.#set(kv, this.#current(kv.key));
   }
 
   /** Removes the keys of a range in key order, and yields each stored key-value. The caller may pause after any. */
@@ -165,7 +157,7 @@ export class WriteTxn {
   commit(): boolean {
     const counters = this.#counters;
     if (this.#events === 0) {
-      this.#writer.abandon();
+      this.#segment.abandon();
       counters.stateHash = this.#hashBefore;
       return false;
     }
@@ -182,20 +174,25 @@ export class WriteTxn {
   }
 
   get #segmentFirst(): number {
-    return must(this.#writer.first, "a record is open");
+    return must(this.#segment.first, "a record is open");
   }
 
-  #set(kv: KeyValueFields, before: Uint8Array | undefined): void {
+  #current(key: Uint8Array): KeyValueSummary | undefined {
+    const stored = this.#parts.tables.current.get(key);
+    return stored && summaryOf(stored);
+  }
+
+  #set(kv: KeyValueFields, before: KeyValueSummary | undefined): void {
     const { key, value, lease } = kv;
-    const kvBytes = this.#writer.event(false, kv, before);
+    const kvBytes = this.#segment.event(false, kv, before?.stored);
     this.#parts.tables.current.put(key, kvBytes);
     this.#parts.history.add(key, kv.version, this.#segmentFirst);
     if (before === undefined) {
       this.#parts.counts.added(key);
       this.#parts.history.addCreation(key);
-    } else this.#liveBytes -= liveBytesOf(key, valueSpan(before));
-    this.#liveBytes += liveBytesOf(key, value);
-    const leaseBefore = before === undefined ? 0n : leaseOf(before);
+    } else this.#liveBytes -= liveBytesOf(key, before.valueLength);
+    this.#liveBytes += liveBytesOf(key, value.length);
+    const leaseBefore = before?.lease ?? 0n;
     if (leaseBefore !== lease) this.#leaseChanges.push({ key: keyOf(kvBytes), from: leaseBefore, to: lease });
     this.#touched(key);
   }
@@ -209,11 +206,11 @@ export class WriteTxn {
   #recordDeletion(key: Uint8Array, before: Uint8Array): Uint8Array {
     const revision = this.#revision;
     const kv = { key, createRevision: 0, modRevision: revision, version: 0, value: emptyBytes, lease: 0n };
-    const kept = this.#parts.log.values.keptByDeletion(before, this.#writer.openRecordLength);
-    const ownKey = keyOf(this.#writer.event(true, kv, kept));
+    const kept = this.#parts.log.values.keptByDeletion(before, this.#segment.openRecordLength);
+    const ownKey = keyOf(this.#segment.event(true, kv, kept));
     this.#parts.counts.removed(ownKey);
-    this.#liveBytes -= liveBytesOf(key, valueSpan(before));
-    const lease = leaseOf(before);
+    const { valueLength, lease } = summaryOf(before);
+    this.#liveBytes -= liveBytesOf(key, valueLength);
     if (lease !== 0n) this.#leaseChanges.push({ key: ownKey, from: lease, to: 0n });
     this.#touched(key);
     return ownKey;
@@ -234,6 +231,6 @@ export class WriteTxn {
 }
 
 /** The accounted size of a current key. It is the same on every member, whatever its storage engine. */
-export function liveBytesOf(key: Uint8Array, value: { readonly length: number }): number {
-  return liveBytesPerKey + key.length + value.length;
+export function liveBytesOf(key: Uint8Array, valueLength: number): number {
+  return liveBytesPerKey + key.length + valueLength;
 }

@@ -127,7 +127,11 @@ export class CopyLoader implements StateLoader {
     this.#rowBytes += payload.length;
     const table = this.#table;
     if (table === undefined) throw badDump("rows have no table");
-    for (const reader = new ByteReader(payload); !reader.done;) table.put(reader.bytes(), reader.bytes());
+    const reader = new ByteReader(payload);
+    while (!reader.done) {
+      const key = reader.bytes();
+      table.put(key, reader.bytes());
+    }
   }
 
   /** Takes the file from an earlier transfer, or else from the current state. */

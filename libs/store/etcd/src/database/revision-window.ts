@@ -33,8 +33,8 @@ export class RevisionWindow {
   *trim(): Steps {
     const sorter = this.#sorter;
     if (sorter.size <= this.#capacity.rows && sorter.bytes <= this.#capacity.keyBytes) return;
-    yield* sorter.keepFirst(Math.ceil(sorter.size / 2));
-    this.last = this.#at(sorter.size - 1);
+    const last = yield* sorter.keepFirst(Math.ceil(sorter.size / 2));
+    this.last = this.#at(last);
   }
 
   /** The keys by revision, and in key order within a revision. */
