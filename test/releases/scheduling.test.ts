@@ -1,5 +1,5 @@
 // Tests changes to the scheduler's scores, and what the API server grants and charges for the scheduler's claims.
-import { type Node, type Pod, resources, stringAt } from "@keelson/api";
+import { type KubeObject, type Node, type Pod, resources, stringAt } from "@keelson/api";
 import { defaultProfile, explainScheduling } from "@keelson/scheduling";
 import { expect, it } from "vitest";
 import { core, startServer, userNamed } from "./server.ts";
@@ -66,7 +66,18 @@ it("a quota charges a pod's extended resource once, although the scheduler makes
     return stringAt(await create(`${core}/pods`, { metadata: { name }, spec }), "metadata", "uid");
   };
   const [pending, bound] = [await createPod("pending", {}), await createPod("bound", { nodeName: "n1" })];
-  const claim = async (name: string, uid: string, count: number): Promise<number> => {
+  const claims = `${group}/namespaces/default/resourceclaims`;
+  const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
+  await create(`${rbac}/roles`, {
+    metadata: { name: "claims" },
+    rules: [{ verbs: ["create"], apiGroups: ["resource.k8s.io"], resources: ["resourceclaims"] }],
+  });
+  await create(`${rbac}/rolebindings`, {
+    metadata: { name: "claims" },
+    roleRef: { kind: "Role", name: "claims" },
+    subjects: [{ kind: "User", name: "tenant" }],
+  });
+  const claim = async (name: string, uid: string, count: number, author = "system:kube-scheduler"): Promise<number> => {
     const metadata = {
       name,
       annotations: { "resource.kubernetes.io/extended-resource-claim": "true" },
@@ -76,16 +87,29 @@ it("a quota charges a pod's extended resource once, although the scheduler makes
       metadata,
       spec: { devices: { requests: [{ name: "r", exactly: { deviceClassName: "gpu", count } }] } },
     };
-    const user = userNamed("system:kube-scheduler");
-    return (await send({ method: "POST", path: `${group}/namespaces/default/resourceclaims`, body, user })).code;
+    const user = userNamed(author);
+    return (await send({ method: "POST", path: claims, body, user })).code;
   };
   const refused = [
     await claim("more", pending, 3),
     await claim("of-bound", bound, 1),
     await claim("of-none", "none", 1),
+    await claim("of-tenant", pending, 2, "tenant"),
   ];
-  expect(refused).toEqual([403, 403, 403]);
+  expect(refused).toEqual([403, 403, 403, 403]);
   expect([await claim("own", pending, 2), await claim("second", pending, 1)]).toEqual([201, 403]);
+  const own = (await send({ path: `${claims}/own` })).json() as KubeObject;
+  const update = async (change: object): Promise<number> => {
+    const body = { ...own, metadata: { ...own.metadata, ...change } };
+    return (await send({ method: "PUT", path: `${claims}/own`, body })).code;
+  };
+  // Without its annotation or its pod, the claim would need quota of its own.
+  const updates = [
+    await update({ annotations: {} }),
+    await update({ ownerReferences: [] }),
+    await update({ labels: { a: "b" } }),
+  ];
+  expect(updates).toEqual([403, 403, 200]);
   expect((await send({ path: `${core}/resourcequotas/q` })).json()).toMatchObject({
     status: { used: { "requests.example.com/gpu": "4", "gpu.deviceclass.resource.k8s.io/devices": "2" } },
   });

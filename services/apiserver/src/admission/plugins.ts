@@ -149,7 +149,7 @@ export function admissionPlugins({
     mutatingWebhooks(webhooks),
     validatingPolicies(policies),
     validatingWebhooks(webhooks),
-    resourceQuota({ objects, clock, charger: new QuotaCharger({ objects, kinds, clock }) }),
+    resourceQuota({ authorizer, objects, clock, charger: new QuotaCharger({ objects, kinds, clock }) }),
     alwaysDeny,
   ];
   // These checks run regardless of the flags.

@@ -2,23 +2,25 @@
 // and charged when the object is stored, in the same transaction.
 import { type Amounts, isInScopes, missingAmounts, subtractAmounts, usageOf } from "@keelson/admission";
 import { isResourceClaim, podsOfExtendedClaims, usageBeyondPod } from "@keelson/admission/internal";
-import { childAt, forbidden, type KubeObject, numberAt, type ResourceQuota } from "@keelson/api";
+import { childAt, controllerOf, forbidden, type KubeObject, numberAt, type ResourceQuota } from "@keelson/api";
 import { isExtendedResourceClaim } from "@keelson/api/internal";
 import { must } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import { withField } from "@keelson/rest";
+import { resourceAttributes, withField } from "@keelson/rest";
+import type { Authorizer } from "../auth/authorizer.ts";
 import type { Charge, QuotaCharger } from "../quota/charger.ts";
 import { deviceClassesIn } from "../quota/count.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore } from "./admission.ts";
 
 type Parts = {
+  readonly authorizer: Authorizer;
   readonly charger: QuotaCharger;
   readonly objects: Pick<ObjectStore, "cachedBelow">;
   readonly clock: Clock;
 };
 
-export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlugin {
+export function resourceQuota({ authorizer, charger, objects, clock }: Parts): AdmissionPlugin {
   return {
     name: "ResourceQuota",
     validate: async (request) => {
@@ -35,19 +37,19 @@ export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlug
         const silent = quotas.map((quota) => missingAmounts(quota, object)).find((problem) => problem !== undefined);
         if (silent !== undefined) return forbidden(kind, name, silent);
       }
-      const pod = isResourceClaim(kind) ? podChargedFor(object, namespace, objects) : undefined;
-      const usageIn = (one: KubeObject): Amounts =>
+      const pods = isResourceClaim(kind) ? await podsChargedFor(request, { authorizer, objects }) : {};
+      const usageIn = (one: KubeObject, pod: KubeObject | undefined): Amounts =>
         usageBeyondPod(usageOf(kind, one, clock.wallMs(), deviceClassesIn(objects)), pod, clock.wallMs());
-      const usage = usageIn(request.subresource === "resize" ? withoutConditions(object) : object);
+      const usage = usageIn(request.subresource === "resize" ? withoutConditions(object) : object, pods.after);
       const { old } = request;
-      const increase = old === undefined ? usage : increaseOver(usageIn(old), usage);
+      const increase = old === undefined ? usage : increaseOver(usageIn(old, pods.before), usage);
       const deltaFor = (quota: ResourceQuota): Amounts => {
         if (!appliesTo(quota)) return new Map();
         // An update that moves the object into a quota's scope is charged there in full.
         return old !== undefined && isInScopes(quota, kind, old) ? increase : usage;
       };
       if (quotas.every((quota) => deltaFor(quota).size === 0)) return undefined;
-      const mayExceed = request.subresource === "status";
+      const mayExceed = request.subresource === "status" && isCore(request, "persistentvolumeclaims");
       const charge: Charge = {
         prefix,
         deltaFor,
@@ -64,18 +66,38 @@ export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlug
   };
 }
 
-/** The pod whose extended resources a new claim stands for. */
-function podChargedFor(claim: KubeObject, namespace: string, objects: Parts["objects"]): KubeObject | undefined {
-  if (!isExtendedResourceClaim(claim)) return undefined;
-  const claims = [...objects.cachedBelow(`/registry/resourceclaims/${namespace}/`), claim];
-  return podsOfExtendedClaims(claims, () => objects.cachedBelow(`/registry/pods/${namespace}/`)).get(claim);
+/**
+ * The pod whose extended resources a claim stands for, before and after the request. Anyone can write the annotation and
+ * the owner reference, so only a user who may bind claims gets the discount, and an update that ends it is charged.
+ */
+async function podsChargedFor(
+  { kind, namespace, object, old, user }: AdmissionRequest,
+  { authorizer, objects }: Pick<Parts, "authorizer" | "objects">,
+): Promise<{ readonly before?: KubeObject | undefined; readonly after?: KubeObject | undefined }> {
+  const listPods = (): readonly KubeObject[] => objects.cachedBelow(`/registry/pods/${namespace}/`);
+  const before = old && podsOfExtendedClaims([old], listPods).get(old);
+  if (!isExtendedResourceClaim(object)) return { before };
+  const onBinding = { user, group: kind.group, version: kind.version, resource: kind.resource, subresource: "binding" };
+  const decisions = await Promise.all(
+    ["update", "patch"].map((verb) => authorizer.ask(resourceAttributes({ ...onBinding, verb }))),
+  );
+  if (!decisions.some(({ allowed }) => allowed)) return { before };
+  const claims = [...objects.cachedBelow(`/registry/resourceclaims/${namespace}/`), object];
+  return { before, after: podsOfExtendedClaims(claims, listPods).get(object) };
+}
+
+/** The UID of the controller of a claim for extended resources; undefined for any other claim. */
+function extendedOwnerOf(claim: KubeObject): string | undefined {
+  return isExtendedResourceClaim(claim) ? controllerOf(claim)?.uid : undefined;
 }
 
 /** Every namespaced create is counted, and the updates that can increase usage or change a scope. */
 function isCounted({ kind, namespace, operation, subresource, object, old }: AdmissionRequest): boolean {
   if (namespace === "" || !kind.namespaced || kind.keyPrefix === "") return false;
   if (operation === "CREATE") return subresource === "";
-  if (operation !== "UPDATE" || kind.group !== "") return false;
+  if (operation !== "UPDATE" || old === undefined) return false;
+  if (isResourceClaim(kind)) return extendedOwnerOf(object) !== extendedOwnerOf(old);
+  if (kind.group !== "") return false;
   const hasDeadline = (pod: KubeObject | undefined): boolean =>
     numberAt(pod, "spec", "activeDeadlineSeconds") !== undefined;
   switch (kind.resource) {
