@@ -130,6 +130,21 @@ test("pods are nominated while their volume is provisioned, until their node is 
   expect(await places()).toEqual(["~", "~"]);
 });
 
+test("after a provisioner has refused the node, the pod backs off and can go to another", async () => {
+  const { api, clock, create, list, places } = await startWithClaim();
+  const selectedNode = "volume.kubernetes.io/selected-node";
+  const selected = async () => (await list(resources.persistentvolumeclaims))[0]?.metadata.annotations?.[selectedNode];
+  await create(resources.pods, testPod("p", { volumes: [volume("v")] }));
+  const first = await selected();
+  await create(resources.pods, testPod("q", { nodeName: first }, "2"));
+  const patch = { metadata: { annotations: { [selectedNode]: null } } };
+  await api.patch(resources.persistentvolumeclaims, "default/data", patch, { type: "merge" });
+  await clock.advance(500);
+  expect([await selected(), await places()]).toEqual([undefined, ["~", first]]);
+  await clock.advance(15_000);
+  expect(await selected()).toBe(first === "n1" ? "n2" : "n1");
+});
+
 test("a pod that names one claim in two volumes takes one PersistentVolume", async () => {
   const { create, list } = await startWithClaim();
   const spec = { storageClassName: "late", accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" } };

@@ -171,6 +171,10 @@ export class SchedulingLoop {
       const pod = current();
       if (pod === undefined) return;
       const profile = this.#profileOf(pod);
+      if (this.#hasLostVolumes({ ...queued, info: pod })) {
+        isDecided = true;
+        return this.#startOver(pod, scope);
+      }
       follower.cache.forget(pod);
       const nodes = feasibleNodes({ view: follower.cache, pod, prng: this.#prngOf(queued), profile });
       const verdict = await askAboutNodes({ extenders: this.#extendersOf(pod), pod, logger: telemetry.logger }, nodes);
@@ -190,6 +194,7 @@ export class SchedulingLoop {
   #scheduleOne(queued: QueuedPod, scope: Scope, profile: SchedulingProfile): void {
     const { clock, follower, metrics, queue, telemetry } = this.#options;
     const { info } = queued;
+    if (this.#hasLostVolumes(queued)) return this.#startOver(info, scope);
     follower.cache.forget(info); // it may still be assumed from waiting for its volumes or devices
     const startedMs = clock.monoMs();
     const parent = follower.traces.get(info.key);
@@ -234,6 +239,27 @@ export class SchedulingLoop {
         this.wake();
       }),
     );
+  }
+
+  /** Whether the pod waits on a node, and a write for its volumes was undone. A provisioner does that to refuse the node. */
+  #hasLostVolumes(queued: QueuedPod): boolean {
+    const { cache } = this.#options.follower;
+    const { claims, key, uid } = queued.info;
+    if (claims.length === 0 || !cache.isAssumed(key, uid)) return false;
+    const volumes = this.#missingVolumes(queued, cache.nodeOf(key) ?? "");
+    return typeof volumes === "object" && volumes.reserve.length + volumes.provision.length > 0;
+  }
+
+  /** Frees the pod's place, and backs off. With its nomination, the pod would be sent to the same node again. */
+  #startOver(info: PodInfo, scope: Scope): void {
+    const { clock, follower, queue } = this.#options;
+    follower.cache.forget(info);
+    scope.run("clear nomination", async () => {
+      await this.#nominate(info, "", scope);
+      queue.retryLater(info, clock.monoMs());
+      queue.onEvent("pod-removed", clock.monoMs());
+      this.wake();
+    });
   }
 
   /** The volume writes that the pod needs; "awaited" if it only has to go on waiting; undefined if all are bound. */
