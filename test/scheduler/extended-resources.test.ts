@@ -82,6 +82,21 @@ test("a node that advertises the resource needs no claim, and gives no more than
   expect(events.join()).toContain(`1 Insufficient ${gpu}`);
 });
 
+test.each(["", "kwok-v0.7.0"])("an old kubelet gets no pod with a claim, until it reports %j", async (upgraded) => {
+  const { api, clock, create, events, placements } = await start({ n1: 1 });
+  const report = async (kubeProxyVersion: string): Promise<void> => {
+    const status = { nodeInfo: { kubeletVersion: "v1.37.3", kubeProxyVersion } };
+    await api.patch(resources.nodes, "n1", { status }, { type: "merge", subresource: "status" });
+    await clock.advance(15_000);
+  };
+  await report("v1.37.3");
+  await create(resources.pods, podOf("p"));
+  expect(await placements()).toEqual({ p: "" });
+  expect(events.join()).toContain("1 node(s) had a kubelet that does not support extended resource claims");
+  await report(upgraded);
+  expect(await placements()).toEqual({ p: "n1" });
+});
+
 test("a pending pod is scheduled when a class begins to provide its resource, and the newest class counts", async () => {
   const { claims, create, placements } = await start({ n1: 2 });
   const tpu = { extendedResourceName: "example.com/tpu" };

@@ -181,6 +181,7 @@ function nodeChangeMatters(before: Node, after: Node): boolean {
     spec?.unschedulable,
     status?.allocatable,
     status?.declaredFeatures,
+    status?.nodeInfo?.kubeProxyVersion,
   ];
   return !jsonEqual(relevantFields(before), relevantFields(after));
 }

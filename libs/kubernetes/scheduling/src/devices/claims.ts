@@ -119,6 +119,8 @@ function planOn(demand: Demand, node: Node, view: DeviceView): readonly ClaimPla
   // The API never removes this field, and the kubelet would wait for the claim that it names.
   if (requests.length === 0 && pod.pod.status?.extendedResourceClaimStatus !== undefined)
     return "node(s) would not use the extended resource claim in the pod's status";
+  if (requests.length > 0 && ignoresExtendedClaims(node))
+    return "node(s) had a kubelet that does not support extended resource claims";
   const extended = requests.length === 0 ? undefined : (earlier ?? newExtendedClaim(pod, requests));
   const claims = extended === undefined ? demand.claims : [...demand.claims, extended];
   if (!claims.every(({ status }) => reaches(status?.allocation ?? {}, node)))
@@ -131,6 +133,15 @@ function planOn(demand: Demand, node: Node, view: DeviceView): readonly ClaimPla
     allocation: claim.status?.allocation ?? (allocations[pending.indexOf(claim)] as AllocationResult),
     ...(claim === extended ? { mappings } : {}),
   }));
+}
+
+/**
+ * Whether the node's kubelet would start a pod without the devices of that claim. No declared feature says so, and all of
+ * Keelson's releases report one version. But the kubelets that lack the feature, Keelson's and upstream's up to 1.32, repeat
+ * their version in `kubeProxyVersion`. Later ones leave that empty, and kwok's value is no Kubernetes version.
+ */
+function ignoresExtendedClaims({ status }: Node): boolean {
+  return status?.nodeInfo?.kubeProxyVersion?.startsWith("v1.") === true;
 }
 
 /** A string is a problem that holds on every node. */
