@@ -35,9 +35,9 @@ function allowing(called: (url: string) => Promise<unknown> | void): HttpClient 
   };
 }
 
-it("rotated audit logs are limited by default, and a size of 0 turns rotation off", () => {
+it("rotated audit logs are kept by default, and a size of 0 turns rotation off", () => {
   const logOf = (...flags: string[]) => parse("--audit-log-path=a", ...flags).config.audit.log;
-  expect(logOf()).toMatchObject({ bytesMax: 100 * 2 ** 20, backupsMax: 100, daysMax: 366 });
+  expect(logOf()).toMatchObject({ bytesMax: 100 * 2 ** 20, backupsMax: 0, daysMax: 0 });
   expect(logOf("--audit-log-maxsize=0")).toMatchObject({ bytesMax: Infinity });
 });
 

@@ -1,4 +1,5 @@
-// Audit flags, with upstream's names and defaults, and the configuration they produce.
+// Audit flags, with upstream's names, and the configuration they produce. The defaults are upstream's too, except that
+// no rotated log is deleted: an upgrade must not remove logs that a cluster has kept.
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import type { DeliveryOptions } from "./delivery.ts";
 
@@ -13,15 +14,15 @@ export const auditFlags = {
   "audit-log-format": { kind: "string", default: "json", oneOf: ["json", "legacy"], help: "format of the audit log" },
   "audit-log-maxage": {
     kind: "int",
-    default: 366,
+    default: 0,
     min: 0,
-    help: "days to retain rotated audit logs; 0 means no limit",
+    help: "days to retain rotated audit logs; 0 means no limit (upstream's default is 366)",
   },
   "audit-log-maxbackup": {
     kind: "int",
-    default: 100,
+    default: 0,
     min: 0,
-    help: "number of rotated audit logs to retain; 0 means no limit",
+    help: "number of rotated audit logs to retain; 0 means no limit (upstream's default is 100)",
   },
   "audit-log-maxsize": {
     kind: "int",
