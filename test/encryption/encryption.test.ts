@@ -187,6 +187,7 @@ async function startPlugin(endpoint: string): Promise<Plugin> {
       }),
       unary(Decrypt, async ({ ciphertext, keyId, annotations }) => {
         state.calls.push("decrypt");
+        if (keyId === "faulty") throw new RpcError(rpcStatus.unknown, "the vault is sealed");
         if (text(annotations["a.b"] ?? utf8("")) !== "1")
           throw new RpcError(rpcStatus.invalidArgument, "no annotations");
         return { plaintext: mask(ciphertext, keyId) };
@@ -224,6 +225,21 @@ it("a KMS plug-in on a unix socket holds the key; writes cost no calls, and its 
     await test.clock.advance(1_000);
     expect((await test.send({ path: "/readyz" })).text()).toContain("[-]kms-providers failed");
     expect((await test.send({ path: "/livez" })).code).toBe(200);
+  } finally {
+    await plugin.listener.close(0);
+  }
+});
+
+it("an unsafe deletion spares a value that the KMS plug-in fails to decrypt", async () => {
+  const plugin = await startPlugin(`unix://${join(tmpdir(), `keelson-kms-fault-${process.pid}.sock`)}`);
+  try {
+    const test = await start(configOf(`[{kms: {apiVersion: v2, name: vault, endpoint: '${plugin.endpoint}'}}]`));
+    const encrypted = kmsv2.EncryptedObject.encode({ keyId: "faulty", encryptedDekSource: utf8("seed") });
+    const value = Uint8Array.of(...utf8("k8s:enc:kms:v2:vault:"), ...encrypted);
+    await test.store.create(place, value);
+    const body = { ignoreStoreReadErrorWithClusterBreakingPotential: true };
+    const answer = await test.send({ method: "DELETE", path: `${secrets}/s`, body });
+    expect([answer.code, await rawOf(test)]).toEqual([500, value]);
   } finally {
     await plugin.listener.close(0);
   }

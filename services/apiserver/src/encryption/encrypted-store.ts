@@ -12,14 +12,18 @@ export type Staleness = {
   readonly confirmKey: (key: string) => Promise<void>;
   /** True if the value would now be stored differently: with another key, or unencrypted. */
   readonly isStale: (entry: StoreEntry) => boolean;
+  /** The error of a KMS plugin, if that is why the value is still encrypted. It says nothing about the value. */
+  readonly kmsFailureOf: (entry: StoreEntry) => AppError | undefined;
 };
 
 export function createEncryptedStore(store: EtcdClient, transformer: Transformer): EncryptedStore {
   const stale = new WeakSet<StoreEntry>();
+  const kmsFailures = new WeakMap<StoreEntry, AppError>();
   const decrypt = async <Entry extends StoreEntry>(entry: Entry): Promise<Entry> => {
     const decrypted = await decryptOrKeep(transformer, entry.key, entry.value);
     const same = decrypted.value === entry.value ? entry : { ...entry, value: decrypted.value };
     if (decrypted.isStale) stale.add(same);
+    if (decrypted.failure?.code === "kms.failed") kmsFailures.set(same, decrypted.failure);
     return same;
   };
   const decryptWrite = async (written: StoreWrite): Promise<StoreWrite> =>
@@ -56,6 +60,7 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
   return {
     confirmKey: (key) => transformer.confirmKey(utf8(key)),
     isStale: (entry) => stale.has(entry),
+    kmsFailureOf: (entry) => kmsFailures.get(entry),
     store: {
       ...store,
       get: async (key, how) => {
@@ -103,11 +108,15 @@ export async function decryptEntry<Entry extends StoreEntry>(transformer: Transf
 }
 
 /** A value that cannot be decrypted is returned as it is. It fails where it is used, without blocking other values. */
-async function decryptOrKeep(transformer: Transformer, key: Uint8Array, value: Uint8Array): Promise<Decrypted> {
+async function decryptOrKeep(
+  transformer: Transformer,
+  key: Uint8Array,
+  value: Uint8Array,
+): Promise<Decrypted & { readonly failure?: AppError }> {
   try {
     return await transformer.decrypt(key, value);
   } catch (error) {
-    if (error instanceof AppError && !error.retryable) return { value, isStale: false };
+    if (error instanceof AppError && !error.retryable) return { value, isStale: false, failure: error };
     throw error;
   }
 }

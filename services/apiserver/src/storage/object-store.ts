@@ -236,11 +236,16 @@ export class ObjectStore {
     }
   }
 
-  /** Deletes a value that cannot be decrypted or decoded. One that can, or that changes meanwhile, stays. */
+  /**
+   * Deletes a value that cannot be decrypted or decoded. One that can, or that changes meanwhile, stays. Throws
+   * `kms.failed` if a KMS plugin fails, because its status code does not tell a lost key from a passing fault.
+   */
   async removeUnreadable(key: string, options: CommitOptions): Promise<Commit["kind"] | "missing" | "readable"> {
     const { entry } = await this.#store.get(key);
     if (entry === undefined) return "missing";
     if (decodeStored(entry.value).ok) return "readable";
+    const kmsFailure = this.#staleness?.kmsFailureOf(entry);
+    if (kmsFailure !== undefined) throw kmsFailure;
     if (options.dryRun) return "written";
     const write = { key, value: undefined, expected: entry.modRevision, cause: options.cause };
     return (await this.#commit(this.begin(), write, options)).kind;
